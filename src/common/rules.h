@@ -13,6 +13,6 @@ namespace steward {
 //   1  - pages of the Accountability Graph follow from the order of updates alone
 //      - a site waits for no update whose session has expired
 //      - a complaint about a deal, when key shares are renewed, is about that deal alone
-inline constexpr std::uint32_t kNewestRules = 1;
+inline constexpr std::uint32_t kNewestRules = 2;
 
 }  // namespace steward

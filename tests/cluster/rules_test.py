@@ -5,6 +5,7 @@ import unittest
 from cluster_case import ClusterError, LoadedCase, wait_for
 
 OLDEST_FORMAT = ord("4")
+NEWEST = 2  # of the rules
 
 
 class Rules(LoadedCase):
@@ -35,9 +36,9 @@ class Rules(LoadedCase):
         cluster.start_server(0, 3)
         wait_for("all are connected", self.connected)
 
-        self.assertIn("the cluster follows rules 1", cluster.rules("--raise"))
-        wait_for("all servers follow them", lambda: self.followed() == {1})
-        self.assertEqual({self.format_of(server) for server in range(4)}, {OLDEST_FORMAT + 1})
+        self.assertIn(f"the cluster follows rules {NEWEST}", cluster.rules("--raise"))
+        wait_for("all servers follow them", lambda: self.followed() == {NEWEST})
+        self.assertEqual({self.format_of(server) for server in range(4)}, {OLDEST_FORMAT + NEWEST})
         self.progress(5)
 
         for server in range(4):
@@ -47,10 +48,10 @@ class Rules(LoadedCase):
             cluster.start_server(0, server)
             wait_for("it follows them again", lambda: len(self.followed()) == 1 and self.connected())
         wait_for("the store of one that takes the state is marked",
-                 lambda: self.format_of(2) == OLDEST_FORMAT + 1)
+                 lambda: self.format_of(2) == OLDEST_FORMAT + NEWEST)
         self.stop_writers()
         self.wait_equal()
-        self.assertEqual(self.followed(), {1})
+        self.assertEqual(self.followed(), {NEWEST})
         with self.redis() as redis:
             self.writers[0].verify(self, redis)
 
