@@ -11,6 +11,8 @@ steward_test(studies SOURCES studies/studies_test.cc DEPS steward_studies)
 add_executable(graph_study studies/study_main.cc ${PROJECT_SOURCE_DIR}/src/cli/curve.cc
   ${PROJECT_SOURCE_DIR}/src/cli/graph_progress.cc)
 target_link_libraries(graph_study PRIVATE steward_options steward_studies CLI11::CLI11 fmt::fmt)
+steward_headers(graph_study plain)
+steward_cold(graph_study)
 
 add_executable(accountability_bench accountability_bench.cc)
 target_link_libraries(accountability_bench PRIVATE steward_options steward_studies
@@ -21,3 +23,4 @@ target_link_libraries(audit_bench PRIVATE steward_options steward_service fmt::f
 
 add_executable(steward_bench steward_bench.cc)
 target_link_libraries(steward_bench PRIVATE steward_options steward_sim fmt::fmt)
+steward_headers(steward_bench wire)

@@ -14,12 +14,8 @@ set(_wire "\"wire/agreement.pb.h\"" "\"wire/client.pb.h\"" "\"wire/envelope.pb.h
 set(_asio <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp>
   <boost/asio/write.hpp>)
 
-# steward_headers(TARGET SET): the target's files find the set parsed; without one `plain`. `none` is for
-# where a library's definitions do not go with them.
+# steward_headers(TARGET SET): the target's files find the set parsed; without one `plain`.
 function(steward_headers target set)
-  if(set MATCHES "^none")
-    return()
-  endif()
   if(NOT set)
     set(set plain)
   endif()

@@ -10,6 +10,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Clang, which only builds fuzzers here, does not know these and warns of other things.
   target_compile_options(steward_options INTERFACE
     -Wduplicated-cond -Wduplicated-branches -Wlogical-op -Werror)
+  # Below 1 GiB the compiler need not collect its garbage.
+  target_compile_options(steward_options INTERFACE --param=ggc-min-heapsize=1048576)
 endif()
 target_include_directories(steward_options INTERFACE
   ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src)
@@ -23,27 +25,53 @@ if(STEWARD_FUZZ)
     -fsanitize=fuzzer-no-link,address,undefined -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(steward_options INTERFACE -fsanitize=address,undefined)
 endif()
+find_program(MOLD mold)
+if(MOLD)
+  target_link_options(steward_options INTERFACE -fuse-ld=mold)
+endif()
+# Messages are many small allocations: the simulator takes a third less time than with the C
+# library's. Sanitizers bring their own.
+if(NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
+  find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
+  target_link_libraries(steward_options INTERFACE ${JEMALLOC_LIBRARY})
+endif()
 
-# steward_join(TARGET), or JOINED below: its files are compiled eight at a time. It pays where they
+# steward_cold(TARGET), or COLD below: little time is spent in its code, so little is spent on
+# optimising it. Not less than -O1: the linker may take its copy of a template for the whole program.
+function(steward_cold target)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+endfunction()
+
+# steward_test_code(TARGET SET): it only drives what is tested, with this set of precompiled.cmake.
+function(steward_test_code target set)
+  steward_headers(${target} ${set}_test)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
+  target_link_libraries(${target} PRIVATE steward_options GTest::gtest)
+endfunction()
+
+# steward_join(TARGET), or JOINED below: its files are compiled twenty at a time. It pays where they
 # share classes full of templates, and asks that the names in their anonymous namespaces differ.
 function(steward_join target)
   if(NOT STEWARD_JOIN)
     return()
   endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 20)
   # It takes the files for headers.
   target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
 endfunction()
 
-# steward_library(NAME SOURCES a.cc … [DEPS lib …] [HEADERS set] [JOINED]): the static library
+# steward_library(NAME SOURCES a.cc … [DEPS lib …] [HEADERS set] [JOINED] [COLD]): the static library
 # steward_NAME. HEADERS: which of precompiled.cmake's sets its files use most; `plain` unless told.
 function(steward_library name)
-  cmake_parse_arguments(arg "JOINED" "HEADERS" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(arg "JOINED;COLD" "HEADERS" "SOURCES;DEPS" ${ARGN})
   add_library(steward_${name} STATIC ${arg_SOURCES})
   target_link_libraries(steward_${name} PUBLIC steward_options ${arg_DEPS})
   steward_headers(steward_${name} "${arg_HEADERS}")
   if(arg_JOINED)
     steward_join(steward_${name})
+  endif()
+  if(arg_COLD)
+    steward_cold(steward_${name})
   endif()
 endfunction()
 
@@ -58,9 +86,8 @@ function(steward_test name)
   if(NOT arg_HEADERS)
     set(arg_HEADERS plain)
   endif()
-  steward_headers(${name}_test ${arg_HEADERS}_test)
-  target_link_libraries(${name}_test PRIVATE steward_options ${arg_DEPS}
-    GTest::gtest GTest::gtest_main Threads::Threads)
+  steward_test_code(${name}_test ${arg_HEADERS})
+  target_link_libraries(${name}_test PRIVATE ${arg_DEPS} GTest::gtest_main Threads::Threads)
   gtest_discover_tests(${name}_test TEST_PREFIX ${name}. DISCOVERY_TIMEOUT 60
     PROPERTIES TIMEOUT 300)
 endfunction()
@@ -98,11 +125,12 @@ function(steward_fuzzer name)
   cmake_parse_arguments(arg "" "MUTATIONS" "SOURCES;DEPS" ${ARGN})
   add_executable(fuzz_${name} ${name}_fuzz.cc ${arg_SOURCES})
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})
-  target_link_libraries(fuzz_${name} PRIVATE steward_options ${arg_DEPS})
+  target_link_libraries(fuzz_${name} PRIVATE steward_wire ${arg_DEPS})
+  steward_test_code(fuzz_${name} wire)
   if(STEWARD_FUZZ)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   else()
-    target_sources(fuzz_${name} PRIVATE replay_main.cc)
+    target_link_libraries(fuzz_${name} PRIVATE steward_replay)
     add_test(NAME fuzz.${name}
       COMMAND fuzz_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${arg_MUTATIONS})
     set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 300)

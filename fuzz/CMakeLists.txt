@@ -2,6 +2,13 @@
 # cmake/steward.cmake; tools/fuzz runs them).
 add_custom_target(fuzzers)
 
+steward_library(replay SOURCES replay_main.cc DEPS fmt::fmt COLD)
+target_include_directories(steward_replay PRIVATE ${PROJECT_SOURCE_DIR})
+add_library(steward_hostile_peer STATIC hostile_peer.cc)
+target_include_directories(steward_hostile_peer PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(steward_hostile_peer PUBLIC steward_replica)
+steward_test_code(steward_hostile_peer wire)
+
 set(_src ${PROJECT_SOURCE_DIR}/src)
 steward_fuzzer(agreement_core DEPS steward_agreement MUTATIONS 300)
 steward_fuzzer(agreement_records DEPS steward_agreement MUTATIONS 300)
@@ -16,19 +23,18 @@ steward_fuzzer(hierarchy DEPS steward_hierarchy MUTATIONS 300)
 steward_fuzzer(hierarchy_core DEPS steward_hierarchy_testing MUTATIONS 40)
 steward_fuzzer(key_value DEPS steward_service)
 steward_fuzzer(out_message DEPS steward_site MUTATIONS 300)
-steward_fuzzer(snapshot DEPS steward_replica GTest::gtest)
+steward_fuzzer(snapshot DEPS steward_replica)
 steward_fuzzer(store DEPS steward_replica MUTATIONS 300)
 # These are slow: some are public-key operations, one is a whole server.
 steward_fuzzer(site_keys DEPS steward_crypto MUTATIONS 20)
 steward_fuzzer(key_files DEPS steward_crypto MUTATIONS 30)
-steward_fuzzer(verifier SOURCES hostile_peer.cc DEPS steward_replica GTest::gtest)
-steward_fuzzer(server SOURCES hostile_peer.cc DEPS steward_replica steward_service GTest::gtest
-  MUTATIONS 30)
+steward_fuzzer(verifier DEPS steward_hostile_peer)
+steward_fuzzer(server DEPS steward_hostile_peer steward_service MUTATIONS 30)
 
 # Writes what corpus/ began with; not a test.
 add_executable(make_corpus EXCLUDE_FROM_ALL make_corpus.cc make_corpus_steward.cc
-  hostile_peer.cc ${_src}/net/frame.cc)
+  ${_src}/net/frame.cc)
 target_compile_definitions(make_corpus PRIVATE STEWARD_EXAMPLES="${PROJECT_SOURCE_DIR}/examples")
 target_include_directories(make_corpus PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(make_corpus PRIVATE steward_options steward_replica steward_service
+target_link_libraries(make_corpus PRIVATE steward_options steward_hostile_peer steward_service
   steward_config GTest::gtest)

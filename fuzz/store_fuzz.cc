@@ -9,8 +9,8 @@ using namespace steward::replica;
 
 namespace {
 
-testing::MemoryStore read_store(fuzz::Input& in) {
-  testing::MemoryStore store;
+replica::testing::MemoryStore read_store(fuzz::Input& in) {
+  replica::testing::MemoryStore store;
   while (!in.empty()) {
     const Bytes key(in.take(in.u8() % 16));
     store.pairs[key] = Bytes(in.framed());
@@ -18,7 +18,7 @@ testing::MemoryStore read_store(fuzz::Input& in) {
   return store;
 }
 
-testing::MemoryStore stored_again(const layout::Stored& stored) {
+replica::testing::MemoryStore stored_again(const layout::Stored& stored) {
   storage::WriteBatch batch;
   for (const agreement::Record& record : stored.records) layout::put_record(record, batch);
   PageSet pages;
@@ -27,7 +27,7 @@ testing::MemoryStore stored_again(const layout::Stored& stored) {
   pages.apply(changes, 0);
   pages.save_changes(batch);
   layout::put_marker(stored.snapshot, stored.snapshot_digest, 0, batch);
-  testing::MemoryStore store;
+  replica::testing::MemoryStore store;
   STEWARD_CHECK(store.write(batch, true).ok());
   return store;
 }
@@ -45,13 +45,13 @@ bool same_records(const layout::Stored& a, const layout::Stored& b) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   fuzz::Input in(data, size);
   const Sequence last = in.u8();
-  const testing::MemoryStore store = read_store(in);
+  const replica::testing::MemoryStore store = read_store(in);
   const Result<layout::Stored> stored = layout::load(store);
   if (!stored) {
     STEWARD_CHECK(stored.error().code == ErrorCode::kCorrupt);
     return 0;
   }
-  testing::MemoryStore copy = stored_again(*stored);
+  replica::testing::MemoryStore copy = stored_again(*stored);
   const Result<layout::Stored> again = layout::load(copy);
   STEWARD_CHECK(again.ok() && same_records(*again, *stored) && again->pages == stored->pages);
   STEWARD_CHECK(again->snapshot == stored->snapshot);

@@ -7,10 +7,10 @@
 namespace steward::accountability {
 namespace {
 
-constexpr std::string_view kMagic = "steward-segment-1\n";
+constexpr std::string_view kSegmentMagic = "steward-segment-1\n";
 constexpr std::size_t kSumBytes = 8;
 
-Error damaged(const std::string& what) { return {ErrorCode::kCorrupt, what}; }
+Error damaged_segment(const std::string& what) { return {ErrorCode::kCorrupt, what}; }
 
 // The sign in the lowest bit, so that small steps are short in both directions.
 std::uint64_t fold(std::uint64_t step) { return (step << 1) ^ (std::uint64_t{0} - (step >> 63)); }
@@ -20,20 +20,20 @@ std::uint64_t unfold(std::uint64_t value) {
 
 Status read_words(NumberReader& reader, Node node, std::vector<std::uint32_t>& words) {
   const std::uint64_t count = reader.next();
-  if (count > kMaxDependencies) return damaged("a node has too many dependencies");
+  if (count > kMaxDependencies) return damaged_segment("a node has too many dependencies");
   std::size_t cells = 0;
   bool ended = true;
   for (std::uint64_t i = 0; i < count && !reader.failed(); ++i) {
     const std::uint64_t word = reader.next();
     const std::uint64_t distance = word >> 1;
     if (distance > node || distance > kMaxDistance) {
-      return damaged("a node depends on what is before the first");
+      return damaged_segment("a node depends on what is before the first");
     }
     ended = (word & 1) != 0;
     if (ended) ++cells;
     words.push_back(static_cast<std::uint32_t>(distance) | (ended ? NodeView::kEndsCell : 0U));
   }
-  if (!ended || cells > kMaxCells) return damaged("a node's alternatives make no sense");
+  if (!ended || cells > kMaxCells) return damaged_segment("a node's alternatives make no sense");
   return {};
 }
 
@@ -62,7 +62,7 @@ std::size_t Segment::memory_bytes() const {
 }
 
 Bytes encode(const Segment& segment) {
-  Bytes out(kMagic);
+  Bytes out(kSegmentMagic);
   append_number(out, segment.first);
   append_number(out, segment.size());
   Timestamp before = 0;
@@ -84,15 +84,16 @@ Bytes encode(const Segment& segment) {
 }
 
 Result<Segment> decode_segment(BytesView bytes, Node first, std::uint32_t clients) {
-  if (!bytes.starts_with(kMagic) || bytes.size() < kMagic.size() + kSumBytes) {
-    return damaged("it is no segment of this program, or of another version");
+  if (!bytes.starts_with(kSegmentMagic) || bytes.size() < kSegmentMagic.size() + kSumBytes) {
+    return damaged_segment("it is no segment of this program, or of another version");
   }
   const BytesView body = bytes.substr(0, bytes.size() - kSumBytes);
-  if (checksum(body) != read_u64(bytes, body.size())) return damaged("its checksum is wrong");
-  NumberReader reader(body.substr(kMagic.size()));
-  if (reader.next() != first) return damaged("it is another segment");
+  if (checksum(body) != read_u64(bytes, body.size()))
+    return damaged_segment("its checksum is wrong");
+  NumberReader reader(body.substr(kSegmentMagic.size()));
+  if (reader.next() != first) return damaged_segment("it is another segment");
   const std::uint64_t count = reader.next();
-  if (count > body.size()) return damaged("its count is absurd");
+  if (count > body.size()) return damaged_segment("its count is absurd");
   Segment out;
   out.first = first;
   out.begins.reserve(count);
@@ -101,14 +102,14 @@ Result<Segment> decode_segment(BytesView bytes, Node first, std::uint32_t client
   Timestamp time = 0;
   for (std::uint64_t i = 0; i < count && !reader.failed(); ++i) {
     const std::uint64_t client = reader.next();
-    if (client > clients) return damaged("a node has an unknown client");
+    if (client > clients) return damaged_segment("a node has an unknown client");
     if (client > 0) time += unfold(reader.next());
     out.begins.push_back(static_cast<std::uint32_t>(out.words.size()));
     out.clients.push_back(client == 0 ? kGate : static_cast<Client>(client - 1));
     out.times.push_back(client == 0 ? 0 : time);
     if (Status status = read_words(reader, first + i, out.words); !status) return status.error();
   }
-  if (reader.failed() || !reader.at_end()) return damaged("it is cut off, or too long");
+  if (reader.failed() || !reader.at_end()) return damaged_segment("it is cut off, or too long");
   return out;
 }
 

@@ -4,6 +4,8 @@ steward_library(agreement
   DEPS steward_common steward_crypto steward_wire HEADERS wire JOINED)
 add_library(steward_agreement_testing STATIC testing/cluster.cc)
 target_link_libraries(steward_agreement_testing PUBLIC steward_agreement GTest::gtest)
+steward_headers(steward_agreement_testing wire_test)
+steward_cold(steward_agreement_testing)
 steward_test(agreement SOURCES core_test.cc ordered_log_test.cc paxos_test.cc pbft_test.cc
   DEPS steward_agreement_testing HEADERS wire)
 steward_test(agreement_views

@@ -1,7 +1,8 @@
 # What the tests' servers that lie share with `steward server`.
 steward_library(cli_server
   SOURCES cluster_keys.cc command_line.cc exit_code.cc options.cc output.cc process.cc server_setup.cc unlock.cc
-  DEPS steward_runtime steward_service steward_storage steward_config CLI11::CLI11 HEADERS wire JOINED)
+  DEPS steward_runtime steward_service steward_storage steward_config CLI11::CLI11
+  HEADERS wire JOINED COLD)
 target_compile_definitions(steward_cli_server PUBLIC STEWARD_VERSION="${PROJECT_VERSION}")
 
 add_library(steward_verbs OBJECT
@@ -16,10 +17,12 @@ target_link_libraries(steward_verbs PUBLIC steward_options steward_cli_server st
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
 steward_headers(steward_verbs net)
 steward_join(steward_verbs)
+steward_cold(steward_verbs)
 
 add_executable(steward sim.cc)
 target_link_libraries(steward PRIVATE steward_verbs steward_sim)
 steward_headers(steward net)
+steward_cold(steward)
 
 # What ./demo waits for: the same without the simulator, a sixth of the work.
 add_executable(steward_without_sim without_sim.cc)

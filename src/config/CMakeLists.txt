@@ -1,7 +1,7 @@
 find_package(tomlplusplus REQUIRED)
 steward_library(config
   SOURCES cluster_config.cc nearest.cc parse.cc rules.cc table_reader.cc units.cc
-  DEPS steward_common fmt::fmt tomlplusplus::tomlplusplus)
+  DEPS steward_common fmt::fmt tomlplusplus::tomlplusplus JOINED COLD)
 steward_test(config SOURCES nearest_test.cc parse_test.cc rules_test.cc units_test.cc
   DEPS steward_config JOINED)
 target_compile_definitions(config_test PRIVATE

@@ -1,4 +1,5 @@
-# Those that read JSON are joined to each other, since its header is the heaviest.
+# Those that read JSON are joined to each other, since its header is the heaviest. The arithmetic
+# is done in libraries.
 steward_library(crypto
   SOURCES key_document.cc key_files.cc secret_file.cc share_file.cc
     bls_combine.cc bls_dleq.cc bls_group.cc bls_key.cc bls_renewal.cc bls_share.cc
@@ -7,7 +8,7 @@ steward_library(crypto
     rsa_shoup_dealer.cc rsa_shoup_key.cc rsa_shoup_lagrange.cc rsa_shoup_redeal.cc
     rsa_shoup_share.cc secret.cc sha256.cc site_key.cc site_scheme.cc
   DEPS steward_common blst OpenSSL::Crypto PkgConfig::sodium nlohmann_json::nlohmann_json
-    Threads::Threads JOINED)
+    Threads::Threads JOINED COLD)
 steward_test(crypto
   SOURCES bls_group_test.cc bls_renewal_test.cc bls_test.cc ed25519_test.cc emsa_pss_test.cc
     ideal_test.cc key_directory_test.cc keygen_test.cc merkle_test.cc plain_site_key_test.cc

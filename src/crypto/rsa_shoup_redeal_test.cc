@@ -7,43 +7,44 @@
 namespace steward::crypto {
 namespace {
 
-struct Site {
+struct RsaSite {
   RsaShoupPublicKeyPtr key;
   std::vector<RsaShoupKeySharePtr> servers;
 };
 
-Site site_of(const RsaShoupDeal& deal) {
-  Site site{deal.public_key, {}};
+RsaSite site_of(const RsaShoupDeal& deal) {
+  RsaSite site{deal.public_key, {}};
   for (const SecretBytes& share : deal.shares) {
     site.servers.push_back(RsaShoupKeyShare::decode(site.key, share.view()).value());
   }
   return site;
 }
 
-Site make_site(std::uint32_t threshold, std::uint32_t servers) {
+RsaSite make_rsa_site(std::uint32_t threshold, std::uint32_t servers) {
   return site_of(deal_rsa_shoup(testing::primes_for_1024_bits(), threshold, servers).value());
 }
 
-std::vector<RsaShoupKeySharePtr> pick(const Site& site, const std::vector<ServerIndex>& servers) {
+std::vector<RsaShoupKeySharePtr> pick(const RsaSite& site,
+                                      const std::vector<ServerIndex>& servers) {
   std::vector<RsaShoupKeySharePtr> out;
   for (const ServerIndex server : servers) out.push_back(site.servers[server]);
   return out;
 }
 
-Bytes sign(const Site& site, const std::vector<ServerIndex>& servers) {
+Bytes sign(const RsaSite& site, const std::vector<ServerIndex>& servers) {
   std::vector<SignatureShare> shares;
   for (const ServerIndex i : servers) shares.push_back({i, site.servers[i]->share("message"), {}});
   return site.key->combine("message", shares).value();
 }
 
 TEST(RsaShoupRedeal, AnyThresholdServersGiveTheSameKeyNewShares) {
-  const Site old = make_site(3, 4);
+  const RsaSite old = make_rsa_site(3, 4);
   const Bytes signature = sign(old, {0, 1, 2});
   for (const std::vector<ServerIndex>& present :
        std::vector<std::vector<ServerIndex>>{{0, 1, 2}, {3, 1, 0}, {0, 2, 3}, {2, 1, 3, 0}}) {
     const auto deal = redeal_rsa_shoup(old.key, pick(old, present));
     ASSERT_TRUE(deal.ok()) << deal.error().message;
-    const Site renewed = site_of(*deal);
+    const RsaSite renewed = site_of(*deal);
     EXPECT_EQ(renewed.key->epoch(), 1u);
     EXPECT_EQ(renewed.servers[2]->epoch(), 1u);
     EXPECT_EQ(renewed.key->identity(), old.key->identity());
@@ -58,12 +59,12 @@ TEST(RsaShoupRedeal, AnyThresholdServersGiveTheSameKeyNewShares) {
 }
 
 TEST(RsaShoupRedeal, OldAndNewSharesDoNotCombine) {
-  const Site old = make_site(3, 4);
-  const Site renewed = site_of(redeal_rsa_shoup(old.key, old.servers).value());
+  const RsaSite old = make_rsa_site(3, 4);
+  const RsaSite renewed = site_of(redeal_rsa_shoup(old.key, old.servers).value());
   for (ServerIndex odd_one = 0; odd_one < 3; ++odd_one) {
     std::vector<SignatureShare> shares;
     for (ServerIndex i = 0; i < 3; ++i) {
-      const Site& from = i == odd_one ? old : renewed;
+      const RsaSite& from = i == odd_one ? old : renewed;
       const Bytes share = from.servers[i]->share("message");
       shares.push_back({i, share, from.servers[i]->prove("message", share)});
     }
@@ -79,7 +80,7 @@ TEST(RsaShoupRedeal, OldAndNewSharesDoNotCombine) {
 }
 
 TEST(RsaShoupRedeal, RepeatsForAsLongAsTheSiteLives) {
-  Site site = make_site(5, 7);
+  RsaSite site = make_rsa_site(5, 7);
   const Bytes signature = sign(site, {0, 1, 2, 3, 4});
   for (ShareEpoch epoch = 1; epoch <= 5; ++epoch) {
     const std::vector<ServerIndex> present = {
@@ -94,16 +95,16 @@ TEST(RsaShoupRedeal, RepeatsForAsLongAsTheSiteLives) {
 }
 
 TEST(RsaShoupRedeal, WholeSizesWork) {
-  const Site old = site_of(deal_rsa_shoup(testing::primes_for_2048_bits(), 43, 64).value());
-  const Site renewed = site_of(redeal_rsa_shoup(old.key, old.servers).value());
+  const RsaSite old = site_of(deal_rsa_shoup(testing::primes_for_2048_bits(), 43, 64).value());
+  const RsaSite renewed = site_of(redeal_rsa_shoup(old.key, old.servers).value());
   std::vector<ServerIndex> last(43);
   for (ServerIndex i = 0; i < 43; ++i) last[i] = 63 - i;
   EXPECT_TRUE(old.key->verify("message", sign(renewed, last)));
 }
 
 TEST(RsaShoupRedeal, RefusesWhatIsNotEnoughAndNamesWhoIsWrong) {
-  const Site site = make_site(3, 4);
-  const Site other = make_site(3, 4);
+  const RsaSite site = make_rsa_site(3, 4);
+  const RsaSite other = make_rsa_site(3, 4);
   EXPECT_FALSE(redeal_rsa_shoup(site.key, {}).ok());
   EXPECT_FALSE(redeal_rsa_shoup(site.key, pick(site, {0, 3})).ok());
 
@@ -117,17 +118,17 @@ TEST(RsaShoupRedeal, RefusesWhatIsNotEnoughAndNamesWhoIsWrong) {
   ASSERT_FALSE(foreign.ok());
   EXPECT_NE(foreign.error().message.find("server 3"), std::string::npos);
 
-  const Site renewed = site_of(redeal_rsa_shoup(site.key, site.servers).value());
+  const RsaSite renewed = site_of(redeal_rsa_shoup(site.key, site.servers).value());
   mixed[3] = renewed.servers[3];
   EXPECT_FALSE(redeal_rsa_shoup(site.key, mixed).ok()) << "of another epoch";
 
-  const Site single = make_site(1, 3);
+  const RsaSite single = make_rsa_site(1, 3);
   EXPECT_FALSE(redeal_rsa_shoup(single.key, single.servers).ok());
 }
 
 // A public key whose share keys fit the shares, but whose secret is none of its modulus.
 TEST(RsaShoupRedeal, RefusesSharesThatAreNotOfTheModulus) {
-  const Site site = make_site(2, 2);
+  const RsaSite site = make_rsa_site(2, 2);
   const BnContext context = bn_context();
   RsaShoupParts parts;
   parts.threshold = 2;

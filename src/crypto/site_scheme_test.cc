@@ -13,7 +13,7 @@
 namespace steward::crypto {
 namespace {
 
-constexpr char kMessage[] = "the statement of a site";
+constexpr char kSaid[] = "the statement of a site";
 
 // Fresh keys; of RSA ones the primes are given, since searching them would take minutes.
 SiteKeyDeal make_site(const std::string& scheme, std::uint32_t servers, std::uint32_t threshold) {
@@ -41,13 +41,13 @@ SignatureShare signed_by(const SiteKeyDeal& site, ServerIndex server, BytesView 
 std::vector<SignatureShare> shares_of(const SiteKeyDeal& site,
                                       const std::vector<ServerIndex>& servers) {
   std::vector<SignatureShare> out;
-  for (const ServerIndex i : servers) out.push_back({i, site.shares[i]->share(kMessage), {}});
+  for (const ServerIndex i : servers) out.push_back({i, site.shares[i]->share(kSaid), {}});
   return out;
 }
 
 bool combine_to_valid(const SiteKeyDeal& site, const std::vector<SignatureShare>& shares) {
-  const Result<Bytes> combined = site.key->combine(kMessage, shares);
-  return combined.ok() && site.key->verify(kMessage, *combined);
+  const Result<Bytes> combined = site.key->combine(kSaid, shares);
+  return combined.ok() && site.key->verify(kSaid, *combined);
 }
 
 std::vector<ServerIndex> shuffled(std::uint32_t servers, std::mt19937& random) {
@@ -79,9 +79,9 @@ TEST_P(SiteScheme, EverySubsetOfFourServersSignsOrDoesNot) {
       const std::vector<SignatureShare> shares = shares_of(site, servers);
       EXPECT_EQ(combine_to_valid(site, shares), servers.size() >= 3);
       if (servers.size() < 3) {
-        EXPECT_FALSE(site.key->combine(kMessage, shares).ok());
+        EXPECT_FALSE(site.key->combine(kSaid, shares).ok());
       } else {
-        EXPECT_FALSE(site.key->verify("another", site.key->combine(kMessage, shares).value()));
+        EXPECT_FALSE(site.key->verify("another", site.key->combine(kSaid, shares).value()));
       }
     } while (std::next_permutation(servers.begin(), servers.end()));
   }
@@ -108,7 +108,7 @@ TEST_P(SiteScheme, TooFewSharesMadeToLookEnoughDoNotSign) {
   const Bytes right_size = four[0].share;
   for (const Bytes& fifth :
        {four[0].share, Bytes(), Bytes(right_size.size(), '\0'), right_size + right_size,
-        other.shares[3]->share(kMessage), site.shares[3]->share("another")}) {
+        other.shares[3]->share(kSaid), site.shares[3]->share("another")}) {
     for (const ServerIndex signer : {3u, 6u, 7u, 64u, 256u + 3u, UINT32_MAX}) {
       std::vector<SignatureShare> shares = four;
       shares.push_back({signer, fifth, {}});
@@ -119,7 +119,7 @@ TEST_P(SiteScheme, TooFewSharesMadeToLookEnoughDoNotSign) {
 
 // One server's wrong share, in one of many ways.
 SignatureShare lie(const SiteKeyDeal& site, const SiteKeyDeal& other, ServerIndex liar, int way) {
-  SignatureShare share = signed_by(site, liar, kMessage);
+  SignatureShare share = signed_by(site, liar, kSaid);
   const auto neighbour = static_cast<ServerIndex>((liar + 1) % site.shares.size());
   switch (way) {
     case 0:
@@ -129,10 +129,10 @@ SignatureShare lie(const SiteKeyDeal& site, const SiteKeyDeal& other, ServerInde
       share = signed_by(site, liar, "another");
       break;
     case 2:
-      share = signed_by(site, neighbour, kMessage);
+      share = signed_by(site, neighbour, kSaid);
       break;
     case 3:
-      share = signed_by(other, liar, kMessage);
+      share = signed_by(other, liar, kSaid);
       break;
     case 4:
       share.share.clear();
@@ -165,14 +165,14 @@ TEST_P(SiteScheme, WrongSharesAreFoundExactly) {
       const int way = *rc::gen::inRange(-2 * kWaysToLie, kWaysToLie);
       const bool lies = way >= 0 && liars.size() < 2;
       if (lies) liars.push_back(i);
-      shares.push_back(lies ? lie(site, other, i, way) : signed_by(site, i, kMessage));
+      shares.push_back(lies ? lie(site, other, i, way) : signed_by(site, i, kSaid));
     }
     const unsigned turn = *rc::gen::inRange(0u, 7u);
     std::rotate(shares.begin(), shares.begin() + turn, shares.end());
-    RC_ASSERT(site.key->wrong_shares(kMessage, shares) == liars);
+    RC_ASSERT(site.key->wrong_shares(kSaid, shares) == liars);
     for (const SignatureShare& share : shares) {
       const bool lies = std::find(liars.begin(), liars.end(), share.signer) != liars.end();
-      RC_ASSERT(site.key->verify_share(kMessage, share) != lies);
+      RC_ASSERT(site.key->verify_share(kSaid, share) != lies);
     }
   });
   EXPECT_TRUE(held);
@@ -181,17 +181,17 @@ TEST_P(SiteScheme, WrongSharesAreFoundExactly) {
 TEST_P(SiteScheme, EveryWayToLieIsFoundAndTwiceIsStillOneServer) {
   const SiteKeyDeal site = make_site(GetParam(), 4, 3);
   const SiteKeyDeal other = make_site(GetParam(), 4, 3);
-  EXPECT_TRUE(site.key->wrong_shares(kMessage, {}).empty());
+  EXPECT_TRUE(site.key->wrong_shares(kSaid, {}).empty());
   for (int way = 0; way < kWaysToLie; ++way) {
-    const std::vector<SignatureShare> shares = {
-        lie(site, other, 2, way), signed_by(site, 0, kMessage), signed_by(site, 3, kMessage),
-        lie(site, other, 2, way), lie(site, other, 1, way)};
-    EXPECT_EQ(site.key->wrong_shares(kMessage, shares), (std::vector<ServerIndex>{1, 2})) << way;
+    const std::vector<SignatureShare> shares = {lie(site, other, 2, way), signed_by(site, 0, kSaid),
+                                                signed_by(site, 3, kSaid), lie(site, other, 2, way),
+                                                lie(site, other, 1, way)};
+    EXPECT_EQ(site.key->wrong_shares(kSaid, shares), (std::vector<ServerIndex>{1, 2})) << way;
   }
-  SignatureShare stranger = signed_by(site, 0, kMessage);
+  SignatureShare stranger = signed_by(site, 0, kSaid);
   for (const ServerIndex signer : {4u, 63u, 256u, UINT32_MAX}) {
     stranger.signer = signer;
-    EXPECT_EQ(site.key->wrong_shares(kMessage, std::vector<SignatureShare>{stranger}),
+    EXPECT_EQ(site.key->wrong_shares(kSaid, std::vector<SignatureShare>{stranger}),
               std::vector<ServerIndex>{signer});
   }
 }
@@ -207,11 +207,11 @@ TEST_P(SiteScheme, SixteenServersSignDespiteFiveLiars) {
   }
   for (ServerIndex i = 0; i < 16; ++i) {
     if (std::find(liars.begin(), liars.end(), i) == liars.end()) {
-      shares.push_back(signed_by(site, i, kMessage));
+      shares.push_back(signed_by(site, i, kSaid));
     }
   }
   EXPECT_FALSE(combine_to_valid(site, shares));
-  const std::vector<ServerIndex> wrong = site.key->wrong_shares(kMessage, shares);
+  const std::vector<ServerIndex> wrong = site.key->wrong_shares(kSaid, shares);
   EXPECT_EQ(wrong, liars);
   std::erase_if(shares, [&wrong](const SignatureShare& share) {
     return std::find(wrong.begin(), wrong.end(), share.signer) != wrong.end();
@@ -234,7 +234,7 @@ TEST_P(SiteScheme, EncodingsComeBack) {
     const auto share = decode_site_share(*key, i, site.shares[i]->encoded().view());
     ASSERT_TRUE(share.ok()) << share.error().message;
     EXPECT_EQ((*share)->encoded().view(), site.shares[i]->encoded().view());
-    EXPECT_EQ((*share)->share(kMessage), site.shares[i]->share(kMessage));
+    EXPECT_EQ((*share)->share(kSaid), site.shares[i]->share(kSaid));
     again.shares.push_back(*share);
   }
   EXPECT_TRUE(combine_to_valid(again, shares_of(site, {3, 1, 2})));
@@ -265,18 +265,18 @@ TEST_P(SiteScheme, CutAndPaddedBytesAreRefused) {
     EXPECT_FALSE(decode_site_share(site.key, 1, BytesView(share).substr(0, size)).ok()) << size;
   }
   EXPECT_FALSE(decode_site_share(site.key, 1, share + Bytes(1, '\0')).ok());
-  const Bytes signature = site.key->combine(kMessage, shares_of(site, {0, 1, 2})).value();
+  const Bytes signature = site.key->combine(kSaid, shares_of(site, {0, 1, 2})).value();
   for (std::size_t size = 0; size < signature.size(); ++size) {
-    EXPECT_FALSE(site.key->verify(kMessage, BytesView(signature).substr(0, size))) << size;
+    EXPECT_FALSE(site.key->verify(kSaid, BytesView(signature).substr(0, size))) << size;
   }
-  EXPECT_FALSE(site.key->verify(kMessage, signature + Bytes(1, '\0')));
-  EXPECT_FALSE(site.key->verify(kMessage, signature + signature));
+  EXPECT_FALSE(site.key->verify(kSaid, signature + Bytes(1, '\0')));
+  EXPECT_FALSE(site.key->verify(kSaid, signature + signature));
 }
 
 TEST_P(SiteScheme, FlippedBitsAreRefused) {
   const SiteKeyDeal site = make_site(GetParam(), 4, 3);
   const Bytes share(site.shares[1]->encoded().view());
-  const Bytes signature = site.key->combine(kMessage, shares_of(site, {0, 1, 2})).value();
+  const Bytes signature = site.key->combine(kSaid, shares_of(site, {0, 1, 2})).value();
   std::mt19937 random(1);
   for (int i = 0; i < 300; ++i) {
     const Bytes changed = flipped(site.key->encoded(), random);
@@ -286,10 +286,10 @@ TEST_P(SiteScheme, FlippedBitsAreRefused) {
       EXPECT_FALSE(decode_site_share(*key, 1, share).ok());
     }
     EXPECT_FALSE(decode_site_share(site.key, 1, flipped(share, random)).ok());
-    EXPECT_FALSE(site.key->verify(kMessage, flipped(signature, random)));
-    SignatureShare bad = signed_by(site, 1, kMessage);
+    EXPECT_FALSE(site.key->verify(kSaid, flipped(signature, random)));
+    SignatureShare bad = signed_by(site, 1, kSaid);
     bad.share = flipped(bad.share, random);
-    EXPECT_FALSE(site.key->verify_share(kMessage, bad));
+    EXPECT_FALSE(site.key->verify_share(kSaid, bad));
   }
 }
 
@@ -298,8 +298,8 @@ TEST_P(SiteScheme, BytesOfAnyKindNeverCrash) {
   EXPECT_TRUE(rc::check([&](const Bytes& bytes, const Bytes& proof) {
     RC_ASSERT(!decode_site_key(GetParam(), bytes).ok());
     RC_ASSERT(!decode_site_share(site.key, 0, bytes).ok());
-    RC_ASSERT(!site.key->verify(kMessage, bytes));
-    RC_ASSERT(!site.key->verify_share(kMessage, {0, bytes, proof}));
+    RC_ASSERT(!site.key->verify(kSaid, bytes));
+    RC_ASSERT(!site.key->verify_share(kSaid, {0, bytes, proof}));
   }));
 }
 
@@ -319,9 +319,9 @@ TEST(SiteSchemes, PlainKeysGoTheSameWay) {
   for (ServerIndex i = 0; i < 3; ++i) {
     const auto share = decode_site_share(key, i, site.shares[i]->encoded().view());
     ASSERT_TRUE(share.ok());
-    const std::vector<SignatureShare> one = {{i, (*share)->share(kMessage), {}}};
-    EXPECT_TRUE(key->verify(kMessage, key->combine(kMessage, one).value()));
-    EXPECT_TRUE(key->wrong_shares(kMessage, one).empty());
+    const std::vector<SignatureShare> one = {{i, (*share)->share(kSaid), {}}};
+    EXPECT_TRUE(key->verify(kSaid, key->combine(kSaid, one).value()));
+    EXPECT_TRUE(key->wrong_shares(kSaid, one).empty());
   }
   EXPECT_FALSE(decode_site_share(key, 0, other.shares[0]->encoded().view()).ok());
 }

@@ -5,6 +5,8 @@ steward_library(hierarchy
   DEPS steward_common steward_crypto steward_wire steward_agreement HEADERS wire JOINED)
 add_library(steward_hierarchy_testing STATIC testing/sites.cc)
 target_link_libraries(steward_hierarchy_testing PUBLIC steward_hierarchy GTest::gtest)
+steward_headers(steward_hierarchy_testing wire_test)
+steward_cold(steward_hierarchy_testing)
 steward_test(hierarchy
   SOURCES context_test.cc core_test.cc decode_test.cc given_outside_test.cc history_test.cc liars_test.cc
     swarm_test.cc time_outs_test.cc

@@ -11,14 +11,14 @@
 namespace steward::net {
 namespace {
 
-using ErrorCode = boost::system::error_code;
+using SocketError = boost::system::error_code;
 
 constexpr std::size_t kWriteBytes = 64 << 10;  // frames are gathered up to this
 // Of a side that asks and does not read; others leave a few waiting.
 constexpr std::size_t kMaxQueuedWords = 100;
 constexpr std::size_t kMaxLaterWordBytes = 256;
 
-std::string describe(const ErrorCode& error) {
+std::string describe(const SocketError& error) {
   if (error == asio::error::eof || error == asio::ssl::error::stream_truncated) {
     return "the other side closed the connection";
   }
@@ -26,7 +26,7 @@ std::string describe(const ErrorCode& error) {
 }
 
 std::string describe(const tcp::socket& socket) {
-  ErrorCode failed;
+  SocketError failed;
   const auto endpoint = socket.remote_endpoint(failed);
   if (failed) return "an address already gone";
   return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
@@ -64,17 +64,17 @@ void Connection::start(Owner& owner, Duration limit) {
   remote_ = describe(stream_.next_layer());
   configure(stream_.next_layer());
   deadline_.expires_after(limit);
-  deadline_.async_wait([weak = weak_from_this()](const ErrorCode& error) {
+  deadline_.async_wait([weak = weak_from_this()](const SocketError& error) {
     const auto self = weak.lock();
     if (self && !error && !self->ready_) self->fail("no handshake within the time limit");
   });
   const auto side = context_->role() == TlsRole::kServer ? asio::ssl::stream_base::server
                                                          : asio::ssl::stream_base::client;
   stream_.async_handshake(
-      side, [self = shared_from_this()](const ErrorCode& error) { self->on_handshake(error); });
+      side, [self = shared_from_this()](const SocketError& error) { self->on_handshake(error); });
 }
 
-void Connection::on_handshake(const ErrorCode& error) {
+void Connection::on_handshake(const SocketError& error) {
   if (closed_) return;
   if (error && SSL_get_verify_result(stream_.native_handle()) != X509_V_OK) {
     return fail("the key of the other side is not one that belongs there");
@@ -97,12 +97,12 @@ void Connection::become_ready() {
 
 void Connection::read() {
   stream_.async_read_some(asio::buffer(read_buffer_),
-                          [self = shared_from_this()](const ErrorCode& error, std::size_t bytes) {
+                          [self = shared_from_this()](const SocketError& error, std::size_t bytes) {
                             self->on_read(error, bytes);
                           });
 }
 
-void Connection::on_read(const ErrorCode& error, std::size_t bytes) {
+void Connection::on_read(const SocketError& error, std::size_t bytes) {
   count_traffic();
   if (closed_) return;
   if (error && ready_) return fail(describe(error));
@@ -170,12 +170,12 @@ void Connection::flush() {
   } while (!queue_.empty() && write_buffer_.size() + queue_.front()->size() <= kWriteBytes);
   renewal_.before_write(stream_.native_handle());
   asio::async_write(stream_, asio::buffer(write_buffer_),
-                    [self = shared_from_this()](const ErrorCode& error, std::size_t /*bytes*/) {
+                    [self = shared_from_this()](const SocketError& error, std::size_t /*bytes*/) {
                       self->on_write(error);
                     });
 }
 
-void Connection::on_write(const ErrorCode& error) {
+void Connection::on_write(const SocketError& error) {
   count_traffic();
   if (closed_) return;
   if (error) return fail(describe(error));
@@ -204,7 +204,7 @@ void Connection::fail(const std::string& reason) {
 void Connection::close() {
   if (std::exchange(closed_, true)) return;
   deadline_.cancel();
-  ErrorCode ignored;
+  SocketError ignored;
   stream_.next_layer().close(ignored);
   queue_.clear();
 }

@@ -5,7 +5,7 @@
 
 namespace steward::net {
 
-using ErrorCode = boost::system::error_code;
+using SocketError = boost::system::error_code;
 
 Dialer::Dialer(asio::io_context& context, Target target, std::shared_ptr<const TlsContext> tls,
                Duration limit, std::shared_ptr<Traffic> traffic, Owner& owner)
@@ -22,7 +22,7 @@ void Dialer::stop() {
   stopped_ = true;
   timer_.cancel();
   resolver_.cancel();
-  ErrorCode ignored;
+  SocketError ignored;
   socket_.close(ignored);
   if (connection_) connection_->close();
   connection_.reset();
@@ -31,32 +31,32 @@ void Dialer::stop() {
 void Dialer::dial() {
   timed_out_ = false;
   timer_.expires_after(limit_);
-  timer_.async_wait([weak = weak_from_this()](const ErrorCode& error) {
+  timer_.async_wait([weak = weak_from_this()](const SocketError& error) {
     const auto self = weak.lock();
     if (!self || error || self->stopped_) return;
     self->timed_out_ = true;  // what is pending ends with an error now
     self->resolver_.cancel();
-    ErrorCode ignored;
+    SocketError ignored;
     self->socket_.close(ignored);
   });
   resolver_.async_resolve(target_.host, std::to_string(target_.port),
                           tcp::resolver::numeric_service,
-                          [self = shared_from_this()](const ErrorCode& error, const auto& found) {
+                          [self = shared_from_this()](const SocketError& error, const auto& found) {
                             self->on_resolved(error, found);
                           });
 }
 
-void Dialer::on_resolved(const ErrorCode& error, const tcp::resolver::results_type& found) {
+void Dialer::on_resolved(const SocketError& error, const tcp::resolver::results_type& found) {
   if (stopped_) return;
   if (timed_out_) return attempt_failed("looking up the host name took too long");
   if (error) return attempt_failed("the host name is not known: " + error.message());
   asio::async_connect(socket_, found,
-                      [self = shared_from_this()](const ErrorCode& failed, const tcp::endpoint&) {
+                      [self = shared_from_this()](const SocketError& failed, const tcp::endpoint&) {
                         self->on_reached(failed);
                       });
 }
 
-void Dialer::on_reached(const ErrorCode& error) {
+void Dialer::on_reached(const SocketError& error) {
   if (stopped_) return;
   if (timed_out_) return attempt_failed("the host does not answer");
   if (error) return attempt_failed(error.message());
@@ -91,7 +91,7 @@ void Dialer::attempt_failed(const std::string& reason) {
 void Dialer::again() {
   timer_.expires_after(backoff_);
   backoff_ = std::min(2 * backoff_, kLastBackoff);
-  timer_.async_wait([weak = weak_from_this()](const ErrorCode& error) {
+  timer_.async_wait([weak = weak_from_this()](const SocketError& error) {
     const auto self = weak.lock();
     if (self && !error && !self->stopped_) self->dial();
   });

@@ -11,7 +11,7 @@ namespace steward::replica {
 namespace {
 
 // Updates for the representative are gathered for so long while others are on their way.
-constexpr Duration kForwardDelay = 2ms;
+constexpr Duration kGatherFor = 2ms;
 // Ticks of the watch in T0: what has waited for more than one is late.
 constexpr int kWatchPart = 2;
 // Of what is late others are told so much at a time, and one update in any case: enough for their
@@ -73,7 +73,7 @@ void StewardServer::flush_forward() {
   const std::vector<Bytes> updates = std::exchange(to_forward_, {});
   if (leader != self_) send_updates({leader}, updates);
   forward_timer_ = true;
-  set_timer(timer_id(TimerClass::kForward), kForwardDelay);
+  set_timer(timer_id(TimerClass::kForward), kGatherFor);
 }
 
 void StewardServer::send_updates(const std::vector<ServerId>& to,

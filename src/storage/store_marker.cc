@@ -11,7 +11,7 @@ constexpr BytesView kMagic = "steward store ";  // then the format, and the end 
 constexpr std::size_t kSlotBytes = 36;
 constexpr std::size_t kSlotDistance = 4096;  // no sector holds part of both
 constexpr std::uint64_t kSlots = 2;
-constexpr std::uint64_t kMaxBytes = 2 * kSlotDistance;
+constexpr std::uint64_t kMaxMarkerBytes = 2 * kSlotDistance;
 
 Bytes encode(const StoreMarker::Content& content) {
   Bytes slot(kMagic);
@@ -57,7 +57,7 @@ rocksdb::Status StoreMarker::read(rocksdb::Env& env, const std::string& file, Co
   bool is_directory = false;
   std::uint64_t size = 0;
   if (env.IsDirectory(file, &is_directory).ok() && is_directory) return somebody_elses(file);
-  if (env.GetFileSize(file, &size).ok() && size > kMaxBytes) return somebody_elses(file);
+  if (env.GetFileSize(file, &size).ok() && size > kMaxMarkerBytes) return somebody_elses(file);
   std::string bytes;
   if (const auto done = rocksdb::ReadFileToString(&env, file, &bytes); !done.ok()) return done;
   std::optional<Content> found;

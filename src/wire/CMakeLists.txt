@@ -14,4 +14,4 @@ add_custom_command(
   VERBATIM)
 target_sources(steward_wire PRIVATE ${description}.cc)
 
-steward_test(wire SOURCES batch_test.cc schema_test.cc DEPS steward_wire)
+steward_test(wire SOURCES batch_test.cc schema_test.cc DEPS steward_wire HEADERS wire JOINED)

@@ -2,6 +2,7 @@
 add_executable(lying_server lying_server.cc)
 target_link_libraries(lying_server PRIVATE steward_options steward_cli_server steward_service
   CLI11::CLI11)
+steward_test_code(lying_server wire)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)

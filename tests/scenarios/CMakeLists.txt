@@ -7,3 +7,5 @@ steward_test(scenarios
     stored_format_test.cc swarm_test.cc too_many_liars_test.cc transfer_test.cc wide_views_test.cc
   DEPS steward_sim HEADERS wire JOINED)
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
+# The simulator, in which the time goes, gets its copies of templates from here.
+steward_cold(scenarios_test)
