@@ -219,6 +219,7 @@ struct Progress {
   Sequence committed = 0;  // contiguous, all handed to the host
   Sequence stable = 0;     // last stable checkpoint
   std::size_t slots = 0;   // sequences held in memory
+  Sequence bound = 0;      // up to here the installed view says what is proposed
 };
 
 class Core {

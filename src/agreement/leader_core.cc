@@ -367,6 +367,9 @@ void LeaderCore::on_committed(const Message& message, Actions& actions) {
   if (!admit_window(ballot->sequence, message.from)) return;
   const Slot* slot = log_.find(ballot->sequence);
   if (ballot->sequence <= log_.committed() || (slot && slot->chosen)) return reject("stale");
+  // Only where more lie than are tolerated. Records of both could not be opened again.
+  const bool prepared = slot && slot->prepared && slot->prepared->view == ballot->view;
+  if (prepared && slot->prepared->digest != ballot->digest) return reject("two certificates");
   const bool passed_over =
       slot != nullptr && slot->proposal && slot->proposal->batch->digest != ballot->digest;
   if (passed_over) actions.released.push_back(slot->proposal->batch);
@@ -427,8 +430,8 @@ void LeaderCore::ask_missed(Actions& actions) {
 // --- looking in from outside
 
 Progress LeaderCore::progress() const {
-  return {view_,         !installed_,        new_view_.view, leader(), log_.committed(),
-          log_.stable(), log_.slots().size()};
+  return {view_,         !installed_,         new_view_.view, leader(), log_.committed(),
+          log_.stable(), log_.slots().size(), plan_.last};
 }
 
 void LeaderCore::check_invariants() const {
@@ -459,6 +462,7 @@ Bytes LeaderCore::save() const {
   append_u32(out, static_cast<std::uint32_t>(missed_.size()));
   for (const PeerId peer : missed_) append_u32(out, peer);
   encode_more(out);
+  encode_memory(out);
   return out;
 }
 
@@ -478,7 +482,7 @@ bool LeaderCore::restore(BytesView saved) {
   }
   missed_.clear();
   for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) missed_.insert(in.u32());
-  return decode_more(in) && in.at_end();
+  return decode_more(in) && decode_memory(in);
 }
 
 }  // namespace steward::agreement

@@ -143,6 +143,8 @@ class LeaderCore : public Core {
   void hear_births(const std::map<PeerId, Birth>& births);
   bool refused_by_others(PeerId peer, const wire::ViewChange& body) const;
   bool lost_memory_once(PeerId peer) const;
+  void encode_memory(Bytes& out) const;
+  bool decode_memory(Reader& in);
   bool in_hand(const Slot& slot) const;
   bool unfinished() const;
   bool ticks() const;

@@ -14,6 +14,25 @@ bool predates(PeerId peer, const wire::ViewChange& body, const std::map<PeerId, 
          body.view() > born->second.view;
 }
 
+void encode_births(const std::map<PeerId, Birth>& births, Bytes& out) {
+  append_u32(out, static_cast<std::uint32_t>(births.size()));
+  for (const auto& [peer, birth] : births) {
+    append_u32(out, peer);
+    append_u64(out, birth.since);
+    append_u64(out, birth.view);
+    append_framed(out, birth.said);
+  }
+}
+
+std::map<PeerId, Birth> decode_births(Reader& in) {
+  std::map<PeerId, Birth> births;
+  for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    const PeerId peer = in.u32();
+    births[peer] = {in.u64(), in.u64(), Bytes(in.framed())};
+  }
+  return births;
+}
+
 }  // namespace
 
 void LeaderCore::repeat_votes(Actions& actions) {
@@ -44,6 +63,7 @@ void LeaderCore::lose_memory(std::uint64_t since) {
   voting_ = false;
   since_ = since;
   born_.erase(options_.self);
+  impatient_until_.reset();
   if (installed_) return;
   view_ = new_view_.view;
   installed_ = true;
@@ -130,6 +150,24 @@ void LeaderCore::add_births(wire::ViewChange& out) const {
     const auto born = born_.find(peer);
     out.add_known(born == born_.end() ? 0 : born->second.since);
   }
+}
+
+// Comes last, and is nothing where nobody ever forgot: so the first release saved its cores.
+void LeaderCore::encode_memory(Bytes& out) const {
+  if (voting_ && since_ == 0 && born_.empty() && heard_births_.empty()) return;
+  append_u8(out, voting_ ? 1 : 0);
+  append_u64(out, since_);
+  encode_births(born_, out);
+  encode_births(heard_births_, out);
+}
+
+bool LeaderCore::decode_memory(Reader& in) {
+  const bool any = !in.at_end();
+  voting_ = !any || in.u8() == 1;
+  since_ = any ? in.u64() : 0;
+  born_ = any ? decode_births(in) : std::map<PeerId, Birth>();
+  heard_births_ = any ? decode_births(in) : std::map<PeerId, Birth>();
+  return in.ok() && in.at_end();
 }
 
 }  // namespace steward::agreement

@@ -8,6 +8,7 @@
 
 #include "cli/reach.h"
 #include "wire/offence.h"
+#include "wire/site_silence.h"
 
 namespace steward::cli {
 namespace {
@@ -256,6 +257,10 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
           one.servers.size() - absent.size() < quorum ? "" : " that vote, sign and hear each other",
           after));
       continue;
+    }
+    if (const auto silence = site_silence(config, statuses, site); silence != wire::SITE_VOTES) {
+      problems.push_back(
+          fmt::format("site {} does not vote: it {}", one.name, wire::to_string(silence)));
     }
     if (!leader_lives(config, statuses, site)) {
       problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));

@@ -89,6 +89,19 @@ TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
   EXPECT_NE(health.can_lose.find("1 whole site"), std::string::npos);
 }
 
+TEST(Health, ASiteThatHasForgottenIsALostOne) {
+  Statuses statuses = all_well(cluster());
+  statuses.at({1, 0}).set_site_silence(wire::SITE_LEARNS);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty()) << "one may lie";
+  statuses.at({1, 1}).set_site_silence(wire::SITE_LEARNS);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_TRUE(health.problems[0].starts_with("site b does not vote: it has forgotten"));
+  std::erase_if(statuses, [](const auto& one) { return one.first.site == 2; });
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+}
+
 TEST(Health, TwoSitesShortOfAQuorumAreTooMany) {
   Statuses statuses = all_well(cluster());
   for (SiteId site = 1; site < 3; ++site) {

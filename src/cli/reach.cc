@@ -99,7 +99,8 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
     able_.push_back(largest_group(config.sites[site].quorums(), working, [&](auto one, auto other) {
       return hear_each_other({site, one}, {site, other});
     }));
-    if (!able_.back().empty()) able_sites.insert(site);
+    const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES;
+    if (votes && !able_.back().empty()) able_sites.insert(site);
   }
   able_sites_ = largest_group(config.quorums(), able_sites, [this](auto one, auto other) {
     return sites_hear_each_other(one, other);

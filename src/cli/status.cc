@@ -11,6 +11,7 @@
 #include "common/bytes.h"
 #include "net/link_word.h"
 #include "wire/offence.h"
+#include "wire/site_silence.h"
 
 namespace steward::cli {
 namespace {
@@ -48,6 +49,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"local_leader", status.local_leader()},
                         {"local_changing", status.local_changing()},
                         {"silent", status.silent()},
+                        {"site_silent", wire::to_string(status.site_silence())},
                         {"local_committed", status.local_committed()},
                         {"local_stable", status.local_stable()},
                         {"wide_view", status.wide_view()},

@@ -43,4 +43,15 @@ std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, con
   return reached_by(std::move(numbers), config.quorums().one_correct());
 }
 
+wire::SiteSilence site_silence(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
+  for (const wire::SiteSilence silence : {wire::SITE_LEARNS, wire::SITE_ASKS}) {
+    const auto says = [&](const auto& one) {
+      return one.first.site == site && one.second.site_silence() == silence;
+    };
+    const auto servers = std::count_if(statuses.begin(), statuses.end(), says);
+    if (servers >= config.sites[site].quorums().one_correct()) return silence;
+  }
+  return wire::SITE_VOTES;
+}
+
 }  // namespace steward::cli

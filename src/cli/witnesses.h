@@ -26,4 +26,7 @@ std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, Sit
 // The same of the cluster, by the word of its sites.
 std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, const Number& number);
 
+// Why a site does not vote, by the word of servers of it that include a correct one.
+wire::SiteSilence site_silence(const ClusterConfig& config, const Statuses& statuses, SiteId site);
+
 }  // namespace steward::cli

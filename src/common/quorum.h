@@ -1,6 +1,7 @@
 // All quorum arithmetic (SPEC 0). Never a literal 2f+1 elsewhere.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 namespace steward {
@@ -16,6 +17,18 @@ struct Quorums {
   }
   // At least one correct peer among so many.
   constexpr std::uint32_t one_correct() const { return byzantine ? faults + 1 : 1; }
+  // So many others that `shared` of them are of any quorum that a peer was part of.
+  constexpr std::uint32_t others_sharing(std::uint32_t shared) const {
+    return std::min(std::max(peers - quorum() + shared, quorum() - 1), peers - 1);
+  }
+  // So many others that a correct one shared any quorum with a peer that has forgotten. That one
+  // is itself among the faulty, so faults - 1 others may lie.
+  constexpr std::uint32_t witnesses() const {
+    return others_sharing(byzantine ? std::max(faults, 1U) : 1);
+  }
+  // So many others that one would know if a peer had forgotten anything. Who has forgotten at the
+  // same time misleads like a liar.
+  constexpr std::uint32_t knowers() const { return others_sharing(std::max(faults, 1U)); }
   // Enough peers for the faults?
   constexpr bool sound() const {
     return byzantine ? peers >= 3 * faults + 1 : peers >= 2 * faults + 1;

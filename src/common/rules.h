@@ -13,6 +13,7 @@ namespace steward {
 //   1  - pages of the Accountability Graph follow from the order of updates alone
 //      - a site waits for no update whose session has expired
 //      - a complaint about a deal, when key shares are renewed, is about that deal alone
+//   2  - a site whose servers all start anew asks the others whether it has forgotten anything
 inline constexpr std::uint32_t kNewestRules = 2;
 
 }  // namespace steward

@@ -100,6 +100,8 @@ void CommonServer::handle(TimerFired input) {
     case TimerClass::kRefresh:
     case TimerClass::kWatch:
     case TimerClass::kLate:
+    case TimerClass::kDoubt:
+    case TimerClass::kGreeting:
       break;
   }
   fired(timer_class, number);

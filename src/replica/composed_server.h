@@ -1,10 +1,11 @@
 // The server of the composed architecture: an agreement protocol among the servers of each site
-// makes it one logical machine, and another one runs among these. In nine files: server.cc
+// makes it one logical machine, and another one runs among these. In ten files: server.cc
 // composes and dispatches, server_ordering.cc orders and executes events of the site,
 // server_views.cc watches who leads it, server_lives.cc keeps it from voting while it may have
 // forgotten something, server_keys.cc renews the key share, server_wide.cc sees to updates that are
 // for another site, server_clients.cc deals with clients, server_transfer.cc installs snapshots,
-// server_state.cc takes the state of other sites.
+// server_state.cc takes the state of other sites, server_start.cc has the site ask whether all of
+// it has forgotten.
 #pragma once
 
 #include <deque>
@@ -77,6 +78,8 @@ class ComposedServer final : public CommonServer {
   void start_signing(const site::LmOutputs::Signing& signing);
   void arm_lm_timer(const site::LmTimerArm& arm);
   void on_lm_timer(site::LmTimerId timer);
+  void say_expired(const wire::TimerExpired& expired);
+  void repeat_ack(ServerId to);
   void pump(SiteId site);
   void propose();
   void take_checkpoint(Sequence local);
@@ -91,6 +94,21 @@ class ComposedServer final : public CommonServer {
   void stamp();
   void follow_awaited();
   void on_idle_timer() override;
+
+  // --- may its site? (server_start.cc)
+  bool doubts() const;
+  void follow_start();
+  void on_doubt(ServerId from, const wire::Doubt& in);
+  void assure(ServerIndex server, std::uint64_t nonce);
+  void on_sure(ServerId from, const wire::Sure& in);
+  bool waits_for_start(ServerId from, const LocalAgreement& in);
+  bool greets(SiteId site) const;
+  void follow_greetings();
+  void on_greeting_timer();
+  bool hear_greeting(ServerId from, const wire::SiteData& data);
+  bool answer_waits() const;
+  bool may_read() const;
+  wire::SiteSilence site_silence() const;
 
   // --- the key share (server_keys.cc)
   void follow_refresh();
@@ -123,6 +141,7 @@ class ComposedServer final : public CommonServer {
   void resume_stalled();
   void await_checkpoint();
   void store_installed(Sequence local);
+  void store_wide_state();
   // Is this server behind its site, so that what waits here may have been executed?
   bool lags() const { return snapshots_.fetching() || !stalled_.empty(); }
 
@@ -156,8 +175,22 @@ class ComposedServer final : public CommonServer {
 
   Sequence proposed_ = 0;  // highest local sequence proposed by this server
 
+  struct Start {
+    bool sure = false;
+    bool doubted_at_once = false;   // and not only since the rules were raised under it
+    std::set<SiteId> asking_sites;  // that follow rules by which sites ask
+    std::set<ServerIndex> assured_by;
+    std::map<ServerIndex, std::uint64_t> doubters;    // their nonces, until this server is sure
+    std::map<ServerIndex, LocalAgreement> proposals;  // the last of each, until then
+    bool timer = false;
+    bool said = false;  // that it has started, since that timer was set
+    bool greeting_timer = false;
+    std::uint32_t greetings = 0;
+  } start_;
+
   std::deque<agreement::Commit> stalled_;  // from where a state comes in that is not here yet
   Sequence followed_state_ = 0;            // which one the machine wants; 0: none
+  Sequence others_lagged_ = 0;             // where this site stood when another one last seemed to
   std::uint64_t state_said_ = 0;           // for which generation that it is here
 
   // What the core was told of work, and the last view it was seen in.

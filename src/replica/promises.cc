@@ -59,6 +59,8 @@ bool binds(const wire::Introduction& body) {
     case wire::Introduction::kAnswer:
       return true;
     case wire::Introduction::kAwaited:
+    case wire::Introduction::kDoubt:
+    case wire::Introduction::kSure:
     case wire::Introduction::MESSAGE_NOT_SET:
       return false;
   }

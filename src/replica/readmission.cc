@@ -45,12 +45,6 @@ bool bears(const wire::Life& life, const wire::Life& known) {
   return life.view_bound() > known.view_bound();
 }
 
-// So many others that `shared` of them are of any quorum that a server was part of.
-std::uint32_t others_sharing(const Quorums& quorums, std::uint32_t shared) {
-  const std::uint32_t enough = quorums.peers - quorums.quorum() + shared;
-  return std::min(std::max(enough, quorums.quorum() - 1), quorums.peers - 1);
-}
-
 }  // namespace
 
 const char* to_string(Readmission::State state) {
@@ -107,18 +101,14 @@ std::map<ServerIndex, agreement::Birth> Readmission::births() const {
   return births;
 }
 
-// Under lies faults - 1 others may lie, as this server is itself one of the faulty.
-std::uint32_t Readmission::witnesses() const {
-  const Quorums& quorums = options_.quorums;
-  return others_sharing(quorums, quorums.byzantine ? std::max(quorums.faults, 1U) : 1);
-}
+std::uint32_t Readmission::witnesses() const { return options_.quorums.witnesses(); }
 
-// Who has forgotten at the same time misleads like a liar. Of a new server all that have answered
-// it have its life on record, and as many have to answer again.
+// Of a new server all that have answered it have its life on record, and as many have to answer
+// again.
 std::uint32_t Readmission::knowers() const {
   const Quorums& quorums = options_.quorums;
   if (own_.fresh()) return Quorums{quorums.peers, quorums.faults, true}.quorum() - 1;
-  return others_sharing(quorums, std::max(quorums.faults, 1U));
+  return quorums.knowers();
 }
 
 std::map<ServerIndex, wire::Life> Readmission::take_dirty() {

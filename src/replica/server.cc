@@ -51,7 +51,7 @@ ComposedServer::ComposedServer(Options options)
       machine_(config_, domain_, self_.site, keys_->sites[self_.site].site, execution_),
       proposals_(false, site_.servers.size(), evidence_, *this),
       site_proposals_(true, config_.sites.size(), evidence_, *this),
-      queue_(queue_limits(config_)),
+      queue_(queue_limits(config_), self_.site),
       keeper_(self_.server, std::move(options.share)),
       forwarder_(config_, self_) {
   queue_.hold_back_unless([this](const wire::SiteData& data) { return is_ready(data); });
@@ -79,6 +79,8 @@ void ComposedServer::resume() {
     step_core(agreement::CheckpointTaken{newest->first, newest->second});
   }
   resume_from_state();
+  others_lagged_ = execution_.executed();
+  start_.doubted_at_once = doubts();
 }
 
 void ComposedServer::hear(FromServer input) {
@@ -116,6 +118,10 @@ void ComposedServer::fired(TimerClass timer_class, std::uint64_t number) {
   } else if (timer_class == TimerClass::kLate) {
     late_timer_ = false;
     watch_forwarded();
+  } else if (timer_class == TimerClass::kDoubt) {
+    start_.timer = false;
+  } else if (timer_class == TimerClass::kGreeting) {
+    on_greeting_timer();
   } else {
     STEWARD_CHECK(timer_class == TimerClass::kWatch);  // else a timer nobody set
     watch_timer_ = false;
@@ -127,6 +133,8 @@ void ComposedServer::settle() {
   Readmission::Actions readmission;
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
+  follow_start();
+  follow_greetings();
   follow_view();
   follow_leader_site();
   follow_awaited();
@@ -149,6 +157,7 @@ wire::StatusReply ComposedServer::status() {
   reply.set_wide_view(machine_.wide().view);
   reply.set_wide_changing(machine_.wide().changing);
   reply.set_leader_site(machine_.leader_site());
+  reply.set_site_silence(site_silence());
   reply.set_queued_events(queue_.size() + machine_.pending_updates().size());
   reply.set_updates_wait(updates_wait());
   for (const auto& [site, link] : machine_.links()) {

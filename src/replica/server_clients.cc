@@ -78,6 +78,7 @@ bool ComposedServer::updates_wait() const {
 // --- reads
 
 void ComposedServer::on(ConnectionId connection, const wire::Query& in) {
+  if (!may_read()) return reject("read: the site may have forgotten");
   answers_.read(connection, in);
 }
 

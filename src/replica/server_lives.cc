@@ -30,6 +30,8 @@ Readmission::Standing ComposedServer::standing() const {
 }
 
 void ComposedServer::on(ServerId from, const Introduced& in) {
+  if (in.body.has_doubt()) return on_doubt(from, in.body.doubt());
+  if (in.body.has_sure()) return on_sure(from, in.body.sure());
   if (in.body.has_awaited()) {
     const agreement::Progress now = core_->progress();
     return awaited_.ask(from, in.body.awaited().sequence(), now.stable, now.committed);

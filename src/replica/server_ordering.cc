@@ -39,6 +39,7 @@ void ComposedServer::on(ServerId from, const LocalAgreement& in) {
     proposals_.heard(
         from, message.body, [&] { return message.header; }, core_->progress());
   }
+  if (waits_for_start(from, in)) return;
   step_core(agreement::Received{in.message});
 }
 
@@ -86,7 +87,8 @@ void ComposedServer::propose() {
   while (core_->can_propose() && !queue_.empty()) {
     const bool idle = proposed_ <= core_->progress().committed;
     if (!idle && queue_.bytes() < config_.ordering.max_batch_bytes / kFullEnough) return;
-    std::vector<Bytes> items = queue_.take();
+    std::vector<Bytes> items = queue_.take_timeouts(site::kStartTimer);
+    if (items.empty() && !doubts()) items = queue_.take();
     if (items.empty()) break;
     proposed_ = std::max(proposed_, core_->progress().committed) + 1;
     out_.marks.push_back({Mark::Kind::kOrderingStarted, proposed_});
@@ -132,6 +134,7 @@ void ComposedServer::take_checkpoint(Sequence local) {
   execution_.flush();
   const crypto::Digest digest = snapshots_.pages().root();
   snapshots_.keep(local, digest, replaying_);
+  store_wide_state();
   step_core(agreement::CheckpointTaken{local, digest});
 }
 
@@ -148,7 +151,11 @@ void ComposedServer::apply(const site::LmOutputs& outputs) {
     queue_.forget_site_data(site, link.next_in(), link.last_ack_number());
   }
   for (const Bytes& event : outputs.refreshes) queue_.forget_refresh(event);
+  for (const SiteId site : outputs.not_taken) {
+    queue_.rewind(site, machine_.links().at(site).next_in());
+  }
   if (replaying_) return;
+  if (outputs.started.contains({self_.server, nonce_})) start_.sure = true;
   if (!outputs.refreshes.empty() || !outputs.timeouts.empty()) follow_refresh();
   for (const site::LmTimerArm& arm : outputs.timers) arm_lm_timer(arm);
   if (outputs.signing) start_signing(*outputs.signing);
@@ -184,15 +191,19 @@ void ComposedServer::on_lm_timer(site::LmTimerId timer) {
   wire::TimerExpired expired;
   expired.set_timer(timer);
   expired.set_generation(it->second);
+  if (timer != site::kPatienceTimer || !answer_waits()) say_expired(expired);
+  set_timer(timer_id(TimerClass::kLogicalMachine, timer), kRepeatExpiry);
+}
+
+void ComposedServer::say_expired(const wire::TimerExpired& expired) {
   Outgoing outgoing;
   outgoing.to = others();
   outgoing.to_self = true;
   outgoing.sign = true;
-  outgoing.promise = is_of_state(timer);  // that it is durable here
+  outgoing.promise = is_of_state(expired.timer());  // that it is durable here
   outgoing.kind = wire::KIND_TIMER_EXPIRED;
   outgoing.body = expired.SerializeAsString();
   out_.sends.push_back(std::move(outgoing));
-  set_timer(timer_id(TimerClass::kLogicalMachine, timer), kRepeatExpiry);
 }
 
 void ComposedServer::on(ServerId from, const ExpiredTimer& in) {
@@ -258,6 +269,12 @@ void ComposedServer::on(ServerId from, const wire::ShareRequest& in) {
   apply(std::move(actions));
 }
 
+void ComposedServer::repeat_ack(ServerId to) {
+  site::blink::ForwarderActions actions;
+  forwarder_.repeat_ack(to, machine_, signing_, actions);
+  apply(std::move(actions));
+}
+
 void ComposedServer::pump(SiteId site) {
   site::blink::ForwarderActions actions;
   forwarder_.pump(site, machine_, signing_, actions);
@@ -280,14 +297,14 @@ void ComposedServer::apply(site::blink::ForwarderActions actions) {
 void ComposedServer::on(ServerId from, const SiteDataReceived& in) {
   // The peer of a virtual link spreads what it receives in its site.
   if (from.site != self_.site) send(others(), wire::KIND_SITE_DATA, *in.data);
+  if (!hear_greeting(from, *in.data)) return reject("site data: before this site has started");
   const SiteId site = in.data->site();
   const site::blink::Link& link = machine_.links().at(site);
   const auto [first, last] = site::link_range(*in.data);
   if (last != 0 && last < link.next_in()) {
     reject("site data: repeated");
-    site::blink::ForwarderActions actions;
-    if (from.site == site) forwarder_.repeat_ack(from, machine_, signing_, actions);
-    return apply(std::move(actions));
+    if (from.site == site) repeat_ack(from);
+    return;
   }
   watch_proposals(*in.data);
   queue_.add_site_data(in.data);

@@ -79,6 +79,21 @@ void ComposedServer::store_installed(Sequence local) {
   snapshots_.pages().apply(changes, 0);
   execution_.flush();
   snapshots_.store_installed(local, snapshots_.pages().root());
+  store_wide_state();
+}
+
+// It may double what a checkpoint writes, so only while another site may need it.
+void ComposedServer::store_wide_state() {
+  constexpr Sequence kIntervalsAfterwards = 8;
+  const Sequence executed = execution_.executed();
+  for (const auto& [site, link] : machine_.links()) {
+    const bool away = link.failures() > 0 || link.silent() || machine_.memory().closed(site);
+    if (away || replaying_) others_lagged_ = executed;
+  }
+  const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  const bool needed = machine_.memory().starts() > 0 &&
+                      executed <= others_lagged_ + kIntervalsAfterwards * interval;
+  snapshots_.store_wide(needed ? executed / interval * interval : 0);
 }
 
 }  // namespace steward::replica

@@ -217,7 +217,9 @@ const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},
 
 const std::map<int, bool> kIntroductionBinds = {{wire::Introduction::kHello, true},
                                                 {wire::Introduction::kAnswer, true},
-                                                {wire::Introduction::kAwaited, false}};
+                                                {wire::Introduction::kAwaited, false},
+                                                {wire::Introduction::kDoubt, false},
+                                                {wire::Introduction::kSure, false}};
 
 using Hierarchy = wire::hierarchy::ServerMessage;
 const std::map<int, bool> kHierarchyBinds = {

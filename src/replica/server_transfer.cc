@@ -15,7 +15,10 @@ bool ComposedServer::load_snapshot(layout::Stored& stored) {
   return true;
 }
 
-void ComposedServer::on(ServerId from, const wire::StateRequest& in) { snapshots_.on(from, in); }
+void ComposedServer::on(ServerId from, const wire::StateRequest& in) {
+  if (in.wide()) others_lagged_ = execution_.executed();
+  snapshots_.on(from, in);
+}
 
 void ComposedServer::on(ServerId from, const wire::StateAnswer& in) {
   apply(snapshots_.on(from, in));
@@ -46,6 +49,7 @@ void ComposedServer::install(StateFetch::Snapshot snapshot) {
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
   STEWARD_CHECK(digest.has_value());
   snapshots_.installed(sequence, *digest);
+  store_wide_state();
   for (const auto& [timer, generation] : lm_timers_) {
     out_.timers.push_back({timer_id(TimerClass::kLogicalMachine, timer), std::nullopt});
   }

@@ -58,6 +58,9 @@ bool Snapshots::open(layout::Stored& stored) {
   own_.resume(std::move(fetched));
   if (stored.snapshot == 0) return true;
   pages_.load(std::move(stored.pages));
+  if (auto state = stored_wide_.open(stored, pages_.pages())) {
+    wide_.keep(stored_wide_.sequence(), std::move(*state));
+  }
   return pages_.root() == stored.snapshot_digest;
 }
 
@@ -86,6 +89,12 @@ void Snapshots::keep(Sequence sequence, const crypto::Digest& digest, bool repla
   own_.keep(sequence, pages_.pages());
   // It has come so far by itself: nothing is to be fetched, now or after the restart before.
   if (!replaying && sequence >= own_.newest()) forget_fetched();
+}
+
+void Snapshots::store_wide(Sequence sequence) {
+  const auto state = wide_.kept().find(sequence);
+  if (state == wide_.kept().end()) return stored_wide_.erase(box_.output().write);
+  stored_wide_.save(sequence, state->second, pages_.pages(), box_.output().write);
 }
 
 void Snapshots::forget_fetched() {

@@ -11,6 +11,7 @@
 #include "replica/page_set.h"
 #include "replica/page_staging.h"
 #include "replica/store_layout.h"
+#include "replica/stored_checkpoint.h"
 #include "replica/transfer.h"
 #include "steward/cluster_config.h"
 
@@ -56,6 +57,9 @@ class Snapshots {
 
   // --- the part that is equal at all sites
   void keep_wide(Sequence sequence, Pages pages) { wide_.keep(sequence, std::move(pages)); }
+  // With each snapshot that is stored: that of this checkpoint is stored, too, if it is kept. 0:
+  // none.
+  void store_wide(Sequence sequence);
   // What was fetched stays in the store until none is wanted any more.
   [[nodiscard]] Outcome fetch_wide(const wire::StableCheckpoint& certificate, ServerId from);
   void stop_wide();
@@ -79,6 +83,7 @@ class Snapshots {
   Transfer own_;  // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;
+  StoredCheckpoint stored_wide_;
   PageStaging staging_;
   bool move_timer_ = false;
 };

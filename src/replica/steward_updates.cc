@@ -13,7 +13,7 @@ namespace {
 // Updates for the representative are gathered for so long while others are on their way.
 constexpr Duration kGatherFor = 2ms;
 // Ticks of the watch in T0: what has waited for more than one is late.
-constexpr int kWatchPart = 2;
+constexpr int kLookAtWaitingPart = 2;
 // Of what is late others are told so much at a time, and one update in any case: enough for their
 // time-outs to run. Whoever knows of more sends that to each new leader, over the same links.
 constexpr std::size_t kToldBytes = 32 << 10;
@@ -135,11 +135,11 @@ void StewardServer::expect_work() {
     step_core(hierarchy::WorkExpected{expected});
   }
   if (pending_.empty() || std::exchange(late_timer_, true)) return;
-  set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kWatchPart);
+  set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookAtWaitingPart);
 }
 
 void StewardServer::watch_updates() {
-  const Duration tick = config_.timeouts.client_retry / kWatchPart;
+  const Duration tick = config_.timeouts.client_retry / kLookAtWaitingPart;
   const auto patience = static_cast<std::uint32_t>(config_.timeouts.fair / tick);
   forget_settled();
   site::PendingUpdates::Tick waited = pending_.tick(execution_.executed(), patience);

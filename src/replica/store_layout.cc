@@ -1,7 +1,5 @@
 #include "replica/store_layout.h"
 
-#include "wire/state.pb.h"
-
 namespace steward::replica::layout {
 namespace {
 
@@ -88,7 +86,36 @@ void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t o
   batch.puts.emplace_back(snapshot_key(), marker.SerializeAsString());
 }
 
+void put_wide_marker(Sequence sequence, const crypto::Digest& digest, storage::WriteBatch& batch) {
+  wire::SnapshotMarker marker;
+  marker.set_sequence(sequence);
+  marker.set_digest(digest.str());
+  batch.puts.emplace_back("w", marker.SerializeAsString());
+}
+
+void put_wide_page(PageKey page, const std::optional<Bytes>& content, storage::WriteBatch& batch) {
+  Bytes key = "w";
+  append_u32(key, page);
+  batch.puts.emplace_back(std::move(key), content ? '+' + *content : Bytes());
+}
+
+void erase_wide(storage::WriteBatch& batch) { erase_range("w", "x", batch); }
+
 namespace {
+
+Status load_wide(const storage::Store& store, Stored& stored) {
+  auto pairs = store.scan("w");
+  if (!pairs) return pairs.error();
+  for (const auto& [key, value] : *pairs) {
+    if (key.size() == 5) {
+      stored.wide_pages[read_u32(key, 1)] =
+          value.empty() ? std::nullopt : std::optional(value.substr(1));
+    } else if (key.size() != 1 || !stored.wide.ParseFromString(value)) {
+      return corrupt("wide checkpoint");
+    }
+  }
+  return {};
+}
 
 Status load_lives(const storage::Store& store, Stored& stored) {
   auto own = store.scan("i");
@@ -157,6 +184,7 @@ Result<Stored> load(const storage::Store& store) {
   Stored stored;
   if (Status status = load_lives(store, stored); !status) return status.error();
   if (Status status = load_snapshot(store, stored); !status) return status.error();
+  if (Status status = load_wide(store, stored); !status) return status.error();
   auto records = store.scan("r");
   if (!records) return records.error();
   for (auto& [key, value] : *records) {

@@ -5,6 +5,8 @@
 //   f <number:8> <key:4>      fetched pages: those of the number that the marker names stand over
 //                             the pages under p; later numbers are of a fetch under way
 //   s                         SnapshotMarker: which checkpoint the pages are
+//   w                         SnapshotMarker of a wide checkpoint (stored_checkpoint.h)
+//   w <key:4>                 a page of it, behind one byte; empty: it has no such page
 //   e <server:4>              Evidence against a server of the site
 //   E <site:4>                Evidence against another site
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
@@ -23,6 +25,7 @@
 #include "storage/store.h"
 #include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
+#include "wire/state.pb.h"
 
 namespace steward::replica::layout {
 
@@ -43,6 +46,9 @@ void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 // `overlay`: the number of the fetched pages that stand over the stored ones; 0: none do.
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch);
+void put_wide_marker(Sequence sequence, const crypto::Digest& digest, storage::WriteBatch& batch);
+void put_wide_page(PageKey key, const std::optional<Bytes>& content, storage::WriteBatch& batch);
+void erase_wide(storage::WriteBatch& batch);
 
 struct Stored {
   std::vector<agreement::Record> records;
@@ -54,6 +60,8 @@ struct Stored {
   std::vector<wire::Evidence> evidence;
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
+  wire::SnapshotMarker wide;
+  PageChanges wide_pages;
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;

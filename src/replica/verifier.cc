@@ -6,6 +6,7 @@
 
 #include "common/rules.h"
 #include "replica/verifier_parts.h"
+#include "site/machine_timers.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 
@@ -90,6 +91,9 @@ Result<wire::Verified<Inbound>> Verifier::from_self(BytesView frame) const {
 Result<Inbound> Verifier::take_timer(const Arrival& in) const {
   auto expired = wire::read<wire::TimerExpired>(in.envelope.body(), "timer proof");
   if (!expired) return expired.error();
+  if (expired->nonce() != 0 && expired->timer() != site::kStartTimer) {
+    return bad_input("a nonce without use");
+  }
   return Inbound(ExpiredTimer{expired->timer(), expired->generation(), in.header});
 }
 
@@ -211,12 +215,14 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
   wire::TimerExpired expired;
   expired.set_timer(timeout.timer());
   expired.set_generation(timeout.generation());
-  const Bytes body = expired.SerializeAsString();
   std::set<ServerIndex> signers;
   for (const Bytes& proof : timeout.proofs()) {
     auto header = read_any<wire::SignedHeader>(proof, "timer proof");
     if (!header) return header.error();
-    if (header->body() != body) return bad_input("a proof of another timer");
+    wire::TimerExpired said;
+    const bool start = timeout.timer() == site::kStartTimer && said.ParseFromString(header->body());
+    if (start) expired.set_nonce(said.nonce());
+    if (header->body() != expired.SerializeAsString()) return bad_input("a proof of another timer");
     const Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);
     if (!status) return status;
     signers.insert(header->server());

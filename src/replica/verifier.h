@@ -124,6 +124,7 @@ class Verifier {
   Status check_wide_evidence(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_view_change(SiteId sender, const wire::AgreementMessage& said,
                                 Work& work) const;
+  Status check_wide_births(const wire::ViewChange& body, Work& work) const;
   Status check_wide_candidate(SiteId sender, const wire::Candidate& candidate, Work& work) const;
 
   // Steward (verifier_hierarchy.cc).

@@ -73,6 +73,11 @@ class EdgeTable : public VerifierTest {
   }
   // The site as one machine, in the composed architecture.
   void say_as_machine() {
+    wire::Introduction start;
+    start.mutable_doubt()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, start, false, true);
+    start.mutable_sure()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, start);
     wire::TimerExpired timer;
     timer.set_generation(9);
     say(wire::KIND_TIMER_EXPIRED, timer, true);

@@ -7,6 +7,7 @@
 #include "replica/verifier.h"
 #include "replica/verifier_parts.h"
 #include "site/blink/link.h"
+#include "site/site_memory.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 
@@ -126,7 +127,8 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   const bool message = leaf.type() == wire::LEAF_MESSAGE;
   const bool acknowledgement = leaf.type() == wire::LEAF_ACK;
   const bool update = leaf.type() == wire::LEAF_UPDATE;
-  if (!message && !acknowledgement && !update && leaf.type() != wire::LEAF_SKIP) {
+  const bool life = leaf.type() == wire::LEAF_LIFE;
+  if (!message && !acknowledgement && !update && !life && leaf.type() != wire::LEAF_SKIP) {
     return bad_input("a leaf of an unknown type");
   }
   if (leaf.destination() != (acknowledgement ? site::blink::kEverySite : self_.site)) {
@@ -139,6 +141,10 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   if (!message && !leaf.attachment().empty()) return bad_input("an attachment without use");
   const Status status = check_path(data, leaf);
   if (!status) return status;
+  // It is shown to others, so nothing may make it larger.
+  if (life && !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
+    return bad_input("a site's life in an unusual encoding");
+  }
   if (update) {
     const auto checked = check_update(leaf.body(), work);
     return checked ? Status() : Status(checked.error());
@@ -268,6 +274,23 @@ Status Verifier::check_wide_view_change(SiteId sender, const wire::AgreementMess
   }
   for (const wire::Candidate& candidate : body.candidates()) {
     const Status status = check_wide_candidate(sender, candidate, work);
+    if (!status) return status;
+  }
+  return check_wide_births(body, work);
+}
+
+// What is no birth is passed over, here and by the machine, as the first release passed over all.
+Status Verifier::check_wide_births(const wire::ViewChange& body, Work& work) const {
+  std::set<SiteId> born;
+  for (const Bytes& said : body.births()) {
+    const auto shown = site::read_birth(said);
+    if (!shown) continue;
+    const wire::SiteData& data = shown->data;
+    if (data.site() >= keys_->sites.size() || !born.insert(data.site()).second) {
+      return bad_input("a birth of an unknown site, or two of one");
+    }
+    Status status = check_path(data, data.leaves(0));
+    if (status) status = check_site_signature(data, work);
     if (!status) return status;
   }
   return {};

@@ -96,6 +96,24 @@ TEST_F(WidePbft, AForgedProofIsNoProof) {
   EXPECT_NE(heard(1, view_change({proposal(), forged.SerializeAsString()})), "accepted");
 }
 
+TEST_F(WidePbft, ABirthIsWhatItsSiteSigned) {
+  wire::SiteLife life;
+  life.set_since(32);
+  wire::Leaf said = leaf(1, {});
+  said.set_type(wire::LEAF_LIFE);
+  said.set_body(life.SerializeAsString());
+  wire::SiteData birth = site_data(2, {said});
+  EXPECT_EQ(site_refusal(birth), "accepted");
+  wire::AgreementMessage shown = view_change({proposal(), prepare(2)});
+  shown.mutable_view_change()->add_births(birth.SerializeAsString());
+  EXPECT_EQ(heard(1, shown), "accepted");
+  birth.set_batch(birth.batch() + 1);
+  shown.mutable_view_change()->set_births(0, birth.SerializeAsString());
+  EXPECT_EQ(heard(1, shown), "a site's signature does not hold");
+  said.set_body(said.body() + said.body());
+  EXPECT_EQ(site_refusal(site_data(2, {said})), "a site's life in an unusual encoding");
+}
+
 TEST_F(WidePbft, EvidenceIsWhatAnotherSiteSigned) {
   const auto said = view_change({proposal(), prepare(3)});
   EXPECT_EQ(heard(1, evidence(2, said)), "accepted");

@@ -2,16 +2,20 @@
 
 #include <fmt/format.h>
 
+#include "wire/site_silence.h"
+
 namespace steward::runtime {
 
 std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
-  const std::array<std::string, 4> now = {
+  const std::string silence = wire::to_string(status.site_silence());
+  const std::array<std::string, 5> now = {
       local_leader(status),
       leader_site(status),
       status.silent().empty() ? "this server votes"
                               : "this server does not vote: it " + status.silent(),
       status.transfer().sequence() == 0 ? "this server has the state"
                                         : "this server lags, and fetches the state of others",
+      silence.empty() ? "this site votes" : "this site does not vote: it " + silence,
   };
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < now.size(); ++i) {

@@ -25,7 +25,8 @@ class Chronicle {
   std::string leader_site(const wire::StatusReply& status) const;
 
   const ClusterConfig& config_;
-  std::array<std::string, 4> last_ = {"", "", "this server votes", "this server has the state"};
+  std::array<std::string, 5> last_ = {"", "", "this server votes", "this server has the state",
+                                      "this site votes"};
 };
 
 }  // namespace steward::runtime

@@ -90,6 +90,11 @@ void Checker::server_lost_memory(ServerId server) {
   if (!spoken.votes.empty()) spoken.forgotten = spoken.votes.rbegin()->first.sequence;
 }
 
+void Checker::site_lost_memory(SiteId site) {
+  std::erase_if(spoken_, [site](const auto& entry) { return entry.first.site == site; });
+  sites_.site_lost_memory(site);
+}
+
 void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest) {
   Spoken& spoken = spoken_[server];
   const std::string where = "server " + to_string(server) + ", sequence " +

@@ -55,6 +55,8 @@ class Checker {
   void server_backed_up(ServerId server);
   void server_rolled_back(ServerId server);
   void server_lost_memory(ServerId server);
+  // All of its servers at once: its own order begins anew.
+  void site_lost_memory(SiteId site);
   void server_status(ServerId server, const wire::StatusReply& status);
   void server_executed(ServerId server, const replica::Executed& executed);
   void server_ordered(ServerId server, const replica::Ordered& ordered);

@@ -86,8 +86,9 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   if (config.sites.size() == 1) return client + site;
   const Duration crossing =
       (2 * faults + 1) * grown(timeouts.link, kLinkBackOff * timeouts.link, outage);
-  // Before that the site of the client has to know that the leader site is late.
-  Duration wide = timeouts.client_retry;
+  // Before that the site of the client has to know that the leader site is late; and one whose
+  // servers have all started waits for silent sites.
+  Duration wide = timeouts.client_retry + wide_view_change(config);
   const Duration wide_cap = std::max(wide_view_change(config), timeouts.wide_view_change_cap);
   Duration wide_view = grown(wide_view_change(config), wide_cap, outage);
   for (std::int64_t left = config.site_faults + 1; left > 0; --left) {

@@ -1,5 +1,7 @@
 #include "sim/site_checker.h"
 
+#include <algorithm>
+
 #include "site/blink/link.h"
 
 namespace steward::sim {
@@ -20,6 +22,13 @@ crypto::Digest digest_of(const wire::SiteData& data, const wire::Leaf& leaf) {
 }
 
 }  // namespace
+
+void SiteChecker::site_lost_memory(SiteId site) {
+  Site& lost = sites_[site];
+  lost.forgotten = lost.votes.empty() ? 0 : lost.votes.rbegin()->first;
+  lost.batches.clear();
+  said_.erase(site);
+}
 
 void SiteChecker::server_executed(ServerId server, const replica::Ordered& ordered) {
   const Sequence sequence = ordered.sequence;
@@ -42,6 +51,10 @@ void SiteChecker::server_executed(ServerId server, const replica::Ordered& order
 // The first server of its site to execute this batch.
 void SiteChecker::take(ServerId server, const replica::Ordered& ordered) {
   Site& site = sites_[server.site];
+  if (site.forgotten) {
+    site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, {}, {}};
+    return;
+  }
   const std::string where = "server " + to_string(server) + ", batch " + text(ordered.sequence);
   const Sequence last = site.batches.empty() ? 0 : site.batches.rbegin()->first;
   if (ordered.sequence != last + 1) {
@@ -54,7 +67,8 @@ void SiteChecker::take(ServerId server, const replica::Ordered& ordered) {
     const wire::SiteData& data = event.site_data();
     for (const wire::Leaf& leaf : data.leaves()) {
       if (leaf.type() == wire::LEAF_SKIP) skips.emplace(data.site(), leaf.link_sequence());
-      if (!liars_.contains(data.site())) hear_leaf(data.site(), data, leaf);
+      const bool one_voice = !liars_.contains(data.site()) && !sites_[data.site()].forgotten;
+      if (one_voice) hear_leaf(data.site(), data, leaf);
     }
   }
   for (const auto& [from, number] : ordered.taken) {
@@ -85,6 +99,7 @@ void SiteChecker::server_sent(ServerId server, const replica::Outgoing& outgoing
       if (first) hear_acknowledgement(server.site, data.batch(), leaf);
       continue;
     }
+    if (first) hear_vote(server.site, leaf);
     Traffic& traffic = traffic_[{server.site, leaf.destination()}];
     traffic.messages += first ? 1 : 0;
     traffic.copies += outgoing.to.size();
@@ -99,6 +114,7 @@ void SiteChecker::hear_root(ServerId server, Sequence batch, std::uint32_t leaf_
   const std::string where = "server " + to_string(server) + " speaks of batch " + text(batch);
   const auto known = site->second.batches.find(batch);
   if (known == site->second.batches.end()) {
+    if (site->second.forgotten) return;  // its backups hold it
     return violation_("one voice: " + where + ", which its site has not executed");
   }
   Bytes signed_root = root;
@@ -124,7 +140,21 @@ bool SiteChecker::hear_leaf(SiteId site, const wire::SiteData& data, const wire:
   return first;
 }
 
+void SiteChecker::hear_vote(SiteId site, const wire::Leaf& leaf) {
+  wire::AgreementMessage body;
+  if (leaf.type() != wire::LEAF_MESSAGE || !body.ParseFromString(leaf.body())) return;
+  const Sequence n =
+      std::max({body.pre_prepare().sequence(), body.prepare().sequence(), body.commit().sequence(),
+                body.proposal().sequence(), body.accept().sequence()});
+  Site& voter = sites_[site];
+  if (n == 0 || !voter.votes[n].insert(leaf.body()).second || n > voter.forgotten.value_or(0))
+    return;
+  violation_("forgotten: site " + text(site) + " votes for sequence " + text(n) +
+             " although it forgot what it voted for up to " + text(*voter.forgotten));
+}
+
 void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::Leaf& leaf) {
+  if (sites_[site].forgotten) return;
   wire::AckVector vector;
   const auto& batches = sites_[site].batches;
   const auto known = batches.find(batch);
@@ -144,7 +174,7 @@ void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::
 
 void SiteChecker::server_status(ServerId server, const wire::StatusReply& status) {
   for (const wire::LinkStatus& link : status.links()) {
-    if (liars_.contains(link.site())) continue;
+    if (liars_.contains(link.site()) || sites_[link.site()].forgotten) continue;
     const std::uint64_t taken = sites_[link.site()].taken[server.site];
     if (link.acked() <= taken) continue;
     violation_("acknowledged: server " + to_string(server) + " holds message " +

@@ -7,8 +7,9 @@
 //   links         a site takes each message of another one once, in order, as it was said, and
 //                 leaves none out but those that a signed skip stands for
 //   acknowledged  what a site acknowledges it has taken, and a quorum of it holds that durably;
-//   what
-//                 another one holds to be acknowledged it has taken
+//                 what another one holds to be acknowledged it has taken
+//   forgotten     a site that lost its memory casts new votes only beyond all that it voted for;
+//                 what it takes from links and acknowledges is not followed any more
 #pragma once
 
 #include <functional>
@@ -38,6 +39,8 @@ class SiteChecker {
   void distrust(SiteId site) { liars_.insert(site); }
   bool distrusts(SiteId site) const { return liars_.contains(site); }
 
+  void site_lost_memory(SiteId site);
+
   void server_started(ServerId server) { executed_.erase(server); }
   void server_executed(ServerId server, const replica::Ordered& ordered);
   void server_sent(ServerId server, const replica::Outgoing& outgoing);
@@ -63,6 +66,8 @@ class SiteChecker {
   struct Site {
     std::map<Sequence, Batch> batches;
     Taken taken;
+    std::map<Sequence, std::set<Bytes>> votes;  // in all its lives
+    std::optional<Sequence> forgotten;  // the last that it had voted for when it lost its memory
   };
   // Of one site: to whom, the number on that link or (kEverySite) of the batch, and whether it is
   // a skip, which has the number of the last message that it stands for.
@@ -71,6 +76,7 @@ class SiteChecker {
   void take(ServerId server, const replica::Ordered& ordered);
   void hear_root(ServerId server, Sequence batch, std::uint32_t leaf_count, const Bytes& root);
   bool hear_leaf(SiteId site, const wire::SiteData& data, const wire::Leaf& leaf);
+  void hear_vote(SiteId site, const wire::Leaf& leaf);
   void hear_acknowledgement(SiteId site, Sequence batch, const wire::Leaf& leaf);
 
   const Violation violation_;

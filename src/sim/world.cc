@@ -45,7 +45,7 @@ std::unique_ptr<StateMachine> reference(const ClusterConfig& config) {
 
 Result<std::unique_ptr<World>> World::make(const ClusterConfig& config,
                                            const WorldOptions& options) {
-  auto keys = make_keys(config, options.crypto, options.seed, options.bad_clients);
+  auto keys = make_keys(config, options.crypto, options.seed, options.bad_clients, options.rules);
   if (!keys) return keys.error();
   return std::unique_ptr<World>(new World(config, options, std::move(*keys)));
 }

@@ -17,6 +17,7 @@ namespace steward::sim {
 struct WorldOptions {
   std::uint64_t seed = 1;
   Crypto crypto = Crypto::kIdeal;
+  std::uint32_t rules = kNewestRules;  // with which the cluster begins
   Workload workload;
   std::uint32_t bad_clients = 0;  // bad_client.h
   Costs costs;
@@ -52,6 +53,9 @@ class World {
   // A server that crashed twice comes back with its second Restart.
   void inject(const Fault& fault);
   void schedule(const FaultPlan& plan);
+  // All servers of the site start again at once: on empty disks, or on their backups.
+  enum class Disks { kEmpty, kBackups };
+  void lose_site(SiteId site, Disks disks);
   void heal();  // restarts, reconnects and calms everything
   // The same for all servers but these, among those healed. Whole sites outside stay cut.
   void heal_all_but(const std::set<ServerId>& outside);

@@ -9,6 +9,7 @@ namespace steward::sim {
 namespace {
 
 constexpr int kLooksAtCopy = 8;  // while it waits for silent servers
+constexpr Duration kSiteRestart = 1s;
 
 }  // namespace
 
@@ -108,6 +109,21 @@ void World::apply(const LoseDisk& fault) {
     checker_.server_lost_memory(fault.server);
   }
   if (tell_) tell_(events_.now(), "the disk of server " + to_string(fault.server) + " " + what);
+}
+
+void World::lose_site(SiteId site, Disks disks) {
+  trace_.add(Trace::Event::kFault);
+  if (tell_) tell_(events_.now(), "FAULT site " + std::to_string(site) + " loses its memory");
+  const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
+  for (ServerIndex index = 0; index < servers; ++index) hold({site, index});
+  // Connections end with their processes; here what is on its way would reach the next ones.
+  run_for(kSiteRestart);
+  checker_.site_lost_memory(site);
+  for (ServerIndex index = 0; index < servers; ++index) {
+    Machine& each = machine({site, index});
+    disks == Disks::kEmpty ? each.wipe() : each.restore();
+    release({site, index});
+  }
 }
 
 // Where servers only crash, one on an old copy votes in the end though others are silent that know

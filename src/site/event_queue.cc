@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "site/blink/acknowledgement.h"
 #include "wire/limits.h"
 
 namespace steward::site {
@@ -35,15 +36,6 @@ std::pair<std::uint64_t, std::uint64_t> link_range(const wire::SiteData& data) {
     last = leaf.link_sequence();
   }
   return {first, last};
-}
-
-std::uint64_t ack_number(const wire::SiteData& data) {
-  for (const wire::Leaf& leaf : data.leaves()) {
-    if (leaf.type() != wire::LEAF_ACK) continue;
-    wire::AckVector ack;
-    return ack.ParseFromString(leaf.body()) ? ack.number() : 0;
-  }
-  return 0;
 }
 
 // One batch being filled. It is full or it is not, for small events and large ones alike: were only
@@ -151,7 +143,7 @@ bool EventQueue::add_site_data(std::shared_ptr<const wire::SiteData> data) {
 }
 
 bool EventQueue::keep_acknowledgement(LinkQueue& link, const wire::SiteData& data) {
-  const std::uint64_t number = ack_number(data);
+  const std::uint64_t number = blink::acknowledgement_for(self_, data).number;
   if (number <= std::max(link.newest_ack, link.drawn_ack)) return false;
   auto alone = std::make_shared<wire::SiteData>();
   alone->set_site(data.site());
@@ -292,6 +284,12 @@ std::vector<Bytes> EventQueue::take() {
   return std::move(drawer.items);
 }
 
+std::vector<Bytes> EventQueue::take_timeouts(std::uint64_t timer) {
+  Drawer drawer(limits_);
+  draw_timeouts(drawer, timer);
+  return std::move(drawer.items);
+}
+
 bool EventQueue::draw_links(Drawer& drawer) {
   bool any = false;
   for (const auto& it : round_robin(links_, last_link_)) {
@@ -318,14 +316,16 @@ void EventQueue::draw_refreshes(Drawer& drawer) {
   }
 }
 
-void EventQueue::draw_timeouts(Drawer& drawer) {
+void EventQueue::draw_timeouts(Drawer& drawer, std::optional<std::uint64_t> only) {
   for (auto& [key, waiting] : timeouts_) {
+    if (only && key.first != *only) continue;
     wire::LmEvent event;
     *event.mutable_timeout() = std::move(waiting.timeout);
     drawer.add(event);
     drawn_timeouts_.insert(key);
   }
-  timeouts_.clear();
+  std::erase_if(timeouts_,
+                [this](const auto& entry) { return drawn_timeouts_.contains(entry.first); });
 }
 
 bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
@@ -342,7 +342,7 @@ bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
     data = std::exchange(link.ack_only, nullptr);
   }
   if (!data) return false;
-  link.drawn_ack = std::max(link.drawn_ack, ack_number(*data));
+  link.drawn_ack = std::max(link.drawn_ack, blink::acknowledgement_for(self_, *data).number);
   if (link.ack_only && link.newest_ack <= link.drawn_ack) link.ack_only = nullptr;
   wire::LmEvent event;
   *event.mutable_site_data() = *data;

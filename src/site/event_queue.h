@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -34,7 +35,7 @@ class EventQueue {
     std::size_t link_entries = 512;
   };
 
-  explicit EventQueue(Limits limits) : limits_(limits) {}
+  explicit EventQueue(Limits limits, SiteId self = 0) : limits_(limits), self_(self) {}
 
   // False when it is already waiting or does not fit.
   bool add_update(const UpdateKey& key, Bytes signed_update);
@@ -55,12 +56,17 @@ class EventQueue {
   bool has_work() const;
   // Is there an update, waiting or drawn, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
+  bool has_acknowledgement(SiteId from) const {
+    return links_.contains(from) && links_.at(from).ack_only != nullptr;
+  }
   std::size_t size() const;
   std::size_t bytes() const { return bytes_; }
 
   // The leader's next batch: encoded LmEvents, in the order in which they are to be executed.
   // What is drawn is remembered until it is executed, so that it is not drawn twice.
   std::vector<Bytes> take();
+  // The same of nothing but the time-outs of this timer.
+  std::vector<Bytes> take_timeouts(std::uint64_t timer);
 
   // Links run ahead of each other, above all to a site that was away: what `ready` says no to is
   // not drawn yet, nor what is behind it on its link.
@@ -103,6 +109,9 @@ class EventQueue {
   // Everything from `site` below link sequence `next_in`, and acks up to `ack_number`.
   void forget_site_data(SiteId site, std::uint64_t next_in, std::uint64_t ack_number);
 
+  // What was drawn of this link from here on was not taken, and comes again.
+  void rewind(SiteId site, std::uint64_t next_in) { links_[site].next = next_in; }
+
   // After a snapshot or a change of leader: what was drawn may have been executed or may be lost,
   // and nobody will say which. It may come and be drawn again; the caller then tells for each link
   // with forget_site_data how far it has come.
@@ -136,7 +145,7 @@ class EventQueue {
   static void appoint_oldest(ClientQueue& client);
 
   class Drawer;
-  void draw_timeouts(Drawer& drawer);
+  void draw_timeouts(Drawer& drawer, std::optional<std::uint64_t> only = std::nullopt);
   void draw_refreshes(Drawer& drawer);
   bool draw_links(Drawer& drawer);
   bool draw_clients(Drawer& drawer);
@@ -153,6 +162,7 @@ class EventQueue {
       std::map<std::uint64_t, std::shared_ptr<const wire::SiteData>>::iterator entry);
 
   const Limits limits_;
+  const SiteId self_;
   std::function<bool(const wire::SiteData&)> ready_;
   std::map<Bytes, ClientQueue> clients_;
   std::map<SiteId, LinkQueue> links_;
@@ -173,7 +183,5 @@ class EventQueue {
 
 // First and last link sequence in a SiteData; {0, 0} when it holds only acknowledgements.
 std::pair<std::uint64_t, std::uint64_t> link_range(const wire::SiteData& data);
-// Number of the acknowledgement it holds, 0 for none.
-std::uint64_t ack_number(const wire::SiteData& data);
 
 }  // namespace steward::site

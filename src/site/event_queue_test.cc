@@ -4,10 +4,15 @@
 
 #include <random>
 
+#include "site/blink/acknowledgement.h"
 #include "wire/limits.h"
 
 namespace steward::site {
 namespace {
+
+std::uint64_t ack_number(const wire::SiteData& data) {
+  return blink::acknowledgement_for(0, data).number;
+}
 
 using Data = std::shared_ptr<const wire::SiteData>;
 

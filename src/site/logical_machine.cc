@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "crypto/merkle.h"
+#include "site/blink/acknowledgement.h"
 #include "site/leaf_header.h"
 #include "site/machine_timers.h"
 #include "wire/client.pb.h"
@@ -77,6 +78,7 @@ LogicalMachine::LogicalMachine(const ClusterConfig& config, wire::Domain domain,
       application_(application),
       wide_(fresh_wide_core(config, self)),
       refresh_(std::move(key), config.sites[self].quorums(), domain_, self),
+      memory_(self, config.quorums(), config.ordering.wide_checkpoint_interval),
       pending_(self) {
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     if (site != self) links_[site];
@@ -106,6 +108,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
       wanted_state_ && wanted_state_->certificate.sequence() <= wide_->progress().committed;
   if (level) forget_state(out);
   propose_pending(out);
+  settle_memory(out);
   settle_work(out);
   finish_batch(local, out);
   executed_ = local;
@@ -145,6 +148,10 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
   blink::Link& link = links_.at(from);
   if (leaf.destination() != self_) return reject("site data: for another site");
   if (leaf.link_sequence() < link.next_in()) return reject("site data: duplicate");
+  if (!listens_to(from)) {
+    out.not_taken.insert(from);
+    return reject("site data: before this site was answered");
+  }
   const bool skip = leaf.type() == wire::LEAF_SKIP;
   if (leaf.link_sequence() > link.next_in() && !skip) return reject("site data: gap");
   link.received(leaf.link_sequence());
@@ -152,8 +159,9 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
   if (!std::exchange(ack_changed_, true)) arm(kAckTimer, config_.timeouts.acknowledge, out);
   if (skip) {
     reject("site data: skipped by the sender");
-    return step_wide(agreement::LinkSkipped{from}, out);
+    return link_lost(from, out);
   }
+  if (leaf.type() == wire::LEAF_LIFE) return on_life(data, leaf, out);
   if (leaf.type() == wire::LEAF_UPDATE) {
     const auto key = update_key(leaf.body());
     return key ? add_pending(*key, leaf.body(), from, true) : reject("update: malformed");
@@ -171,6 +179,10 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
     message->header = leaf_header(data, leaf);
     if (!follow_evidence(*message)) return reject("wide evidence: malformed");
     keep_word(from, *message);
+    for (const Bytes& said : message->body.view_change().births()) {
+      const auto shown = read_birth(said);
+      if (shown && memory_.starts() > 0) message->births[shown->data.site()] = shown->birth;
+    }
   }
   if (message->body.has_view_change()) {
     View& seen = view_changes_seen_[message->from];
@@ -183,8 +195,11 @@ void LogicalMachine::on_acknowledgement(SiteId from, const wire::Leaf& leaf, LmO
   blink::Link& link = links_.at(from);
   wire::AckVector vector;
   if (!vector.ParseFromString(leaf.body())) return reject("acknowledgement: malformed");
-  if (vector.number() <= link.last_ack_number()) return reject("acknowledgement: old");
-  link.saw_ack_number(vector.number());
+  const blink::Acknowledgement ours = blink::acknowledgement_for(self_, vector);
+  const std::uint64_t number = memory_.starts() > 0 ? ours.number : vector.number();
+  if (number <= link.last_ack_number()) return reject("acknowledgement: old");
+  link.saw_ack_number(number);
+  compare_memory(from, ours.link, out);
   for (const wire::LinkAck& ack : vector.links()) {
     const bool was_silent = link.silent();
     if (ack.site() != self_ || !link.acknowledge(ack.cumulative())) continue;
@@ -210,7 +225,13 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   const bool too_few = signers(timeout).size() < quorum;
   if (forwarder && too_few) return reject("timeout: too few for a link");
   if (kind == kStateTimer && too_few) return reject("timeout: too few for a state");
+  // A site that asks promises nothing, and cannot blame a leader site that it does not listen to.
+  if (memory_.asks() && (kind == kWideTimer || kind == kPendingTimer)) {
+    return arm(timeout.timer(), timers_.at(timeout.timer()).after, out);
+  }
   timers_.erase(timeout.timer());
+  if (kind == kStartTimer) on_start(timeout, out);
+  if (kind == kPatienceTimer) on_memory_timer(timeout.timer(), out);
   if (kind == kWideTimer) step_wide(agreement::TimerFired{number}, out);
   if (kind == kAckTimer) ack_due_ = true;
   if (kind == kPendingTimer) on_pending_timer(out);
@@ -314,17 +335,19 @@ void LogicalMachine::prune_link(SiteId site, blink::Link& link) {
   const bool full = link.queued_bytes() >
                         config_.ordering.link_queue_bytes + (away ? 0 : kMoreWhileAcknowledged) ||
                     messages >= (away ? kept : kFull);
-  if (!full && !link.silent()) return;
+  const bool anew = to_renumber_.erase(site) > 0;
+  if (!full && !anew && !link.silent() && !memory_.closed(site)) return;
   std::erase_if(outputs_, [site](const Output& output) { return output.destination == site; });
-  if (!full) return;
+  if (!full && !anew) return;
+  if (anew) link.renumber();
   outputs_.push_back({site, wire::LEAF_SKIP, link.drop_all(), {}, nullptr});
-  reject("link: pruned");
+  reject(anew ? "link: numbered anew" : "link: pruned");
 }
 
 // It was silent, and is heard again.
 void LogicalMachine::resume_link(SiteId site, LmOutputs& out) {
   pending_.tell_again();
-  step_wide(agreement::LinkSkipped{site}, out);
+  link_lost(site, out);
 }
 
 void LogicalMachine::finish_batch(Sequence local, LmOutputs& out) {
@@ -344,6 +367,11 @@ void LogicalMachine::add_acknowledgement() {
     wire::LinkAck* ack = vector.add_links();
     ack->set_site(site);
     ack->set_cumulative(link.next_in() - 1);
+    if (memory_.starts() == 0) continue;
+    wire::LinkMemory& memory = *ack->mutable_memory();
+    memory.set_heard(link.last_ack_number());
+    memory.set_acknowledged(link.acknowledged());
+    memory_.describe(site, memory);
   }
   outputs_.push_back({blink::kEverySite, wire::LEAF_ACK, 0, vector.SerializeAsString(), nullptr});
 }
@@ -355,7 +383,7 @@ void LogicalMachine::sign_outputs(Sequence local, LmOutputs& out) {
   for (Output& output : outputs_) {
     blink::OutMessage message;
     message.type = output.type;
-    const bool sent = output.type == wire::LEAF_MESSAGE || output.type == wire::LEAF_UPDATE;
+    const bool sent = output.type != wire::LEAF_ACK && output.type != wire::LEAF_SKIP;
     message.link_sequence = sent ? links_.at(output.destination).allocate() : output.link_sequence;
     message.body = std::move(output.body);
     message.attachment = std::move(output.attachment);
@@ -394,11 +422,14 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
   const LmTimerId kind = timer - number;
   if (kind == kLinkTimer) return links_.contains(number);
   if (timer == kRefreshPhaseTimer || timer == kRefreshIntervalTimer) return refresh_.possible();
+  if (timer == kStartTimer || (timer >= kPatienceTimer && timer <= kEmptyTimer))
+    return !links_.empty();
   return timer == kAckTimer || timer == kPendingTimer || timer == kStateTimer ||
          timer == kStateGoneTimer || (kind == kWideTimer && number <= kMaxWideTimer);
 }
 
 bool LogicalMachine::armed(LmTimerId timer, std::uint64_t generation) const {
+  if (timer == kStartTimer) return !links_.empty() && generation == memory_.starts() + 1;
   const auto it = timers_.find(timer);
   return it != timers_.end() && it->second.generation == generation;
 }
@@ -414,6 +445,11 @@ void LogicalMachine::disarm(LmTimerId timer, LmOutputs& out) {
   if (it == timers_.end()) return;
   out.timers.push_back({timer, it->second.generation, std::nullopt});
   timers_.erase(it);
+}
+
+void LogicalMachine::keep_armed(LmTimerId timer, bool wanted, Duration after, LmOutputs& out) {
+  if (!wanted) return disarm(timer, out);
+  if (!timers_.contains(timer)) arm(timer, after, out);
 }
 
 std::vector<LmTimerArm> LogicalMachine::armed_timers() const {
@@ -461,6 +497,7 @@ void LogicalMachine::collect(PageChanges& changes) {
     armed->set_after_us(static_cast<std::uint64_t>(state.after.count()));
   }
   pending_.collect(page);
+  memory_.collect(page);
   page.set_work_expected(work_expected_);
   page.set_followed_view(followed_view_);
   if (wanted_state_) {
@@ -499,7 +536,7 @@ bool LogicalMachine::load(const std::map<PageKey, Bytes>& pages) {
     timers_[armed.timer()] = {armed.generation(),
                               Duration(static_cast<std::int64_t>(armed.after_us()))};
   }
-  if (!pending_.load(page)) return false;
+  if (!pending_.load(page) || !memory_.load(page)) return false;
   work_expected_ = page.work_expected();
   followed_view_ = page.followed_view();
   wanted_state_.reset();

@@ -5,7 +5,8 @@
 //
 // State (all of it replicated, all of it in snapshots): the wide core, the links to the other
 // sites, armed timers, updates that are not executed yet (pending_updates.h), the acknowledgement
-// vector, the renewal of the site's key shares, which state of other sites is to be taken.
+// vector, the renewal of the site's key shares, which state of other sites is to be taken,
+// whether the site has forgotten what it promised (site_memory.h).
 // Events: ClientUpdate, SiteData (messages and acknowledgements of another site), LmTimeout,
 // messages and orders of a renewal (key_refresh.h).
 // Events that do not fit the state (an old link sequence, a timer not armed any more) are
@@ -32,6 +33,7 @@
 #include "site/jobs.h"
 #include "site/key_refresh.h"
 #include "site/pending_updates.h"
+#include "site/site_memory.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
 #include "wire/signing.h"
@@ -63,7 +65,9 @@ struct LmOutputs {
   std::set<SiteId> heard_from;                          // sites whose data was among the events
   std::vector<std::pair<SiteId, std::uint64_t>> taken;  // messages of theirs, by link sequence
   std::vector<Bytes> refreshes;                         // events of a renewal, as they were ordered
-  bool installed = false;                               // a state of other sites
+  std::set<SiteId> not_taken;  // their messages came while the site did not listen
+  std::set<std::pair<ServerIndex, std::uint64_t>> started;  // servers, with their nonces
+  bool installed = false;                                   // a state of other sites
 };
 
 class LogicalMachine {
@@ -81,6 +85,9 @@ class LogicalMachine {
   agreement::Progress wide() const { return wide_->progress(); }
   const agreement::Core& wide_core() const { return *wide_; }
   const KeyRefresh& key_refresh() const { return refresh_; }
+  const SiteMemory& memory() const { return memory_; }
+  // Does it take the messages of this site now?
+  bool listens_to(SiteId site) const { return !memory_.asks() && !memory_.closed(site); }
   SiteId leader_site() const { return static_cast<SiteId>(wide().leader); }
   bool armed(LmTimerId timer, std::uint64_t generation) const;
   // Can there be such a timer, armed or not?
@@ -106,7 +113,7 @@ class LogicalMachine {
 
   // Can the wide core use all of this now? Not what is for a view that is not installed here yet,
   // or beyond the window: it would be lost.
-  enum class Readiness { kReady, kOtherView, kBeyondWindow };
+  enum class Readiness { kReady, kOtherView, kBeyondWindow, kNotListening };
   Readiness readiness(const wire::SiteData& data) const;
   // Does it show what is to be committed next, or a view that others have installed?
   bool shows_next(const wire::SiteData& data) const;
@@ -148,6 +155,7 @@ class LogicalMachine {
 
   // --- the wide protocol (logical_machine_wide.cc)
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
+  bool may_propose() const { return !memory_.asks() && wide_->can_propose(); }
   void propose_pending(LmOutputs& out);
   void settle_work(LmOutputs& out);
   void on_pending_timer(LmOutputs& out);
@@ -162,6 +170,15 @@ class LogicalMachine {
   void take_back(const agreement::Released& released);
   void commit_wide(const agreement::Commit& commit, std::deque<agreement::Event>& loopback);
 
+  // --- has the site forgotten? (logical_machine_memory.cc)
+  void on_start(const wire::LmTimeout& start, LmOutputs& out);
+  void compare_memory(SiteId from, const wire::LinkAck& ack, LmOutputs& out);
+  void lose_memory(LmOutputs& out);
+  void link_lost(SiteId site, LmOutputs& out);
+  void on_life(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
+  void on_memory_timer(LmTimerId timer, LmOutputs& out);
+  void settle_memory(LmOutputs& out);
+
   void monitor_link(SiteId site, blink::Link& link, LmOutputs& out);
   void prune_link(SiteId site, blink::Link& link);
   void resume_link(SiteId site, LmOutputs& out);
@@ -171,6 +188,7 @@ class LogicalMachine {
 
   void arm(LmTimerId timer, Duration after, LmOutputs& out);
   void disarm(LmTimerId timer, LmOutputs& out);
+  void keep_armed(LmTimerId timer, bool wanted, Duration after, LmOutputs& out);
   void reject(const char* reason) { ++rejections_[reason]; }
 
   const ClusterConfig& config_;
@@ -180,6 +198,7 @@ class LogicalMachine {
 
   std::unique_ptr<agreement::Core> wide_;
   KeyRefresh refresh_;
+  SiteMemory memory_;
   std::map<SiteId, blink::Link> links_;
   std::map<LmTimerId, ArmedTimer> timers_;
   std::uint64_t next_generation_ = 1;
@@ -196,6 +215,7 @@ class LogicalMachine {
 
   std::vector<Output> outputs_;              // of the batch being executed
   std::map<SiteId, std::uint32_t> answers_;  // messages to one site alone, in that batch
+  std::set<SiteId> to_renumber_;             // links, at the end of that batch
   bool ack_due_ = false;                     // its timer ran out in the batch being executed
   std::map<std::string, std::uint64_t> rejections_;
 };

@@ -48,6 +48,8 @@ std::optional<Ballot> ballot_in(const wire::AgreementMessage& body) {
 }  // namespace
 
 LogicalMachine::Readiness LogicalMachine::readiness(const wire::SiteData& data) const {
+  if (!listens_to(data.site())) return Readiness::kNotListening;
+  if (memory_.learns()) return Readiness::kReady;  // it has no use for votes
   const agreement::Progress wide = wide_->progress();
   View view = wide.changing ? wide.view - 1 : wide.view;
   const Sequence high = wide.stable + 2 * Sequence{config_.ordering.wide_checkpoint_interval};
@@ -71,6 +73,7 @@ LogicalMachine::Readiness LogicalMachine::readiness(const wire::SiteData& data) 
 }
 
 bool LogicalMachine::shows_next(const wire::SiteData& data) const {
+  if (!listens_to(data.site())) return false;
   const agreement::Progress wide = wide_->progress();
   std::map<SiteId, View> changes = view_changes_seen_;
   for (const wire::Leaf& leaf : data.leaves()) {
@@ -97,7 +100,7 @@ bool LogicalMachine::shows_next(const wire::SiteData& data) const {
 void LogicalMachine::propose_pending(LmOutputs& out) {
   const std::size_t max_bytes =
       std::min<std::size_t>(config_.ordering.max_batch_bytes, limits::kMaxWideBatchBytes);
-  while (!pending_.empty() && wide_->can_propose()) {
+  while (!pending_.empty() && may_propose()) {
     std::vector<Bytes> items = pending_.take(config_.ordering.max_batch_items, max_bytes);
     step_wide(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
@@ -106,8 +109,8 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
 // After each batch of events: what waits is work for which the leader site is responsible, and what
 // waits while another site leads is late, so that all sites are to know of it.
 void LogicalMachine::settle_work(LmOutputs& out) {
-  if (work_expected_ == pending_.empty()) {
-    work_expected_ = !work_expected_;
+  const bool expected = !pending_.empty() || memory_.awaits(wide_->progress().committed);
+  if (std::exchange(work_expected_, expected) != expected) {
     step_wide(agreement::WorkExpected{work_expected_}, out);
   }
   const agreement::Progress wide = wide_->progress();
@@ -124,9 +127,7 @@ void LogicalMachine::settle_work(LmOutputs& out) {
       }
     }
   }
-  const bool armed = timers_.contains(kPendingTimer);
-  if (late && !armed) arm(kPendingTimer, wide_view_change(config_) / kPendingPart, out);
-  if (!late && armed) disarm(kPendingTimer, out);
+  keep_armed(kPendingTimer, late, wide_view_change(config_) / kPendingPart, out);
 }
 
 void LogicalMachine::on_pending_timer(LmOutputs& out) {

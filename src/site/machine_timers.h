@@ -16,5 +16,13 @@ inline constexpr LmTimerId kPendingTimer = 6ULL << 32;
 // others, or cannot get it. Armed while there is one, and it takes a quorum.
 inline constexpr LmTimerId kStateTimer = 7ULL << 32;
 inline constexpr LmTimerId kStateGoneTimer = kStateTimer + 1;
+// No time either, and always armed: a server says that it ran out when it has started, and knows of
+// too few others of the site that have not.
+inline constexpr LmTimerId kStartTimer = 8ULL << 32;
+// Of site_memory.h: silent sites are waited for; what is asked or awaited is said again; the leader
+// site proposes empty batches.
+inline constexpr LmTimerId kPatienceTimer = 9ULL << 32;
+inline constexpr LmTimerId kRemindTimer = kPatienceTimer + 1;
+inline constexpr LmTimerId kEmptyTimer = kPatienceTimer + 2;
 
 }  // namespace steward::site

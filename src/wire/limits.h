@@ -79,4 +79,7 @@ constexpr std::size_t max_report_bytes(std::size_t quorum, std::size_t sites, st
   return (4 << 10) + (window + kSlack) * (kEvidenceBytes + (votes > words ? votes : words));
 }
 
+// Sequences and numbers of a link that another site claims: sums with them do not overflow.
+inline constexpr std::uint64_t kMaxClaimedNumber = std::uint64_t{1} << 62;
+
 }  // namespace steward::limits

@@ -21,8 +21,14 @@ class Links : public WorldCase {
 
   // Each site tells each other one so many things for each batch, and none of them twice.
   void expect_messages(std::uint64_t for_each_batch, std::uint64_t for_each_checkpoint) {
-    const Sequence batches = world_->checker().agreed();
-    const std::uint64_t checkpoints = batches / config_.ordering.wide_checkpoint_interval;
+    finish();  // sites that start tell each other where they stand
+    const auto before = world_->checker().sites().traffic();
+    const Sequence first = world_->checker().agreed();
+    world_->start_clients();
+    world_->run_for(3s);
+    finish();
+    const Sequence batches = world_->checker().agreed() - first;
+    const std::uint64_t checkpoints = (first + batches) / config_.ordering.wide_checkpoint_interval;
     const std::uint64_t expected = for_each_batch * batches + for_each_checkpoint * checkpoints;
     EXPECT_GT(batches, 20U);
     const auto& traffic = world_->checker().sites().traffic();
@@ -30,7 +36,8 @@ class Links : public WorldCase {
     EXPECT_EQ(traffic.size(), sites * (sites - 1));
     for (const auto& [way, sent] : traffic) {
       const std::string where = std::to_string(way.first) + " to " + std::to_string(way.second);
-      EXPECT_EQ(sent.messages, expected) << where << ", " << batches << " batches";
+      EXPECT_EQ(sent.messages - before.at(way).messages, expected)
+          << where << ", " << batches << " batches";
       EXPECT_EQ(sent.copies, sent.messages) << where;
     }
   }
@@ -39,16 +46,12 @@ class Links : public WorldCase {
 // The proposal of the leader site, the acceptance of each other one.
 TEST_F(Links, CarryOneCopyOfOneMessageForEachBatchOfFiveSites) {
   make(test_cluster(5, 4), 4);
-  world_->run_for(3s);
-  finish();
   expect_messages(1, 0);
 }
 
 // The leader site proposes and commits, others prepare and commit.
 TEST_F(Links, CarryOneCopyOfTwoMessagesWhereSitesMayLie) {
   make(test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft), 4);
-  world_->run_for(3s);
-  finish();
   expect_messages(2, 1);
 }
 

@@ -1,6 +1,6 @@
 // Disks of earlier runs, kept in stores/: a server of today goes on from them. When one does not,
 // or comes to another state, then stored data is misread: what changes belongs under new rules
-// (common/rules.h). For those, add stores:
+// (common/rules.h). For those, add a Kind, and make its store:
 //   STEWARD_KEEP_STORES=1 build/release/tests/scenarios/scenarios_test
 //   --gtest_filter='*StoredFormat*'
 #include <gtest/gtest.h>
@@ -25,6 +25,7 @@ struct Kind {
   const char* name;
   LocalProtocol local;
   WideProtocol wide;
+  std::uint32_t rules = 0;
 };
 
 class StoredFormat : public ::testing::TestWithParam<Kind> {
@@ -38,7 +39,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
 
   // A server that has begun with what the store holds.
   std::unique_ptr<replica::Server> begin(const storage::Store& store) const {
-    const auto keys = make_keys(config_, Crypto::kIdeal, 1, 0, 0).value();
+    const auto keys = make_keys(config_, Crypto::kIdeal, 1, 0, GetParam().rules).value();
     auto server = replica::Server::open({config_, kServer, keys.directory, keys.shares.at(kServer),
                                          std::make_unique<kv::KvStore>(kv::HashKey{}), 1},
                                         store);
@@ -51,6 +52,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
   // After a checkpoint, with batches on top.
   void keep() const {
     WorldOptions options;
+    options.rules = GetParam().rules;
     options.workload.users = 1;
     const auto world = World::make(config_, options).value();
     world->start_clients();
@@ -93,7 +95,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
 };
 
 TEST_P(StoredFormat, IsRead) {
-  if (std::getenv("STEWARD_KEEP_STORES") != nullptr) keep();
+  if (std::getenv("STEWARD_KEEP_STORES") != nullptr && !std::ifstream(file())) keep();
   const Kept kept = read();
   ASSERT_GT(kept.executed, 16U) << file();
   const auto server = begin(kept.store);
@@ -134,9 +136,12 @@ TEST_P(StoredFormat, HoldsAnIntactMemory) {
 INSTANTIATE_TEST_SUITE_P(
     Kinds, StoredFormat,
     ::testing::Values(Kind{"paxos-pbft", LocalProtocol::kPbft, WideProtocol::kPaxos},
+                      Kind{"paxos-pbft-rules-1", LocalProtocol::kPbft, WideProtocol::kPaxos, 1},
+                      Kind{"paxos-pbft-rules-2", LocalProtocol::kPbft, WideProtocol::kPaxos, 2},
                       Kind{"steward", LocalProtocol::kPbft, WideProtocol::kSteward}),
     [](const auto& kind) {
-      return kind.param.wide == WideProtocol::kSteward ? "Steward" : "Composed";
+      return (kind.param.wide == WideProtocol::kSteward ? "Steward" : "Composed") +
+             std::to_string(kind.param.rules);
     });
 
 }  // namespace

@@ -48,12 +48,14 @@ class ServerStatus:
         self.own_share_epoch = fields["site_key"]["own_share_epoch"]
         self.evidence = fields["evidence"]
         self.silent = fields["silent"]
+        self.site_silent = fields["site_silent"]
         self.peers = fields["peers"]
         self.transfer = fields["transfer"]
         self.graph = fields.get("graph")  # where there is accountability
 
     def connected(self):
-        return all(peer["connected"] for peer in self.peers)
+        """To all other servers, and its site to the other sites."""
+        return all(peer["connected"] for peer in self.peers) and not self.site_silent
 
 
 def free_ports(count):

@@ -53,6 +53,13 @@ std::uint64_t Link::drop_all() {
   return next_out_ - 1;
 }
 
+bool Link::catch_up(std::uint64_t taken, std::uint64_t acknowledged) {
+  if (taken < next_out_ && acknowledged < next_in_) return false;
+  next_out_ = std::max(next_out_, taken + 1);
+  next_in_ = std::max(next_in_, acknowledged + 1);
+  return true;
+}
+
 void Link::replace_virtual_link() {
   ++replaced_.links;
   ++failures_;

@@ -78,6 +78,13 @@ class Link {
   void received(std::uint64_t link_sequence) { next_in_ = link_sequence + 1; }
   void saw_ack_number(std::uint64_t number) { last_ack_number_ = number; }
 
+  // --- where this end has forgotten
+  // The far end has taken so much of ours, and holds so much of its own to be acknowledged. True if
+  // that is more than is known here, which then goes on from there.
+  bool catch_up(std::uint64_t taken, std::uint64_t acknowledged);
+  // What follows is numbered beyond all that a forgotten life may have said; drop_all() comes next.
+  void renumber() { next_out_ += std::uint64_t{1} << 32; }
+
   // --- snapshot: pages under keys 0 … 2^19-1; page 0 is everything but the messages
   void collect(PageChanges& changes, PageKey base);
   bool load(const std::map<PageKey, Bytes>& pages, PageKey base);

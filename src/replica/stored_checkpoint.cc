@@ -1,0 +1,41 @@
+#include "replica/stored_checkpoint.h"
+
+#include <utility>
+
+#include "replica/execution.h"
+
+namespace steward::replica {
+
+std::optional<Pages> StoredCheckpoint::open(const layout::Stored& stored, const Pages& snapshot) {
+  sequence_ = stored.wide.sequence();
+  if (sequence_ == 0) return std::nullopt;
+  PageSet state;
+  state.replace({snapshot.lower_bound(group_of(kExecutionPage)), snapshot.end()});
+  state.apply(stored.wide_pages, 0);
+  if (state.root().view() != stored.wide.digest()) return std::nullopt;
+  for (const auto& [key, content] : stored.wide_pages) saved_.insert(key);
+  return state.pages();
+}
+
+void StoredCheckpoint::save(Sequence sequence, const Pages& state, const Pages& snapshot,
+                            storage::WriteBatch& batch) {
+  if (sequence != sequence_) {
+    erase(batch);
+    sequence_ = sequence;
+    layout::put_wide_marker(sequence, pages_root(state), batch);
+  }
+  visit_differences(snapshot, state, kExecutionPage, [&](const PageChanges& changes) {
+    for (const auto& [relative, content] : changes) {
+      const PageKey key = kExecutionPage + relative;
+      if (saved_.insert(key).second) layout::put_wide_page(key, content, batch);
+    }
+    return true;
+  });
+}
+
+void StoredCheckpoint::erase(storage::WriteBatch& batch) {
+  if (std::exchange(sequence_, 0) > 0) layout::erase_wide(batch);
+  saved_.clear();
+}
+
+}  // namespace steward::replica

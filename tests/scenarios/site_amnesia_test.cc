@@ -1,0 +1,287 @@
+// All servers of a site come back on empty disks, or on old copies: the site takes the state of the
+// others, and counts again once they have let it (docs/protocols.md, section 17).
+#include <gtest/gtest.h>
+
+#include "service/kv/kv.pb.h"
+#include "sim/testing/clusters.h"
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+using Disks = World::Disks;
+
+class DeafToFirstSite final : public Strategy {
+ public:
+  std::string name() const override { return "deaf to the first site"; }
+  Frame receive(const Scene& /*scene*/, ServerId /*from*/, Frame frame) override {
+    wire::Envelope envelope;
+    wire::SiteData data;
+    const bool of_a_site = envelope.ParseFromString(*frame) &&
+                           envelope.kind() == wire::KIND_SITE_DATA &&
+                           data.ParseFromString(envelope.body());
+    return of_a_site && data.site() == 0 ? nullptr : frame;
+  }
+};
+
+class LostSite : public testing::Test {
+ protected:
+  void make(ClusterConfig config, std::uint64_t seed = 1, std::uint32_t rules = kNewestRules) {
+    config.ordering.wide_checkpoint_interval = 8;
+    WorldOptions options;
+    options.seed = seed;
+    options.rules = rules;
+    options.workload.users = 1;
+    options.workload.think = 200ms;
+    world_ = *World::make(config, options);
+    world_->start_clients();
+    world_->run_for(1s);
+  }
+
+  SiteId sites() const { return static_cast<SiteId>(world_->config().sites.size()); }
+  template <class Fault>
+  void all_of(SiteId site) {
+    for (const auto& [id, machine] : world_->machines()) {
+      if (id.site == site) world_->inject(Fault{id});
+    }
+  }
+  // Of its last server, which never lies here.
+  wire::StatusReply status(SiteId site) {
+    const auto servers = static_cast<ServerIndex>(world_->config().sites[site].servers.size());
+    return world_->machine({site, servers - 1}).server().status();
+  }
+  bool within(Duration bound, const std::function<bool()>& condition) {
+    const Duration end = world_->now() + bound;
+    while (!condition() && world_->now() < end) world_->run_for(50ms);
+    return condition();
+  }
+  testing::AssertionResult comes_to(SiteId site, wire::SiteSilence silence, Duration bound = 60s) {
+    if (within(bound, [&] { return status(site).site_silence() == silence; }))
+      return testing::AssertionSuccess();
+    testing::AssertionResult failure = testing::AssertionFailure();
+    for (const auto& [id, machine] : world_->machines()) {
+      if (id.server > 0 || !machine->running()) continue;
+      const wire::StatusReply now = machine->server().status();
+      failure << "\nsite " << id.site << ": silence " << now.site_silence() << ", view "
+              << now.wide_view() << (now.wide_changing() ? " to come" : "") << ", sequence "
+              << now.sequence();
+    }
+    return failure;
+  }
+  bool serves(SiteId site) {
+    const auto& answers = world_->clients(site).update_latencies();
+    const std::size_t before = answers.size();
+    return within(120s, [&] { return answers.size() >= before + 5; });
+  }
+  void forget_and_learn(SiteId site, Disks disks) {
+    world_->lose_site(site, disks);
+    ASSERT_TRUE(comes_to(site, wire::SITE_LEARNS));
+    ASSERT_TRUE(comes_to(site, wire::SITE_VOTES));
+  }
+  // It is needed for a quorum once F others are gone.
+  void expect_to_count(SiteId site) {
+    for (SiteId gone = 1; gone <= world_->config().site_faults; ++gone) {
+      all_of<Crash>((site + gone) % sites());
+    }
+    EXPECT_TRUE(serves(site));
+  }
+  void expect_one_history() {
+    world_->heal();
+    world_->stop_clients();
+    EXPECT_TRUE(world_->settle(120s));
+    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
+  }
+  // Site 2 is off while writes are acknowledged, and site 1 forgets them. Site 0, which alone has
+  // them, goes off `overlap` after that one is back, and site 2 comes on.
+  void leave_only_those_that_do_not_know(Disks disks, Duration overlap) {
+    all_of<Crash>(2);
+    world_->run_for(500ms);
+    all_of<Backup>(1);
+    ASSERT_TRUE(serves(0));
+    world_->lose_site(1, disks);
+    world_->run_for(overlap);
+    all_of<Crash>(0);
+    all_of<Restart>(2);
+    world_->run_for(30s);
+  }
+
+  std::unique_ptr<World> world_;
+};
+
+TEST_F(LostSite, DoesNotGoOnWithAnotherThatMissedWhatItForgot) {
+  for (const auto& [disks, overlap] :
+       {std::pair{Disks::kEmpty, 1s}, {Disks::kEmpty, 0s}, {Disks::kBackups, 1s}}) {
+    make(test_cluster(3, 4));
+    leave_only_those_that_do_not_know(disks, overlap);
+    EXPECT_EQ(status(1).site_silence(), wire::SITE_LEARNS);
+    all_of<Restart>(0);
+    EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+    expect_one_history();
+  }
+}
+
+TEST_F(LostSite, AndOneThatIsFarBehindTakeTheStateOfOneThatHasRestarted) {
+  ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+  config.ordering.checkpoint_interval = 4;
+  config.ordering.local_window = 2;
+  make(config);
+  all_of<Crash>(2);
+  // No log leads through the last wide checkpoint any more.
+  ASSERT_TRUE(
+      within(120s, [&] { return status(0).sequence() > 100 && status(0).sequence() % 8 == 4; }));
+  world_->lose_site(1, Disks::kEmpty);
+  all_of<Crash>(0);
+  world_->heal();
+  ASSERT_TRUE(comes_to(1, wire::SITE_LEARNS));
+  EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+  expect_one_history();
+}
+
+// What that is for; and a new program alone changes no step of a site.
+TEST_F(LostSite, ByOlderRulesMakesASecondHistory) {
+  make(test_cluster(3, 1, LocalProtocol::kSingle), 1, 1);
+  leave_only_those_that_do_not_know(Disks::kBackups, 1s);
+  EXPECT_EQ(status(1).site_silence(), wire::SITE_VOTES);
+  EXPECT_FALSE(world_->checker().violations().empty());
+}
+
+TEST_F(LostSite, WaitsForTheSiteThatKnowsBetterHoweverOftenItIsStarted) {
+  make(test_cluster(3, 1, LocalProtocol::kSingle));
+  world_->inject(CutSite{2, true});
+  world_->run_for(500ms);
+  all_of<Backup>(1);
+  ASSERT_TRUE(serves(0));
+  world_->inject(CutSite{0, true});
+  world_->lose_site(1, Disks::kBackups);
+  for (int starts = 0; starts < 5; ++starts) {
+    world_->run_for(10s);
+    all_of<Crash>(1);
+    all_of<Restart>(1);
+  }
+  world_->inject(CutSite{2, false});
+  EXPECT_FALSE(comes_to(1, wire::SITE_VOTES, wide_view_change(world_->config()) / 2));
+  world_->inject(CutSite{0, false});
+  EXPECT_TRUE(comes_to(1, wire::SITE_LEARNS));
+  expect_one_history();
+}
+
+// The leader, and nobody else, hears nothing of the site that knows better.
+TEST_F(LostSite, IsNotTalkedIntoVotingByALeaderThatLeavesAnAnswerOut) {
+  make(test_cluster(3, 4));
+  all_of<Crash>(2);
+  world_->run_for(500ms);
+  all_of<Backup>(1);
+  ASSERT_TRUE(serves(0));
+  world_->corrupt({{1, 0}}, std::make_unique<DeafToFirstSite>());
+  world_->lose_site(1, Disks::kBackups);
+  all_of<Restart>(2);
+  ASSERT_TRUE(within(60s, [&] { return status(1).site_silence() != wire::SITE_ASKS; }));
+  EXPECT_EQ(status(1).site_silence(), wire::SITE_LEARNS);
+}
+
+TEST_F(LostSite, DoesNotSayThatWhatItForgotNeverWas) {
+  make(test_cluster(3, 1, LocalProtocol::kSingle));
+  world_->lose_site(1, Disks::kEmpty);
+  ASSERT_TRUE(comes_to(1, wire::SITE_LEARNS));
+  kv::Request request;
+  request.add_commands()->add_args("DBSIZE");
+  std::optional<Sequence> answered_at;
+  world_->clients(1).query(request.SerializeAsString(),
+                           [&](const Result<Bytes>&) { answered_at = status(1).sequence(); });
+  ASSERT_TRUE(within(30s, [&] { return answered_at.has_value(); }));
+  EXPECT_GT(*answered_at, 0U);
+}
+
+TEST_F(LostSite, IsNoneWhoseServersRestartOneAfterTheOther) {
+  for (const auto& config : {test_cluster(3, 4), test_cluster(3, 3, LocalProtocol::kPaxos)}) {
+    make(config);
+    all_of<Crash>(2);  // a site that asked would wait for it
+    for (ServerIndex server = 0; server < config.sites[1].servers.size(); ++server) {
+      world_->inject(Crash{{1, server}});
+      world_->inject(Restart{{1, server}});
+      world_->run_for(500ms);
+      EXPECT_EQ(status(1).site_silence(), wire::SITE_VOTES);
+    }
+  }
+}
+
+class SiteAmnesia : public LostSite, public testing::WithParamInterface<NamedCluster> {};
+
+TEST_P(SiteAmnesia, AnEmptyLeaderSiteOfAnIdleClusterCountsAgain) {
+  make(GetParam().config);
+  world_->stop_clients();
+  ASSERT_TRUE(world_->settle(10s));
+  forget_and_learn(0, Disks::kEmpty);
+  world_->start_clients();
+  expect_to_count(0);
+  expect_one_history();
+}
+
+TEST_P(SiteAmnesia, OldCopiesCountAgainAsOftenAsTheyArePutBack) {
+  make(GetParam().config);
+  all_of<Backup>(1);
+  for (int times = 0; times < 2; ++times) {
+    ASSERT_TRUE(serves(1));
+    forget_and_learn(1, Disks::kBackups);
+  }
+  expect_to_count(1);
+  expect_one_history();
+}
+
+TEST_P(SiteAmnesia, AnIntactSiteThatRestartsCountsThoughOthersAreGone) {
+  make(GetParam().config);
+  all_of<Crash>(1);
+  all_of<Restart>(1);
+  expect_to_count(1);
+  expect_one_history();
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Compositions, SiteAmnesia,
+    testing::Values(NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
+                    NamedCluster{"PbftOverPbft",
+                                 test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft)},
+                    NamedCluster{"PaxosOverPaxos", test_cluster(3, 3, LocalProtocol::kPaxos)},
+                    NamedCluster{"PaxosOverSingle", test_cluster(5, 1, LocalProtocol::kSingle)}),
+    testing::PrintToStringParamName());
+
+// One site after the other forgets; while it learns, any are cut off or restarted, so that views
+// change.
+class SiteAmnesiaSeeds : public LostSite, public testing::WithParamInterface<int> {
+ protected:
+  void disturb(Random& random) {
+    const auto site = static_cast<SiteId>(random.below(sites()));
+    random.below(2) == 0 ? all_of<Crash>(site) : world_->inject(CutSite{site, true});
+    world_->run_for(random.between(10ms, 8s));
+    world_->heal();
+    world_->run_for(random.between(10ms, 2s));
+  }
+};
+
+TEST_P(SiteAmnesiaSeeds, EachSiteInTurnUnderFaults) {
+  const auto seed = static_cast<std::uint64_t>(GetParam());
+  Random random(seed);
+  const std::size_t count = 3 + seed % 3;
+  make(test_cluster(count, 1, LocalProtocol::kSingle,
+                    count == 4 ? WideProtocol::kPbft : WideProtocol::kPaxos),
+       seed);
+  SiteId site = 0;
+  for (int losses = 0; losses < 3; ++losses) {
+    site = static_cast<SiteId>(random.below(count));
+    all_of<Backup>(site);
+    ASSERT_TRUE(serves(site));
+    disturb(random);
+    world_->lose_site(site, random.below(2) == 0 ? Disks::kEmpty : Disks::kBackups);
+    ASSERT_TRUE(comes_to(site, wire::SITE_LEARNS)) << losses;
+    world_->run_for(random.between(10ms, 3s));
+    disturb(random);
+    ASSERT_TRUE(comes_to(site, wire::SITE_VOTES, 180s)) << losses;
+  }
+  expect_to_count(site);
+  expect_one_history();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SiteAmnesiaSeeds, testing::Range(1, 13));
+
+}  // namespace
+}  // namespace steward::sim
