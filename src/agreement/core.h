@@ -50,6 +50,9 @@ struct Message {
   wire::BatchPtr batch;
   Bytes header;
   std::map<PeerId, Birth> births = {};  // that a ViewChange shows, without the bytes that say so
+  // False: the host would drop whatever is sent to `from` alone, so nothing large is made for it.
+  // The core's state does not depend on this.
+  bool answerable = true;
 };
 
 struct Received {

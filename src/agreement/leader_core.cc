@@ -299,8 +299,8 @@ void LeaderCore::on_status(const Message& message, Actions& actions) {
   exchange_.heard(message.from, status.committed());
   hear_patience(message.from, status);
   if (!exchange_.may_answer(message.from)) return reject("too many statuses");
-  const bool more = answer(message.from, status, actions);
-  show_view(message.from, status, actions);
+  const bool more = message.answerable && answer(message.from, status, actions);
+  show_view(message.from, status, message.answerable, actions);
   // More to give, or to get: says so, which brings the peer's next status at once.
   if (more || status.committed() > log_.committed() || behind_in_view(message.from, status) ||
       misses_proposal(message.from, status)) {

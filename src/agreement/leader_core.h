@@ -188,7 +188,7 @@ class LeaderCore : public Core {
   void ask_view(PeerId peer, View seen, Actions& actions);
   bool behind_in_view(PeerId peer, const wire::Status& status) const;
   bool misses_proposal(PeerId peer, const wire::Status& status) const;
-  void show_view(PeerId peer, const wire::Status& status, Actions& actions);
+  void show_view(PeerId peer, const wire::Status& status, bool answerable, Actions& actions);
   void show_installed(PeerId peer, Actions& actions) const;
   void add_view_status(wire::Status& status) const;
   void tick_views(Actions& actions);

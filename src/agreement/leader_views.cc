@@ -456,19 +456,20 @@ bool LeaderCore::behind_in_view(PeerId peer, const wire::Status& status) const {
   return held == view_changes_.end() || held->second->body.view() < status.view();
 }
 
-void LeaderCore::show_view(PeerId peer, const wire::Status& status, Actions& actions) {
+void LeaderCore::show_view(PeerId peer, const wire::Status& status, bool answerable,
+                           Actions& actions) {
   if (!changes_views()) return;
   if (status.changing()) claimed_[peer] = status.view();
   if (!voting_) return;
   if (!installed_) {
     const bool holds_ours = options_.self < 64 && (status.view_changes() >> options_.self & 1) != 0;
-    if (holds_ours || status.view() > view_) return;
+    if (!answerable || holds_ours || status.view() > view_) return;
     actions.sends.push_back({peer, body_of(log_.view_change_record()->own()), nullptr, true});
     return;
   }
   const bool behind = status.view() < view_ || (status.view() == view_ && status.changing());
   if (!behind || !shown_.emplace(peer, kTicksBetweenProofs).second) return;
-  show_installed(peer, actions);
+  if (answerable) show_installed(peer, actions);
 }
 
 void LeaderCore::show_installed(PeerId peer, Actions& actions) const {

@@ -188,6 +188,7 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
     View& seen = view_changes_seen_[message->from];
     seen = std::max<View>(seen, message->body.view_change().view());
   }
+  message->answerable = answerable(message->from);
   step_wide(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
 }
 

@@ -166,6 +166,7 @@ class LogicalMachine {
   void on_state_timer(LmTimerId timer, LmOutputs& out);
   void step_wide(agreement::Event event, LmOutputs& out);
   bool make_transferable(wire::AgreementMessage& body) const;
+  bool answerable(SiteId site) const;
   void send_wide(agreement::Send send, std::deque<agreement::Event>& loopback);
   void take_back(const agreement::Released& released);
   void commit_wide(const agreement::Commit& commit, std::deque<agreement::Event>& loopback);

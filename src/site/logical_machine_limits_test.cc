@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "site/testing/copied_sites.h"
 #include "site/testing/sites.h"
 
 namespace steward::site {
@@ -37,6 +38,40 @@ TEST(LogicalMachineLimits, LargeUpdatesThatWaitAreBounded) {
   ASSERT_TRUE(restored.load(pages));
   offer(restored, ++local);
   EXPECT_EQ(too_many(restored), 1U);
+}
+
+// Site 3 says to site 1 so many times in one event that it has nothing.
+Bytes empty_statuses(testing::Sites& sites, std::uint64_t count) {
+  wire::AgreementMessage body;
+  body.mutable_status();
+  wire::SiteData data;
+  data.set_site(3);
+  for (std::uint64_t i = 0; i < count; ++i) {
+    wire::Leaf& leaf = *data.add_leaves();
+    leaf.set_type(wire::LEAF_MESSAGE);
+    leaf.set_destination(1);
+    leaf.set_link_sequence(sites.machine(1).links().at(3).next_in() + i);
+    leaf.set_body(body.SerializeAsString());
+  }
+  return testing::event(data);
+}
+
+TEST(LogicalMachineLimits, AFloodOfStatusesHasNoAnswersMadeInVain) {
+  constexpr std::uint64_t kBatches = 3;
+  testing::Sites sites(4, WideProtocol::kPbft);
+  for (std::uint64_t session = 1; session <= kBatches; ++session) {
+    sites.execute(0, {testing::event_of_update(sites.update(session))});
+  }
+  sites.deliver();
+  const LogicalMachine& machine = sites.machine(1);
+  ASSERT_EQ(machine.wide().committed, kBatches);
+  for (std::uint64_t floods = 1; floods <= 2; ++floods) {
+    const std::uint64_t before = machine.links().at(3).next_out();
+    sites.execute(1, {empty_statuses(sites, 200)});
+    EXPECT_EQ(machine.links().at(3).next_out() - before, 64U);
+    // The rest of the answer that reached the limit.
+    EXPECT_LT(machine.rejections().at("wide answer: too many"), floods * kBatches);
+  }
 }
 
 }  // namespace

@@ -215,6 +215,12 @@ bool LogicalMachine::make_transferable(wire::AgreementMessage& body) const {
   return voters.size() >= config_.quorums().quorum();
 }
 
+// Spares only the making of what send_wide() drops, and so holds under all rules.
+bool LogicalMachine::answerable(SiteId site) const {
+  const auto given = answers_.find(site);
+  return given == answers_.end() || given->second < kMaxAnswers;
+}
+
 void LogicalMachine::send_wide(agreement::Send send, std::deque<agreement::Event>& loopback) {
   if (!make_transferable(send.body)) return reject("wide certificate: not provable to others");
   if (send.to && ++answers_[*send.to] > kMaxAnswers) return reject("wide answer: too many");
