@@ -1,6 +1,7 @@
 #include "replica/state_fetch.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/check.h"
 #include "wire/limits.h"
@@ -123,14 +124,21 @@ bool StateFetch::doubtful(ServerIndex server) const {
 }
 
 // Who was silent for long comes last. But the own site and others take turns: the silence of the
-// one may be over, and the others may have to give nothing.
+// one may be over, and the others may have to give nothing. Of these, the site with the fewest
+// late servers is first, or a large one that is silent would use up the time of the fetch.
 std::vector<ServerIndex> StateFetch::in_order() const {
   std::vector<ServerIndex> all;
   for (std::size_t i = 0; i < sources_.size(); ++i) {
     all.push_back(static_cast<ServerIndex>((first_ + i) % sources_.size()));
   }
-  const auto rank = [this](ServerIndex server) {
-    return std::pair((server >= near_) != far_next_, sources_[server].patience);
+  std::vector<std::ptrdiff_t> late;  // by server: how many of its site are
+  for (const Site& site : sites_) {
+    const auto owes = [](const Source& one) { return one.probes_due > 0; };
+    const auto first = sources_.begin() + std::ssize(late);
+    late.resize(site.end, std::count_if(first, sources_.begin() + site.end, owes));
+  }
+  const auto rank = [&](ServerIndex server) {
+    return std::tuple((server >= near_) != far_next_, sources_[server].patience, late[server]);
   };
   std::stable_sort(all.begin(), all.end(),
                    [&](ServerIndex a, ServerIndex b) { return rank(a) < rank(b); });

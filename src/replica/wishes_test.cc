@@ -77,7 +77,7 @@ class FetchingFromAfar : public ::testing::Test {
         if (request.wish()) wished_.insert(to);
         if (request.wish() || silent_(to)) continue;
         wire::StateAnswer answer;
-        if (request.sequence() == kept) {
+        if (request.sequence() == kept && to >= first_holder_) {
           answer = answer_request(request, state());
         } else {
           answer.set_sequence(request.sequence());
@@ -100,6 +100,7 @@ class FetchingFromAfar : public ::testing::Test {
   std::optional<StateFetch> fetch_{std::in_place, 0, 4, 1, 1000, std::vector{kSite, kSite}};
   StateFetch::Actions actions_;
   std::set<ServerIndex> wished_;
+  ServerIndex first_holder_ = 0;  // those before it have nothing
   std::function<bool(ServerIndex)> silent_ = [](ServerIndex to) { return to % 4 == 1; };
 };
 
@@ -130,6 +131,16 @@ TEST_F(FetchingFromAfar, ALargeSiteThatIsSilentLeavesTimeForOthers) {
   silent_ = [](ServerIndex to) { return to < 10; };
   begin(900);
   EXPECT_TRUE(run(30, 900));
+}
+
+// Its own site lacks the state; of the others the first two are lost, and three servers of each.
+TEST_F(FetchingFromAfar, OtherSitesThatAreLargeAndSilentDoNotUseUpItsTime) {
+  fetch_.emplace(0, 10, 3, 1000, std::vector(4, Quorums{10, 3, true}));
+  silent_ = [](ServerIndex to) { return to >= 10 && (to < 30 || to % 10 < 3); };
+  first_holder_ = 10;
+  begin(900);
+  EXPECT_TRUE(run(60, 900));
+  EXPECT_EQ(actions_.gone, 0U);
 }
 
 TEST_F(FetchingFromAfar, OtherSitesAreToldOfTheWishWhereTheOwnOneLacksIt) {
