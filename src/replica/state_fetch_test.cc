@@ -199,7 +199,7 @@ TEST_P(Lies, AreNoticedAndTheLiarIsNotAskedAgain) {
       GetParam().alter(lie);
       answer(1, lie);
       lied = true;
-      EXPECT_EQ(lies(), 1U);
+      ASSERT_EQ(lies(), 1U);  // a fetch that believed it might never end
     }
   }
   EXPECT_TRUE(lied);
