@@ -324,11 +324,18 @@ TEST_F(StewardLiveness, WhatHasExpiredIsWaitedForByNobody) {
   for (const auto& [id, machine] : world_->machines()) all.push_back(id);
   world_->inject(Block{{alone}, all});
   ask(alone, 1, 2, {"SET", "a", "2"}, 1);
-  ask({0, 0}, 3, 1, {"GET", "big"}, 9);  // answers of more than a client may have kept
-  ask({0, 0}, 4, 1, {"GET", "big"}, 9);
+  const std::vector<Bytes> large = {"SET", "b", Bytes(499'000, 'x')};
+  for (const unsigned session : {11U, 12U, 13U, 14U})
+    ask(alone, session, 1, large, 4);  // all its room
+  // Answers of more than a client may have kept.
+  for (const unsigned session : {20U, 21U}) ask({0, 0}, session, 1, {"GET", "big"}, 9);
   world_->inject(Block{{alone}, all, false});
   world_->run_for(10s);
   EXPECT_EQ(status(alone).queued_events(), 0U) << where_they_are();
+  const auto keys = status(alone).keys();
+  ask(alone, 30, 1, large, 1);
+  world_->run_for(5s);
+  EXPECT_GT(status(alone).keys(), keys) << "it has room again";
   // What was asked in its name here a bad client takes for a violation.
   world_->stop_clients();
   EXPECT_TRUE(world_->settle(60s)) << where_they_are();

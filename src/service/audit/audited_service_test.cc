@@ -511,6 +511,21 @@ TEST_F(Checkpoints, AreEqualWhoeverIsAskedOrRestarted) {
   EXPECT_GT(servers_[0].service->graph().graph().horizon(), 0U) << "some were forgotten";
 }
 
+TEST_F(Checkpoints, AreEqualWithoutAnyMarkOnceMemoryIsFull) {
+  for (int i = 0; i < 2; ++i) servers_.push_back(begin());
+  for (std::size_t i = 0; i < 1500; ++i) {
+    Request request;
+    request.set_service(kv_request({{"SET", "k" + std::to_string(i % 9), "1"}}));
+    updates_since_.emplace_back(Bytes(32, static_cast<char>(i / 7)), request.SerializeAsString());
+    for (Server& server : servers_) execute(server, i);
+    if (i % 32 == 18) save(servers_[1]);
+    if (i % 32 != 0) continue;
+    for (Server& server : servers_) save(server);
+    ASSERT_TRUE(servers_[0].pages == servers_[1].pages) << i;
+  }
+  EXPECT_GT(servers_[0].service->graph().graph().horizon(), 0U) << "some were forgotten";
+}
+
 // What servers of the first rules made of the same updates differs until an operator raises them.
 TEST_F(Checkpoints, ThatDifferAreMendedByNewRules) {
   for (int i = 0; i < 2; ++i) servers_.push_back(begin());
