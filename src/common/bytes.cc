@@ -1,5 +1,8 @@
 #include "common/bytes.h"
 
+#include <boost/endian/conversion.hpp>
+#include <cstring>
+
 #include "common/check.h"
 
 namespace steward {
@@ -16,19 +19,16 @@ std::optional<unsigned> digit_value(char c) {
 
 template <class Integer>
 void append_big_endian(Bytes& out, Integer value) {
-  for (unsigned shift = 8 * sizeof(Integer); shift > 0; shift -= 8) {
-    out.push_back(static_cast<char>(value >> (shift - 8) & 0xff));
-  }
+  boost::endian::native_to_big_inplace(value);
+  out.append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
 template <class Integer>
 Integer read_big_endian(BytesView in, std::size_t offset) {
   STEWARD_CHECK(offset + sizeof(Integer) <= in.size());
   Integer value = 0;
-  for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-    value = static_cast<Integer>(value << 8 | static_cast<unsigned char>(in[offset + i]));
-  }
-  return value;
+  std::memcpy(&value, in.data() + offset, sizeof value);
+  return boost::endian::big_to_native(value);
 }
 
 }  // namespace

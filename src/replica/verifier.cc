@@ -1,6 +1,7 @@
 #include "replica/verifier.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <set>
 
@@ -32,22 +33,27 @@ class Verifier::Cache {
  public:
   bool contains(const crypto::Digest& digest) {
     const std::lock_guard lock(mutex_);
-    return known_.contains(digest);
+    return part_of(digest).contains(digest);
   }
   void add(const crypto::Digest& digest) {
     const std::lock_guard lock(mutex_);
-    if (!known_.insert(digest).second) return;
+    if (!part_of(digest).insert(digest).second) return;
     order_.push_back(digest);
     if (order_.size() > kEntries) {
-      known_.erase(order_.front());
+      part_of(order_.front()).erase(order_.front());
       order_.pop_front();
     }
   }
 
  private:
+  // Short ways as in a hash table, and no long ones for digests that somebody has chosen.
+  std::set<crypto::Digest>& part_of(const crypto::Digest& digest) {
+    return known_[read_u32(digest.view(), 0) % known_.size()];
+  }
+
   static constexpr std::size_t kEntries = 1 << 16;
   std::mutex mutex_;
-  std::set<crypto::Digest> known_;
+  std::array<std::set<crypto::Digest>, kEntries / 8> known_;
   std::deque<crypto::Digest> order_;
 };
 
