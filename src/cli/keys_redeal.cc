@@ -58,18 +58,23 @@ Gathered gather(const KeysRedealFlags& flags, const crypto::ClusterKeys& cluster
   return out;
 }
 
-Status write(const KeysRedealFlags& flags, const crypto::ClusterKeys& cluster,
+Status write(const KeysRedealFlags& flags, crypto::ClusterKeys cluster,
              const crypto::RsaShoupDeal& deal, const crypto::SealingKeyPtr& protection) {
+  std::vector<crypto::SiteKeySharePtr> shares;
+  for (const crypto::SecretBytes& encoded : deal.shares) {
+    const auto share = crypto::RsaShoupKeyShare::decode(deal.public_key, encoded.view());
+    if (!share) return share.error();
+    shares.push_back(*share);
+  }
+  if (Status status = cluster.directory.redealt(flags.site, deal.public_key, shares); !status)
+    return status;
   if (Status status = crypto::make_new_directory(flags.out); !status) return status;
   for (ServerIndex server = 0; server < deal.shares.size(); ++server) {
     const ServerId id{flags.site, server};
     const std::string folder = crypto::server_folder(flags.out, id);
     if (Status status = crypto::make_new_directory(folder); !status) return status;
-    const auto share =
-        crypto::RsaShoupKeyShare::decode(deal.public_key, deal.shares[server].view());
-    if (!share) return share.error();
-    Status status =
-        crypto::ShareFile::create(crypto::share_path(folder), cluster, id, **share, protection);
+    Status status = crypto::ShareFile::create(crypto::share_path(folder), cluster, id,
+                                              *shares[server], protection);
     if (!status) return status;
     status = crypto::write_cluster_keys(crypto::cluster_keys_path(folder), cluster);
     if (!status) return status;
@@ -83,7 +88,7 @@ int run(const KeysRedealFlags& flags) {
   if (Status status = check_site(*config, flags.site); !status) return report(status.error());
   auto cluster = load_keys_of(*config, flags.keys);
   if (!cluster) return report(cluster.error());
-  crypto::SiteKeys& site = cluster->directory.sites[flags.site];
+  const crypto::SiteKeys& site = cluster->directory.sites[flags.site];
   const auto key = std::dynamic_pointer_cast<const crypto::RsaShoupPublicKey>(site.site);
   if (!key) return report(cannot_redeal(site.site->scheme()));
   const Gathered gathered = gather(flags, *cluster, site.servers.size());
@@ -95,7 +100,6 @@ int run(const KeysRedealFlags& flags) {
   }
   const auto deal = crypto::redeal_rsa_shoup(key, gathered.shares);
   if (!deal) return report(deal.error());
-  site.site = deal->public_key;
   if (Status status = write(flags, *cluster, *deal, gathered.protection); !status) {
     return report(status.error());
   }
@@ -104,8 +108,10 @@ int run(const KeysRedealFlags& flags) {
       "Stop the servers of the site; put into each one's folder the cluster.pub and site.share of\n"
       "{2}/server-{0}-I; start them again. Old and new shares do not combine: change a quorum\n"
       "without delay. Then destroy the old share files, those that were gathered too: {3} of them\n"
-      "are still the whole key.\n",
-      flags.site, deal->public_key->epoch(), flags.out, key->threshold());
+      "are still the whole key.\n"
+      "This is dealing {4}. Shares from another run of this command do not combine with it.\n",
+      flags.site, deal->public_key->epoch(), flags.out, key->threshold(),
+      to_hex(crypto::dealing_of(*deal->public_key)));
   return kExitOk;
 }
 

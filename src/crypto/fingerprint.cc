@@ -22,8 +22,9 @@ std::string line(const std::string& what, const std::string& rest) {
 std::string describe(const SitePublicKey& key, std::size_t servers) {
   std::string out = key.scheme() + ", " + std::to_string(key.threshold()) + " of " +
                     std::to_string(servers) + " sign";
-  if (key.epoch() != 0) out += ", shares of epoch " + std::to_string(key.epoch());
-  return out;
+  if (key.epoch() == 0) return out;
+  return out + ", shares of epoch " + std::to_string(key.epoch()) + ", dealing " +
+         to_hex(dealing_of(key));
 }
 
 }  // namespace

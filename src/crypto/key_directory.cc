@@ -3,6 +3,40 @@
 #include <algorithm>
 
 namespace steward::crypto {
+namespace {
+
+Bytes endorsed_statement(const SitePublicKey& key) {
+  Bytes out;
+  append_framed(out, "steward/redealt-site-key");
+  append_framed(out, key.encoded());
+  return out;
+}
+
+}  // namespace
+
+Bytes SiteKeys::first_digest() const {
+  return first_key.empty() ? sha256(site->encoded()).str() : first_key;
+}
+
+bool SiteKeys::is_endorsed() const { return site->verify(endorsed_statement(*site), endorsement); }
+
+Status KeyDirectory::redealt(SiteId site, SitePublicKeyPtr key,
+                             std::span<const SiteKeySharePtr> shares) {
+  SiteKeys& keys = sites.at(site);
+  if (covered_name) {
+    const Bytes statement = endorsed_statement(*key);
+    std::vector<SignatureShare> parts;
+    for (ServerIndex server = 0; server < shares.size(); ++server) {
+      parts.push_back({server, shares[server]->share(statement)});
+    }
+    const Result<Bytes> signature = key->combine(statement, parts);
+    if (!signature) return signature.error();
+    keys.first_key = keys.first_digest();
+    keys.endorsement = *signature;
+  }
+  keys.site = std::move(key);
+  return {};
+}
 
 Digest KeyDirectory::cluster_id() const {
   Bytes keys;
@@ -21,7 +55,10 @@ Digest KeyDirectory::cluster_id() const {
   if (rules == 0) return sha256_parts({"steward/cluster-id", keys});
   append_u32(keys, rules);
   for (const std::string& name : client_names) append_framed(keys, name);
-  return sha256_parts({"steward/cluster-id-1", keys});
+  if (!covered_name) return sha256_parts({"steward/cluster-id-1", keys});
+  append_framed(keys, *covered_name);
+  for (const SiteKeys& site : sites) append_framed(keys, site.first_digest());
+  return sha256_parts({"steward/cluster-id-2", keys});
 }
 
 std::optional<ServerId> KeyDirectory::find_server(BytesView public_key) const {

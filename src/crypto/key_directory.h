@@ -16,6 +16,13 @@ namespace steward::crypto {
 struct SiteKeys {
   std::vector<Bytes> servers;  // Ed25519 public keys by server index; also the TLS identities
   SitePublicKeyPtr site;
+  // Once its shares were dealt anew, where the id covers share keys: the digest of the key as the
+  // ceremony made it, and the site's signature on `site`, which vouches for what has changed.
+  Bytes first_key = {};
+  Bytes endorsement = {};
+
+  Bytes first_digest() const;
+  bool is_endorsed() const;
 };
 
 struct KeyDirectory {
@@ -25,11 +32,15 @@ struct KeyDirectory {
   std::vector<Bytes> operators;  // those of `clients` that may also give orders about the cluster
   std::uint32_t rules = 0;       // with which the cluster began (common/rules.h)
   std::shared_ptr<const SignatureVerifier> signatures;
+  std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
 
   // The cluster's id: digest over every key in canonical order, and over who is an operator. Since
-  // there are rules, over these and the names of clients, too. Never over what a renewal of key
-  // shares changes.
+  // there are rules, over these and the names of clients, too. With `covered_name`, over that and
+  // the share keys of the ceremony as well. No renewal of shares changes it.
   Digest cluster_id() const;
+
+  // Takes the site's key with its shares dealt anew, which are given by server. The id stays.
+  Status redealt(SiteId site, SitePublicKeyPtr key, std::span<const SiteKeySharePtr> shares);
 
   std::optional<ServerId> find_server(BytesView public_key) const;
   bool is_client(BytesView public_key) const;

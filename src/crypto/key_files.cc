@@ -13,9 +13,11 @@ namespace {
 
 using nlohmann::json;
 
-// The first without, the second with "rules": an older program is to refuse it.
+// The first without, the second with "rules", the third with an id that covers all of it: an older
+// program is to refuse what it does not know.
 constexpr char kClusterFormat[] = "steward cluster keys 2";
 constexpr char kClusterFormatWithRules[] = "steward cluster keys 3";
+constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
 constexpr char kServerFormat[] = "steward server key 2";
 constexpr char kClientFormat[] = "steward client key 2";
 
@@ -42,6 +44,23 @@ Result<SiteKeys> read_site(const json& entry) {
     return bad_input("a site's key is dealt to another number of servers than it lists");
   }
   return site;
+}
+
+// Where the id covers all of the file, nothing in a site's entry may be changed unnoticed.
+Status read_covered(const json& entry, SiteKeys& site) {
+  if (number_at(entry, "threshold") != site.site->threshold() ||
+      number_at(entry, "epoch") != site.site->epoch()) {
+    return bad_input("a site's \"threshold\" or \"epoch\" is not that of its key");
+  }
+  site.first_key = hex_at(entry, "first_key").value_or(Bytes());
+  site.endorsement = hex_at(entry, "endorsement").value_or(Bytes());
+  if (site.first_key.empty() || site.is_endorsed()) return {};
+  return bad_input("a site's share keys are neither those of the ceremony nor signed by the site");
+}
+
+const char* format_of(const KeyDirectory& directory) {
+  if (directory.covered_name) return kClusterFormatCovered;
+  return directory.rules == 0 ? kClusterFormat : kClusterFormatWithRules;
 }
 
 Status read_clients(const json& entries, ClusterKeys& keys) {
@@ -149,7 +168,9 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   const Result<SecretBytes> content = read_public_file(path);
   if (!content) return content.error();
   Result<std::unique_ptr<KeyDocument>> document =
-      KeyDocument::parse(path, content->view(), kClusterFormatWithRules);
+      KeyDocument::parse(path, content->view(), kClusterFormatCovered);
+  const bool covered = document.ok();
+  if (!covered) document = KeyDocument::parse(path, content->view(), kClusterFormatWithRules);
   const bool has_rules = document.ok();
   if (!has_rules) document = KeyDocument::parse(path, content->view(), kClusterFormat);
   if (!document) return document.error();
@@ -162,9 +183,13 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   }
   if (!is_key_name(*name)) return malformed(path, "the cluster's name is no plain name");
   ClusterKeys keys{*name, {}};
+  if (covered) keys.directory.covered_name = *name;
   for (const json& entry : *sites) {
     Result<SiteKeys> site = read_site(entry);
     if (!site) return malformed(path, site.error().message);
+    if (const Status status = covered ? read_covered(entry, *site) : Status(); !status) {
+      return malformed(path, status.error().message);
+    }
     keys.directory.sites.push_back(std::move(*site));
   }
   if (const Status status = read_clients(*clients, keys); !status) {
@@ -244,6 +269,9 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
                      {"epoch", site.site->epoch()},
                      {"servers", servers},
                      {"key", to_hex(site.site->encoded())}});
+    if (site.first_key.empty()) continue;
+    sites.back()["first_key"] = to_hex(site.first_key);
+    sites.back()["endorsement"] = to_hex(site.endorsement);
   }
   json clients = json::array();
   for (std::size_t i = 0; i < cluster.directory.client_names.size(); ++i) {
@@ -251,7 +279,7 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
                        {"operator", directory.is_operator(directory.clients[i])},
                        {"key", to_hex(directory.clients[i])}});
   }
-  json object = {{"format", directory.rules == 0 ? kClusterFormat : kClusterFormatWithRules},
+  json object = {{"format", format_of(directory)},
                  {"cluster", cluster.cluster},
                  {"cluster_id", directory.cluster_id().hex()},
                  {"sites", sites},

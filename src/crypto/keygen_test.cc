@@ -13,6 +13,7 @@
 #include "crypto/bls.h"
 #include "crypto/fingerprint.h"
 #include "crypto/key_files.h"
+#include "crypto/rsa_shoup_redeal.h"
 
 namespace steward::crypto {
 namespace {
@@ -76,6 +77,63 @@ TEST_F(KeyFiles, EveryServerAndClientFindsItsKeys) {
   EXPECT_FALSE(cluster.directory.is_operator(cluster.directory.clients[0]));
   EXPECT_TRUE(cluster.directory.signatures->verify(client->signer->public_key(), "m",
                                                    client->signer->sign("m")));
+}
+
+TEST_F(KeyFiles, TheIdCoversShareKeys) {
+  KeyDirectory directory = load().directory;
+  const BlsPublicKeyPtr key = deal_bls(3, 4).value().key;
+  directory.sites[0].site = key;
+  const Digest id = directory.cluster_id();
+  std::vector<Deal> deals(1);
+  deals[0].deal = key->make_deal(deals[0], Bytes(32, 'e'));
+  directory.sites[0].site = key->renewed(0, deals);  // anybody can
+  EXPECT_NE(directory.cluster_id(), id);
+}
+
+TEST_F(KeyFiles, TheIdCoversWhatOnlyPeopleRead) {
+  const std::string path = cluster_keys_path(directory_);
+  const std::string text = read_text(path);
+  for (const std::string_view field : {"\"demo", "\"threshold\": 3", "\"epoch\": 0", "keys 4"}) {
+    std::string changed = text;
+    changed.at(text.find(field) + field.size() - 1) = field == "keys 4" ? '3' : '2';
+    write_text(path, changed);
+    EXPECT_FALSE(load_cluster_keys(path).ok()) << field;
+  }
+}
+
+TEST_F(KeyFiles, EarlierFormatsKeepTheirId) {
+  ClusterKeys cluster = load();
+  cluster.directory.covered_name.reset();
+  for (cluster.directory.rules = 0; cluster.directory.rules <= 2; ++cluster.directory.rules) {
+    const std::string path = base_ + "/" + std::to_string(cluster.directory.rules);
+    ASSERT_TRUE(write_cluster_keys(path, cluster).ok());
+    EXPECT_EQ(load_cluster_keys(path).value().directory.cluster_id(),
+              cluster.directory.cluster_id());
+  }
+}
+
+TEST_F(KeyFiles, OnlyTheSiteChangesItsShareKeysUnderTheSameId) {
+  ClusterKeys cluster = load();
+  auto key = std::dynamic_pointer_cast<const RsaShoupPublicKey>(cluster.directory.sites[0].site);
+  std::vector<RsaShoupKeySharePtr> shares;
+  for (ServerIndex i = 0; i < 4; ++i) {
+    const auto server = load_server_keys(server_folder(directory_, {0, i}), cluster, {});
+    shares.push_back(std::dynamic_pointer_cast<const RsaShoupKeyShare>(server->site_share));
+  }
+  for (const char* name : {"/once", "/twice"}) {
+    const auto deal = redeal_rsa_shoup(key, shares);
+    key = deal->public_key;
+    for (ServerIndex i = 0; i < 4; ++i)
+      shares[i] = RsaShoupKeyShare::decode(key, deal->shares[i].view()).value();
+    const std::vector<SiteKeySharePtr> signers(shares.begin(), shares.end());
+    ASSERT_TRUE(cluster.directory.redealt(0, key, signers).ok());
+    ASSERT_TRUE(write_cluster_keys(base_ + name, cluster).ok());
+    cluster = load_cluster_keys(base_ + name).value();
+    EXPECT_EQ(cluster.directory.cluster_id(), load().directory.cluster_id());
+  }
+  cluster.directory.sites[0].site = redeal_rsa_shoup(key, shares)->public_key;
+  ASSERT_TRUE(write_cluster_keys(base_ + "/unsigned", cluster).ok());
+  EXPECT_FALSE(load_cluster_keys(base_ + "/unsigned").ok());
 }
 
 TEST_F(KeyFiles, SecretsArePrivateAndLooserOnesAreRefused) {

@@ -2,7 +2,14 @@
 
 #include <algorithm>
 
+#include "crypto/sha256.h"
+
 namespace steward::crypto {
+
+Bytes dealing_of(const SitePublicKey& key) {
+  constexpr std::size_t kBytes = 8;  // against mishaps: who names another dealing is merely silent
+  return key.epoch() == 0 ? Bytes() : sha256(key.encoded()).str().substr(0, kBytes);
+}
 
 std::vector<ServerIndex> SitePublicKey::wrong_shares(BytesView message,
                                                      std::span<const SignatureShare> shares) const {

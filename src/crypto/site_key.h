@@ -80,6 +80,10 @@ class SiteKeyShare {
   virtual Bytes prove(BytesView message, BytesView share) const = 0;
 };
 
+// Shares may be dealt anew twice from the same ones. Both dealings then have one epoch, and the
+// shares of each look wrong to the other. These few bytes tell them apart; empty in epoch 0.
+Bytes dealing_of(const SitePublicKey& key);
+
 using SitePublicKeyPtr = std::shared_ptr<const SitePublicKey>;
 using SiteKeySharePtr = std::shared_ptr<const SiteKeyShare>;
 
