@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/key_shares.h"
 #include "cli/reach.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
@@ -301,7 +302,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
        {standstill.problems, reach.problems(), std::move(sites), find_twins(config, statuses),
         find_different(config, statuses), find_diverged(config, statuses),
         find_accused(config, statuses), find_accused_sites(config, statuses),
-        find_shareless(statuses), find_silent(statuses)}) {
+        find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!health.healthy) {

@@ -205,6 +205,19 @@ TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
 }
 
+TEST(Health, TellsOfSharesFromTwoDealings) {
+  Statuses statuses = all_well(cluster());
+  for (auto& [id, status] : statuses) {
+    status.set_site_key_scheme("rsa-shoup");
+    status.set_share_dealing(id == ServerId{0, 3} ? "b" : "a");
+  }
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("0.3: 62"), std::string::npos);
+  EXPECT_NE(health.problems[0].find("one run of 'steward keys redeal'"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("(none of a)"), std::string::npos);
+}
+
 // A quorum has to sign what a site tells the others.
 TEST(Health, SitesWithoutAQuorumOfSharesTellTheOthersNothing) {
   ClusterConfig config = cluster();

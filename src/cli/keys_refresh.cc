@@ -1,6 +1,5 @@
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <thread>
@@ -8,9 +7,11 @@
 #include "cli/cluster_keys.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/key_shares.h"
 #include "cli/keys.h"
 #include "cli/operator_client.h"
 #include "cli/output.h"
+#include "cli/reach.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
@@ -32,35 +33,37 @@ class Refresh {
     }
   }
 
-  // The epoch that f+1 servers have reached, so that one correct server has.
-  Result<std::uint64_t> epoch() {
+  Result<Renewals> look() {
     wire::ClientMessage request;
     request.mutable_status_request()->set_id(1);
     const auto heard = ask(request, [](const auto& message) { return message.has_status_reply(); });
     if (!heard) return heard.error();
-    std::vector<std::uint64_t> epochs;
-    std::vector<std::uint64_t> held;  // by each server itself
+    statuses_.clear();
     for (const auto& [id, answer] : heard->answers) {
-      const wire::StatusReply& status = answer.status_reply();
-      if (status.site_key_scheme() != "bls12-381") {
-        return bad_input("this site's key is of the scheme '" + status.site_key_scheme() +
-                         "'; its servers can renew the shares of bls12-381 keys only. For "
-                         "rsa-shoup see 'steward keys redeal'");
+      if (answer.status_reply().site_key_scheme() == "bls12-381")
+        statuses_[id] = answer.status_reply();
+    }
+    if (statuses_.size() > faults_) return renewals_of(statuses_, faults_);
+    if (heard->answers.size() - statuses_.size() > faults_) {
+      return bad_input(
+          "this site's key is of another scheme; its servers can renew the shares of bls12-381 "
+          "keys only. For rsa-shoup see 'steward keys redeal'");
+    }
+    return Error{ErrorCode::kUnavailable, fmt::format("only {} of the site's {} servers answer",
+                                                      heard->answers.size(), servers_.size())};
+  }
+
+  // Looks until `enough` or the time is over; what it saw last.
+  Result<Renewals> wait(const std::function<bool(const Renewals&)>& enough) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags_.wait_s);
+    for (std::string shown;;) {
+      auto now = look();
+      if (!now || enough(*now) || std::chrono::steady_clock::now() >= deadline) return now;
+      if (std::exchange(shown, now->phase) != now->phase) {
+        remark("site {}: {}…\n", config_.sites[flags_.site].name, now->phase);
       }
-      epochs.push_back(status.share_epoch());
-      phase_ = status.refresh_phase();
-      held.push_back(status.own_share_epoch());
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
-    if (epochs.size() <= faults_) {
-      return Error{ErrorCode::kUnavailable, fmt::format("only {} of the site's {} servers answer",
-                                                        epochs.size(), servers_.size())};
-    }
-    std::sort(epochs.rbegin(), epochs.rend());
-    const std::uint64_t reached = epochs[faults_];
-    // One that is behind has the share of an epoch that it takes for the last.
-    renewed_ = static_cast<std::size_t>(
-        std::count_if(held.begin(), held.end(), [&](std::uint64_t own) { return own >= reached; }));
-    return reached;
   }
 
   Status order(std::uint64_t epoch) {
@@ -84,9 +87,30 @@ class Refresh {
     return heard ? Status() : Status(heard.error());
   }
 
-  std::size_t renewed() const { return renewed_; }
-  std::size_t servers() const { return servers_.size(); }
-  const std::string& phase() const { return phase_; }
+  // Who has not said, at the last look, that it took part in a renewal after this epoch.
+  std::set<ServerId> unconfirmed(std::uint64_t epoch) const {
+    std::set<ServerId> left(servers_.begin(), servers_.end());
+    for (const ServerId id : renewed_after(statuses_, epoch)) left.erase(id);
+    return left;
+  }
+
+  void tell(const Renewals& before, const Renewals& now) const {
+    const std::set<ServerId> left = unconfirmed(before.epoch);
+    fmt::print("site {}: epoch {}, ", config_.sites[flags_.site].name, now.epoch);
+    if (left.empty()) {
+      fmt::print("all {} servers hold new shares\n", servers_.size());
+    } else {
+      fmt::print(
+          "{} of {} servers hold new shares; not confirmed by {}. What was stolen from a server "
+          "counts until it takes part: renew again when all are back\n",
+          servers_.size() - left.size(), servers_.size(), list(left));
+    }
+    if (before.rules >= 2) return;
+    remark(
+        "under rules {} a stolen site.share opens all later deals: run 'steward rules --raise', "
+        "and renew again\n",
+        before.rules);
+  }
 
  private:
   Result<Heard> ask(const wire::ClientMessage& request,
@@ -98,8 +122,7 @@ class Refresh {
   const ClusterConfig config_;
   const std::uint32_t faults_;
   std::vector<ServerId> servers_;
-  std::string phase_;
-  std::size_t renewed_ = 0;
+  Statuses statuses_;
 };
 
 int run(const KeysRefreshFlags& flags) {
@@ -110,39 +133,28 @@ int run(const KeysRefreshFlags& flags) {
     return report(
         bad_input("under wide steward key shares are renewed offline: steward keys redeal"));
   }
-  const std::string name = config->sites[flags.site].name;
   Refresh refresh(flags, std::move(*config));
-  const auto before = refresh.epoch();
+  // One that is under way may use keys that were made before a server was cleaned.
+  const auto before = refresh.wait([](const Renewals& seen) { return seen.phase == "idle"; });
   if (!before) return report(before.error());
-  if (const Status status = refresh.order(*before); !status) return report(status.error());
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.wait_s);
-  std::string shown;
-  for (;;) {
-    const auto now = refresh.epoch();
-    if (!now) return report(now.error());
-    if (*now > *before && refresh.renewed() == refresh.servers()) {
-      fmt::print("site {}: epoch {}, all {} servers hold new shares\n", name, *now,
-                 refresh.servers());
-      return kExitOk;
-    }
-    if (std::chrono::steady_clock::now() >= deadline) {
-      if (*now > *before) {
-        fmt::print(
-            "site {}: epoch {}, {} of {} servers hold new shares; the others follow when "
-            "they are back\n",
-            name, *now, refresh.renewed(), refresh.servers());
-        return kExitOk;
-      }
-      return report({ErrorCode::kUnavailable,
-                     fmt::format("the epoch is still {} after {} s (the servers are {}); the order "
-                                 "stands, and 'steward status' shows what comes of it",
-                                 *now, flags.wait_s, refresh.phase())});
-    }
-    if (std::exchange(shown, refresh.phase()) != refresh.phase()) {
-      remark("site {}: {}…\n", name, refresh.phase());
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  if (before->phase != "idle") {
+    return report(
+        {ErrorCode::kUnavailable, fmt::format("an earlier renewal has not ended after {} s, and no "
+                                              "order was given: see 'steward status'",
+                                              flags.wait_s)});
   }
+  if (const Status status = refresh.order(before->epoch); !status) return report(status.error());
+  const auto now =
+      refresh.wait([&](const Renewals&) { return refresh.unconfirmed(before->epoch).empty(); });
+  if (!now) return report(now.error());
+  if (now->renewed <= before->epoch) {
+    return report({ErrorCode::kUnavailable,
+                   fmt::format("no shares are renewed after {} s (epoch {}, the servers are {}); "
+                               "the order stands, and 'steward status' shows what comes of it",
+                               flags.wait_s, now->epoch, now->phase)});
+  }
+  refresh.tell(*before, *now);
+  return kExitOk;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <bit>
 #include <optional>
 
+#include "cli/key_shares.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
@@ -97,7 +98,9 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
       if (id.site == site && takes_part(config, status)) working.insert(id.server);
     }
     able_.push_back(largest_group(config.sites[site].quorums(), working, [&](auto one, auto other) {
-      return hear_each_other({site, one}, {site, other});
+      const bool apart = config.sites.size() > 1 &&
+                         dealt_apart(statuses.at({site, one}), statuses.at({site, other}));
+      return !apart && hear_each_other({site, one}, {site, other});
     }));
     const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES;
     if (votes && !able_.back().empty()) able_sites.insert(site);

@@ -100,6 +100,9 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   out["site_key"] = {{"scheme", status.site_key_scheme()},
                      {"share_epoch", status.share_epoch()},
                      {"own_share_epoch", status.own_share_epoch()},
+                     {"dealing", to_hex(status.share_dealing())},
+                     {"renewed_epoch", status.renewed_epoch()},
+                     {"own_renewed_epoch", status.own_renewed_epoch()},
                      {"refresh", status.refresh_phase()}};
   if (status.has_graph()) {
     const wire::GraphStatus& graph = status.graph();

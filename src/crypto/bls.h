@@ -8,12 +8,13 @@
 // it is unique to the message and an ordinary BLS signature under the group key.
 //
 // Every server also holds a decryption secret x_j, with x_j·g1 public, to which the others encrypt
-// when shares are renewed (share_renewal.h; how: bls_renewal.cc). The encryption keys stay for the
-// life of the site key.
+// when shares are renewed (share_renewal.h; how: bls_renewal.cc). Those of the ceremony are part of
+// the key's identity, and serve until a server has offered others.
 //
 // Immutable and thread-safe. Operations on secrets take time independent of them.
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include "crypto/bls_group.h"
@@ -67,6 +68,10 @@ class BlsPublicKey final : public RenewableSiteKey {
 
   // Renewal. A key of threshold 1 has nothing to renew: its deals are well-formed and add nothing.
   // All keys and shares given must be of this key's identity; `this` may be of any epoch.
+  OfferedShare make_offer(const SiteKeySharePtr& own, std::uint64_t round,
+                          BytesView entropy) const override;
+  bool is_recipient(BytesView key) const override;
+  SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const override;
   Bytes make_deal(const Deal& dealer_and_context, BytesView entropy) const override;
   bool well_formed(const Deal& deal) const override;
   SitePublicKeyPtr renewed(ShareEpoch epoch, std::span<const Deal> deals) const override;
@@ -94,9 +99,17 @@ class BlsPublicKey final : public RenewableSiteKey {
   std::shared_ptr<const PairingLines> group_lines_;  // shared by all epochs
 };
 
+struct BlsOfferedSecret {
+  std::uint64_t round = 0;
+  Bytes key;  // secret·g1
+  Scalar secret;
+};
+
 struct BlsShareSecrets {
-  Scalar signing;     // f(i+1), another one in each epoch
-  Scalar decryption;  // x_i
+  Scalar signing;                              // f(i+1), another one in each epoch
+  Scalar decryption;                           // x_i of the ceremony; zero once it is forgotten
+  std::vector<BlsOfferedSecret> offered = {};  // of each round the key, then the spare
+  std::map<Digest, Scalar> subshares = {};     // by the digest of their deal
 };
 
 class BlsKeyShare final : public SiteKeyShare {
@@ -121,6 +134,9 @@ class BlsKeyShare final : public SiteKeyShare {
   static std::shared_ptr<const BlsKeyShare> from_secrets(const BlsPublicKey& key,
                                                          ServerIndex server,
                                                          BlsShareSecrets secrets);
+
+  // This share with other means to open deals.
+  SiteKeySharePtr with(BlsShareSecrets secrets) const;
 
   ServerIndex server() const { return server_; }
   ShareEpoch epoch() const override { return epoch_; }

@@ -21,6 +21,9 @@
 // correct dealers, uniform among the polynomials that vanish at 0 if one of them is correct, plus
 // one that the liars know anyhow. Given what they saw, new shares of the liars say no more about
 // the old ones, and the other way round, than if the liars had not dealt at all.
+//
+// pk_j is what j offered. It needs no proof of possession either: who offers the key of another
+// cannot open its own subshares, nor complain, and pads differ by holder.
 #include <algorithm>
 
 #include "common/check.h"
@@ -36,6 +39,7 @@ constexpr std::string_view kDealTag = "steward/bls12-381/deal/1";
 constexpr std::string_view kPadTag = "steward/bls12-381/deal-pad/1";
 constexpr std::string_view kDealRandomTag = "steward/bls12-381/deal-random/1";
 constexpr std::string_view kDealProofTag = "steward/bls12-381/deal-proof/1";
+constexpr std::string_view kOfferTag = "steward/bls12-381/offer/1";
 constexpr std::string_view kComplaintTag = "steward/bls12-381/complaint/1";
 constexpr std::string_view kSecondGeneratorDomain =
     "STEWARD-SITE-SHARE-ENCRYPTION-V01-with-BLS12381G1_XMD:SHA-256_SSWU_RO_";
@@ -44,6 +48,15 @@ constexpr std::size_t kMinEntropyBytes = 32;
 // Nobody knows its logarithm to the generator.
 G1 second_generator(const BlsPublicKey& key) {
   return hash_to_g1(key.id().view(), kSecondGeneratorDomain);
+}
+
+// Empty for the key of the ceremony.
+BytesView recipient(const Deal& deal, ServerIndex holder) {
+  return holder < deal.recipients.size() ? BytesView(deal.recipients[holder]) : BytesView();
+}
+
+G1 encryption_key(const BlsPublicKey& key, const Deal& deal, ServerIndex holder) {
+  return decode_g1(recipient(deal, holder)).value_or(key.parts().encryption_keys[holder]);
 }
 
 struct DealParts {
@@ -108,6 +121,8 @@ Bytes binding(std::string_view tag, const BlsPublicKey& key, const Deal& deal, B
   append_framed(out, deal.context);
   append_u32(out, deal.dealer);
   append_framed(out, sha256(about).view());
+  // Or a correct deal of an earlier round, ordered again, would seem to cheat everybody.
+  for (const Bytes& one : deal.recipients) append_framed(out, one);
   return out;
 }
 
@@ -175,10 +190,25 @@ const BlsKeyShare& own_share(const BlsPublicKey& key, const SiteKeyShare& own) {
   return *share;
 }
 
-Scalar open(const BlsPublicKey& key, const Deal& deal, const DealParts& parts,
-            const BlsKeyShare& own) {
-  const G1 shared = multiple(parts.r, own.secrets().decryption);
-  return parts.ciphertexts[own.server()] - pad(key, deal, own.server(), parts.r, shared);
+// Null when the holder does not have it: not any more, or not in this copy of its file.
+const Scalar* opener(const Deal& deal, const BlsKeyShare& own) {
+  const BlsShareSecrets& secrets = own.secrets();
+  const BytesView key = recipient(deal, own.server());
+  if (key.empty()) return secrets.decryption == Scalar() ? nullptr : &secrets.decryption;
+  for (const BlsOfferedSecret& one : secrets.offered) {
+    if (one.key == key) return &one.secret;
+  }
+  return nullptr;
+}
+
+std::optional<Scalar> open(const BlsPublicKey& key, const Deal& deal, const BlsKeyShare& own) {
+  const auto kept = own.secrets().subshares.find(sha256(deal.deal));
+  if (kept != own.secrets().subshares.end()) return kept->second;
+  const Scalar* secret = opener(deal, own);
+  const std::optional<DealParts> parts = parse(key, deal);
+  if (secret == nullptr || !parts) return std::nullopt;
+  const G1 shared = multiple(parts->r, *secret);
+  return parts->ciphertexts[own.server()] - pad(key, deal, own.server(), parts->r, shared);
 }
 
 }  // namespace
@@ -194,11 +224,55 @@ Bytes seal_bls_deal(const BlsPublicKey& key, const Deal& dealer_and_context,
     out += encode(multiple(generator_g2(), secrets.polynomial[t]));
   }
   for (ServerIndex holder = 0; holder < key.servers(); ++holder) {
-    const G1 shared = multiple(key.parts().encryption_keys[holder], secrets.log);
+    const G1 shared = multiple(encryption_key(key, deal, holder), secrets.log);
     out += (secrets.subshares[holder] + pad(key, deal, holder, r, shared)).encoded();
   }
   return out + prove_equal_logs(knows_r(key, r, r_second), binding(kDealProofTag, key, deal, out),
                                 secrets.log, entropy);
+}
+
+OfferedShare BlsPublicKey::make_offer(const SiteKeySharePtr& own, std::uint64_t round,
+                                      BytesView entropy) const {
+  STEWARD_CHECK(entropy.size() >= kMinEntropyBytes);
+  const BlsKeyShare& share = own_share(*this, *own);
+  BlsShareSecrets secrets = share.secrets();
+  std::vector<Bytes> keys;
+  for (const BlsOfferedSecret& one : secrets.offered) {
+    if (one.round == round) keys.push_back(one.key);
+  }
+  while (keys.size() < 2) {
+    const Scalar secret = Scalar::hashed({kOfferTag, entropy, keys.empty() ? "key" : "spare"});
+    keys.push_back(encode(multiple(generator_g1(), secret)));
+    secrets.offered.push_back({round, keys.back(), secret});
+  }
+  return {{keys[0], keys[1]}, share.with(std::move(secrets))};
+}
+
+bool BlsPublicKey::is_recipient(BytesView key) const {
+  const std::optional<G1> point = decode_g1(key);
+  return point && in_group(*point);
+}
+
+SiteKeySharePtr BlsPublicKey::trimmed(const SiteKeySharePtr& own, const Needed& needed) const {
+  const BlsKeyShare& share = own_share(*this, *own);
+  const BlsShareSecrets& all = share.secrets();
+  BlsShareSecrets kept{all.signing, all.decryption};
+  for (const BlsOfferedSecret& one : all.offered) {
+    if (one.round >= needed.round || one.key == needed.spare) kept.offered.push_back(one);
+  }
+  // Until there is a spare key, the secret of the ceremony opens all deals.
+  if (!needed.spare.empty() && !kept.offered.empty()) {
+    kept.decryption = Scalar();
+    for (const Deal& deal : needed.deals) {
+      if (const auto subshare = open(*this, deal, share))
+        kept.subshares[sha256(deal.deal)] = *subshare;
+    }
+  }
+  const SiteKeySharePtr less = share.with(std::move(kept));
+  const SecretBytes encoded = less->encoded();
+  // A file that does not fit the site's state is not made one that does not even open.
+  const bool opens = decode_share(share.server(), encoded.view()) != nullptr;
+  return opens && encoded.view() != own->encoded().view() ? less : own;
 }
 
 Bytes BlsPublicKey::make_deal(const Deal& dealer_and_context, BytesView entropy) const {
@@ -262,9 +336,10 @@ std::variant<SiteKeySharePtr, std::vector<std::size_t>> BlsPublicKey::renew_shar
   for (const std::size_t place : standing(deals)) {
     const Deal& deal = deals[place];
     const std::optional<DealParts> parts = parse(*this, deal);
-    const Scalar subshare = parts ? open(*this, deal, *parts, share) : Scalar();
-    if (!parts || !fits(*parts, share.server(), subshare)) wrong.push_back(place);
-    secrets.signing = deal.retracted ? secrets.signing - subshare : secrets.signing + subshare;
+    const std::optional<Scalar> subshare = open(*this, deal, share);
+    if (!parts || (subshare && !fits(*parts, share.server(), *subshare))) wrong.push_back(place);
+    if (!subshare) continue;  // then the sum is no share
+    secrets.signing = deal.retracted ? secrets.signing - *subshare : secrets.signing + *subshare;
   }
   if (!wrong.empty()) return wrong;
   auto renewed = BlsKeyShare::from_secrets(*key, share.server(), std::move(secrets));
@@ -277,11 +352,12 @@ Bytes BlsPublicKey::make_complaint(const SiteKeyShare& own, const Deal& deal,
   STEWARD_CHECK(entropy.size() >= kMinEntropyBytes);
   const BlsKeyShare& share = own_share(*this, own);
   const std::optional<DealParts> parts = parse_and_check(*this, deal);
-  if (!parts) return {};
-  const Scalar& log = share.secrets().decryption;
+  const Scalar* secret = opener(deal, share);
+  if (!parts || secret == nullptr) return {};
+  const Scalar& log = *secret;
   const G1 shared = multiple(parts->r, log);
-  const DleqStatement statement = {generator_g1(), parts_.encryption_keys[share.server()], parts->r,
-                                   shared};
+  const DleqStatement statement = {generator_g1(), encryption_key(*this, deal, share.server()),
+                                   parts->r, shared};
   return encode(shared) +
          prove_equal_logs(statement, binding(kComplaintTag, *this, deal, deal.deal), log, entropy);
 }
@@ -292,7 +368,7 @@ bool BlsPublicKey::proves_wrong(const Deal& deal, ServerIndex holder, BytesView 
   if (!shared || !in_group(*shared)) return false;
   const std::optional<DealParts> parts = parse_and_check(*this, deal);
   if (!parts) return false;
-  const DleqStatement statement = {generator_g1(), parts_.encryption_keys[holder], parts->r,
+  const DleqStatement statement = {generator_g1(), encryption_key(*this, deal, holder), parts->r,
                                    *shared};
   if (!verify_equal_logs(statement, binding(kComplaintTag, *this, deal, deal.deal),
                          complaint.substr(kG1Bytes))) {

@@ -6,26 +6,82 @@ namespace steward::crypto {
 namespace {
 
 constexpr std::string_view kBlsShareTag = "steward/bls12-381/share/1";
+// With offered secrets and subshares after the first two secrets.
+constexpr std::string_view kBlsOfferedShareTag = "steward/bls12-381/share/2";
 
-Bytes encode_header(const Digest& key_id, ServerIndex server, ShareEpoch epoch) {
-  Bytes header;
-  append_framed(header, kBlsShareTag);
-  append_framed(header, key_id.view());
-  append_u32(header, server);
-  append_u64(header, epoch);
-  append_u32(header, 2 * kScalarBytes);
-  return header;
+// What the secrets after the first two are for; they follow in this order.
+void append_labels(Bytes& out, const BlsShareSecrets& secrets) {
+  append_u32(out, static_cast<std::uint32_t>(secrets.offered.size()));
+  for (const BlsOfferedSecret& one : secrets.offered) {
+    append_u64(out, one.round);
+    append_framed(out, one.key);
+  }
+  append_u32(out, static_cast<std::uint32_t>(secrets.subshares.size()));
+  for (const auto& [deal, subshare] : secrets.subshares) append_framed(out, deal.view());
+}
+
+void read_labels(ByteReader& reader, BlsShareSecrets& secrets) {
+  for (std::uint32_t left = reader.u32(); left > 0 && reader.ok(); --left) {
+    secrets.offered.push_back({reader.u64(), Bytes(reader.framed()), {}});
+  }
+  for (std::uint32_t left = reader.u32(); left > 0 && reader.ok(); --left) {
+    const std::optional<Digest> deal = Digest::from(reader.framed());
+    if (!deal || secrets.subshares.lower_bound(*deal) != secrets.subshares.end())
+      return reader.fail();
+    secrets.subshares[*deal] = {};
+  }
+  if (secrets.offered.empty()) reader.fail();
+}
+
+// In the order of the encoding; const as `secrets` is.
+template <typename Secrets>
+auto scalars_of(Secrets& secrets) {
+  std::vector out = {&secrets.signing, &secrets.decryption};
+  for (auto& one : secrets.offered) out.push_back(&one.secret);
+  for (auto& [deal, subshare] : secrets.subshares) out.push_back(&subshare);
+  return out;
+}
+
+bool read_scalars(BytesView bytes, BlsShareSecrets& secrets) {
+  for (Scalar* place : scalars_of(secrets)) {
+    const std::optional<Scalar> scalar = Scalar::decode(bytes.substr(0, kScalarBytes));
+    if (!scalar) return false;
+    *place = *scalar;
+    bytes.remove_prefix(kScalarBytes);
+  }
+  return true;
+}
+
+// Are the secrets that open deals those of their keys?
+bool openers_fit(const BlsShareSecrets& secrets, const G1& of_ceremony) {
+  for (const BlsOfferedSecret& one : secrets.offered) {
+    if (encode(multiple(generator_g1(), one.secret)) != one.key) return false;
+  }
+  const G1 first = multiple(generator_g1(), secrets.decryption);
+  return equal(first, of_ceremony) || (is_infinity(first) && !secrets.offered.empty());
 }
 
 }  // namespace
 
 SecretBytes BlsKeyShare::encoded() const {
-  const Bytes header = encode_header(key_id_, server_, epoch_);
-  SecretBytes out = SecretBytes::zeros(header.size() + 2 * kScalarBytes);
+  const auto scalars = scalars_of(secrets_);
+  Bytes header;
+  append_framed(header, secrets_.offered.empty() ? kBlsShareTag : kBlsOfferedShareTag);
+  append_framed(header, key_id_.view());
+  append_u32(header, server_);
+  append_u64(header, epoch_);
+  if (!secrets_.offered.empty()) append_labels(header, secrets_);
+  append_u32(header, static_cast<std::uint32_t>(scalars.size() * kScalarBytes));
+  SecretBytes out = SecretBytes::zeros(header.size() + scalars.size() * kScalarBytes);
   header.copy(out.data(), header.size());
-  secrets_.signing.write(out.data() + header.size());
-  secrets_.decryption.write(out.data() + header.size() + kScalarBytes);
+  for (std::size_t i = 0; i < scalars.size(); ++i) {
+    scalars[i]->write(out.data() + header.size() + i * kScalarBytes);
+  }
   return out;
+}
+
+SiteKeySharePtr BlsKeyShare::with(BlsShareSecrets secrets) const {
+  return SiteKeySharePtr(new BlsKeyShare(key_id_, server_, epoch_, std::move(secrets)));
 }
 
 Result<std::shared_ptr<const BlsKeyShare>> BlsKeyShare::decode_any_epoch(const BlsPublicKeyPtr& key,
@@ -36,8 +92,11 @@ Result<std::shared_ptr<const BlsKeyShare>> BlsKeyShare::decode_any_epoch(const B
   const BytesView key_id = reader.framed();
   const ServerIndex holder = reader.u32();
   const ShareEpoch epoch = reader.u64();
-  const BytesView secrets = reader.framed();
-  if (!reader.at_end() || tag != kBlsShareTag || secrets.size() != 2 * kScalarBytes) {
+  BlsShareSecrets secrets;
+  if (tag == kBlsOfferedShareTag) read_labels(reader, secrets);
+  const BytesView scalars = reader.framed();
+  if (!reader.at_end() || (tag != kBlsShareTag && tag != kBlsOfferedShareTag) ||
+      scalars.size() != scalars_of(secrets).size() * kScalarBytes) {
     return bad_input("this is not the encoding of a threshold BLS key share");
   }
   if (key_id != key->id().view() || server >= key->servers()) {
@@ -47,15 +106,13 @@ Result<std::shared_ptr<const BlsKeyShare>> BlsKeyShare::decode_any_epoch(const B
     return bad_input("the key share is that of server " + std::to_string(holder) + ", not " +
                      std::to_string(server));
   }
-  const std::optional<Scalar> signing = Scalar::decode(secrets.substr(0, kScalarBytes));
-  const std::optional<Scalar> decryption = Scalar::decode(secrets.substr(kScalarBytes));
-  if (!signing || !decryption ||
-      !equal(multiple(generator_g1(), *decryption), key->parts().encryption_keys[server])) {
+  if (!read_scalars(scalars, secrets) ||
+      !openers_fit(secrets, key->parts().encryption_keys[server])) {
     return bad_input("the key share of server " + std::to_string(server) +
                      " does not match the site's public key");
   }
   return std::shared_ptr<const BlsKeyShare>(
-      new BlsKeyShare(key->id(), server, epoch, {*signing, *decryption}));
+      new BlsKeyShare(key->id(), server, epoch, std::move(secrets)));
 }
 
 Result<std::shared_ptr<const BlsKeyShare>> BlsKeyShare::decode(const BlsPublicKeyPtr& key,
@@ -78,7 +135,7 @@ Result<std::shared_ptr<const BlsKeyShare>> BlsKeyShare::decode(const BlsPublicKe
 bool BlsKeyShare::belongs_to(const BlsPublicKey& key) const {
   return key_id_ == key.id() && epoch_ == key.epoch() &&
          equal(multiple(generator_g2(), secrets_.signing), key.parts().share_keys[server_]) &&
-         equal(multiple(generator_g1(), secrets_.decryption), key.parts().encryption_keys[server_]);
+         openers_fit(secrets_, key.parts().encryption_keys[server_]);
 }
 
 std::shared_ptr<const BlsKeyShare> BlsKeyShare::from_secrets(const BlsPublicKey& key,

@@ -155,6 +155,16 @@ class IdealSitePublicKey final : public RenewableSiteKey {
            share.proof == spec_.proof(share.signer, message, share.share);
   }
 
+  // Ideal deals hide nothing, so that there are no secrets to keep or forget.
+  OfferedShare make_offer(const SiteKeySharePtr& own, std::uint64_t round,
+                          BytesView /*entropy*/) const override {
+    const Digest key = sha256_parts({"steward/ideal/offer", std::to_string(round)});
+    return {{key.str(), sha256(key.view()).str()}, own};
+  }
+  bool is_recipient(BytesView key) const override { return key.size() == sizeof(Digest); }
+  SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& /*needed*/) const override {
+    return own;
+  }
   Bytes make_deal(const Deal& /*dealer_and_context*/, BytesView entropy) const override {
     return ideal_deal(entropy, spec_.servers, {});
   }

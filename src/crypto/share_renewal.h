@@ -9,6 +9,9 @@
 // everybody, with a proof that it opened it honestly, and all see that the dealer lied. Nothing but
 // the complaining server's own subshare of that deal is disclosed.
 //
+// Deals are public, so what opens them must be as short-lived as a share: before each renewal a
+// holder makes new secrets and *offers* their keys; afterwards it forgets what opened the deals.
+//
 // `context` binds everything to one use: cluster, site, epoch. Deals and complaints come from
 // others and may be any bytes; every function here takes them so. Immutable and thread-safe.
 #pragma once
@@ -27,6 +30,26 @@ struct Deal {
   Bytes context;
   Bytes deal;              // made by make_deal of `dealer` under that context
   bool retracted = false;  // takes back what this deal once added
+  // By holder, the key that its subshare is encrypted to. None, or an empty one: the ceremony's.
+  std::vector<Bytes> recipients = {};
+};
+
+// A holder's keys for one round, that is, one attempt at a renewal.
+struct Offer {
+  Bytes key;    // for the deals of this round
+  Bytes spare;  // for those of later rounds that the holder misses
+};
+
+struct OfferedShare {
+  Offer offer;
+  SiteKeySharePtr share;  // with the secrets behind it
+};
+
+// What a holder with a share of the current epoch may still need.
+struct Needed {
+  std::uint64_t round = 0;  // the secrets of its offers from this round on,
+  Bytes spare;              // that of this key (empty: the ceremony's),
+  std::vector<Deal> deals;  // and its subshares of these, which may yet be taken back
 };
 
 // A site key whose shares can be renewed by their holders. Found by dynamic_cast.
@@ -36,6 +59,13 @@ class RenewableSiteKey : public SitePublicKey {
   // keys of this epoch allow: fully when it is of this epoch. Null for anything else.
   virtual SitePublicKeyPtr decode_epoch(BytesView encoded) const = 0;
   virtual SiteKeySharePtr decode_share(ServerIndex holder, BytesView encoded) const = 0;
+
+  // The offer that `own` holds for this round, or else a new one. `entropy` as below.
+  virtual OfferedShare make_offer(const SiteKeySharePtr& own, std::uint64_t round,
+                                  BytesView entropy) const = 0;
+  virtual bool is_recipient(BytesView key) const = 0;  // can deals be encrypted to it?
+  // The share with nothing but what is needed; `own` itself if that changes nothing.
+  virtual SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const = 0;
 
   // A new deal. `entropy`: at least 32 unpredictable bytes, never used again.
   virtual Bytes make_deal(const Deal& dealer_and_context, BytesView entropy) const = 0;
@@ -48,7 +78,8 @@ class RenewableSiteKey : public SitePublicKey {
   virtual SitePublicKeyPtr renewed(ShareEpoch epoch, std::span<const Deal> deals) const = 0;
 
   // The holder's share under `next`, to which `deals` lead from the epoch of `own`; or those of the
-  // deals (their places in the span) whose subshares for this holder are wrong.
+  // deals (their places in the span) whose subshares for this holder are wrong. None is called
+  // wrong because `own` lacks what opens it.
   virtual std::variant<SiteKeySharePtr, std::vector<std::size_t>> renew_share(
       const SiteKeyShare& own, const SitePublicKeyPtr& next, std::span<const Deal> deals) const = 0;
 

@@ -111,8 +111,7 @@ void EvidenceKeeper::show(const wire::Evidence& evidence) {
   } else {
     // Nobody can judge a share of an epoch that is over.
     const bool telling = header.ParseFromString(evidence.header()) &&
-                         share.ParseFromString(header.body()) &&
-                         share.share_epoch() == signing_.keys()->epoch();
+                         share.ParseFromString(header.body()) && signing_.is_of_these_keys(share);
     if (!telling) return;
     box_.send(box_.others(), wire::KIND_ACCUSATION, header);
   }
@@ -130,8 +129,7 @@ void EvidenceKeeper::on(ServerId from, const Accusation& in) {
   const site::SigningKeysPtr& keys = signing_.keys();
   const bool needless =
       convinces(Accused{false, in.accused}) || evidence_.contains({false, from.server});
-  const bool judgeable = in.share.share_epoch() == keys->epoch() &&
-                         in.accused != box_.self().server &&
+  const bool judgeable = signing_.is_of_these_keys(in.share) && in.accused != box_.self().server &&
                          (!in.share.proof().empty() || keys->key->shares_prove_themselves());
   const auto root = crypto::Digest::from(in.share.root());
   if (needless || !judgeable || !root || !judging_.insert(from.server).second) return;

@@ -56,6 +56,7 @@ struct Outgoing {
   Bytes body;
   std::shared_ptr<const wire::Batch> attachment;
   std::optional<wire::Life> life;  // with what is promised in the local protocol
+  bool needs_share_file = false;   // is dropped while the last `new_share` could not be kept
 };
 
 // To one connection, or (connection 0) to every open connection of the client with this key.

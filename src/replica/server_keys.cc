@@ -13,6 +13,8 @@ const char* to_string(site::KeyRefresh::Phase phase) {
   switch (phase) {
     case site::KeyRefresh::Phase::kIdle:
       return "idle";
+    case site::KeyRefresh::Phase::kOffering:
+      return "offering";
     case site::KeyRefresh::Phase::kDealing:
       return "dealing";
     case site::KeyRefresh::Phase::kChecking:
@@ -37,6 +39,7 @@ void ComposedServer::apply(site::KeeperActions actions) {
   for (const wire::RefreshMessage& message : actions.messages) {
     send_signed(wire::KIND_REFRESH, message, others());
     out_.sends.back().to_self = true;
+    out_.sends.back().needs_share_file = message.has_offer();
   }
   if (actions.new_share) out_.new_share = std::move(actions.new_share);
   if (actions.keys) {
@@ -98,6 +101,9 @@ void ComposedServer::add_key_status(wire::StatusReply& reply) const {
   reply.set_site_key_scheme(refresh.key()->scheme());
   reply.set_share_epoch(refresh.key()->epoch());
   reply.set_own_share_epoch(keeper_.epoch());
+  reply.set_share_dealing(crypto::dealing_of(*refresh.key()));
+  reply.set_renewed_epoch(refresh.renewed_epoch());
+  reply.set_own_renewed_epoch(keeper_.signs() ? refresh.renewed_epoch(self_.server) : 0);
   reply.set_refresh_phase(to_string(refresh.phase()));
 }
 

@@ -136,17 +136,15 @@ TEST_F(EvidenceTest, WhatConvincesAllTakesThePlaceOfWhatConvincesOne) {
   }
 }
 
-TEST_F(EvidenceTest, AShareWithoutProofOrOfAnotherEpochShowsNothing) {
-  for (const bool other_epoch : {false, true}) {
+TEST_F(EvidenceTest, AShareWithoutProofOrOfOtherKeysShowsNothing) {
+  for (const std::string_view other : {"proof", "epoch", "dealing"}) {
     Outgoing accusation = share_of(1, true);
     wire::SignedHeader header;
     wire::Share share;
     ASSERT_TRUE(header.ParseFromString(accusation.body) && share.ParseFromString(header.body()));
-    if (other_epoch) {
-      share.set_share_epoch(share.share_epoch() + 1);
-    } else {
-      share.clear_proof();
-    }
+    if (other == "proof") share.clear_proof();
+    if (other == "epoch") share.set_share_epoch(share.share_epoch() + 1);
+    if (other == "dealing") share.set_dealing("another");
     header.set_body(share.SerializeAsString());
     header.set_signature(site_.keys().servers.at({0, 1})->sign(
         wire::server_statement(site_.keys().domain, wire::KIND_SHARE, {0, 1}, header.body())));

@@ -249,6 +249,7 @@ wire::StatusReply StewardServer::status() {
   const crypto::SitePublicKeyPtr& key = keys_->sites[self_.site].site;
   reply.set_site_key_scheme(key->scheme());
   reply.set_share_epoch(key->epoch());
+  reply.set_share_dealing(crypto::dealing_of(*key));
   reply.set_own_share_epoch(share_->epoch());
   return reply;
 }

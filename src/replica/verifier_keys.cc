@@ -96,7 +96,8 @@ Status Verifier::check_refresh(BytesView signed_header, Work& work) const {
       message.ParseFromString(header.body());
   if (!parsed) return bad_input("malformed renewal message");
   const std::size_t largest =
-      std::max(message.deal().deal().size(), message.complaint().complaint().size());
+      std::max({message.deal().deal().size(), message.complaint().complaint().size(),
+                message.offer().ByteSizeLong()});
   if (largest > limits::kMaxDealBytes) {
     return Error{ErrorCode::kTooLarge, "a renewal message too large"};
   }

@@ -88,6 +88,9 @@ class EdgeTable : public VerifierTest {
       if (i == 2) renewal.mutable_done()->set_share_epoch(1);
       say(wire::KIND_REFRESH, renewal, true);
     }
+    renewal.Clear();
+    renewal.mutable_offer()->set_round(1);
+    say(wire::KIND_REFRESH, renewal, true);
     say(wire::KIND_SITE_DATA, site_data(1, {acknowledgement()}), false, true);
     wire::Proposals proposals;
     proposals.set_of_site(true);

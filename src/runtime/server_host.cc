@@ -231,8 +231,9 @@ void ServerHost::perform(replica::Output output) {
   if (output.new_share) {
     // Without the file the server goes on: the new share follows from the log again.
     const Status status = options_.replace_share(*output.new_share);
+    share_kept_ = status.ok();
     if (status) {
-      log::info("the share of the site's key has been renewed");
+      log::info("the file with the share of the site's key has been renewed");
     } else {
       log::error(
           "the renewed share of the site's key cannot be kept, and the old one is still on "
@@ -240,6 +241,8 @@ void ServerHost::perform(replica::Output output) {
           status.error().message);
     }
   }
+  if (!share_kept_)
+    std::erase_if(output.sends, [](const auto& one) { return one.needs_share_file; });
   for (const replica::Mark& mark : output.marks) latency_.on_mark(mark);
   for (const replica::TimerChange& timer : output.timers) loop_.set_timer(timer.timer, timer.after);
   for (site::SigningJob& job : output.jobs) {

@@ -85,6 +85,7 @@ class ServerHost {
   void reject(const char* where, const std::string& reason);
 
   ServerHostOptions options_;
+  bool share_kept_ = true;  // the file holds the last `new_share`
   const wire::Domain domain_;
   const replica::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;

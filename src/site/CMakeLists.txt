@@ -7,7 +7,8 @@ steward_library(site
 steward_test(site
   SOURCES event_queue_limits_test.cc event_queue_test.cc key_refresh_test.cc
     logical_machine_limits_test.cc logical_machine_state_test.cc logical_machine_test.cc
-    pending_updates_test.cc sign_together_test.cc threshold_sign_test.cc blink/forwarder_test.cc blink/link_test.cc
+    pending_updates_test.cc share_keeper_test.cc sign_together_test.cc
+    threshold_sign_test.cc blink/forwarder_test.cc blink/link_test.cc
     blink/virtual_links_test.cc site_memory_test.cc
   DEPS steward_site steward_config HEADERS wire JOINED)
 # Its names are also those of others.

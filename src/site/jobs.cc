@@ -32,6 +32,10 @@ SigningResult run(const CheckSharesJob& job, BytesView /*entropy*/) {
                        job.keys->key->wrong_shares(job.statement, job.shares)};
 }
 
+SigningResult run(const OfferJob& job, BytesView entropy) {
+  return OfferMade{job.round, renewable(job.key).make_offer(job.own, job.round, entropy)};
+}
+
 SigningResult run(const DealJob& job, BytesView entropy) {
   return DealMade{job.epoch, renewable(job.keys->key).make_deal(job.deal, entropy)};
 }

@@ -73,7 +73,18 @@ struct SharesChecked {
   std::vector<ServerIndex> guilty;  // whose shares are wrong
 };
 
-// Renewal of shares (share_keeper.h). `deal` holds the dealer and the context.
+// Renewal of shares (share_keeper.h).
+struct OfferJob {
+  crypto::SitePublicKeyPtr key;
+  crypto::SiteKeySharePtr own;
+  std::uint64_t round = 0;
+};
+struct OfferMade {
+  std::uint64_t round = 0;
+  crypto::OfferedShare offered;
+};
+
+// `deal` holds the dealer, the context and the recipients.
 struct DealJob {
   SigningKeysPtr keys;
   crypto::ShareEpoch epoch = 0;  // that the deal leads to
@@ -123,13 +134,13 @@ struct Judged {
   Bytes header;
 };
 
-using SigningJob =
-    std::variant<ShareJob, CombineJob, CheckSharesJob, DealJob, RenewJob, ComplainJob, JudgeJob>;
-using SigningResult =
-    std::variant<ShareMade, Combined, SharesChecked, DealMade, Renewed, Complained, Judged>;
+using SigningJob = std::variant<ShareJob, CombineJob, CheckSharesJob, DealJob, RenewJob,
+                                ComplainJob, JudgeJob, OfferJob>;
+using SigningResult = std::variant<ShareMade, Combined, SharesChecked, DealMade, Renewed,
+                                   Complained, Judged, OfferMade>;
 
-// Pure but for fresh randomness in proofs; deals and complaints draw theirs from `entropy`, 32
-// unpredictable bytes for this job alone. Thread-safe.
+// Pure but for fresh randomness in proofs; offers, deals and complaints draw theirs from `entropy`,
+// 32 unpredictable bytes for this job alone. Thread-safe.
 SigningResult run_signing_job(const SigningJob& job, BytesView entropy);
 
 }  // namespace steward::site

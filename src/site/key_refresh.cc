@@ -15,6 +15,7 @@ wire::DealEntry to_entry(crypto::ShareEpoch epoch, const crypto::Deal& deal) {
   entry.set_share_epoch(epoch);
   entry.set_deal(deal.deal);
   entry.set_retracted(deal.retracted);
+  for (const Bytes& key : deal.recipients) entry.add_recipients(key);
   return entry;
 }
 
@@ -55,15 +56,26 @@ const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
 bool KeyRefresh::renewed_since(crypto::ShareEpoch epoch) const {
   if (epoch == key_->epoch()) return false;
   if (rules_ == 0 || !transcripts_.contains(epoch + 1)) return true;
-  return std::any_of(transcripts_.upper_bound(epoch), transcripts_.end(), [](const auto& one) {
-    return std::any_of(one.second.begin(), one.second.end(),
-                       [](const Step& step) { return !step.deal.retracted; });
-  });
+  return renewed_epoch() > epoch;
+}
+
+crypto::ShareEpoch KeyRefresh::renewed_epoch() const {
+  crypto::ShareEpoch last = 0;
+  for (const auto& [epoch, steps] : transcripts_) {
+    for (const Step& step : steps) {
+      if (!step.deal.retracted) last = epoch;
+    }
+  }
+  return last;
+}
+
+crypto::ShareEpoch KeyRefresh::renewed_epoch(ServerIndex server) const {
+  return spares_.empty() ? renewed_epoch() : spare_of(server).since;
 }
 
 const char* KeyRefresh::on_interval() {
   if (!possible() || phase_ != Phase::kIdle) return "refresh order: under way already";
-  begin(Phase::kDealing);
+  begin(rules_ >= 2 ? Phase::kOffering : Phase::kDealing);
   return nullptr;
 }
 
@@ -72,13 +84,26 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
   if (message.has_deal()) return on_deal(from, message.deal());
   if (message.has_complaint()) return on_complaint(from, message.complaint());
   if (message.has_done()) return on_done(from, message.done());
+  if (message.has_offer()) return on_offer(from, message.offer());
   return "refresh: empty";
+}
+
+const char* KeyRefresh::on_offer(ServerIndex from, const wire::RefreshOffer& in) {
+  if (phase_ != Phase::kOffering || in.round() != round()) return "refresh: late offer";
+  if (has_offered(from)) return "refresh: second offer";
+  if (!renewable_->is_recipient(in.key()) || !renewable_->is_recipient(in.spare())) {
+    return "refresh: malformed offer";
+  }
+  offers_[from] = {in.key(), in.spare()};
+  if (offers_.size() == site_.peers) begin(Phase::kDealing);
+  return nullptr;
 }
 
 const char* KeyRefresh::on_deal(ServerIndex from, const wire::RefreshDeal& in) {
   if (phase_ != Phase::kDealing || in.share_epoch() != next_epoch()) return "refresh: late deal";
   if (deals_.contains(from) || is_retracted(next_epoch(), from)) return "refresh: second deal";
-  crypto::Deal deal{from, context(next_epoch()), in.deal()};
+  crypto::Deal deal = blank_deal(from);
+  deal.deal = in.deal();
   if (!renewable_->well_formed(deal)) return "refresh: malformed deal";
   deals_.emplace(from, std::move(deal));
   if (deals_.size() == site_.peers) begin(Phase::kChecking);
@@ -110,6 +135,7 @@ const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshCo
   if (in.deal_digest() != crypto::sha256(deal.deal).view()) {
     return "refresh: complaint about another deal";
   }
+  if (in.share_epoch() <= confirmed_) return "refresh: complaint after all were done";
   const bool late = in.share_epoch() != next_epoch();
   return late && from == in.dealer() ? "refresh: late complaint about itself" : nullptr;
 }
@@ -130,6 +156,8 @@ std::size_t KeyRefresh::done_with_next() const {
 void KeyRefresh::change_epoch() {
   std::vector<Step> steps;
   for (const auto& [dealer, deal] : deals_) steps.push_back({next_epoch(), deal});
+  for (const auto& [server, offer] : offers_) spares_[server] = {offer.spare, next_epoch()};
+  if (!offers_.empty() && done_with_next() == site_.peers) confirmed_ = next_epoch();
   activate(std::move(steps), next_key_);
   ++completed_;
   rest();
@@ -138,6 +166,10 @@ void KeyRefresh::change_epoch() {
 const char* KeyRefresh::on_phase_timer() {
   if (phase_ == Phase::kIdle) return "refresh: idle";
   timer_change_ = true;
+  if (phase_ == Phase::kOffering && offers_.size() >= site_.peers - site_.faults) {
+    begin(Phase::kDealing);
+    return nullptr;
+  }
   std::set<ServerIndex> dealt;
   for (const auto& [dealer, deal] : deals_) dealt.insert(dealer);
   for (const auto& [epoch, dealer] : cheats()) {
@@ -198,6 +230,7 @@ void KeyRefresh::rest() {
   phase_ = Phase::kIdle;
   timer_change_ = true;
   waits_ = 0;
+  offers_.clear();
   deals_.clear();
   done_.clear();
   next_key_ = nullptr;
@@ -221,6 +254,32 @@ void KeyRefresh::retract_cheats() {
 }
 
 // --- what the servers need to follow
+
+KeyRefresh::Spare KeyRefresh::spare_of(ServerIndex server) const {
+  const auto it = spares_.find(server);
+  return it == spares_.end() ? Spare() : it->second;
+}
+
+crypto::Deal KeyRefresh::blank_deal(ServerIndex dealer) const {
+  crypto::Deal deal{dealer, context(next_epoch()), {}};
+  if (offers_.empty()) return deal;  // the round began before rules 2
+  for (ServerIndex holder = 0; holder < site_.peers; ++holder) {
+    deal.recipients.push_back(has_offered(holder) ? offers_.at(holder).key : spare_of(holder).key);
+  }
+  return deal;
+}
+
+// All subshares of an epoch would lead back to the share before it. The holder does without that of
+// its own deal, which is never taken back if it is correct.
+crypto::Needed KeyRefresh::needed_by(ServerIndex holder) const {
+  crypto::Needed needed{round(), spare_of(holder).key, {}};
+  for (auto it = transcripts_.upper_bound(confirmed_); it != transcripts_.end(); ++it) {
+    for (const Step& step : it->second) {
+      if (!step.deal.retracted && step.deal.dealer != holder) needed.deals.push_back(step.deal);
+    }
+  }
+  return needed;
+}
 
 const crypto::Deal* KeyRefresh::find(crypto::ShareEpoch epoch, ServerIndex dealer) const {
   if (epoch == next_epoch()) {
@@ -311,6 +370,7 @@ void KeyRefresh::collect(PageChanges& changes, PageKey base) const {
   page.set_waits(waits_);
   page.set_completed(completed_);
   page.set_abandoned(abandoned_);
+  collect_offers(page);
   changes[base] = page.SerializeAsString();
   for (const auto& [epoch, steps] : transcripts_) {
     wire::TranscriptPage transcript;
@@ -320,10 +380,43 @@ void KeyRefresh::collect(PageChanges& changes, PageKey base) const {
   }
 }
 
+void KeyRefresh::collect_offers(wire::RefreshPage& page) const {
+  for (const auto& [server, offer] : offers_) {
+    wire::OfferEntry* entry = page.add_offers();
+    entry->set_server(server);
+    entry->set_key(offer.key);
+    entry->set_spare(offer.spare);
+  }
+  for (const auto& [server, spare] : spares_) {
+    wire::SpareEntry* entry = page.add_spares();
+    entry->set_server(server);
+    entry->set_key(spare.key);
+    entry->set_share_epoch(spare.since);
+  }
+  page.set_confirmed_epoch(confirmed_);
+}
+
+bool KeyRefresh::load_offers(const wire::RefreshPage& page) {
+  offers_.clear();
+  for (const wire::OfferEntry& entry : page.offers()) {
+    if (!renewable_->is_recipient(entry.key()) || !renewable_->is_recipient(entry.spare()))
+      return false;
+    offers_[entry.server()] = {entry.key(), entry.spare()};
+  }
+  spares_.clear();
+  for (const wire::SpareEntry& entry : page.spares()) {
+    if (!renewable_->is_recipient(entry.key())) return false;
+    spares_[entry.server()] = {entry.key(), entry.share_epoch()};
+  }
+  confirmed_ = page.confirmed_epoch();
+  return phase_ != Phase::kIdle || offers_.empty();
+}
+
 // nullopt for what no deal looks like: others rely on it.
 std::optional<KeyRefresh::Step> KeyRefresh::to_step(const wire::DealEntry& entry) const {
   Step step{entry.share_epoch(),
             {entry.dealer(), context(entry.share_epoch()), entry.deal(), entry.retracted()}};
+  step.deal.recipients.assign(entry.recipients().begin(), entry.recipients().end());
   if (!renewable_->well_formed(step.deal)) return std::nullopt;
   return step;
 }
@@ -333,7 +426,7 @@ bool KeyRefresh::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
   const auto found = pages.find(base);
   wire::RefreshPage page;
   if (found == pages.end() || !page.ParseFromString(found->second)) return false;
-  if (page.phase() > static_cast<std::uint32_t>(Phase::kChecking)) return false;
+  if (page.phase() > static_cast<std::uint32_t>(Phase::kOffering)) return false;
   crypto::SitePublicKeyPtr key = renewable_->decode_epoch(page.key());
   if (!key) return false;
   key_ = std::move(key);
@@ -361,7 +454,7 @@ bool KeyRefresh::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
   abandoned_ = page.abandoned();
   next_key_ = nullptr;
   next_digest_.clear();
-  if (!load_transcripts(pages, base + 1)) return false;
+  if (!load_offers(page) || !load_transcripts(pages, base + 1)) return false;
   if (phase_ == Phase::kChecking) update_next_key();
   timer_change_ = false;  // the machine's timers are in its own page
   return true;
@@ -385,7 +478,7 @@ bool KeyRefresh::load_transcripts(const std::map<PageKey, Bytes>& pages, PageKey
 }
 
 void KeyRefresh::check_invariants() const {
-  STEWARD_CHECK(phase_ != Phase::kIdle || (deals_.empty() && done_.empty()));
+  STEWARD_CHECK(phase_ != Phase::kIdle || (offers_.empty() && deals_.empty() && done_.empty()));
   STEWARD_CHECK((phase_ == Phase::kChecking) == (next_key_ != nullptr));
   STEWARD_CHECK(transcripts_.size() <= kKeptEpochs);
 }

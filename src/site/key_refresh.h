@@ -5,9 +5,12 @@
 //
 // State: the site key with the share keys of the current epoch; of a refresh under way its phase,
 // deals, servers that are done; the deals of the last kKeptEpochs epochs, from which a server that
-// was away computes its share; complaints already judged.
+// was away computes its share; complaints already judged; each server's spare key.
 // Events, each signed by its server (or operator) and ordered like any other:
-//   order or interval timer   idle: the servers are to deal                       -> dealing
+//   order or interval timer   idle: a round begins (before rules 2: -> dealing)   -> offering
+//   RefreshOffer{j}           new keys of j, of which no file that was stolen before knows
+//     all offered, or n-f did and the phase timer ran out: the servers are to deal,
+//     to these keys and to the spare ones of the others                           -> dealing
 //   RefreshDeal{i}            the first well-formed one of each dealer counts
 //     all dealt, or n-f dealt and the phase timer ran out: the set is fixed       -> checking
 //   RefreshComplaint{i,j}     j shows everybody that i's subshare for j is wrong: i's deal does not
@@ -26,8 +29,10 @@
 // those who could not. So each correct server has a share of the current epoch in the end. Who
 // complains about itself is too late then: it would only use up epochs. An operator's order counts
 // until shares have been renewed, whatever was taken back meanwhile.
-// Why it ends: correct servers deal, complain and are done; the phase timer passes over the others.
-// Durable: nothing of its own; see share_keeper.h.
+// After a renewal with which all were done nobody can have been cheated: no deal up to it is taken
+// back any more, and the servers forget their subshares.
+// Why it ends: correct servers offer, deal, complain and are done; the phase timer passes over the
+// others. Durable: nothing of its own; see share_keeper.h.
 //
 // Not thread-safe.
 #pragma once
@@ -50,7 +55,7 @@ namespace steward::site {
 
 class KeyRefresh {
  public:
-  enum class Phase : std::uint8_t { kIdle, kDealing, kChecking };
+  enum class Phase : std::uint8_t { kIdle, kDealing, kChecking, kOffering };
   static constexpr std::uint64_t kKeptEpochs = 16;
 
   // `dealt`: the site's key as the servers were started with; its epoch 0 need not be the latest.
@@ -74,8 +79,18 @@ class KeyRefresh {
   const crypto::SitePublicKeyPtr& key() const { return key_; }  // of the current epoch
   std::uint64_t completed() const { return completed_; }
   std::uint64_t abandoned() const { return abandoned_; }
+  // The last epoch that a renewal led to, and the last of these that the server took part in with
+  // new keys, where there are any; 0 when none is known.
+  crypto::ShareEpoch renewed_epoch() const;
+  crypto::ShareEpoch renewed_epoch(ServerIndex server) const;
 
   // --- for share_keeper.h
+  // Numbers the attempt that is under way, or else the next one.
+  std::uint64_t round() const { return completed_ + abandoned_ + 1; }
+  bool has_offered(ServerIndex server) const { return offers_.contains(server); }
+  // What all deals of this round have, without the deal itself.
+  crypto::Deal blank_deal(ServerIndex dealer) const;
+  crypto::Needed needed_by(ServerIndex holder) const;
   bool has_dealt(ServerIndex server) const { return deals_.contains(server); }
   bool is_done(ServerIndex server) const;
   // The key that the deals lead to; null unless checking.
@@ -102,13 +117,19 @@ class KeyRefresh {
 
  private:
   using Complaint = std::tuple<crypto::ShareEpoch, ServerIndex, ServerIndex>;  // dealer, holder
+  struct Spare {
+    Bytes key;
+    crypto::ShareEpoch since = 0;
+  };
 
+  const char* on_offer(ServerIndex from, const wire::RefreshOffer& offer);
   const char* on_deal(ServerIndex from, const wire::RefreshDeal& deal);
   const char* on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
   const char* on_done(ServerIndex from, const wire::RefreshDone& done);
   crypto::ShareEpoch next_epoch() const { return key_->epoch() + 1; }
   const char* refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint,
                                const crypto::Deal& deal) const;
+  Spare spare_of(ServerIndex server) const;
   bool renewed_since(crypto::ShareEpoch epoch) const;
   const crypto::Deal* find(crypto::ShareEpoch epoch, ServerIndex dealer) const;
   bool is_retracted(crypto::ShareEpoch epoch, ServerIndex dealer) const;
@@ -120,6 +141,8 @@ class KeyRefresh {
   void retract_cheats();
   void rest();
   std::optional<Step> to_step(const wire::DealEntry& entry) const;
+  void collect_offers(wire::RefreshPage& page) const;
+  bool load_offers(const wire::RefreshPage& page);
   bool load_transcripts(const std::map<PageKey, Bytes>& pages, PageKey first);
 
   const Quorums site_;
@@ -130,7 +153,10 @@ class KeyRefresh {
 
   crypto::SitePublicKeyPtr key_;
   Phase phase_ = Phase::kIdle;
-  std::map<ServerIndex, crypto::Deal> deals_;  // that count, of the refresh under way
+  std::map<ServerIndex, crypto::Offer> offers_;  // of the refresh under way
+  std::map<ServerIndex, Spare> spares_;          // from each one's last offer that led to an epoch
+  crypto::ShareEpoch confirmed_ = 0;             // the last with which all were done
+  std::map<ServerIndex, crypto::Deal> deals_;    // that count, of the refresh under way
   crypto::SitePublicKeyPtr next_key_;
   Bytes next_digest_;
   std::map<ServerIndex, Bytes> done_;  // digest of the key that the server has a share under

@@ -1,179 +1,11 @@
-// The replicated and the private side of a renewal together, over real BLS keys: servers that see
-// the same log, some of them lying, late or away.
+// Servers that see the same log, some of them lying, late or away.
 #include "site/key_refresh.h"
 
-#include <gtest/gtest.h>
-
-#include <deque>
-#include <functional>
-
-#include "common/check.h"
-#include "crypto/bls.h"
 #include "crypto/site_scheme.h"
-#include "crypto/testing/lying_deal.h"
-#include "site/share_keeper.h"
+#include "site/testing/renewing_site.h"
 
-namespace steward::site {
+namespace steward::site::renewing {
 namespace {
-
-using Phase = KeyRefresh::Phase;
-
-// One site. Messages of servers are ordered as they come; each server executes the log when told.
-class Site {
- public:
-  Site(std::uint32_t servers, std::uint32_t faults)
-      : quorums_{servers, faults, true},
-        deal_(crypto::deal_bls(quorums_.quorum(), servers).value()) {
-    for (ServerIndex self = 0; self < servers; ++self) {
-      servers_.push_back(fresh_server(self, deal_.shares[self], deal_.shares[self]->encoded()));
-      follow(self);
-    }
-  }
-
-  void order(std::uint64_t epoch) {
-    log_.emplace_back([epoch](KeyRefresh& refresh) { return refresh.on_order(epoch); });
-  }
-  void phase_timer() {
-    log_.emplace_back([](KeyRefresh& refresh) { return refresh.on_phase_timer(); });
-  }
-  void say(ServerIndex from, wire::RefreshMessage message) {
-    log_.emplace_back([from, message = std::move(message)](KeyRefresh& refresh) {
-      return refresh.on_message(from, message);
-    });
-  }
-
-  // Everybody who is not away executes all there is, and what follows from it.
-  void run() {
-    for (bool any = true; any;) {
-      any = false;
-      for (ServerIndex self = 0; self < servers_.size(); ++self) {
-        if (!away.contains(self)) any = execute(self) || any;
-      }
-    }
-  }
-  // With those who never answer, each phase ends by its timer.
-  void settle() {
-    run();
-    for (int phase = 0; phase < 2 && refresh().phase() != Phase::kIdle; ++phase) {
-      phase_timer();
-      run();
-    }
-  }
-  bool execute(ServerIndex self) {
-    if (servers_[self]->executed == log_.size()) return false;
-    while (servers_[self]->executed < log_.size()) {
-      Server& server = *servers_[self];
-      const char* rejected = log_[server.executed++](server.refresh);
-      if (rejected != nullptr && self == 0) rejections.emplace_back(rejected);
-      server.refresh.check_invariants();
-      follow(self);
-      // Not for ever: a restarted server deals anew, which is one more thing to execute.
-      const bool due = restart_every != 0 && ++executions_ % restart_every == 0;
-      if (due && executions_ < 60) restart(self);
-    }
-    return true;
-  }
-  void follow(ServerIndex self) {
-    KeeperActions actions;
-    servers_[self]->keeper.follow(servers_[self]->refresh, actions);
-    apply(self, std::move(actions));
-  }
-
-  const crypto::BlsPublicKey& key() const { return *deal_.key; }
-  const KeyRefresh& refresh(ServerIndex self = 0) const { return servers_[self]->refresh; }
-  crypto::ShareEpoch epoch(ServerIndex self) const { return servers_[self]->keeper.epoch(); }
-
-  // From its share file and its state, saved and loaded.
-  void restart(ServerIndex self) {
-    Server& server = *servers_[self];
-    PageChanges changes;
-    server.refresh.collect(changes, 100);
-    std::map<PageKey, Bytes> pages;
-    for (const auto& [key, content] : changes) pages[key] = content.value();
-    const crypto::SiteKeySharePtr share = stored(self);
-    auto fresh = fresh_server(self, share, std::move(server.file));
-    fresh->executed = server.executed;
-    ASSERT_TRUE(fresh->refresh.load(pages, 100));
-    servers_[self] = std::move(fresh);
-    follow(self);
-  }
-  crypto::SiteKeySharePtr stored(ServerIndex self) const {
-    return deal_.key->decode_share(self, servers_[self]->file.view());
-  }
-
-  // Do these servers sign with what they hold now?
-  bool sign(const std::vector<ServerIndex>& signers) const {
-    std::vector<crypto::SignatureShare> shares;
-    for (const ServerIndex self : signers) {
-      const SigningKeysPtr& keys = servers_[self]->keys;
-      if (!keys->share) return false;
-      shares.push_back({self, keys->share->share("message")});
-      if (!keys->key->verify_share("message", shares.back())) return false;
-    }
-    const auto signature = deal_.key->combine("message", shares);
-    return signature.ok() && deal_.key->verify("message", *signature);
-  }
-
-  // What a server says may be changed on its way, or (nullopt) kept back.
-  std::function<std::optional<wire::RefreshMessage>(ServerIndex, wire::RefreshMessage)> tamper;
-  std::set<ServerIndex> away;
-  std::size_t restart_every = 0;        // executions, of all servers together; 0: never
-  std::vector<std::string> rejections;  // of server 0
-
- private:
-  struct Server {
-    KeyRefresh refresh;
-    ShareKeeper keeper;
-    crypto::SecretBytes file;
-    SigningKeysPtr keys;
-    std::size_t executed = 0;
-  };
-
-  std::unique_ptr<Server> fresh_server(ServerIndex self, crypto::SiteKeySharePtr share,
-                                       crypto::SecretBytes file) {
-    return std::make_unique<Server>(Server{KeyRefresh(deal_.key, quorums_, domain_, 0),
-                                           ShareKeeper(self, std::move(share)), std::move(file),
-                                           nullptr});
-  }
-
-  void apply(ServerIndex self, KeeperActions actions) {
-    Server& server = *servers_[self];
-    if (actions.new_share) server.file = std::move(*actions.new_share);
-    if (actions.keys) server.keys = *actions.keys;
-    for (wire::RefreshMessage& message : actions.messages) {
-      std::optional<wire::RefreshMessage> sent = std::move(message);
-      if (tamper) sent = tamper(self, std::move(*sent));
-      if (sent) say(self, std::move(*sent));
-    }
-    for (const SigningJob& job : actions.jobs) {
-      Bytes entropy(32, static_cast<char>(self));
-      append_u64(entropy, ++jobs_);
-      KeeperActions more;
-      server.keeper.on_result(server.refresh, run_signing_job(job, entropy), more);
-      apply(self, std::move(more));
-    }
-  }
-
-  const Quorums quorums_;
-  const wire::Domain domain_{"cluster", 0};
-  const crypto::BlsKeyDeal deal_;
-  std::vector<std::unique_ptr<Server>> servers_;
-  std::vector<std::function<const char*(KeyRefresh&)>> log_;
-  std::uint64_t jobs_ = 0;
-  std::size_t executions_ = 0;
-};
-
-// `dealer` cheats `holder`.
-auto cheat(const Site& site, ServerIndex dealer, ServerIndex holder) {
-  return [=, &site](ServerIndex from, wire::RefreshMessage message) {
-    if (from == dealer && message.has_deal()) {
-      const Bytes context = site.refresh().context(message.deal().share_epoch());
-      message.mutable_deal()->set_deal(
-          crypto::testing::lying_deal(site.key(), dealer, context, holder).deal);
-    }
-    return std::optional(std::move(message));
-  };
-}
 
 TEST(KeyRefresh, AllSharesAreRenewedAndTheKeyStays) {
   Site site(4, 1);
@@ -234,7 +66,7 @@ TEST(KeyRefresh, AComplaintAboutAnEarlierDealShieldsNobody) {
   site.away.insert(3);
   site.order(0);
   site.run();
-  for (int i = 0; i < 12; ++i) {
+  for (int i = 0; i < 13; ++i) {
     site.phase_timer();
     site.run();
   }
@@ -271,6 +103,28 @@ TEST(KeyRefresh, WhoCheatsItselfUsesUpNoOrder) {
   EXPECT_EQ(site.refresh().key()->epoch(), 2U);
 }
 
+// Nor any of the epochs that a server may miss.
+TEST(KeyRefresh, WhoCheatsItselfBurnsNoEpochs) {
+  Site site(4, 1);
+  site.away = {2};
+  wire::RefreshMessage complaint;
+  site.tamper = [&](ServerIndex from, wire::RefreshMessage message) {
+    if (from != 3 || !message.has_complaint()) return cheat(site, 3, 3)(from, std::move(message));
+    complaint = message;
+    const crypto::SitePublicKeyPtr& next = site.refresh(3).next_key();
+    if (!next) return std::optional<wire::RefreshMessage>();
+    message.mutable_done()->set_share_epoch(next->epoch());
+    message.mutable_done()->set_key_digest(crypto::sha256(next->encoded()).str());
+    return std::optional(message);
+  };
+  site.renew();
+  site.say(3, complaint);
+  site.run();
+  EXPECT_EQ(site.rejections.back(), "refresh: late complaint about itself");
+  EXPECT_EQ(site.refresh().key()->epoch(), 1U);
+  EXPECT_EQ(site.refresh().completed(), 1U);
+}
+
 // Another one that was cheated may rightly take an epoch meanwhile.
 TEST(KeyRefresh, AnOrderCountsUntilSharesAreRenewed) {
   Site site(4, 1);
@@ -301,7 +155,7 @@ TEST(KeyRefresh, ASilentDealerIsPassedOverByTheTimer) {
   };
   site.order(0);
   site.run();
-  EXPECT_EQ(site.refresh().phase(), Phase::kDealing);
+  EXPECT_EQ(site.refresh().phase(), Phase::kOffering);
   site.settle();
   EXPECT_EQ(site.refresh().key()->epoch(), 1u);
   EXPECT_TRUE(site.sign({0, 1, 3}));  // it has a share all the same
@@ -384,7 +238,8 @@ TEST(KeyRefresh, ALateComplaintTakesTheDealBackOut) {
   site.away.clear();
   site.run();
   EXPECT_EQ(site.refresh().key()->epoch(), 2u);
-  for (ServerIndex self = 0; self < 4; ++self) EXPECT_EQ(site.stored(self)->epoch(), 2u) << self;
+  for (const ServerIndex self : {0U, 2U, 3U}) EXPECT_EQ(site.stored(self)->epoch(), 2u) << self;
+  EXPECT_EQ(site.refresh().renewed_epoch(), 1U);
   EXPECT_TRUE(site.sign({0, 2, 3}));
   using Cheat = std::pair<crypto::ShareEpoch, ServerIndex>;
   EXPECT_EQ(site.refresh().cheats(), (std::vector<Cheat>{{1, 1}}));
@@ -430,4 +285,4 @@ TEST(KeyRefresh, AKeyThatCannotBeRenewedSaysSo) {
 }
 
 }  // namespace
-}  // namespace steward::site
+}  // namespace steward::site::renewing

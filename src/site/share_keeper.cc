@@ -9,15 +9,30 @@ void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
   const crypto::SitePublicKeyPtr& key = refresh.key();
   if (share_->epoch() < key->epoch()) {
     if (candidate_ && opening_->encoded() == key->encoded()) {
-      share_ = std::exchange(candidate_, nullptr);
+      keep(std::exchange(candidate_, nullptr), actions);
       checked_ = true;
-      actions.new_share = share_->encoded();
+      trim(refresh, actions);
     } else {
       open_deals(refresh, key, actions);
     }
   }
   hand_out(refresh, actions);
-  if (keys_->share) take_part(refresh, actions);
+  if (!signs() || !refresh.possible()) return;
+  trim(refresh, actions);
+  take_part(refresh, actions);
+}
+
+void ShareKeeper::keep(crypto::SiteKeySharePtr share, KeeperActions& actions) {
+  share_ = std::move(share);
+  actions.new_share = share_->encoded();
+}
+
+void ShareKeeper::trim(const KeyRefresh& refresh, KeeperActions& actions) {
+  const std::pair now{share_->epoch(), refresh.round()};
+  if (std::exchange(trimmed_, now) == now) return;
+  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
+  crypto::SiteKeySharePtr less = key.trimmed(share_, refresh.needed_by(self_));
+  if (less != share_) keep(std::move(less), actions);
 }
 
 void ShareKeeper::hand_out(const KeyRefresh& refresh, KeeperActions& actions) {
@@ -38,11 +53,15 @@ void ShareKeeper::hand_out(const KeyRefresh& refresh, KeeperActions& actions) {
 
 void ShareKeeper::take_part(const KeyRefresh& refresh, KeeperActions& actions) {
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
-  if (refresh.phase() == KeyRefresh::Phase::kDealing) {
-    if (refresh.has_dealt(self_) || std::exchange(dealing_, next) == next) return;
-    actions.jobs.push_back(DealJob{keys_, next, {self_, refresh.context(next), {}}});
+  const std::uint64_t round = refresh.round();
+  if (refresh.phase() == KeyRefresh::Phase::kOffering) {
+    if (refresh.has_offered(self_) || std::exchange(offering_, round) == round) return;
+    actions.jobs.push_back(OfferJob{refresh.key(), share_, round});
   }
-  if (refresh.phase() != KeyRefresh::Phase::kDealing) dealing_ = 0;
+  if (refresh.phase() == KeyRefresh::Phase::kDealing) {
+    if (refresh.has_dealt(self_) || std::exchange(dealing_, round) == round) return;
+    actions.jobs.push_back(DealJob{keys_, next, refresh.blank_deal(self_)});
+  }
   if (refresh.phase() == KeyRefresh::Phase::kChecking) {
     open_deals(refresh, refresh.next_key(), actions);
   }
@@ -63,6 +82,7 @@ void ShareKeeper::open_deals(const KeyRefresh& refresh, const crypto::SitePublic
 
 void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& result,
                             KeeperActions& actions) {
+  if (const auto* made = std::get_if<OfferMade>(&result)) on_offer_made(refresh, *made, actions);
   if (const auto* made = std::get_if<DealMade>(&result)) {
     wire::RefreshMessage message;
     message.mutable_deal()->set_share_epoch(made->epoch);
@@ -78,6 +98,17 @@ void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& resu
     if (!settled(refresh, message)) say(std::move(message), actions);
   }
   if (const auto* renewed = std::get_if<Renewed>(&result)) on_renewed(refresh, *renewed, actions);
+}
+
+void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made,
+                                KeeperActions& actions) {
+  wire::RefreshMessage message;
+  message.mutable_offer()->set_round(made.round);
+  message.mutable_offer()->set_key(made.offered.offer.key);
+  message.mutable_offer()->set_spare(made.offered.offer.spare);
+  if (settled(refresh, message)) return;
+  keep(made.offered.share, actions);
+  say(std::move(message), actions);
 }
 
 void ShareKeeper::on_renewed(const KeyRefresh& refresh, const Renewed& renewed,
@@ -113,6 +144,10 @@ void ShareKeeper::tick(const KeyRefresh& refresh, KeeperActions& actions) {
 bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const {
   using Phase = KeyRefresh::Phase;
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
+  if (message.has_offer()) {
+    return refresh.phase() != Phase::kOffering || message.offer().round() != refresh.round() ||
+           refresh.has_offered(self_);
+  }
   if (message.has_deal()) {
     return refresh.phase() != Phase::kDealing || message.deal().share_epoch() != next ||
            refresh.has_dealt(self_);

@@ -2,15 +2,17 @@
 //
 // State: the share and its epoch; while a refresh is under way the own deal, the share that the
 // deals would lead to, complaints. Looks at KeyRefresh after each executed batch and at each tick,
-// and asks for what is due: a deal while the servers deal; opening the deals, then "done" or
-// complaints, while they check; the new share once the epoch has changed.
-// Messages: RefreshDeal, RefreshComplaint, RefreshDone, repeated at each tick until the log shows
-// them.
-// Durable: the share, in a file of its own. A new share replaces the old one as soon as its epoch
-// is the site's, and before it signs anything; the old one is then gone. Nothing need be durable
-// before "done": whoever says so has its old share and the log, from which the new share follows
-// again after a crash. Deals are fresh randomness; a server that restarts makes another one, and
-// the first in the log counts.
+// and asks for what is due: an offer; a deal while the servers deal; opening the deals, then "done"
+// or complaints, while they check; the new share once the epoch has changed. Messages:
+// RefreshOffer, RefreshDeal, RefreshComplaint, RefreshDone, repeated at each tick until the log
+// shows them. Durable: the share, in a file of its own. A new share replaces the old one as soon as
+// its epoch is the site's, and before it signs anything; the old one is then gone. Nothing need be
+// durable before "done": whoever says so has its old share and the log, from which the new share
+// follows again after a crash. Deals are fresh randomness; a server that restarts makes another
+// one, and the first in the log counts. The secrets of an offer are in that file before the offer
+// is sent, and a server that restarts offers the same. They go with the old share, but for the
+// spare one. The file may be ahead of a log that is executed again, so nothing of a round to come
+// is ever forgotten.
 //
 // Not thread-safe. Jobs run elsewhere and come back as results.
 #pragma once
@@ -44,8 +46,12 @@ class ShareKeeper {
   bool needs_tick() const { return !unsettled_.empty(); }
 
   crypto::ShareEpoch epoch() const { return share_->epoch(); }
+  bool signs() const { return keys_ && keys_->share; }
 
  private:
+  void keep(crypto::SiteKeySharePtr share, KeeperActions& actions);
+  void trim(const KeyRefresh& refresh, KeeperActions& actions);
+  void on_offer_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
   void hand_out(const KeyRefresh& refresh, KeeperActions& actions);
   void take_part(const KeyRefresh& refresh, KeeperActions& actions);
   void open_deals(const KeyRefresh& refresh, const crypto::SitePublicKeyPtr& next,
@@ -59,7 +65,10 @@ class ShareKeeper {
   bool checked_ = false;  // against the key of its epoch
   SigningKeysPtr keys_;   // last handed out
 
-  crypto::ShareEpoch dealing_ = 0;        // a deal for this epoch was asked for
+  std::pair<crypto::ShareEpoch, std::uint64_t> trimmed_;  // last in this epoch and round
+
+  std::uint64_t offering_ = 0;            // an offer for this round was asked for
+  std::uint64_t dealing_ = 0;             // and a deal for this one
   crypto::SitePublicKeyPtr opening_;      // the key that deals were last opened towards,
   std::vector<KeyRefresh::Step> opened_;  // those deals,
   crypto::SiteKeySharePtr candidate_;     // and the share they led to, once it is there

@@ -18,6 +18,7 @@ constexpr std::size_t kEarlyShares = 256;
 void ThresholdSign::set_keys(SigningKeysPtr keys, SigningActions& actions) {
   const bool new_epoch = keys_ && keys_->epoch() != keys->epoch();
   keys_ = std::move(keys);
+  dealing_ = crypto::dealing_of(*keys_->key);
   if (new_epoch) suspects_.clear();
   for (auto& [id, entry] : entries_) {
     if (new_epoch) {
@@ -38,6 +39,10 @@ void ThresholdSign::set_keys(SigningKeysPtr keys, SigningActions& actions) {
     advance(id, entry, actions);
   }
   if (new_epoch) std::erase_if(entries_, [](const auto& one) { return one.second.released; });
+}
+
+bool ThresholdSign::is_of_these_keys(const wire::Share& share) const {
+  return share.share_epoch() == keys_->epoch() && share.dealing() == dealing_;
 }
 
 void ThresholdSign::make_share(const StatementId& id, Entry& entry, bool with_proof,
@@ -131,7 +136,7 @@ void ThresholdSign::accept_early(Entry& entry, SigningActions& actions) {
 void ThresholdSign::accept_share(Entry& entry, ServerIndex from, EarlyShare early,
                                  SigningActions& /*actions*/) {
   const wire::Share& share = early.share;
-  if (share.share_epoch() != keys_->epoch()) return;  // of an epoch that is over
+  if (!is_of_these_keys(share)) return;
   // A correct server that executed the same log signs the same root (invariant I9). But where more
   // than f lie, correct servers may have executed different things: it counts for nothing, and
   // shows nothing.
@@ -346,6 +351,7 @@ wire::Share ThresholdSign::own_share(const StatementId& id, const Entry& entry) 
   const PeerShare& own = entry.shares.at(options_.self);
   wire::Share share;
   share.set_share_epoch(keys_->epoch());
+  share.set_dealing(dealing_);
   share.set_batch(id.number);
   share.set_root(entry.statement->root.str());
   share.set_leaf_count(entry.statement->leaf_count);

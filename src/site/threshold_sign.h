@@ -101,6 +101,9 @@ class ThresholdSign {
   // Null while not combined.
   const Bytes* signature(const StatementId& id) const;
 
+  // Does it claim to be made with a share of the keys that are used here? No other can be judged.
+  bool is_of_these_keys(const wire::Share& share) const;
+
   // Known to be faulty from elsewhere.
   void distrust(ServerIndex server) { guilty_.insert(server); }
   const SigningKeysPtr& keys() const { return keys_; }
@@ -153,6 +156,7 @@ class ThresholdSign {
 
   const Options options_;
   SigningKeysPtr keys_;
+  Bytes dealing_;  // of these
   std::map<StatementId, Entry> entries_;
   std::set<StatementId> awaited_;  // wanted and not signed yet
   // Statements that were not started here when each server gave its share, oldest first.

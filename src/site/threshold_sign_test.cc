@@ -320,6 +320,26 @@ TEST(ThresholdSign, AShareForAnotherRootCountsForNothingAndIsNoGuilt) {
   EXPECT_EQ(site[0].guilty(), std::set<ServerIndex>{});
 }
 
+TEST(ThresholdSign, SharesOfAnotherDealingOfTheEpochAreNoGuilt) {
+  Site site(4, 3);
+  for (ServerIndex server = 0; server < 4; ++server) {
+    const SigningKeysPtr old = site[server].keys();
+    const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*old->key);
+    const std::vector<crypto::Deal> deals = {
+        {0, "", crypto::ideal_deal(server == 1 ? "one" : "another", 4, {})}};
+    const auto next = key.renewed(1, deals);
+    const auto share = std::get<0>(key.renew_share(*old->share, next, deals));
+    SigningActions actions;
+    site[server].set_keys(std::make_shared<const SigningKeys>(SigningKeys{next, share}), actions);
+  }
+  site.start_all();
+  for (ServerIndex server = 0; server < 4; ++server) {
+    site.want(server);
+    EXPECT_EQ(site[server].signature(kBatch) != nullptr, server != 1);
+    EXPECT_TRUE(site[server].guilty().empty());
+  }
+}
+
 TEST(ThresholdSign, RepeatedSharesCountOnceAndImpossibleSendersNotAtAll) {
   Site site(4, 3);
   site.start(0);

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -99,6 +100,29 @@ class Ceremony(Case):
         self.addCleanup(os.environ.pop, "STEWARD_PASSPHRASE_FILE")
         self.cluster.start()
         wait_for("all servers answer", lambda: len(self.cluster.status()) == 3)
+
+
+class Redeal(Case):
+    def test_two_dealings_convict_nobody_and_are_named(self):
+        cluster = Cluster(os.environ["STEWARD"], self.directory, "paxos", "pbft+single", sites=2,
+                          shaped=False, crypto=('scheme = "rsa-shoup"', "rsa_bits = 2048"))
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys()
+        for out in "one", "another":
+            self.expect(run("keys", "redeal", "--cluster", cluster.file, "--keys", cluster.keys,
+                            "--site", 0, "--out", self.directory / out), OK, "This is dealing")
+        for server, out in enumerate(["one", "another", "one", "one"]):
+            name = f"server-0-{server}"
+            shutil.copytree(self.directory / out / name, cluster.folder(name), dirs_exist_ok=True)
+        cluster.start()
+        wait_for("all servers answer", lambda: len(cluster.status()) == 5)
+        with socket.create_connection(("127.0.0.1", cluster.gateway_ports[0]), PATIENCE_S) as redis:
+            for _ in range(10):
+                redis.sendall(b"SET key value\r\n")
+                self.assertEqual(redis.recv(64), b"+OK\r\n")
+        self.assertEqual([one.evidence for one in cluster.status().values()], [[]] * 5)
+        self.assertIn("different dealings", str(cluster.health()))
 
 
 class TestSignature(Case):

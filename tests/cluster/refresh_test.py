@@ -54,11 +54,22 @@ class Refresh(LoadedCase):
         self.cluster.kill_server(1, 3)
         self.progress(3)
         before = max(self.epochs(1))[0]
-        self.cluster.refresh_keys(1)
+        self.assertIn("not confirmed by 1.3", self.cluster.refresh_keys(1, "--wait", "20"))
         self.cluster.start_server(1, 3)
         wait_for("it has a share of the new epoch",
                  lambda: self.epochs(1) == {(before + 1, before + 1)} and
                  self.share_file(1, 3)["epoch"] == before + 1)
+        self.finish()
+
+    def test_a_server_that_cannot_write_its_file_keeps_its_share(self):
+        before = max(self.epochs(1))[0]
+        path = self.cluster.folder("server-1-2") / "site.share"
+        aside = path.rename(path.with_name("aside"))
+        self.assertIn("not confirmed by 1.2", self.cluster.refresh_keys(1, "--wait", "10"))
+        self.cluster.kill_server(1, 2)
+        aside.rename(path)
+        self.cluster.start_server(1, 2)
+        wait_for("it has a share", lambda: self.share_file(1, 2)["epoch"] == before + 1)
         self.finish()
 
     def test_all_servers_come_back_with_their_new_shares(self):

@@ -68,7 +68,7 @@ TEST_F(Refresh, AServerThatMissedTheLastRenewalSignsAgain) {
   make(6s);
   world_->run_for(1s);
   world_->inject(Crash{{1, 3}});
-  world_->run_for(8s);
+  world_->run_for(10s);
   EXPECT_EQ(world_->machine({1, 0}).server().status().share_epoch(), 1u);
   world_->inject(Restart{{1, 3}});
   world_->run_for(2s);

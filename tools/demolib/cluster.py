@@ -205,9 +205,9 @@ class Cluster:
             raise ClusterError(f"steward status --json answered what makes no sense: {error!r} in "
                                f"{result.stdout[:200]!r}") from error
 
-    def refresh_keys(self, site):
+    def refresh_keys(self, site, *more):
         """Has the servers of the site renew their key shares; what the command said."""
-        return self._run("keys refresh", *self._operator(), "--site", str(site),
+        return self._run("keys refresh", *self._operator(), "--site", str(site), *more,
                          timeout_s=120).stdout
 
     def rules(self, *more):

@@ -7,9 +7,8 @@
 namespace steward::crypto::testing {
 
 // Means well but for what it tells `victim`: off by `error`.
-inline Deal lying_deal(const BlsPublicKey& key, ServerIndex dealer, const Bytes& context,
-                       ServerIndex victim, const Scalar& error = Scalar(1)) {
-  Deal deal{dealer, context, {}};
+inline Deal lying_deal(const BlsPublicKey& key, Deal deal, ServerIndex victim,
+                       const Scalar& error = Scalar(1)) {
   BlsDealSecrets secrets;
   secrets.log = Scalar::random();
   secrets.polynomial.resize(key.threshold());
@@ -24,6 +23,11 @@ inline Deal lying_deal(const BlsPublicKey& key, ServerIndex dealer, const Bytes&
   secrets.subshares[victim] = secrets.subshares[victim] + error;
   deal.deal = seal_bls_deal(key, deal, secrets, SecretBytes::random(32).view());
   return deal;
+}
+
+inline Deal lying_deal(const BlsPublicKey& key, ServerIndex dealer, const Bytes& context,
+                       ServerIndex victim, const Scalar& error = Scalar(1)) {
+  return lying_deal(key, {dealer, context, {}}, victim, error);
 }
 
 }  // namespace steward::crypto::testing
