@@ -89,7 +89,7 @@ class EdgeTable : public VerifierTest {
       say(wire::KIND_REFRESH, renewal, true);
     }
     renewal.Clear();
-    renewal.mutable_offer()->set_round(1);
+    renewal.set_offer("offer");
     say(wire::KIND_REFRESH, renewal, true);
     say(wire::KIND_SITE_DATA, site_data(1, {acknowledgement()}), false, true);
     wire::Proposals proposals;

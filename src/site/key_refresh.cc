@@ -88,7 +88,9 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
   return "refresh: empty";
 }
 
-const char* KeyRefresh::on_offer(ServerIndex from, const wire::RefreshOffer& in) {
+const char* KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
+  wire::RefreshOffer in;
+  if (!in.ParseFromString(offer)) return "refresh: malformed offer";
   if (phase_ != Phase::kOffering || in.round() != round()) return "refresh: late offer";
   if (has_offered(from)) return "refresh: second offer";
   if (!renewable_->is_recipient(in.key()) || !renewable_->is_recipient(in.spare())) {

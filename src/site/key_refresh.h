@@ -122,7 +122,7 @@ class KeyRefresh {
     crypto::ShareEpoch since = 0;
   };
 
-  const char* on_offer(ServerIndex from, const wire::RefreshOffer& offer);
+  const char* on_offer(ServerIndex from, const Bytes& offer);
   const char* on_deal(ServerIndex from, const wire::RefreshDeal& deal);
   const char* on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
   const char* on_done(ServerIndex from, const wire::RefreshDone& done);

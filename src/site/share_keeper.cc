@@ -102,10 +102,12 @@ void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& resu
 
 void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made,
                                 KeeperActions& actions) {
+  wire::RefreshOffer offer;
+  offer.set_round(made.round);
+  offer.set_key(made.offered.offer.key);
+  offer.set_spare(made.offered.offer.spare);
   wire::RefreshMessage message;
-  message.mutable_offer()->set_round(made.round);
-  message.mutable_offer()->set_key(made.offered.offer.key);
-  message.mutable_offer()->set_spare(made.offered.offer.spare);
+  message.set_offer(offer.SerializeAsString());
   if (settled(refresh, message)) return;
   keep(made.offered.share, actions);
   say(std::move(message), actions);
@@ -145,7 +147,9 @@ bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage&
   using Phase = KeyRefresh::Phase;
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
   if (message.has_offer()) {
-    return refresh.phase() != Phase::kOffering || message.offer().round() != refresh.round() ||
+    wire::RefreshOffer offer;
+    (void)offer.ParseFromString(message.offer());
+    return refresh.phase() != Phase::kOffering || offer.round() != refresh.round() ||
            refresh.has_offered(self_);
   }
   if (message.has_deal()) {

@@ -166,6 +166,32 @@ TEST(ShareKeeper, NothingIsTakenBackAfterAllWereDone) {
   EXPECT_TRUE(site.sign({0, 1, 2, 3, 4}));
 }
 
+// A liar may have had it ordered by a program that knew no offers.
+TEST(ShareKeeper, RubbishInThePlaceOfAnOfferVoidsNoDeal) {
+  Site site(4, 1);
+  site.set_rules(0);
+  site.tamper = [](ServerIndex, wire::RefreshMessage message) {
+    EXPECT_TRUE(message.ParseFromString(message.SerializeAsString() + "\x22\x01\xff"));
+    return std::optional(std::move(message));
+  };
+  site.renew();
+  EXPECT_EQ(site.epoch(0), 1U);
+}
+
+// One of the limits that docs/protocols.md names.
+TEST(ShareKeeper, WhoseDealWasLeftOutKeepsTheWayBackUntilAllAreDone) {
+  Site site(4, 1);
+  const auto first = site.refresh().key();
+  site.tamper = [](ServerIndex from, wire::RefreshMessage message) {
+    return from == 3 && !message.has_offer() ? std::nullopt : std::optional(std::move(message));
+  };
+  site.renew();
+  EXPECT_TRUE(leads_to(site, site.stored(3), first));
+  site.tamper = nullptr;
+  site.renew();
+  EXPECT_FALSE(leads_to(site, site.stored(3), first));
+}
+
 TEST(ShareKeeper, AFileThatIsCutShortIsRefused) {
   Site site(4, 1);
   site.away = {3};
