@@ -14,6 +14,7 @@ namespace steward {
 //      - a site waits for no update whose session has expired
 //      - a complaint about a deal, when key shares are renewed, is about that deal alone
 //   2  - a site whose servers all start anew asks the others whether it has forgotten anything
+//      - it takes the epoch of its key shares from its servers, if that is what it has forgotten
 //      - a renewal of key shares begins with new keys for its deals; none is taken back once all
 //        servers were done
 inline constexpr std::uint32_t kNewestRules = 2;

@@ -72,6 +72,7 @@ class BlsPublicKey final : public RenewableSiteKey {
                           BytesView entropy) const override;
   bool is_recipient(BytesView key) const override;
   SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const override;
+  Bytes note_of(const SiteKeyShare& own) const override;
   Bytes make_deal(const Deal& dealer_and_context, BytesView entropy) const override;
   bool well_formed(const Deal& deal) const override;
   SitePublicKeyPtr renewed(ShareEpoch epoch, std::span<const Deal> deals) const override;
@@ -110,6 +111,7 @@ struct BlsShareSecrets {
   Scalar decryption;                           // x_i of the ceremony; zero once it is forgotten
   std::vector<BlsOfferedSecret> offered = {};  // of each round the key, then the spare
   std::map<Digest, Scalar> subshares = {};     // by the digest of their deal
+  Bytes note = {};                             // Needed::note; no secret
 };
 
 class BlsKeyShare final : public SiteKeyShare {

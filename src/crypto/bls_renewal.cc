@@ -257,6 +257,7 @@ SiteKeySharePtr BlsPublicKey::trimmed(const SiteKeySharePtr& own, const Needed& 
   const BlsKeyShare& share = own_share(*this, *own);
   const BlsShareSecrets& all = share.secrets();
   BlsShareSecrets kept{all.signing, all.decryption};
+  kept.note = needed.note.empty() ? all.note : needed.note;
   for (const BlsOfferedSecret& one : all.offered) {
     if (one.round >= needed.round || one.key == needed.spare) kept.offered.push_back(one);
   }
@@ -273,6 +274,10 @@ SiteKeySharePtr BlsPublicKey::trimmed(const SiteKeySharePtr& own, const Needed& 
   // A file that does not fit the site's state is not made one that does not even open.
   const bool opens = decode_share(share.server(), encoded.view()) != nullptr;
   return opens && encoded.view() != own->encoded().view() ? less : own;
+}
+
+Bytes BlsPublicKey::note_of(const SiteKeyShare& own) const {
+  return own_share(*this, own).secrets().note;
 }
 
 Bytes BlsPublicKey::make_deal(const Deal& dealer_and_context, BytesView entropy) const {
@@ -332,6 +337,7 @@ std::variant<SiteKeySharePtr, std::vector<std::size_t>> BlsPublicKey::renew_shar
   // One by one, although the sum would tell whether the new share is right: lies that cancel would
   // come to light when one of them is taken back, too late to complain of the other.
   BlsShareSecrets secrets = share.secrets();
+  secrets.note.clear();
   std::vector<std::size_t> wrong;
   for (const std::size_t place : standing(deals)) {
     const Deal& deal = deals[place];

@@ -6,8 +6,12 @@ namespace steward::crypto {
 namespace {
 
 constexpr std::string_view kBlsShareTag = "steward/bls12-381/share/1";
-// With offered secrets and subshares after the first two secrets.
+// With a note, and with offered secrets and subshares after the first two secrets.
 constexpr std::string_view kBlsOfferedShareTag = "steward/bls12-381/share/2";
+
+bool has_labels(const BlsShareSecrets& secrets) {
+  return !secrets.offered.empty() || !secrets.note.empty();
+}
 
 // What the secrets after the first two are for; they follow in this order.
 void append_labels(Bytes& out, const BlsShareSecrets& secrets) {
@@ -18,6 +22,7 @@ void append_labels(Bytes& out, const BlsShareSecrets& secrets) {
   }
   append_u32(out, static_cast<std::uint32_t>(secrets.subshares.size()));
   for (const auto& [deal, subshare] : secrets.subshares) append_framed(out, deal.view());
+  append_framed(out, secrets.note);
 }
 
 void read_labels(ByteReader& reader, BlsShareSecrets& secrets) {
@@ -30,7 +35,8 @@ void read_labels(ByteReader& reader, BlsShareSecrets& secrets) {
       return reader.fail();
     secrets.subshares[*deal] = {};
   }
-  if (secrets.offered.empty()) reader.fail();
+  secrets.note = reader.framed();
+  if (!has_labels(secrets)) reader.fail();
 }
 
 // In the order of the encoding; const as `secrets` is.
@@ -66,11 +72,11 @@ bool openers_fit(const BlsShareSecrets& secrets, const G1& of_ceremony) {
 SecretBytes BlsKeyShare::encoded() const {
   const auto scalars = scalars_of(secrets_);
   Bytes header;
-  append_framed(header, secrets_.offered.empty() ? kBlsShareTag : kBlsOfferedShareTag);
+  append_framed(header, has_labels(secrets_) ? kBlsOfferedShareTag : kBlsShareTag);
   append_framed(header, key_id_.view());
   append_u32(header, server_);
   append_u64(header, epoch_);
-  if (!secrets_.offered.empty()) append_labels(header, secrets_);
+  if (has_labels(secrets_)) append_labels(header, secrets_);
   append_u32(header, static_cast<std::uint32_t>(scalars.size() * kScalarBytes));
   SecretBytes out = SecretBytes::zeros(header.size() + scalars.size() * kScalarBytes);
   header.copy(out.data(), header.size());

@@ -89,6 +89,8 @@ struct IdealSiteSpec {
   }
 };
 
+constexpr std::size_t kLineageBytes = 8 + sizeof(Digest);
+
 // What the deals up to an epoch add up to.
 struct Lineage {
   ShareEpoch epoch = 0;
@@ -105,7 +107,7 @@ struct Lineage {
     return out;
   }
   static std::optional<Lineage> decode(BytesView encoded) {
-    if (encoded.size() != 8 + sizeof(Digest)) return std::nullopt;
+    if (encoded.size() != kLineageBytes) return std::nullopt;
     const auto deals = Digest::from(encoded.substr(8));
     return Lineage{read_u64(encoded, 0), *deals};
   }
@@ -113,10 +115,10 @@ struct Lineage {
 
 class IdealSiteKeyShare final : public SiteKeyShare {
  public:
-  IdealSiteKeyShare(IdealSiteSpec spec, ServerIndex server, Lineage lineage)
-      : spec_(std::move(spec)), server_(server), lineage_(lineage) {}
+  IdealSiteKeyShare(IdealSiteSpec spec, ServerIndex server, Lineage lineage, BytesView note = {})
+      : spec_(std::move(spec)), server_(server), lineage_(lineage), note_(note) {}
   ShareEpoch epoch() const override { return lineage_.epoch; }
-  SecretBytes encoded() const override { return SecretBytes(lineage_.encoded()); }
+  SecretBytes encoded() const override { return SecretBytes(lineage_.encoded() + note_); }
   Bytes share(BytesView message) const override {
     return spec_.share(server_, lineage_.deals, message);
   }
@@ -125,11 +127,13 @@ class IdealSiteKeyShare final : public SiteKeyShare {
   }
   ServerIndex server() const { return server_; }
   const Lineage& lineage() const { return lineage_; }
+  const Bytes& note() const { return note_; }
 
  private:
   IdealSiteSpec spec_;
   ServerIndex server_;
   Lineage lineage_;
+  Bytes note_;
 };
 
 class IdealSitePublicKey final : public RenewableSiteKey {
@@ -162,8 +166,13 @@ class IdealSitePublicKey final : public RenewableSiteKey {
     return {{key.str(), sha256(key.view()).str()}, own};
   }
   bool is_recipient(BytesView key) const override { return key.size() == sizeof(Digest); }
-  SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& /*needed*/) const override {
-    return own;
+  SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const override {
+    const auto& share = dynamic_cast<const IdealSiteKeyShare&>(*own);
+    if (needed.note.empty() || needed.note == share.note()) return own;
+    return std::make_shared<IdealSiteKeyShare>(spec_, share.server(), share.lineage(), needed.note);
+  }
+  Bytes note_of(const SiteKeyShare& own) const override {
+    return dynamic_cast<const IdealSiteKeyShare&>(own).note();
   }
   Bytes make_deal(const Deal& /*dealer_and_context*/, BytesView entropy) const override {
     return ideal_deal(entropy, spec_.servers, {});
@@ -190,18 +199,18 @@ class IdealSitePublicKey final : public RenewableSiteKey {
   }
 
   SitePublicKeyPtr decode_epoch(BytesView encoded) const override {
-    constexpr std::size_t kLineageBytes = 8 + sizeof(Digest);
     if (encoded.size() < kLineageBytes) return nullptr;
     const auto lineage = Lineage::decode(encoded.substr(0, kLineageBytes));
     if (!lineage || encoded.substr(kLineageBytes) != spec_.identity()) return nullptr;
     return std::make_shared<IdealSitePublicKey>(spec_, *lineage);
   }
   SiteKeySharePtr decode_share(ServerIndex server, BytesView encoded) const override {
-    const auto lineage = Lineage::decode(encoded);
+    const auto lineage = Lineage::decode(encoded.substr(0, kLineageBytes));
     const bool fits =
         lineage && (lineage->epoch != lineage_.epoch || lineage->deals == lineage_.deals);
     if (!fits || server >= spec_.servers) return nullptr;
-    return std::make_shared<IdealSiteKeyShare>(spec_, server, *lineage);
+    return std::make_shared<IdealSiteKeyShare>(spec_, server, *lineage,
+                                               encoded.substr(kLineageBytes));
   }
 
  private:

@@ -50,6 +50,7 @@ struct Needed {
   std::uint64_t round = 0;  // the secrets of its offers from this round on,
   Bytes spare;              // that of this key (empty: the ceremony's),
   std::vector<Deal> deals;  // and its subshares of these, which may yet be taken back
+  Bytes note = {};  // public; stays with the share while its epoch lasts. Empty: the one it has
 };
 
 // A site key whose shares can be renewed by their holders. Found by dynamic_cast.
@@ -66,6 +67,7 @@ class RenewableSiteKey : public SitePublicKey {
   virtual bool is_recipient(BytesView key) const = 0;  // can deals be encrypted to it?
   // The share with nothing but what is needed; `own` itself if that changes nothing.
   virtual SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const = 0;
+  virtual Bytes note_of(const SiteKeyShare& own) const = 0;
 
   // A new deal. `entropy`: at least 32 unpredictable bytes, never used again.
   virtual Bytes make_deal(const Deal& dealer_and_context, BytesView entropy) const = 0;

@@ -27,6 +27,7 @@ const char* to_string(site::KeyRefresh::Phase phase) {
 
 void ComposedServer::follow_refresh() {
   site::KeeperActions actions;
+  keeper_.set_rules(machine_.refresh_rules());
   keeper_.follow(machine_.key_refresh(), actions);
   for (const auto& [epoch, dealer] : machine_.key_refresh().cheats()) {
     evidence_.keep(dealer, wire::OFFENCE_WRONG_DEAL, {});

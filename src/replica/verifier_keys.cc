@@ -97,7 +97,7 @@ Status Verifier::check_refresh(BytesView signed_header, Work& work) const {
   if (!parsed) return bad_input("malformed renewal message");
   const std::size_t largest =
       std::max({message.deal().deal().size(), message.complaint().complaint().size(),
-                message.offer().size()});
+                message.offer().size(), message.note().size()});
   if (largest > limits::kMaxDealBytes) {
     return Error{ErrorCode::kTooLarge, "a renewal message too large"};
   }

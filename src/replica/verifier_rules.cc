@@ -153,6 +153,8 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       {KIND_REFRESH, R::kDone, kComposed, kSite, kNow, kNothing, kLittle, &V::take_refresh},
       {KIND_REFRESH, R::kOfferFieldNumber, kComposed, kSite, kNow, kNothing, kLittle,
        &V::take_refresh},
+      {KIND_REFRESH, R::kNoteFieldNumber, kComposed, kSite, kNow, kNothing, kDeal,
+       &V::take_refresh},
       // In all compositions.
       {KIND_SHARE, 0, kAll, kSite, kLater, kNothing, kShare, &V::take_share},
       {KIND_SHARE_REQUEST, 0, kAll, kSite, kNot, kNothing, kLittle, &V::take_share_request},

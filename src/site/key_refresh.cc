@@ -85,7 +85,31 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
   if (message.has_complaint()) return on_complaint(from, message.complaint());
   if (message.has_done()) return on_done(from, message.done());
   if (message.has_offer()) return on_offer(from, message.offer());
+  if (message.has_note() && rules_ >= 2) return on_note(from, message.note());
   return "refresh: empty";
+}
+
+// A correct server has a note only of an epoch that was ordered. So it comes too late, unless the
+// site has lost that order.
+const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
+  wire::RefreshPage page;
+  if (!page.ParseFromString(note)) return "refresh: malformed note";
+  if (has_noted(from, page.confirmed_epoch())) return "refresh: late note";
+  notes_[from] = {page.confirmed_epoch(), crypto::sha256(note).str()};
+  std::uint32_t alike = 0;
+  for (const auto& [server, one] : notes_) alike += one == notes_.at(from) ? 1U : 0U;
+  if (alike < key_->threshold()) return nullptr;
+  crypto::SitePublicKeyPtr key = renewable_->decode_epoch(page.key());
+  if (!key || key->epoch() != page.confirmed_epoch()) return "refresh: malformed note";
+  key_ = std::move(key);
+  renewable_ = dynamic_cast<const crypto::RenewableSiteKey*>(key_.get());
+  (void)load_offers(page);  // a correct server has made it
+  notes_.clear();
+  transcripts_.clear();
+  complained_.clear();
+  to_retract_.clear();
+  rest();
+  return nullptr;
 }
 
 const char* KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
@@ -257,6 +281,21 @@ void KeyRefresh::retract_cheats() {
 
 // --- what the servers need to follow
 
+Bytes KeyRefresh::note() const {
+  if (key_->epoch() == 0) return {};
+  wire::RefreshPage page;
+  page.set_key(key_->encoded());
+  collect_offers(page);
+  page.clear_offers();
+  page.set_confirmed_epoch(key_->epoch());  // deals that are forgotten cannot be taken back
+  return page.SerializeAsString();
+}
+
+bool KeyRefresh::has_noted(ServerIndex server, crypto::ShareEpoch epoch) const {
+  const auto it = notes_.find(server);
+  return epoch <= key_->epoch() || (it != notes_.end() && epoch <= it->second.first);
+}
+
 KeyRefresh::Spare KeyRefresh::spare_of(ServerIndex server) const {
   const auto it = spares_.find(server);
   return it == spares_.end() ? Spare() : it->second;
@@ -373,7 +412,16 @@ void KeyRefresh::collect(PageChanges& changes, PageKey base) const {
   page.set_completed(completed_);
   page.set_abandoned(abandoned_);
   collect_offers(page);
+  for (const auto& [server, note] : notes_) {
+    wire::NoteEntry* entry = page.add_notes();
+    entry->set_server(server);
+    entry->set_share_epoch(note.first);
+    entry->set_digest(note.second);
+  }
   changes[base] = page.SerializeAsString();
+  if (transcripts_.size() < std::min(key_->epoch(), kKeptEpochs)) {  // on_note has dropped some
+    for (PageKey offset = 1; offset < kPages; ++offset) changes[base + offset] = std::nullopt;
+  }
   for (const auto& [epoch, steps] : transcripts_) {
     wire::TranscriptPage transcript;
     transcript.set_share_epoch(epoch);
@@ -451,6 +499,8 @@ bool KeyRefresh::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
   for (const wire::Complained& one : page.to_retract()) {
     to_retract_.emplace(one.share_epoch(), one.dealer());
   }
+  notes_.clear();
+  for (const auto& one : page.notes()) notes_[one.server()] = {one.share_epoch(), one.digest()};
   waits_ = page.waits();
   completed_ = page.completed();
   abandoned_ = page.abandoned();

@@ -19,6 +19,8 @@
 //   RefreshDone{j}            j has a share under the key that the deals lead to
 //     all are done with the same key, or a quorum is and the phase timer ran out:
 //     the epoch changes                                                           -> idle
+//   a note of j               j's share is of a later epoch, which the site has forgotten
+//     as many as it takes to sign show the same: that epoch is the site's         -> idle
 // Why it is safe: fewer than the threshold of shares of any one epoch tell nothing, and those of
 // two epochs are independent as long as one dealer that counts is correct: n-f deals less f wrong
 // ones leave f+1 at least. Deals become part of a share only by the log, so all servers add the
@@ -85,8 +87,13 @@ class KeyRefresh {
   crypto::ShareEpoch renewed_epoch(ServerIndex server) const;
 
   // --- for share_keeper.h
-  // Numbers the attempt that is under way, or else the next one.
-  std::uint64_t round() const { return completed_ + abandoned_ + 1; }
+  // Numbers the attempt that is under way, or else the next one. Files hold secrets by this number,
+  // so it grows with the epoch even where the site has forgotten its counts.
+  std::uint64_t round() const { return (key_->epoch() << 32) + completed_ + abandoned_ + 1; }
+  // What it takes to go on from the current epoch, the same all through it. Empty for epoch 0.
+  Bytes note() const;
+  // Is there no use in the server's note of this epoch?
+  bool has_noted(ServerIndex server, crypto::ShareEpoch epoch) const;
   bool has_offered(ServerIndex server) const { return offers_.contains(server); }
   // What all deals of this round have, without the deal itself.
   crypto::Deal blank_deal(ServerIndex dealer) const;
@@ -123,6 +130,7 @@ class KeyRefresh {
   };
 
   const char* on_offer(ServerIndex from, const Bytes& offer);
+  const char* on_note(ServerIndex from, const Bytes& note);
   const char* on_deal(ServerIndex from, const wire::RefreshDeal& deal);
   const char* on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
   const char* on_done(ServerIndex from, const wire::RefreshDone& done);
@@ -165,6 +173,7 @@ class KeyRefresh {
   std::map<crypto::ShareEpoch, std::vector<Step>> transcripts_;  // by the epoch they led to
   std::map<Complaint, bool> complained_;                         // upheld?
   std::set<std::pair<crypto::ShareEpoch, ServerIndex>> to_retract_;
+  std::map<ServerIndex, std::pair<crypto::ShareEpoch, Bytes>> notes_;  // digest of the latest
   std::uint64_t completed_ = 0;
   std::uint64_t abandoned_ = 0;
 };

@@ -90,7 +90,7 @@ LogicalMachine::LogicalMachine(const ClusterConfig& config, wire::Domain domain,
 
 void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs& out) {
   STEWARD_CHECK(local == executed_ + 1);
-  refresh_.set_rules(application_.rules());
+  refresh_.set_rules(refresh_rules());
   for (const Bytes& item : batch.items) {
     wire::LmEvent event;
     if (!event.ParseFromString(item)) {
@@ -243,6 +243,12 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
 }
 
 // --- renewal of the key shares
+
+// A start shows that the cluster has rules 2, which a site that has forgotten them cannot learn
+// before it signs.
+std::uint32_t LogicalMachine::refresh_rules() const {
+  return std::max(application_.rules(), memory_.starts() > 0 ? 2U : 0U);
+}
 
 void LogicalMachine::on_refresh(const Bytes& signed_header, LmOutputs& out) {
   wire::SignedHeader header;

@@ -4,6 +4,10 @@
 
 namespace steward::site {
 
+void ShareKeeper::set_rules(std::uint32_t rules) {
+  if (std::exchange(rules_, rules) != rules) trimmed_ = 0;
+}
+
 void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
   std::erase_if(unsettled_, [&](const auto& message) { return settled(refresh, message); });
   const crypto::SitePublicKeyPtr& key = refresh.key();
@@ -16,6 +20,7 @@ void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
       open_deals(refresh, key, actions);
     }
   }
+  if (share_->epoch() > key->epoch()) remind(refresh, actions);
   hand_out(refresh, actions);
   if (!signs() || !refresh.possible()) return;
   trim(refresh, actions);
@@ -28,11 +33,20 @@ void ShareKeeper::keep(crypto::SiteKeySharePtr share, KeeperActions& actions) {
 }
 
 void ShareKeeper::trim(const KeyRefresh& refresh, KeeperActions& actions) {
-  const std::pair now{share_->epoch(), refresh.round()};
-  if (std::exchange(trimmed_, now) == now) return;
+  if (std::exchange(trimmed_, refresh.round()) == refresh.round()) return;
   const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
-  crypto::SiteKeySharePtr less = key.trimmed(share_, refresh.needed_by(self_));
+  crypto::Needed needed = refresh.needed_by(self_);
+  if (rules_ >= 2) needed.note = refresh.note();
+  crypto::SiteKeySharePtr less = key.trimmed(share_, needed);
   if (less != share_) keep(std::move(less), actions);
+}
+
+// It cannot tell whether all of the site has forgotten, or it is behind alone.
+void ShareKeeper::remind(const KeyRefresh& refresh, KeeperActions& actions) {
+  if (rules_ < 2 || !refresh.possible() || std::exchange(reminded_, true)) return;
+  wire::RefreshMessage message;
+  message.set_note(dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key()).note_of(*share_));
+  if (!message.note().empty() && !settled(refresh, message)) say(std::move(message), actions);
 }
 
 void ShareKeeper::hand_out(const KeyRefresh& refresh, KeeperActions& actions) {
@@ -146,6 +160,7 @@ void ShareKeeper::tick(const KeyRefresh& refresh, KeeperActions& actions) {
 bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const {
   using Phase = KeyRefresh::Phase;
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
+  if (message.has_note()) return refresh.has_noted(self_, share_->epoch());
   if (message.has_offer()) {
     wire::RefreshOffer offer;
     (void)offer.ParseFromString(message.offer());

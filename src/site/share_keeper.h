@@ -12,7 +12,8 @@
 // one, and the first in the log counts. The secrets of an offer are in that file before the offer
 // is sent, and a server that restarts offers the same. They go with the old share, but for the
 // spare one. The file may be ahead of a log that is executed again, so nothing of a round to come
-// is ever forgotten.
+// is ever forgotten. It also holds the note of its epoch, which is shown to a site that is behind
+// it.
 //
 // Not thread-safe. Jobs run elsewhere and come back as results.
 #pragma once
@@ -38,6 +39,8 @@ class ShareKeeper {
   ShareKeeper(ServerIndex self, crypto::SiteKeySharePtr share)
       : self_(self), share_(std::move(share)) {}
 
+  // Before `follow`: by which the site's next events count (common/rules.h).
+  void set_rules(std::uint32_t rules);
   // The site's state has changed or may have. Call it first once the state has been rebuilt.
   void follow(const KeyRefresh& refresh, KeeperActions& actions);
   void on_result(const KeyRefresh& refresh, const SigningResult& result, KeeperActions& actions);
@@ -52,6 +55,7 @@ class ShareKeeper {
   void keep(crypto::SiteKeySharePtr share, KeeperActions& actions);
   void trim(const KeyRefresh& refresh, KeeperActions& actions);
   void on_offer_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
+  void remind(const KeyRefresh& refresh, KeeperActions& actions);
   void hand_out(const KeyRefresh& refresh, KeeperActions& actions);
   void take_part(const KeyRefresh& refresh, KeeperActions& actions);
   void open_deals(const KeyRefresh& refresh, const crypto::SitePublicKeyPtr& next,
@@ -65,7 +69,9 @@ class ShareKeeper {
   bool checked_ = false;  // against the key of its epoch
   SigningKeysPtr keys_;   // last handed out
 
-  std::pair<crypto::ShareEpoch, std::uint64_t> trimmed_;  // last in this epoch and round
+  std::uint32_t rules_ = kNewestRules;
+  bool reminded_ = false;
+  std::uint64_t trimmed_ = 0;  // last in this round
 
   std::uint64_t offering_ = 0;            // an offer for this round was asked for
   std::uint64_t dealing_ = 0;             // and a deal for this one

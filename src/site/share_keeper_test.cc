@@ -192,6 +192,77 @@ TEST(ShareKeeper, WhoseDealWasLeftOutKeepsTheWayBackUntilAllAreDone) {
   EXPECT_FALSE(leads_to(site, site.stored(3), first));
 }
 
+wire::RefreshMessage note_of(const Site& site) {
+  wire::RefreshMessage message;
+  message.set_note(site.refresh().note());
+  return message;
+}
+
+TEST(ShareKeeper, ASiteThatHasForgottenGoesOnFromItsFiles) {
+  Site site(4, 1);
+  site.renew();
+  const auto stolen = site.stored(0);
+  site.forget();
+  site.run();
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+  site.away = {3};  // its spare key is known again
+  site.renew();
+  site.away.clear();
+  site.run();
+  EXPECT_EQ(site.epoch(3), 2U);
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+  EXPECT_FALSE(leads_to(site, stolen, site.refresh().key()));
+}
+
+TEST(ShareKeeper, CopiesFromMidRenewalCatchUpDespiteOldNotesAndRestarts) {
+  Site site(4, 1);
+  site.renew();
+  const std::size_t copied = site.events() + 6;
+  site.renew();
+  const auto old = note_of(site);
+  site.renew();
+  const auto latest = note_of(site);
+  site.tamper = [](auto, auto) { return std::nullopt; };
+  site.forget(copied);
+  site.run();
+  for (ServerIndex from = 0; from < 3; ++from) {
+    EXPECT_EQ(site.refresh().phase(), Phase::kDealing);
+    site.say(from, latest);
+    site.say(from, old);
+    site.run();
+    site.restart(0);
+  }
+  EXPECT_TRUE(site.sign({0, 1, 3}));
+  EXPECT_EQ(site.refresh(0).renewed_epoch(), site.refresh(1).renewed_epoch());
+  site.tamper = nullptr;
+  site.renew();
+  EXPECT_EQ(site.epoch(0), 4U);
+}
+
+TEST(ShareKeeper, NotesOfTooFewOrUnderOlderRulesChangeNoKey) {
+  Site site(4, 1);
+  wire::RefreshPage page;
+  page.set_key(site.key().renewed(9, {})->encoded());
+  page.set_confirmed_epoch(9);
+  wire::RefreshMessage lie;
+  lie.set_note(page.SerializeAsString());
+  site.set_rules(1);
+  for (const ServerIndex from : {0U, 1U, 2U}) site.say(from, lie);
+  site.set_rules(2);
+  for (const ServerIndex from : {2U, 3U, 3U}) site.say(from, lie);
+  site.run();
+  EXPECT_EQ(site.refresh().key()->epoch(), 0U);
+}
+
+TEST(ShareKeeper, FilesThatAreMerelyAheadOfTheLogCostNoDeals) {
+  Site site(4, 1);
+  site.away = {3};
+  site.renew();
+  site.forget(site.events());
+  site.run();
+  EXPECT_TRUE(site.refresh().steps(0, false));
+}
+
 TEST(ShareKeeper, AFileThatIsCutShortIsRefused) {
   Site site(4, 1);
   site.away = {3};

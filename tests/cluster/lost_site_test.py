@@ -93,5 +93,25 @@ class BegunWithTheFirstRules(LostSiteCase):
         self.lose_boston(self.cluster.wipe_server)
 
 
+class RenewedUnderTheFirstRules(LostSiteCase):
+    local = "pbft"
+    crypto = ('scheme = "bls12-381"',)
+    keygen = ("--rules=0",)
+
+    def test_it_signs_and_renews_again(self):
+        self.cluster.refresh_keys(BOSTON)
+        self.cluster.rules("--raise")
+        self.count(BOSTON)
+        wait_for("all sites vote", self.connected)
+        self.off(BOSTON)
+        for server in self.servers(BOSTON):
+            self.cluster.wipe_server(*server)
+        self.on(BOSTON)
+        wait_for("all sites vote", self.connected)
+        self.assertIn("epoch 2, all 4 servers hold new shares", self.cluster.refresh_keys(BOSTON))
+        self.off(CHENNAI)
+        self.assertEqual(self.count(BOSTON), 2)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -137,6 +137,24 @@ TEST_F(LostSite, AndOneThatIsFarBehindTakeTheStateOfOneThatHasRestarted) {
   expect_one_history();
 }
 
+TEST_F(LostSite, SignsWithSharesThatWereRenewedAndRenewsThemAgain) {
+  for (const Disks disks : {Disks::kEmpty, Disks::kBackups}) {
+    ClusterConfig config = test_cluster(3, 4);
+    config.crypto.scheme = "bls12-381";
+    config.crypto.refresh_interval = 3s;
+    make(config);
+    ASSERT_TRUE(within(10s, [&] { return status(1).own_share_epoch() == 1; }));
+    world_->run_for(2s);
+    all_of<Backup>(1);
+    ASSERT_TRUE(within(10s, [&] { return status(1).own_share_epoch() == 3; }));
+    world_->run_for(500ms);
+    forget_and_learn(1, disks);
+    EXPECT_TRUE(within(10s, [&] { return status(1).own_renewed_epoch() > 3; }));
+    expect_to_count(1);
+    expect_one_history();
+  }
+}
+
 // What that is for; and a new program alone changes no step of a site.
 TEST_F(LostSite, ByOlderRulesMakesASecondHistory) {
   make(test_cluster(3, 1, LocalProtocol::kSingle), 1, 1);

@@ -93,11 +93,15 @@ class Site {
     Server& server = *servers_[self];
     PageChanges changes;
     server.refresh.collect(changes, 100);
-    std::map<PageKey, Bytes> pages;
-    for (const auto& [key, content] : changes) pages[key] = content.value();
+    std::map<PageKey, Bytes> pages = server.pages;
+    for (const auto& [key, content] : changes) {
+      pages.erase(key);
+      if (content) pages[key] = *content;
+    }
     const crypto::SiteKeySharePtr share = stored(self);
     auto fresh = fresh_server(self, share, std::move(server.file));
     fresh->executed = server.executed;
+    fresh->pages = pages;
     ASSERT_TRUE(fresh->refresh.load(pages, 100));
     servers_[self] = std::move(fresh);
     follow(self);
@@ -107,6 +111,12 @@ class Site {
     servers_[self] = fresh_server(self, share, share->encoded());
     follow(self);
   }
+  // All keep their files, and only so many events of the log.
+  void forget(std::size_t kept = 0) {
+    log_.resize(kept);
+    for (ServerIndex self = 0; self < servers_.size(); ++self) replay(self, stored(self));
+  }
+  std::size_t events() const { return log_.size(); }
   crypto::SiteKeySharePtr stored(ServerIndex self) const {
     return deal_.key->decode_share(self, servers_[self]->file.view());
   }
@@ -137,6 +147,7 @@ class Site {
     crypto::SecretBytes file;
     SigningKeysPtr keys;
     std::size_t executed = 0;
+    std::map<PageKey, Bytes> pages = {};  // as last saved
   };
 
   std::unique_ptr<Server> fresh_server(ServerIndex self, crypto::SiteKeySharePtr share,
