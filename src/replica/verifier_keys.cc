@@ -37,6 +37,10 @@ Result<Inbound> Verifier::take_share_request(const Arrival& in) const {
 Result<Inbound> Verifier::take_refresh(const Arrival& in) const {
   const auto message = wire::read<wire::RefreshMessage>(in.envelope.body(), "renewal message");
   if (!message) return message.error();
+  const bool chosen = message->message_case() != wire::RefreshMessage::MESSAGE_NOT_SET;
+  if (int{chosen} + int{message->has_offer()} + int{message->has_note()} > 1) {
+    return bad_input("several renewal messages in one");
+  }
   wire::LmEvent event;
   event.set_refresh(in.header);
   const Status status = in.trusted ? Status() : check_refresh(event.refresh(), in.work);
