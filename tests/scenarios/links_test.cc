@@ -22,6 +22,7 @@ class Links : public WorldCase {
   // Each site tells each other one so many things for each batch, and none of them twice.
   void expect_messages(std::uint64_t for_each_batch, std::uint64_t for_each_checkpoint) {
     finish();  // sites that start tell each other where they stand
+    world_->run_for(1s);
     const auto before = world_->checker().sites().traffic();
     const Sequence first = world_->checker().agreed();
     world_->start_clients();
