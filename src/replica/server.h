@@ -137,6 +137,9 @@ class Server {
   // May it vote, or has it yet to hear from its site, or to learn what it forgot?
   virtual bool voting() const = 0;
 
+  // Its store is marked for these rules, so an operator may have raised them at other sites.
+  virtual void expect_rules(std::uint32_t rules) = 0;
+
   // Aborts when an invariant of this server or a core in it does not hold.
   virtual void check_invariants() const = 0;
 };

@@ -31,8 +31,12 @@ bool only_starts(const wire::Batch& batch) {
 // others.
 bool ComposedServer::doubts() const {
   if (start_.sure || config_.sites.size() == 1) return false;
+  // One site alone may have executed the order to raise them, and cannot show it before it is
+  // answered.
+  const std::uint32_t enough =
+      expected_rules_ >= kRulesOfStarts ? 1 : config_.quorums().one_correct();
   return execution_.rules() >= kRulesOfStarts || machine_.memory().starts() > 0 ||
-         start_.asking_sites.size() >= config_.quorums().one_correct();
+         start_.asking_sites.size() >= enough;
 }
 
 // After each step.

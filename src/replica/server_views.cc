@@ -27,7 +27,7 @@ void ComposedServer::expect_work() {
     return machine_.armed(timer, generation);
   };
   queue_.forget_timeouts_unless(armed);
-  const bool expected = (queue_.has_work() || empty_due_) && !lags();
+  const bool expected = (queue_.has_work() || empty_due_ || answer_waits()) && !lags();
   if (expected != std::exchange(work_expected_, expected)) {
     step_core(agreement::WorkExpected{expected});
     follow_view();

@@ -76,6 +76,7 @@ Status ServerHost::open() {
   auto server = replica::Server::open(std::move(server_options), *options_.store);
   if (!server) return server.error();
   server_ = std::move(*server);
+  ready_ = options_.store->required_rules();
   keep_older_programs_out(server_->status().rules());
 
   net::LinksOptions links_options;
@@ -204,6 +205,7 @@ void ServerHost::tell_changes() {
   last_look_ = now;
   const wire::StatusReply status = server_->status();
   keep_older_programs_out(status.rules());
+  server_->expect_rules(ready_);
   standstill_.look(status, now);
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
 }

@@ -60,10 +60,11 @@ bool SiteMemory::hear_question(SiteId from, const wire::LinkMemory& in, std::uin
 }
 
 bool SiteMemory::open(SiteId from, const wire::LinkMemory& in) {
-  if (!closed(from) || in.answers() != page_.nonce()) return false;
+  if (in.answers() != page_.nonce()) return false;
+  const bool was_closed = closed(from);
   peer(from).set_closed(false);
   peer(from).set_confirms(!in.learns());
-  return true;
+  return was_closed;
 }
 
 bool SiteMemory::knows_better(SiteId site) {

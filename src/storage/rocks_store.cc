@@ -452,6 +452,8 @@ Status RocksStore::write(const WriteBatch& batch, bool sync) {
   });
 }
 
+std::uint32_t RocksStore::required_rules() const { return impl_->marker.rules(); }
+
 Status RocksStore::require_rules(std::uint32_t rules) {
   return impl_->guarded([&] { return impl_->marker.require_rules(rules); });
 }

@@ -50,6 +50,7 @@ class RocksStore final : public Store {
   Status write(const WriteBatch& batch, bool sync) override;
 
   Status require_rules(std::uint32_t rules) override;
+  std::uint32_t required_rules() const override;
 
   Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override;
 

@@ -275,6 +275,7 @@ TEST_F(DamagedStore, IsNoneWhenItRequiresNewerRules) {
     auto store = RocksStore::open(path_);
     ASSERT_TRUE(store.ok());
     ASSERT_TRUE((*store)->require_rules(kNewestRules).ok());
+    EXPECT_EQ((*store)->required_rules(), kNewestRules);
     ASSERT_TRUE((*store)->require_rules(0).ok());
   }
   for (const bool written : {false, true}) {

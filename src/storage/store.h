@@ -31,6 +31,7 @@ class Store {
   // From now on a program opens it only if it knows these rules (common/rules.h). Durable when it
   // returns ok; never lowered. One in memory has no other programs to keep out.
   virtual Status require_rules(std::uint32_t /*rules*/) { return {}; }
+  virtual std::uint32_t required_rules() const { return 0; }  // not while it is written to
 
   // All pairs whose key starts with `prefix`, in key order. Fails with kCorrupt where stored bytes
   // do not match their checksums.

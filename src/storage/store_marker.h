@@ -45,6 +45,7 @@ class StoreMarker {
   rocksdb::Status advance(std::uint64_t writes);
   // In both slots, durably.
   rocksdb::Status require_rules(std::uint32_t rules);
+  std::uint32_t rules() const { return content_.rules; }
   rocksdb::Status sync() { return file_->Sync(); }
 
  private:

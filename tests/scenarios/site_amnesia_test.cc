@@ -2,6 +2,7 @@
 // others, and counts again once they have let it (docs/protocols.md, section 17).
 #include <gtest/gtest.h>
 
+#include "client/client.h"
 #include "service/kv/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
@@ -221,6 +222,50 @@ TEST_F(LostSite, IsNoneWhoseServersRestartOneAfterTheOther) {
       EXPECT_EQ(status(1).site_silence(), wire::SITE_VOTES);
     }
   }
+}
+
+TEST_F(LostSite, ReplacesALeaderThatStopsBeforeItHasOrderedTheAnswers) {
+  make(test_cluster(3, 4));
+  world_->stop_clients();
+  world_->run_for(10s);
+  const Sequence before = status(1).local_committed();
+  all_of<Crash>(1);
+  all_of<Restart>(1);
+  ASSERT_TRUE(within(1s, [&] { return status(1).local_committed() > before; }));
+  ASSERT_EQ(status(1).site_silence(), wire::SITE_ASKS);
+  world_->inject(Crash{{1, 0}});
+  EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+}
+
+// The leader site is lost when its proposal has reached two others, and its commit one.
+TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByThoseThatExpectThem) {
+  make(test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft), 1, 1);
+  world_->stop_clients();
+  world_->run_for(2s);
+  const auto key = make_keys(world_->config(), Crypto::kIdeal, 1, 0, 1)->clients[0];
+  wire::Update update;
+  update.set_client(key->public_key());
+  update.set_session(1ULL << 40);
+  update.set_timestamp(1);
+  update.set_raise_rules(2);
+  wire::ClientMessage message;
+  *message.mutable_update() =
+      client::sign_update(world_->seal_of(0).domain, *key, update.SerializeAsString());
+  world_->inject(Block{{{0, 0}}, {{3, 0}}});
+  world_->machine({0, 0}).receive_from_client(
+      999, key->public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
+  world_->run_for(80ms);
+  world_->inject(Block{{{0, 0}}, {{2, 0}}});
+  world_->run_for(100ms);
+  all_of<Crash>(0);
+  world_->run_for(1s);
+  ASSERT_EQ(status(1).rules(), 2U);
+  EXPECT_FALSE(comes_to(2, wire::SITE_ASKS, 5s)) << "one site may lie";
+  EXPECT_EQ(status(2).rules(), 1U);
+  for (const SiteId site : {2U, 3U}) world_->machine({site, 0}).server().expect_rules(2);
+  world_->start_clients();
+  EXPECT_TRUE(serves(3));
+  EXPECT_EQ(status(3).rules(), 2U);
 }
 
 class SiteAmnesia : public LostSite, public testing::WithParamInterface<NamedCluster> {};
