@@ -25,6 +25,7 @@ using PageChanges = std::map<PageKey, std::optional<Bytes>>;
 struct Author {
   BytesView client;  // its public key
   BytesView update;  // the bytes that it signed
+  bool is_operator = false;
 };
 
 // What a service that keeps account of its updates shows of it, for status displays.
@@ -34,6 +35,15 @@ struct AccountFigures {
   std::uint64_t corrupt = 0;
   std::uint64_t marks = 0;
   Bytes digest;  // over the whole account
+  std::uint64_t clients_out_of_names = 0;
+  std::uint64_t clients_out_of_history = 0;
+  std::uint64_t updates_before_history = 0;
+};
+
+// What clients have stored, in bytes, for status displays.
+struct MemoryFigures {
+  std::uint64_t used = 0;
+  std::uint64_t limit = 0;  // 0: none
 };
 
 class StateMachine {
@@ -72,6 +82,10 @@ class StateMachine {
   virtual std::uint64_t size() const = 0;
 
   virtual std::optional<AccountFigures> account() const { return std::nullopt; }
+  virtual MemoryFigures memory() const { return {}; }
+
+  // If the last update was an operator's order: what it did, in a few words for the server's log.
+  virtual std::optional<Bytes> take_order() { return std::nullopt; }
 };
 
 // Which records a request touches, each named by a number that no two records are likely to share.

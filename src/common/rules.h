@@ -17,6 +17,9 @@ namespace steward {
 //      - it takes the epoch of its key shares from its servers, if that is what it has forgotten
 //      - a renewal of key shares begins with new keys for its deals; none is taken back once all
 //        servers were done
-inline constexpr std::uint32_t kNewestRules = 2;
+//   3  - a request has a budget of work; what clients store has a limit that operators set
+//      - a session belongs to the process that opened it, and outlives its large result
+//      - a client's traffic does not push its past out of the account
+inline constexpr std::uint32_t kNewestRules = 3;
 
 }  // namespace steward

@@ -52,9 +52,10 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 // Of anybody else it is an update like any other, as for the first release, which may have ordered
 // some that are executed again.
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
-  const bool order =
-      update.raise_rules() > 0 && keys_ != nullptr && keys_->is_operator(update.client());
-  if (!order) return service_->apply_from({update.client(), signed_part}, update.payload());
+  const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
+  if (!is_operator || update.raise_rules() == 0) {
+    return service_->apply_from({update.client(), signed_part, is_operator}, update.payload());
+  }
   if (update.raise_rules() > rules_) set_rules(update.raise_rules());
   return std::to_string(rules_);
 }
@@ -85,6 +86,9 @@ void Execution::add_status(wire::StatusReply& reply) {
   reply.set_sessions(table_.sessions());
   reply.set_keys(records());
   reply.set_rules(rules_);
+  const MemoryFigures memory = service_->memory();
+  reply.set_stored_bytes(memory.used);
+  reply.set_max_stored_bytes(memory.limit);
   const auto account = service_->account();
   if (!account) return;
   wire::GraphStatus& out = *reply.mutable_graph();
@@ -93,6 +97,9 @@ void Execution::add_status(wire::StatusReply& reply) {
   out.set_corrupt(account->corrupt);
   out.set_marks(account->marks);
   out.set_digest(account->digest);
+  out.set_clients_out_of_names(account->clients_out_of_names);
+  out.set_clients_out_of_history(account->clients_out_of_history);
+  out.set_updates_before_history(account->updates_before_history);
 }
 
 crypto::Digest Execution::checkpoint() {

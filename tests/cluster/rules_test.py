@@ -5,7 +5,7 @@ import unittest
 from cluster_case import ClusterError, LoadedCase, wait_for
 
 OLDEST_FORMAT = ord("4")
-NEWEST = 2  # of the rules
+NEWEST = 3  # of the rules
 
 
 class Rules(LoadedCase):
