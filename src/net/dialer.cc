@@ -14,14 +14,14 @@ Dialer::Dialer(asio::io_context& context, Target target, std::shared_ptr<const T
       limit_(limit),
       traffic_(std::move(traffic)),
       owner_(owner),
-      resolver_(context),
+      context_(context),
       socket_(context),
       timer_(context) {}
 
 void Dialer::stop() {
   stopped_ = true;
   timer_.cancel();
-  resolver_.cancel();
+  lookup_.reset();
   SocketError ignored;
   socket_.close(ignored);
   if (connection_) connection_->close();
@@ -29,28 +29,38 @@ void Dialer::stop() {
 }
 
 void Dialer::dial() {
+  limit_step();
+  lookup_.emplace(context_, target_.host, [this](const Result<Addresses>& found) {
+    shared_from_this()->on_resolved(found);
+  });
+}
+
+void Dialer::limit_step() {
   timed_out_ = false;
   timer_.expires_after(limit_);
-  timer_.async_wait([weak = weak_from_this()](const SocketError& error) {
+  timer_.async_wait([weak = weak_from_this(), end = timer_.expiry()](const SocketError& error) {
     const auto self = weak.lock();
-    if (!self || error || self->stopped_) return;
+    if (!self || error || self->stopped_ || self->timer_.expiry() != end) return;
+    if (self->lookup_) {
+      self->limit_step();
+      return self->owner_.on_down(false, {}, "looking up the host name took too long");
+    }
     self->timed_out_ = true;  // what is pending ends with an error now
-    self->resolver_.cancel();
     SocketError ignored;
     self->socket_.close(ignored);
   });
-  resolver_.async_resolve(target_.host, std::to_string(target_.port),
-                          tcp::resolver::numeric_service,
-                          [self = shared_from_this()](const SocketError& error, const auto& found) {
-                            self->on_resolved(error, found);
-                          });
 }
 
-void Dialer::on_resolved(const SocketError& error, const tcp::resolver::results_type& found) {
-  if (stopped_) return;
-  if (timed_out_) return attempt_failed("looking up the host name took too long");
-  if (error) return attempt_failed("the host name is not known: " + error.message());
-  asio::async_connect(socket_, found,
+void Dialer::on_resolved(const Result<Addresses>& found) {
+  lookup_.reset();
+  if (!found) return attempt_failed(found.error().message);
+  // An address that is silent uses up an attempt, so the next begins with another.
+  std::vector<tcp::endpoint> endpoints;
+  for (std::size_t i = 0; i < found->size(); ++i) {
+    endpoints.emplace_back((*found)[(failures_ + i) % found->size()], target_.port);
+  }
+  limit_step();
+  asio::async_connect(socket_, endpoints,
                       [self = shared_from_this()](const SocketError& failed, const tcp::endpoint&) {
                         self->on_reached(failed);
                       });
@@ -58,6 +68,7 @@ void Dialer::on_resolved(const SocketError& error, const tcp::resolver::results_
 
 void Dialer::on_reached(const SocketError& error) {
   if (stopped_) return;
+  if (timed_out_ || error) ++failures_;
   if (timed_out_) return attempt_failed("the host does not answer");
   if (error) return attempt_failed(error.message());
   timer_.cancel();
@@ -77,6 +88,7 @@ void Dialer::on_closed(Connection& connection, const std::string& reason) {
   const Backlog unsent = connection.backlog();
   connection_.reset();
   const bool was_up = std::exchange(up_, false);
+  if (!was_up) ++failures_;
   const auto lived = std::chrono::steady_clock::now() - up_since_;
   if (was_up && lived >= kLastBackoff) backoff_ = kFirstBackoff;
   again();

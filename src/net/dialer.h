@@ -2,9 +2,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/connection.h"
+#include "net/lookup.h"
 
 namespace steward::net {
 
@@ -32,7 +34,8 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
     std::uint16_t port = 0;
   };
 
-  // `limit` is for each step of an attempt: finding and reaching the host, and the handshake.
+  // `limit` is for each step of an attempt: finding the host, reaching it, the handshake. A lookup
+  // that takes longer is told as a failure, and waited for: the next would be no faster.
   Dialer(asio::io_context& context, Target target, std::shared_ptr<const TlsContext> tls,
          Duration limit, std::shared_ptr<Traffic> traffic, Owner& owner);
 
@@ -43,8 +46,8 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
 
  private:
   void dial();
-  void on_resolved(const boost::system::error_code& error,
-                   const tcp::resolver::results_type& found);
+  void limit_step();
+  void on_resolved(const Result<Addresses>& found);
   void on_reached(const boost::system::error_code& error);
   void attempt_failed(const std::string& reason);
   void again();
@@ -59,7 +62,9 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
   Duration limit_;
   std::shared_ptr<Traffic> traffic_;
   Owner& owner_;
-  tcp::resolver resolver_;
+  asio::io_context& context_;
+  std::optional<Lookup> lookup_;  // while it lasts
+  std::size_t failures_ = 0;      // of attempts that had addresses
   tcp::socket socket_;
   asio::steady_timer timer_;  // of the attempt, or of the pause before the next
   ConnectionPtr connection_;

@@ -82,7 +82,7 @@ TEST(Links, WhatCannotWorkIsToldAtTheStart) {
   holder.listen();
   const std::string taken = start_error(cluster.options(kA));
   EXPECT_NE(taken.find("cannot listen on 127.0.0.1:"), std::string::npos) << taken;
-  EXPECT_NE(taken.find("in use"), std::string::npos) << taken;
+  EXPECT_NE(taken.find("the port is taken"), std::string::npos) << taken;
 }
 
 TEST(Links, AnImpostorIsNeitherTalkedToNorHeard) {

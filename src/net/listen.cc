@@ -3,6 +3,8 @@
 #include <boost/asio/ip/v6_only.hpp>
 #include <set>
 
+#include "net/lookup.h"
+
 namespace steward::net {
 
 namespace asio = boost::asio;
@@ -63,14 +65,9 @@ Result<std::vector<tcp::acceptor>> listen_on_all(asio::io_context& context,
 
 Result<std::vector<tcp::acceptor>> listen_on_all(asio::io_context& context, const std::string& host,
                                                  std::uint16_t port) {
-  boost::system::error_code error;
-  std::vector<asio::ip::address> addresses;
-  for (const auto& found :
-       tcp::resolver(context).resolve(host, "0", tcp::resolver::passive, error)) {
-    addresses.push_back(found.endpoint().address());
-  }
-  if (error) return Error{ErrorCode::kIo, error.message()};
-  return listen_on_all(context, addresses, port);
+  const auto addresses = look_up_at_start(host.empty() ? "0.0.0.0" : host);
+  if (!addresses) return addresses.error();
+  return listen_on_all(context, *addresses, port);
 }
 
 }  // namespace steward::net

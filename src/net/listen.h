@@ -18,7 +18,7 @@ Result<std::vector<boost::asio::ip::tcp::acceptor>> listen_on_all(
     boost::asio::io_context& context, const std::vector<boost::asio::ip::address>& addresses,
     std::uint16_t port);
 
-// Waits until `host` is looked up.
+// Waits until `host` is looked up; SIGTERM and SIGINT end the process meanwhile.
 Result<std::vector<boost::asio::ip::tcp::acceptor>> listen_on_all(boost::asio::io_context& context,
                                                                   const std::string& host,
                                                                   std::uint16_t port);

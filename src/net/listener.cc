@@ -2,76 +2,66 @@
 
 #include <algorithm>
 
+#include "net/listen.h"
+
 namespace steward::net {
 
 using SystemError = boost::system::error_code;
-
-namespace {
-
-Result<tcp::acceptor> listen(asio::io_context& context, const std::string& host,
-                             std::uint16_t port) {
-  const std::string where = host + ":" + std::to_string(port);
-  const auto failed = [&](const SystemError& error) {
-    return Error{ErrorCode::kIo, "cannot listen on " + where + ": " + error.message()};
-  };
-  SystemError error;
-  tcp::resolver resolver(context);
-  const auto found = resolver.resolve(
-      host, std::to_string(port), tcp::resolver::passive | tcp::resolver::numeric_service, error);
-  if (error || found.empty()) return failed(error);
-  const tcp::endpoint endpoint = *found.begin();
-  tcp::acceptor acceptor(context);
-  if (acceptor.open(endpoint.protocol(), error); error) return failed(error);
-  if (acceptor.set_option(tcp::acceptor::reuse_address(true), error); error) return failed(error);
-  if (acceptor.bind(endpoint, error); error) return failed(error);
-  if (acceptor.listen(tcp::acceptor::max_listen_connections, error); error) return failed(error);
-  return acceptor;
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& context, const std::string& host,
                                                  std::uint16_t port,
                                                  std::shared_ptr<const TlsContext> tls,
                                                  Duration handshake_limit, std::size_t max_pending,
                                                  Owner& owner) {
-  auto acceptor = listen(context, host, port);
-  if (!acceptor) return acceptor.error();
+  auto acceptors = listen_on_all(context, host, port);
+  if (!acceptors) {
+    return Error{ErrorCode::kIo, "cannot listen on " + host + ":" + std::to_string(port) + ": " +
+                                     acceptors.error().message};
+  }
   return std::unique_ptr<Listener>(
-      new Listener(std::move(*acceptor), std::move(tls), handshake_limit, max_pending, owner));
+      new Listener(std::move(*acceptors), std::move(tls), handshake_limit, max_pending, owner));
 }
 
-Listener::Listener(tcp::acceptor acceptor, std::shared_ptr<const TlsContext> tls,
+Listener::Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
                    Duration handshake_limit, std::size_t max_pending, Owner& owner)
-    : acceptor_(std::move(acceptor)),
-      retry_(acceptor_.get_executor()),
-      tls_(std::move(tls)),
+    : tls_(std::move(tls)),
       handshake_limit_(handshake_limit),
       max_pending_(max_pending),
-      owner_(owner) {}
+      owner_(owner) {
+  for (tcp::acceptor& acceptor : acceptors) {
+    asio::steady_timer retry(acceptor.get_executor());
+    doors_.push_back({std::move(acceptor), std::move(retry)});
+  }
+}
 
 Listener::~Listener() { close(); }
 
+void Listener::start() {
+  for (Door& door : doors_) accept(door);
+}
+
 void Listener::close() {
   SystemError ignored;
-  acceptor_.close(ignored);
-  retry_.cancel();
+  for (Door& door : doors_) {
+    door.acceptor.close(ignored);
+    door.retry.cancel();
+  }
   for (const ConnectionPtr& connection : pending_) connection->close();
   pending_.clear();
 }
 
-void Listener::accept() {
-  acceptor_.async_accept([this](const SystemError& error, tcp::socket socket) {
+void Listener::accept(Door& door) {
+  door.acceptor.async_accept([this, &door](const SystemError& error, tcp::socket socket) {
     if (error == asio::error::operation_aborted) return;  // closed; `this` may be gone
     if (!error) {
       admit(std::move(socket));
-      return accept();
+      return accept(door);
     }
     // Out of file descriptors, most likely. Trying again at once would only burn the processor.
     log_.warning("cannot accept a connection: " + error.message());
-    retry_.expires_after(100ms);
-    retry_.async_wait([this](const SystemError& cancelled) {
-      if (!cancelled) accept();
+    door.retry.expires_after(100ms);
+    door.retry.async_wait([this, &door](const SystemError& cancelled) {
+      if (!cancelled) accept(door);
     });
   });
 }

@@ -5,6 +5,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/result.h"
 #include "net/connection.h"
@@ -24,7 +25,7 @@ class Listener final : private Connection::Owner {
     ~Owner() = default;
   };
 
-  // A taken port and an address that is not ours are kIo, with a sentence that names them.
+  // At each address of `host` (listen.h). A taken port and a host that is not ours are kIo.
   // `max_pending` connections may be in their handshake; the oldest gives way to a new one, so that
   // somebody who only holds connections open does not lock out those who mean it.
   static Result<std::unique_ptr<Listener>> open(asio::io_context& context, const std::string& host,
@@ -34,17 +35,22 @@ class Listener final : private Connection::Owner {
                                                 Owner& owner);
   ~Listener();
 
-  void start() { accept(); }
+  void start();
   void close();
 
   // Connections that ended before they were authenticated.
   std::uint64_t failed_handshakes() const { return failed_.load(); }
 
  private:
-  Listener(tcp::acceptor acceptor, std::shared_ptr<const TlsContext> tls, Duration handshake_limit,
-           std::size_t max_pending, Owner& owner);
+  struct Door {
+    tcp::acceptor acceptor;
+    asio::steady_timer retry;
+  };
 
-  void accept();
+  Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
+           Duration handshake_limit, std::size_t max_pending, Owner& owner);
+
+  void accept(Door& door);
   void admit(tcp::socket socket);
   void count_failure(const Connection& connection, const std::string& reason);
 
@@ -53,8 +59,7 @@ class Listener final : private Connection::Owner {
   void on_written(Connection&, std::size_t) override {}
   void on_closed(Connection& connection, const std::string& reason) override;
 
-  tcp::acceptor acceptor_;
-  asio::steady_timer retry_;
+  std::vector<Door> doors_;  // constant
   std::shared_ptr<const TlsContext> tls_;
   Duration handshake_limit_;
   std::size_t max_pending_;

@@ -213,7 +213,7 @@ class Running(Checks, ClusterCase):
         self.refuse(run("gateway", "--site", 0, "--client", "operator", cluster=self.cluster.file,
                         keys=self.cluster.keys), ERROR, f"127.0.0.1:{port}", "taken")
         self.refuse(self.start_beside(self.directory / "fresh"), ERROR, "cannot listen",
-                    "127.0.0.1:", "in use")
+                    "127.0.0.1:", "taken")
 
     def test_data_of_a_running_server(self):
         data = self.cluster.data(*self.VICTIM)
