@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "config/nesting.h"
 #include "config/rules.h"
 #include "config/table_reader.h"
 #include "steward/cluster_config.h"
@@ -285,6 +286,11 @@ toml::source_region locate(const toml::table& root, std::string key) {
 
 Result<ClusterConfig> parse_cluster_config(const std::string& toml,
                                            const std::string& source_name) {
+  if (const auto line = config::line_nested_too_deeply(toml)) {
+    return bad_input(fmt::format(
+        "{}:{}: a key or value is nested more than {} deep, which none of a cluster file is",
+        source_name, *line, config::kMaxNesting));
+  }
   toml::table table;
   try {
     table = toml::parse(toml, source_name);

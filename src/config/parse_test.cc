@@ -58,6 +58,30 @@ std::string replaced(std::string text, const std::string& part, const std::strin
   return text.replace(at, part.size(), by);
 }
 
+TEST(Nesting, IsRefusedBeforeItOverflowsTheStack) {
+  for (const char* part : {"a.", "\"=\" . ", "'#'.", "''."}) {
+    std::string key;
+    for (int i = 0; i < 100'000; ++i) key += part;
+    key += "z";
+    for (const std::string& line :
+         {key + " = 1", "[" + key + "]", "[[" + key + "]]", "x = " + std::string(17, '['),
+          R"(x = {b = '\', c = "\"", d = """"a"""", e = '''a''''', )" + key + " = 1}"}) {
+      EXPECT_EQ(
+          error_of("# it's\n" + line),
+          "c.toml:2: a key or value is nested more than 16 deep, which none of a cluster file is");
+    }
+  }
+}
+
+TEST(Nesting, IsNotSeenInCommentsAndTexts) {
+  const std::string marks = std::string(20, '.') + std::string(20, '[');
+  parsed(cluster("# " + marks + "\n"));
+  for (const char* quote : {"'", "\"", "'''", "\"\"\""}) {
+    const std::string error = error_of(cluster("x = " + (quote + marks) + quote + "\n"));
+    EXPECT_TRUE(error.starts_with("c.toml:4: key 'x'")) << error;
+  }
+}
+
 TEST(Parse, SitesCompactAndListed) {
   const ClusterConfig config = parsed(cluster());
   ASSERT_EQ(config.sites.size(), 3U);
