@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 
 #include "accountability/encoding.h"
@@ -11,6 +12,8 @@ namespace {
 
 constexpr std::string_view kMagic = "steward-graph-1\n";
 constexpr std::size_t kHeaderBytes = kMagic.size() + 16;
+// Without a node: a cluster knows clients whose updates it has forgotten.
+constexpr std::uint64_t kMaxIdleClients = 1 << 22;
 
 Error damaged(const std::string& what) { return {ErrorCode::kCorrupt, what + ": import again"}; }
 
@@ -55,6 +58,7 @@ Result<Graph> read_graph(BytesView bytes, std::size_t named, const ImportProgres
   const std::uint64_t nodes = read_u64(bytes, kMagic.size() + 8);
   if (nodes > body.size()) return damaged("its counts are absurd");
   if (clients != named) return damaged("its clients are not those of its graph");
+  if (clients > nodes + kMaxIdleClients) return damaged("its counts are absurd");
   Graph graph;
   for (std::uint64_t i = 0; i < clients; ++i) {
     if (auto client = graph.add_client(); !client) return client.error();
@@ -128,17 +132,21 @@ bool begins_graph(BytesView bytes) {
 
 Result<Catalogue> from_image(const CatalogueImage& image, const ImportProgress& progress) {
   Catalogue out;
-  const bool clients_fit = for_each_line(image.clients, [&out](std::string_view line) {
+  if (!image.clients.empty() && !image.clients.ends_with('\n')) {
+    return damaged("its list of clients is cut off");
+  }
+  const auto named = static_cast<std::size_t>(std::ranges::count(image.clients, '\n'));
+  auto graph = read_graph(image.graph, named, progress);
+  if (!graph) return graph.error();
+  out.graph = std::move(*graph);
+  for_each_line(image.clients, [&out](std::string_view line) {
     out.clients.push_back(clean_name(line));
     return true;
   });
-  if (!clients_fit) return damaged("its list of clients is cut off");
-  auto graph = read_graph(image.graph, out.clients.size(), progress);
-  if (!graph) return graph.error();
-  out.graph = std::move(*graph);
   const bool items_fit = for_each_line(image.items, [&out](std::string_view line) {
     Item item;
-    if (!read_node_number(line, out.graph, item.own) ||
+    // Each has a node of its own.
+    if (out.items.size() == out.graph.end() || !read_node_number(line, out.graph, item.own) ||
         !read_node_number(line, out.graph, item.whole)) {
       return false;
     }

@@ -5,11 +5,20 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "accountability/debian_version.h"
 
 namespace steward::accountability {
 namespace {
+
+// Real ones have kilobytes.
+constexpr std::size_t kMaxParagraphBytes = 16 << 20;
+
+// To meet the needs of one release: each may have to be held against each package. A step is a look
+// at one with short names.
+constexpr std::uint64_t kMaxSteps = 1 << 25;
+constexpr std::size_t kBytesOfStep = 32;
 
 std::string_view trim(std::string_view text) {
   const std::size_t first = text.find_first_not_of(" \t\r\n");
@@ -60,6 +69,7 @@ std::optional<Relation> parse_relation(std::string_view text) {
     out.version = trim(inside.substr(version));
     name = trim(text.substr(0, open));
   }
+  if (out.version.size() > kMaxNameBytes) return std::nullopt;
   out.name = name.substr(0, name.find(':'));
   if (out.name.empty() || out.name.find_first_of(" \t\n") != std::string_view::npos) {
     return std::nullopt;
@@ -118,6 +128,11 @@ class Release {
       const std::string_view paragraph = trim(text.substr(begin, end - begin));
       begin = end + 2;
       if (paragraph.empty()) continue;
+      if (paragraph.size() > kMaxParagraphBytes) {
+        return Error{ErrorCode::kTooLarge,
+                     fmt::format("{}: {} is longer than {} MiB; is this a Packages file?",
+                                 file.name, place_of_next(), kMaxParagraphBytes >> 20)};
+      }
       const auto package = parse_paragraph(paragraph);
       if (!package || package->name.empty() || package->version.empty()) {
         return bad_input(
@@ -175,13 +190,15 @@ class Release {
   }
 
   Status add(Package package) {
-    std::vector<std::size_t>& versions = by_name_[package.name];
-    for (const std::size_t known : versions) {
-      if (packages_[known].version != package.version) continue;
+    if (std::max(package.name.size(), package.version.size()) > kMaxNameBytes) {
+      return bad_input(fmt::format("{} has a Package or Version of more than {} bytes",
+                                   place_of_next(), kMaxNameBytes));
+    }
+    if (!known_.emplace(package.name, package.version).second) {
       ++draft_.notes.duplicates;
       return {};
     }
-    versions.push_back(packages_.size());
+    by_name_[package.name].push_back(packages_.size());
     package.item = static_cast<ItemIndex>(draft_.entries.size());
     Draft::Entry entry;
     entry.name = clean_name(fmt::format("{}={}", package.name, package.version));
@@ -197,6 +214,7 @@ class Release {
   Status add_provides(const Package& package, std::size_t index) {
     Status status;
     for_each_part(package.provides, ',', [&](std::string_view part) {
+      if (!status) return;
       const auto relation = parse_relation(part);
       if (!relation) {
         status = unreadable(package, "Provides", part);
@@ -208,8 +226,15 @@ class Release {
   }
 
   static Error unreadable(const Package& package, const char* field, std::string_view part) {
-    return bad_input(fmt::format("the {} of {} cannot be read at \"{}\"", field, package.name,
-                                 clean_name(part.substr(0, 60))));
+    return bad_input(fmt::format("the {} of {} cannot be read at \"{}\"", field,
+                                 clean_name(package.name), clean_name(part.substr(0, 60))));
+  }
+
+  static Error too_entangled(const Package& package) {
+    return {ErrorCode::kTooLarge,
+            fmt::format("too many packages need and provide the same: given up at {} after {} "
+                        "steps; import fewer files as one release",
+                        clean_name(package.name), kMaxSteps)};
   }
 
   Status add_needs(const Package& package, std::string_view field) {
@@ -217,9 +242,11 @@ class Release {
     for_each_part(field, ',', [&](std::string_view group) {
       Draft::Need need;
       for_each_part(group, '|', [&](std::string_view part) {
+        if (!status) return;
         const auto relation = parse_relation(part);
         if (relation) {
           meet(*relation, need);
+          if (steps_ > kMaxSteps) status = too_entangled(package);
         } else {
           status = unreadable(package, "dependencies", part);
         }
@@ -243,20 +270,15 @@ class Release {
 
   // Adds the newest version that satisfies the relation, of the package itself and of each that
   // provides it.
-  void meet(const Relation& relation, Draft::Need& need) const {
-    const auto named = by_name_.find(relation.name);
-    if (named != by_name_.end()) {
-      for (auto i = named->second.rbegin(); i != named->second.rend(); ++i) {
-        if (!satisfies(packages_[*i].version, relation)) continue;
-        need.push_back(packages_[*i].item);
-        break;
-      }
-    }
+  void meet(const Relation& relation, Draft::Need& need) {
+    ++steps_;
+    if (const Package* named = newest_for(relation)) need.push_back(named->item);
     const auto provided = providers_.find(relation.name);
     if (provided == providers_.end()) return;
     std::string_view taken;
     for (const Provider& provider : provided->second) {
       const Package& package = packages_[provider.package];
+      steps_ += 1 + package.name.size() / kBytesOfStep;
       const bool is_versioned = !provider.version.empty();
       if (package.name == taken) continue;
       if (!relation.relation.empty() && (!is_versioned || !satisfies(provider.version, relation))) {
@@ -267,15 +289,33 @@ class Release {
     }
   }
 
-  static bool satisfies(std::string_view version, const Relation& relation) {
-    return relation.relation.empty() ||
-           debian_version_satisfies(version, relation.relation, relation.version);
+  // It is the newest of all, of those up to the relation's version, or of those before that.
+  const Package* newest_for(const Relation& relation) {
+    const auto named = by_name_.find(relation.name);
+    if (named == by_name_.end()) return nullptr;
+    for (const std::string_view bound : {"", "<=", "<<"}) {
+      const auto end = std::ranges::partition_point(named->second, [&](std::size_t i) {
+        return satisfies(packages_[i].version, {relation.name, bound, relation.version});
+      });
+      if (end == named->second.begin()) break;
+      const Package& newest = packages_[*(end - 1)];
+      if (satisfies(newest.version, relation)) return &newest;
+    }
+    return nullptr;
+  }
+
+  bool satisfies(std::string_view version, const Relation& relation) {
+    if (relation.relation.empty()) return true;
+    steps_ += 1 + (version.size() + relation.version.size()) / kBytesOfStep;
+    return debian_version_satisfies(version, relation.relation, relation.version);
   }
 
   std::uint32_t number_;
   Draft& draft_;
   bool is_one_of_many_;
+  std::uint64_t steps_ = 0;
   std::vector<Package> packages_;
+  std::set<std::pair<std::string_view, std::string_view>> known_;  // names and versions
   std::map<std::string_view, std::vector<std::size_t>>
       by_name_;  // versions, once sorted: oldest first
   std::map<std::string_view, std::vector<Provider>> providers_;

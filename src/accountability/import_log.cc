@@ -6,6 +6,8 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "accountability/json_excerpt.h"
+
 namespace steward::accountability {
 namespace {
 
@@ -17,6 +19,9 @@ struct Line {
   std::optional<Timestamp> time;
   std::vector<std::vector<std::string>> cells;
 };
+
+// Room for the most dependencies with the longest names.
+constexpr std::size_t kMaxLineBytes = 2 * kMaxDependencies * kMaxNameBytes;
 
 constexpr const char* kBlanks = " \t\r";
 
@@ -109,7 +114,10 @@ struct Columns {
 };
 
 Result<Line> read_json(std::string_view text) {
-  const json value = json::parse(text, nullptr, false);
+  constexpr std::string_view kMembers[] = {"id", "client", "time", "cells"};
+  const auto excerpt = json_excerpt(text, kMembers);
+  if (!excerpt) return excerpt.error();
+  const json& value = *excerpt;
   if (!value.is_object()) return bad_input("is damaged, or no JSON object");
   const auto text_at = [&value](const char* name) {
     const auto found = value.find(name);
@@ -212,6 +220,11 @@ Result<Catalogue> read_log(const LogFile& file, const ImportProgress& progress) 
     const auto wrong = [&file, number](const Error& error) {
       return Error{error.code, fmt::format("{}, line {}: {}", file.name, number, error.message)};
     };
+    if (content.size() > kMaxLineBytes) {
+      return wrong(
+          {ErrorCode::kTooLarge,
+           fmt::format("is longer than {} MiB; a log has one update a line", kMaxLineBytes >> 20)});
+    }
     if (content.find_first_not_of(kBlanks) == std::string_view::npos) continue;
     if (!is_json && !columns) {
       auto parsed = Columns::parse(content);

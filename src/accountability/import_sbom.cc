@@ -8,12 +8,25 @@
 #include <utility>
 #include <vector>
 
+#include "accountability/json_excerpt.h"
+
 namespace steward::accountability {
 namespace {
 
 using nlohmann::json;
 
+// All that field() is asked for: the rest of a document is not kept.
+constexpr std::string_view kSbomMembers[] = {
+    "name", "supplier",
+    // CycloneDX
+    "author", "bom-ref", "bomFormat", "component", "components", "dependencies", "dependsOn",
+    "group", "manufacturer", "metadata", "publisher", "ref", "version",
+    // SPDX
+    "SPDXID", "fileName", "files", "hasFiles", "originator", "packages", "relatedSpdxElement",
+    "relationshipType", "relationships", "spdxElementId", "spdxVersion", "versionInfo"};
+
 const json* field(const json& object, const char* name) {
+  STEWARD_CHECK(std::ranges::find(kSbomMembers, std::string_view(name)) != std::end(kSbomMembers));
   if (!object.is_object()) return nullptr;
   const auto found = object.find(name);
   return found == object.end() ? nullptr : &*found;
@@ -222,9 +235,10 @@ Status add_spdx_files_of_packages(Document& document, const json& bom) {
   for (const json& package : *packages) {
     const json* files = field(package, "hasFiles");
     if (files == nullptr || !files->is_array()) continue;
+    const std::string id = text_at(package, "SPDXID");
     for (const json& file : *files) {
       if (!file.is_string()) return document.wrong("a hasFiles holds what is not text");
-      document.add_need(text_at(package, "SPDXID"), clean_name(file.get_ref<const std::string&>()));
+      document.add_need(id, clean_name(file.get_ref<const std::string&>()));
     }
   }
   return {};
@@ -258,14 +272,15 @@ Status read_one_spdx(Document& document, const json& bom) {
 template <class ReadOne>
 Result<Draft> read_all(std::span<const SbomFile> files, ReadOne read_one) {
   Draft draft;
-  std::vector<Document> documents;
+  std::optional<Document> before;
   for (std::size_t i = 0; i < files.size(); ++i) {
     Document document(files[i], static_cast<std::uint32_t>(i), files.size() > 1, draft);
-    const json bom = json::parse(files[i].text, nullptr, false);
-    if (bom.is_discarded()) return document.wrong("is damaged, or not JSON");
-    if (Status status = read_one(document, bom); !status) return status.error();
-    if (!documents.empty()) document.link(documents.back());
-    documents.push_back(std::move(document));
+    const auto bom = json_excerpt(files[i].text, kSbomMembers);
+    if (!bom) return document.wrong(bom.error().message);
+    if (bom->is_discarded()) return document.wrong("is damaged, or not JSON");
+    if (Status status = read_one(document, *bom); !status) return status.error();
+    if (before) document.link(*before);
+    before.emplace(std::move(document));
   }
   return draft;
 }
