@@ -185,7 +185,11 @@ Status replace_secret_file(const std::string& path, BytesView content) {
 void remove_interrupted_replacement(const std::string& path) {
   const std::string temporary = temporary_of(path);
   const Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-  if (file.valid()) overwrite_with_zeros(file.get());
+  // With a second name it is another file too: `path` itself, if write_new_file() was interrupted.
+  struct stat info {};
+  if (file.valid() && ::fstat(file.get(), &info) == 0 && info.st_nlink == 1) {
+    overwrite_with_zeros(file.get());
+  }
   ::unlink(temporary.c_str());
 }
 
