@@ -7,7 +7,7 @@ target_compile_definitions(steward_cli_server PUBLIC STEWARD_VERSION="${PROJECT_
 
 add_library(steward_verbs OBJECT
   archived_graph.cc backup.cc curve.cc cut.cc exported_updates.cc gateway.cc graph.cc
-  graph_archive.cc graph_ask.cc graph_export.cc graph_import.cc
+  graph_archive.cc graph_ask.cc graph_export.cc graph_import.cc memory_limit.cc out_file.cc
   graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc

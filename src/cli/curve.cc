@@ -176,4 +176,15 @@ std::string draw_lines(const CurveTexts& texts, const std::vector<Curve>& curves
   return sheet(470, out);
 }
 
+bool begins_drawing(std::string_view text) {
+  // Sheets differ in their height only.
+  const auto without_digits = [](std::string_view with) {
+    std::string out(with);
+    std::erase_if(out, [](char c) { return c >= '0' && c <= '9'; });
+    return out;
+  };
+  const std::string empty = without_digits(sheet(0, ""));
+  return without_digits(text).starts_with(empty.substr(0, empty.rfind("</svg>")));
+}
+
 }  // namespace steward::cli

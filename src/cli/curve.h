@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,5 +28,8 @@ enum class Scale { kLinear, kLogarithmic };  // from 0; from the power of ten be
 
 // Measurements as points joined by straight lines; upwards from 0, linear.
 std::string draw_lines(const CurveTexts& texts, const std::vector<Curve>& curves, Scale x_scale);
+
+// Whether it is the start of one of these pictures.
+bool begins_drawing(std::string_view text);
 
 }  // namespace steward::cli

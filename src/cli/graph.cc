@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "cli/archived_graph.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/out_file.h"
 #include "cli/output.h"
 
 namespace steward::cli {
@@ -26,21 +26,38 @@ constexpr const char* kItemsFile = "items.tsv";
 constexpr const char* kClientsFile = "clients.txt";
 
 Result<Bytes> read_file(const std::filesystem::path& path) {
+  if (std::error_code ignored; std::filesystem::is_other(path, ignored)) {
+    return bad_input(path.string() + " is not a regular file: import again, into another folder");
+  }
   std::ifstream in(path, std::ios::binary);
   if (!in) {
     return Error{ErrorCode::kNotFound,
                  "cannot read " + path.string() + ": " + std::generic_category().message(errno) +
                      "; is this a folder made by `steward graph import` or `archive`?"};
   }
-  std::ostringstream content;
-  content << in.rdbuf();
-  if (!in.good() && !in.eof()) return Error{ErrorCode::kIo, "cannot read " + path.string()};
-  return std::move(content).str();
+  Bytes content;
+  Bytes part(1 << 20, '\0');
+  while (in.read(part.data(), std::ssize(part)), in.gcount() > 0) {
+    // A hole, which takes no room on a disk and may be of any size.
+    if (in.good() && part.find_first_not_of('\0') == Bytes::npos) {
+      return Error{ErrorCode::kCorrupt, path.string() + " is full of zeros: import again"};
+    }
+    content.append(part, 0, static_cast<std::size_t>(in.gcount()));
+  }
+  if (in.bad()) return Error{ErrorCode::kIo, "cannot read " + path.string()};
+  return content;
 }
 
 // Until all three files are whole.
 std::filesystem::path unfinished(const std::filesystem::path& path) {
   return path.string() + ".new";
+}
+
+bool holds_graph(const std::filesystem::path& path) {
+  if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return false;
+  std::string start(32, '\0');
+  std::ifstream(path, std::ios::binary).read(start.data(), 32);
+  return begins_graph(start);
 }
 
 // Nobody's files are written over, and none are put beside another kind of data.
@@ -49,38 +66,48 @@ Status check_free(const std::filesystem::path& folder) {
     return bad_input(folder.string() +
                      " holds an archive, or a server's data: name another folder");
   }
+  // The lists have no mark of their own: the graph beside them speaks for them.
   const std::filesystem::path graph = folder / kGraphFile;
-  for (const auto& path : {graph, unfinished(graph)}) {
-    std::string start(32, '\0');
-    std::ifstream(path, std::ios::binary).read(start.data(), 32);
-    if (begins_graph(start)) return {};
-  }
+  std::error_code failed;
+  const bool was_interrupted = holds_graph(unfinished(graph));
+  const bool is_ours =
+      std::filesystem::exists(graph, failed) ? holds_graph(graph) : was_interrupted;
   for (const char* name : {kGraphFile, kItemsFile, kClientsFile}) {
-    std::error_code failed;
-    if (!std::filesystem::exists(folder / name, failed)) continue;
-    return bad_input((folder / name).string() +
-                     " would be written over, and is not of `steward graph`: name another folder");
+    for (const auto& [path, is_own] : {std::pair(folder / name, is_ours),
+                                       std::pair(unfinished(folder / name), was_interrupted)}) {
+      if (Status plain = check_no_link(path); !plain) return plain;
+      if (!std::filesystem::exists(path, failed)) continue;
+      if (std::filesystem::is_regular_file(path, failed) &&
+          (is_own || std::filesystem::is_empty(path, failed))) {
+        continue;
+      }
+      return bad_input(path.string() +
+                       " would be written over, and is not of `steward graph`: remove it, or name "
+                       "another folder");
+    }
   }
   return {};
 }
 
 }  // namespace
 
-Status save_catalogue(const Catalogue& catalogue, const std::string& folder) {
+Status save_catalogue(const CatalogueImage& image, const std::string& folder) {
+  if (Status plain = check_no_link(folder); !plain) return plain;
   std::error_code failed;
   std::filesystem::create_directories(folder, failed);
   if (failed) return Error{ErrorCode::kIo, "cannot make " + folder + ": " + failed.message()};
   const std::filesystem::path path = folder;
   if (Status free = check_free(path); !free) return free;
-  const CatalogueImage image = to_image(catalogue, show_graph_progress("writing"));
-  // The graph last: without it the folder is none.
+  // The graph is begun first, for check_free(), and put in place last: without it the folder is
+  // none.
   const std::pair<std::filesystem::path, const Bytes&> files[] = {
       {path / kItemsFile, image.items},
       {path / kClientsFile, image.clients},
       {path / kGraphFile, image.graph}};
+  for (const auto& [file, content] : files) std::filesystem::remove(unfinished(file), failed);
   Status written;
-  for (const auto& [file, content] : files) {
-    if (written) written = write_file(unfinished(file), content);
+  for (auto file = std::rbegin(files); written && file != std::rend(files); ++file) {
+    written = write_file(unfinished(file->first), begins_graph, file->second);
   }
   if (written) std::filesystem::remove(path / kGraphFile, failed);
   for (const auto& [file, content] : files) {

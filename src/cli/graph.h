@@ -5,6 +5,7 @@
 #include <string>
 
 #include "accountability/catalogue.h"
+#include "accountability/image.h"
 #include "cli/command_line.h"
 #include "cli/graph_names.h"
 #include "cli/graph_progress.h"
@@ -32,7 +33,7 @@ void add_graph_adopt(Verb graph, int& exit_code);
 
 void add_graph_folder_option(Verb verb, std::string& folder);  // --graph, STEWARD_GRAPH
 
-Status save_catalogue(const accountability::Catalogue& catalogue, const std::string& folder);
+Status save_catalogue(const accountability::CatalogueImage& image, const std::string& folder);
 // Of such a folder, or of one that `steward graph archive` made.
 Result<accountability::Catalogue> load_catalogue(const std::string& folder);
 

@@ -9,6 +9,7 @@
 #include "cli/exit_code.h"
 #include "cli/graph.h"
 #include "cli/live_graph.h"
+#include "cli/out_file.h"
 #include "cli/output.h"
 #include "cli/process.h"
 
@@ -70,6 +71,7 @@ Status copy_new(const GraphArchiveFlags& flags, LiveGraph& live, ArchivedGraph& 
 
 int run(const GraphArchiveFlags& flags) {
   if (flags.follow) outlive_signals();
+  if (Status plain = check_no_link(flags.folder); !plain) return report(plain.error());
   const auto live = LiveGraph::open(flags.live);
   if (!live) return report(live.error());
   const auto archive = ArchivedGraph::open(flags.folder, ArchivedGraph::Use::kArchive,

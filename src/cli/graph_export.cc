@@ -1,15 +1,13 @@
 #include <fmt/core.h>
 
-#include <cerrno>
 #include <cstdio>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <system_error>
 
 #include "cli/exit_code.h"
 #include "cli/graph.h"
 #include "cli/live_graph.h"
-#include "cli/output.h"
+#include "cli/out_file.h"
 
 namespace steward::cli {
 
@@ -25,7 +23,21 @@ struct GraphExportFlags {
   std::vector<std::string> marks;
 };
 
-using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+constexpr BytesView kJsonStart = R"({"format": "steward-graph", "nodes": [)";
+constexpr BytesView kDotStart = "digraph steward {\n  rankdir=BT; node [shape=box];\n";
+constexpr BytesView kGraphmlStart =
+    "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+    "<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n"
+    "<key id=\"name\" for=\"node\" attr.name=\"name\" attr.type=\"string\"/>\n"
+    "<key id=\"client\" for=\"node\" attr.name=\"client\" attr.type=\"string\"/>\n"
+    "<key id=\"label\" for=\"node\" attr.name=\"label\" attr.type=\"string\"/>\n"
+    "<key id=\"cell\" for=\"edge\" attr.name=\"cell\" attr.type=\"int\"/>\n"
+    "<graph edgedefault=\"directed\">\n";
+
+bool begins_export(BytesView text) {
+  return text.starts_with(kJsonStart) || text.starts_with(kDotStart) ||
+         text.starts_with(kGraphmlStart);
+}
 
 // What is written of each node, the same in all formats.
 struct ExportNode {
@@ -71,7 +83,7 @@ class Exporter {
 
  private:
   void json() const {
-    fmt::print(out_, "{{\"format\": \"steward-graph\", \"nodes\": [");
+    fmt::print(out_, "{}", kJsonStart);
     bool is_first = true;
     for_each([&](const ExportNode& node) {
       nlohmann::json value = {{"node", node.view.node},
@@ -95,7 +107,7 @@ class Exporter {
   }
 
   void dot() const {
-    fmt::print(out_, "digraph steward {{\n  rankdir=BT; node [shape=box];\n");
+    fmt::print(out_, "{}", kDotStart);
     for_each([this](const ExportNode& node) {
       const char* colour = node.label == Label::kCorrupt   ? "#e08070"
                            : node.label == Label::kSuspect ? "#f0d080"
@@ -110,14 +122,7 @@ class Exporter {
   }
 
   void graphml() const {
-    fmt::print(out_,
-               "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-               "<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n"
-               "<key id=\"name\" for=\"node\" attr.name=\"name\" attr.type=\"string\"/>\n"
-               "<key id=\"client\" for=\"node\" attr.name=\"client\" attr.type=\"string\"/>\n"
-               "<key id=\"label\" for=\"node\" attr.name=\"label\" attr.type=\"string\"/>\n"
-               "<key id=\"cell\" for=\"edge\" attr.name=\"cell\" attr.type=\"int\"/>\n"
-               "<graph edgedefault=\"directed\">\n");
+    fmt::print(out_, "{}", kGraphmlStart);
     for_each([this](const ExportNode& node) {
       fmt::print(out_,
                  "<node id=\"n{}\"><data key=\"name\">{}</data><data key=\"client\">{}</data>"
@@ -163,18 +168,6 @@ class Exporter {
   std::FILE* out_;
 };
 
-Status write_to_file(const GraphExportFlags& flags, const Catalogue& catalogue,
-                     const Classification& labels) {
-  File file(std::fopen(flags.out.c_str(), "w"), &std::fclose);
-  if (file == nullptr) return cannot_write(flags.out, errno);
-  try {
-    Exporter(catalogue, labels, file.get()).write(flags.format);
-  } catch (const std::system_error& failure) {  // of fmt::print
-    return cannot_write(flags.out, failure.code().value());
-  }
-  return std::fclose(file.release()) == 0 ? Status() : cannot_write(flags.out, errno);
-}
-
 int run(const GraphExportFlags& flags) {
   if (flags.format == "folder" && flags.out.empty()) {
     return report(bad_input("--format folder needs --out FOLDER"));
@@ -183,7 +176,8 @@ int run(const GraphExportFlags& flags) {
       flags.folder.empty() ? fetch_catalogue(flags.live) : load_catalogue(flags.folder);
   if (!catalogue) return report(catalogue.error());
   if (flags.format == "folder") {
-    const Status saved = save_catalogue(*catalogue, flags.out);
+    const Status saved =
+        save_catalogue(to_image(*catalogue, show_graph_progress("writing")), flags.out);
     return saved ? kExitOk : report(saved.error());
   }
   const ItemNames names(*catalogue);
@@ -195,7 +189,9 @@ int run(const GraphExportFlags& flags) {
     Exporter(*catalogue, labels, stdout).write(flags.format);
     return kExitOk;
   }
-  const Status written = write_to_file(flags, *catalogue, labels);
+  const Status written = write_file(flags.out, begins_export, [&](std::FILE* file) {
+    Exporter(*catalogue, labels, file).write(flags.format);
+  });
   return written ? kExitOk : report(written.error());
 }
 

@@ -5,13 +5,17 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <memory>
+#include <optional>
 
 #include "accountability/import_debian.h"
 #include "accountability/import_log.h"
 #include "accountability/import_sbom.h"
 #include "cli/exit_code.h"
 #include "cli/graph.h"
+#include "cli/memory_limit.h"
+#include "config/units.h"
 
 namespace steward::cli {
 
@@ -19,48 +23,43 @@ using namespace accountability;
 
 namespace {
 
-// Of one file, decompressed: indices of whole distributions are some 60 MB, logs of millions of
-// updates a few hundred.
-constexpr std::size_t kMaxFileBytes = std::size_t{4} << 30;
 constexpr std::size_t kChunkBytes = 1 << 20;
 
 struct GraphImportFlags {
   std::string format;
   std::vector<std::string> files;
   std::string out;
+  std::string memory = "1GiB";
 };
 
-Error too_large(const std::string& path) {
-  return {ErrorCode::kTooLarge,
-          fmt::format("{} is more than {} GiB when decompressed", path, kMaxFileBytes >> 30)};
-}
+constexpr const char* kAllowMore = "if that is as it should be, allow more with --memory";
+
+// Is given a file piece by piece; false: enough.
+using TakePiece = std::function<bool(BytesView)>;
 
 Error damaged(const std::string& path) {
   return {ErrorCode::kCorrupt, path + " is damaged: it cannot be decompressed"};
 }
 
 // zlib reads plain files as they are, too.
-Result<Bytes> read_plain_or_gzip(const std::string& path) {
+Status read_plain_or_gzip(const std::string& path, const TakePiece& take) {
   const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(gzopen(path.c_str(), "rb"), &gzclose);
   if (file == nullptr) return Error{ErrorCode::kIo, "cannot read " + path};
-  Bytes out;
+  Bytes out(kChunkBytes, '\0');
   while (true) {
-    const std::size_t before = out.size();
-    if (before > kMaxFileBytes) return too_large(path);
-    out.resize(before + kChunkBytes);
-    const int got = gzread(file.get(), out.data() + before, kChunkBytes);
+    const int got = gzread(file.get(), out.data(), kChunkBytes);
     if (got < 0) return damaged(path);
-    out.resize(before + static_cast<std::size_t>(got));
+    if (!take({out.data(), static_cast<std::size_t>(got)})) return {};
     if (got > 0) continue;
     // A file that is cut off reads like one that ends, and says so here only.
     int state = Z_OK;
     gzerror(file.get(), &state);
     if (state != Z_OK && state != Z_STREAM_END) return damaged(path);
-    return out;
+    return {};
   }
 }
 
-Result<Bytes> read_lz4(const std::string& path) {
+Status read_lz4(const std::string& path, const TakePiece& take) {
   std::ifstream in(path, std::ios::binary);
   LZ4F_dctx* raw = nullptr;
   if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION)) != 0U) {
@@ -68,30 +67,28 @@ Result<Bytes> read_lz4(const std::string& path) {
   }
   const std::unique_ptr<LZ4F_dctx, size_t (*)(LZ4F_dctx*)> context(raw,
                                                                    &LZ4F_freeDecompressionContext);
-  Bytes out;
+  Bytes out(kChunkBytes, '\0');
   Bytes input(kChunkBytes, '\0');
   std::size_t wanted = 1;  // 0: at the end of a frame
   while (in.read(input.data(), kChunkBytes), in.gcount() > 0) {
     const auto size = static_cast<std::size_t>(in.gcount());
     for (std::size_t used = 0; used < size;) {
-      if (out.size() > kMaxFileBytes) return too_large(path);
-      const std::size_t before = out.size();
-      out.resize(before + kChunkBytes);
       std::size_t made = kChunkBytes;
       std::size_t taken = size - used;
-      wanted = LZ4F_decompress(context.get(), out.data() + before, &made, input.data() + used,
-                               &taken, nullptr);
+      wanted =
+          LZ4F_decompress(context.get(), out.data(), &made, input.data() + used, &taken, nullptr);
       if (LZ4F_isError(wanted) != 0U || (made == 0 && taken == 0)) return damaged(path);
-      out.resize(before + made);
+      if (!take({out.data(), made})) return {};
       used += taken;
     }
   }
   if (in.bad()) return Error{ErrorCode::kIo, "cannot read " + path};
   if (wanted != 0) return damaged(path);
-  return out;
+  return {};
 }
 
-Result<Bytes> read_input(const std::string& path) {
+// Takes its size, decompressed, from `room`.
+Result<Bytes> read_input(const std::string& path, std::uint64_t& room) {
   std::error_code failed;
   if (!std::filesystem::is_regular_file(path, failed)) {
     return Error{ErrorCode::kNotFound, path + " is not there, or is no file"};
@@ -104,7 +101,25 @@ Result<Bytes> read_input(const std::string& path) {
                       path));
     }
   }
-  return path.ends_with(".lz4") ? read_lz4(path) : read_plain_or_gzip(path);
+  const auto read = path.ends_with(".lz4") ? read_lz4 : read_plain_or_gzip;
+  // Measured first: what is too large takes no memory, and the rest no more than its size.
+  std::uint64_t size = 0;
+  Status status = read(path, [&](BytesView piece) { return (size += piece.size()) <= room; });
+  if (!status) return status.error();
+  if (size > room) {
+    return Error{ErrorCode::kTooLarge,
+                 fmt::format("{} holds more text than the {} MiB that there is room for; {}", path,
+                             room >> 20, kAllowMore)};
+  }
+  room -= size;
+  Bytes text;
+  text.reserve(size);
+  status = read(path, [&](BytesView piece) {
+    text += piece.substr(0, size - text.size());
+    return text.size() < size;
+  });
+  if (!status) return status.error();
+  return text;
 }
 
 // A release each, its files with commas between.
@@ -118,12 +133,12 @@ std::vector<std::string> split_at_commas(const std::string& text) {
   return parts;
 }
 
-Result<Catalogue> import_debian(const GraphImportFlags& flags) {
+Result<Catalogue> import_debian(const GraphImportFlags& flags, std::uint64_t room) {
   std::vector<DebianFile> files;
   std::uint32_t release = 0;
   for (const std::string& group : flags.files) {
     for (const std::string& path : split_at_commas(group)) {
-      auto text = read_input(path);
+      auto text = read_input(path, room);
       if (!text) return text.error();
       files.push_back({path, release, std::move(*text)});
     }
@@ -134,10 +149,10 @@ Result<Catalogue> import_debian(const GraphImportFlags& flags) {
   return build_catalogue(std::move(*draft), show_graph_progress("building"));
 }
 
-Result<Catalogue> import_sbom(const GraphImportFlags& flags) {
+Result<Catalogue> import_sbom(const GraphImportFlags& flags, std::uint64_t room) {
   std::vector<SbomFile> files;
   for (const std::string& path : flags.files) {
-    auto text = read_input(path);
+    auto text = read_input(path, room);
     if (!text) return text.error();
     files.push_back({path, std::move(*text)});
   }
@@ -146,9 +161,9 @@ Result<Catalogue> import_sbom(const GraphImportFlags& flags) {
   return build_catalogue(std::move(*draft), show_graph_progress("building"));
 }
 
-Result<Catalogue> import_csv(const GraphImportFlags& flags) {
+Result<Catalogue> import_csv(const GraphImportFlags& flags, std::uint64_t room) {
   if (flags.files.size() != 1) return bad_input("a log is one file: its order matters");
-  auto text = read_input(flags.files.front());
+  auto text = read_input(flags.files.front(), room);
   if (!text) return text.error();
   return read_log({flags.files.front(), std::move(*text)}, show_graph_progress("reading"));
 }
@@ -175,14 +190,24 @@ void print_notes(const Catalogue& catalogue, const std::string& folder) {
 }
 
 int run(const GraphImportFlags& flags) {
-  auto catalogue = flags.format == "debian" ? import_debian(flags)
-                   : flags.format == "csv"  ? import_csv(flags)
-                                            : import_sbom(flags);
+  const auto memory = config::parse_size(flags.memory);
+  if (!memory) return report(bad_input("--memory needs a size with its unit, such as 4GiB"));
+  const Error too_much{
+      ErrorCode::kTooLarge,
+      fmt::format("importing {}{} takes more than {} of memory; {}", flags.files.front(),
+                  flags.files.size() > 1 ? " and the others" : "", flags.memory, kAllowMore)};
+  std::optional<MemoryLimit> limit(std::in_place, *memory, too_much);
+  const std::uint64_t room = *memory / 2;  // for the text of all files
+  auto catalogue = flags.format == "debian" ? import_debian(flags, room)
+                   : flags.format == "csv"  ? import_csv(flags, room)
+                                            : import_sbom(flags, room);
   if (!catalogue) return report(catalogue.error());
   if (catalogue->items.empty()) {
     return report(bad_input(flags.files.front() + " holds nothing: is it " + flags.format + "?"));
   }
-  if (Status status = save_catalogue(*catalogue, flags.out); !status) {
+  const CatalogueImage image = to_image(*catalogue, show_graph_progress("writing"));
+  limit.reset();
+  if (Status status = save_catalogue(image, flags.out); !status) {
     return report(status.error());
   }
   print_notes(*catalogue, flags.out);
@@ -207,6 +232,9 @@ void add_graph_import(Verb graph, int& exit_code) {
   verb.add_option("FILES", flags->files, "What to read").required();
   verb.add_option("--out", flags->out, "The folder; what it held of an earlier import is replaced")
       .required();
+  verb.add_option("--memory", flags->memory,
+                  "Give up before taking so much; the files, decompressed, may be half of it")
+      .show_default();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -9,6 +9,7 @@
 #include "cli/curve.h"
 #include "cli/exit_code.h"
 #include "cli/graph.h"
+#include "cli/out_file.h"
 #include "cli/output.h"
 
 namespace steward::cli {
@@ -108,8 +109,9 @@ int cdf(const GraphRiskFlags& flags) {
         draw_curves({"How much one bad one taints", "items tainted (logarithmic)",
                      "share of " + unit + " that taint at most so many"},
                     {with, without});
-    if (Status written = write_file(flags.svg, drawing); !written) return report(written.error());
-    fmt::print("{}\n", flags.svg);
+    const Status written = write_file(flags.svg, begins_drawing, drawing);
+    if (!written) return report(written.error());
+    if (!is_standard_output(flags.svg)) fmt::print("{}\n", flags.svg);
     return kExitOk;
   }
   fmt::print("alternatives,tainted,share\n");

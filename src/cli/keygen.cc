@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/out_file.h"
 #include "cli/output.h"
 #include "cli/unlock.h"
 #include "steward/cluster_config.h"
@@ -62,6 +63,7 @@ Result<crypto::FileSecretPtr> protection_of(const KeygenFlags& flags) {
 int run(const KeygenFlags& flags) {
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
+  if (Status plain = check_no_link(flags.out); !plain) return report(plain.error());
   const auto protection = protection_of(flags);
   if (!protection) return report(protection.error());
   crypto::ClusterKeySpec spec;

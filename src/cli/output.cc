@@ -48,13 +48,4 @@ Error cannot_write(const std::string& path, int error) {
   return {ErrorCode::kIo, "cannot write " + path + ": " + std::generic_category().message(error)};
 }
 
-Status write_file(const std::string& path, BytesView content) {
-  std::FILE* file = std::fopen(path.c_str(), "wb");
-  if (file == nullptr) return cannot_write(path, errno);
-  const bool written = std::fwrite(content.data(), 1, content.size(), file) == content.size();
-  const int error = errno;
-  if (std::fclose(file) != 0 && written) return cannot_write(path, errno);
-  return written ? Status() : cannot_write(path, error);
-}
-
 }  // namespace steward::cli

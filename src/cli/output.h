@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "common/bytes.h"
 #include "common/result.h"
 
 namespace steward::cli {
@@ -34,9 +33,6 @@ int finish_answer(int exit_code);
 // Where fmt::print ended the verb with this error; 0 where it is not known. Ends the process as
 // SIGPIPE does when the reader has gone.
 int report_unwritten(int error);
-
-// Takes the place of what the file held.
-Status write_file(const std::string& path, BytesView content);
 
 // With `errno`.
 Error cannot_write(const std::string& path, int error);

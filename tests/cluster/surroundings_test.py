@@ -252,6 +252,24 @@ class Alone(unittest.TestCase):
         after = {file: file.stat().st_mtime_ns for file in self.directory.rglob("*")}
         self.assertEqual(after, before)
 
+    def test_keys_do_not_go_through_a_link(self):
+        empty, link = self.directory / "empty", self.directory / "link"
+        empty.mkdir()
+        link.symlink_to(empty)
+        self.expect_left_alone(link, run("keygen", "--cluster", self.cluster.file, "--out", link))
+        self.expect_left_alone(link, run("keys", "export-test-signature", "--out", link))
+        self.assertEqual(list(empty.iterdir()), [])
+
+    def test_key_whose_making_was_interrupted(self):
+        """It has its temporary name still, and is not wiped under that."""
+        key, secret = self.directory / "client.key", self.directory / "keyfile"
+        shutil.copy(self.cluster.folder("client-operator") / "client.key", key)
+        os.link(key, f"{key}.new")
+        secret.touch(0o600)
+        secret.write_bytes(os.urandom(32))
+        result = run("keys", "protect", key, "--new-keyfile", secret)
+        self.assertEqual(result.returncode, OK, result.stderr)
+
     def test_files_of_others_beside_a_graph(self):
         folder = self.directory / "letters"
         folder.mkdir()

@@ -1,0 +1,106 @@
+#include "cli/out_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <system_error>
+
+#include "cli/output.h"
+
+namespace steward::cli {
+namespace {
+
+using OutFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+// These are links too, to where the caller's shell has decided.
+std::optional<int> descriptor_named(std::string_view path) {
+  if (path == "/dev/stdout") return STDOUT_FILENO;
+  if (path == "/dev/stderr") return STDERR_FILENO;
+  for (const std::string_view folder : {"/dev/fd/", "/proc/self/fd/"}) {
+    if (!path.starts_with(folder)) continue;
+    int number = 0;
+    const char* const last = path.data() + path.size();
+    const auto [end, failed] = std::from_chars(path.data() + folder.size(), last, number);
+    if (failed == std::errc() && end == last) return number;
+  }
+  return std::nullopt;
+}
+
+Result<OutFile> stream_of(int descriptor, const std::string& path) {
+  if (descriptor < 0) return cannot_write(path, errno);
+  if (std::FILE* file = ::fdopen(descriptor, "w")) return OutFile(file, &std::fclose);
+  const int error = errno;
+  ::close(descriptor);
+  return cannot_write(path, error);
+}
+
+// Judges what was opened and not its name, which may be another file's by now.
+Status empty_if_own(int descriptor, const std::string& path, IsOwnOutput is_own) {
+  struct stat info {};
+  if (::fstat(descriptor, &info) != 0) return cannot_write(path, errno);
+  if (S_ISFIFO(info.st_mode) || S_ISCHR(info.st_mode)) return {};
+  char start[1024];
+  const ssize_t got = ::pread(descriptor, start, sizeof start, 0);
+  if (got < 0) return cannot_write(path, errno);
+  const bool is_free =
+      got == 0 ? info.st_nlink == 1 : is_own({start, static_cast<std::size_t>(got)});
+  if (!S_ISREG(info.st_mode) || !is_free) {
+    return bad_input(
+        path + " would be written over, and is not of this verb: remove it, or name another file");
+  }
+  return ::ftruncate(descriptor, 0) == 0 ? Status() : cannot_write(path, errno);
+}
+
+Result<OutFile> open_out(const std::string& path, IsOwnOutput is_own) {
+  if (const auto given = descriptor_named(path)) return stream_of(::dup(*given), path);
+  if (Status plain = check_no_link(path); !plain) return plain.error();
+  // Who opens a pipe to read it, too, neither waits for its reader nor sees it go.
+  std::error_code ignored;
+  const auto kind = std::filesystem::status(path, ignored);
+  const int use = is_fifo(kind) || is_character_file(kind) ? O_WRONLY : O_RDWR;
+  auto file = stream_of(
+      ::open(path.c_str(), use | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC, 0666), path);
+  if (!file) return file;
+  if (Status free = empty_if_own(::fileno(file->get()), path, is_own); !free) return free.error();
+  return file;
+}
+
+}  // namespace
+
+Status write_file(const std::string& path, IsOwnOutput is_own,
+                  const std::function<void(std::FILE*)>& write) {
+  auto file = open_out(path, is_own);
+  if (!file) return file.error();
+  try {
+    write(file->get());
+  } catch (const std::system_error& failure) {
+    return cannot_write(path, failure.code().value());
+  }
+  const bool written = std::ferror(file->get()) == 0 && std::fclose(file->release()) == 0;
+  return written ? Status() : cannot_write(path, errno);
+}
+
+Status write_file(const std::string& path, IsOwnOutput is_own, BytesView content) {
+  return write_file(path, is_own, [content](std::FILE* file) {
+    (void)std::fwrite(content.data(), 1, content.size(), file);
+  });
+}
+
+bool is_standard_output(const std::string& path) { return descriptor_named(path) == STDOUT_FILENO; }
+
+Status check_no_link(const std::string& path) {
+  std::string name = path;
+  while (name.ends_with('/') || name.ends_with("/.")) name.pop_back();  // these follow it
+  std::error_code ignored;
+  if (!std::filesystem::is_symlink(name, ignored)) return {};
+  return bad_input(
+      name + " is a symbolic link, and nothing is written through one: name the place itself");
+}
+
+}  // namespace steward::cli
