@@ -1,6 +1,7 @@
 // service/kv: requests of any bytes against the store get an answer within the limits, queries
 // change nothing, and the pages that it hands out bring it back.
 // Inputs that start with an odd byte are such pages themselves.
+#include "common/rules.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/kv/kv_store.h"
@@ -31,6 +32,7 @@ void check_answer(const Bytes& answer) {
 
 void run_requests(fuzz::Input& in) {
   kv::KvStore store(kHashKey);
+  store.set_rules(kNewestRules);
   std::map<PageKey, Bytes> pages;
   while (!in.empty()) {
     const std::uint8_t how = in.u8();
@@ -39,12 +41,14 @@ void run_requests(fuzz::Input& in) {
         (how & 1) != 0 ? fuzz::kv_request_of_text(bytes, (how & 2) != 0) : Bytes(bytes);
     check_answer(store.query(payload));
     STEWARD_CHECK(store.collect().empty());
+    if ((how & 4) != 0) store.set_memory_limit(how >> 3);
     check_answer(store.apply(payload));
     pages = all_pages(store, std::move(pages));
   }
   kv::KvStore copy(kHashKey);
   STEWARD_CHECK(copy.load(pages));
   STEWARD_CHECK(copy.size() == store.size() && copy.collect().empty());
+  STEWARD_CHECK(copy.memory().used == store.memory().used);
 }
 
 void load_pages(fuzz::Input& in) {
@@ -58,9 +62,11 @@ void load_pages(fuzz::Input& in) {
   // A page comes out as it went in.
   std::vector<std::pair<Bytes, Bytes>> pairs;
   for (const auto& [key, content] : pages) {
+    if (key == kv::PagedMap::kLimitPage) continue;
     for (const auto& [name, value] : map.page(key)) pairs.emplace_back(name, value);
   }
   kv::PagedMap filled(kHashKey);
+  if (map.memory().limit != 0) filled.set_limit(map.memory().limit);
   for (const auto& [name, value] : pairs) {
     const kv::PagedMap::Pair pair{name, value};
     STEWARD_CHECK(filled.put({&pair, 1}));

@@ -98,11 +98,26 @@ struct Footprint {
   bool makes_or_deletes = false;  // it may change which records there are
 };
 
+// An update without the parts that were refused, and the result that it would have had.
+struct AcceptedPart {
+  Bytes payload;
+  Bytes result;
+};
+
 // A service whose updates the Accountability Graph can follow, and leave out (service/audit/).
 class TraceableService : public StateMachine {
  public:
   // At least what apply() or query() of this payload touch.
   virtual Footprint footprint(BytesView payload) const = 0;
+
+  // What is to be remembered of an update that had this result; nullopt: all of it. It is executed
+  // again by a clone that was told neither rules nor a limit.
+  virtual std::optional<AcceptedPart> accepted(BytesView /*payload*/, BytesView /*result*/) const {
+    return std::nullopt;
+  }
+
+  // For such a clone when it becomes the live service.
+  virtual void set_memory_limit(std::uint64_t /*bytes*/) {}
 
   // A few words for people.
   virtual Bytes describe(BytesView payload) const = 0;

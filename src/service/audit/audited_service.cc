@@ -45,6 +45,15 @@ Pages part(const Pages& pages, PageKey begin, PageKey end) {
   return out;
 }
 
+bool writes_any(const Footprint& touched) { return !touched.writes.empty() || touched.writes_all; }
+
+// An error, too, may tell of what was read.
+void keep_writes(Footprint done, Footprint& touched) {
+  touched.writes = std::move(done.writes);
+  touched.deletes = std::move(done.deletes);
+  touched.writes_all = done.writes_all;
+}
+
 void set_error(Response& response, BytesView code, const std::string& message) {
   response.set_error(Bytes(code) + " " + message);
 }
@@ -77,6 +86,7 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
 
 void AuditedService::set_rules(std::uint32_t rules) {
   rules_ = rules;
+  live_.service->set_rules(rules);
   account_->set_rules(rules);
 }
 
@@ -101,17 +111,23 @@ Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
-  const Footprint touched = live_.service->footprint(request.service());
-  if (touched.writes.empty() && !touched.writes_all) {
-    return read(request, live_, response);
+  Footprint touched = live_.service->footprint(request.service());
+  response.set_service(live_.service->apply_from(author, request.service()));
+  // What was refused is nobody's last writer, and is not made up for when the history is executed.
+  std::optional<AcceptedPart> accepted;
+  if (rules_ >= 3 && writes_any(touched)) {
+    accepted = live_.service->accepted(request.service(), response.service());
   }
+  if (accepted) keep_writes(live_.service->footprint(accepted->payload), touched);
+  if (!writes_any(touched)) return name_writers(touched, live_, response);
+  const Bytes& payload = accepted ? accepted->payload : request.service();
+  const Bytes& result = accepted ? accepted->result : response.service();
   std::vector<Node> read = live_.writers.writers(touched.reads, *account_);
   if (touched.reads_all) {
     if (const auto records = account_->records()) read.push_back(*records);
   }
-  response.set_service(live_.service->apply(request.service()));
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
-  history_->add({node, short_digest(response.service()), request.service()});
+  history_->add({node, short_digest(result), payload});
   live_.writers.note(touched, node, *account_);
   *response.mutable_written() = account_->dependency(node);
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
@@ -169,6 +185,8 @@ Status AuditedService::follow(const Order& order) {
 Status AuditedService::adopt(const Adoption& adoption) {
   auto state = history_->adopt(adoption, *account_);
   if (!state) return state.error();
+  state->service->set_rules(rules_);
+  state->service->set_memory_limit(memory().limit);
   live_ = std::move(*state);
   account_->restart_records([this](Node update) { return history_->is_left_out(update); });
   return {};
@@ -211,7 +229,12 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
 }
 
 void AuditedService::read(const Request& request, const State& state, Response& response) const {
-  const Footprint touched = state.service->footprint(request.service());
+  name_writers(state.service->footprint(request.service()), state, response);
+  response.set_service(state.service->query(request.service()));
+}
+
+void AuditedService::name_writers(const Footprint& touched, const State& state,
+                                  Response& response) const {
   const std::vector<Node> read = state.writers.writers(touched.reads, *account_);
   // The newest, where there are too many.
   const std::size_t named = std::min(read.size(), std::size_t{limits::kMaxDependencies - 1});
@@ -219,7 +242,6 @@ void AuditedService::read(const Request& request, const State& state, Response& 
     *response.add_read() = account_->dependency(read[i]);
   }
   if (touched.reads_all) response.add_read()->set_records(true);
-  response.set_service(state.service->query(request.service()));
 }
 
 void AuditedService::read_regenerated(const Request& request, Response& response) const {

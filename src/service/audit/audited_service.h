@@ -37,6 +37,8 @@ class AuditedService final : public StateMachine {
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;
+  MemoryFigures memory() const override { return live_.service->memory(); }
+  std::optional<Bytes> take_order() override { return live_.service->take_order(); }
   std::uint64_t size() const override { return live_.service->size(); }
   std::optional<AccountFigures> account() const override { return account_->figures(); }
 
@@ -53,6 +55,7 @@ class AuditedService final : public StateMachine {
 
   void ask(BytesView client, const Question& question, Response& response) const;
   void read(const Request& request, const State& state, Response& response) const;
+  void name_writers(const Footprint& touched, const State& state, Response& response) const;
   void read_regenerated(const Request& request, Response& response) const;
   bool load_head(const Bytes& encoded);
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -14,10 +15,11 @@ namespace steward::kv {
 class PagedMap;
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without
-// bound stops soon after the budget is passed; the dispatcher then answers with an error instead.
+// bound stops soon after the budget is passed, or says kReplyTooLarge before it copies anything.
 struct Call {
   const Command& command;
   std::size_t reply_budget;
+  std::uint64_t& work;  // of the request so far; commands that search add theirs
 };
 using ReadHandler = void (*)(const PagedMap&, const Call&, Value& reply);
 using WriteHandler = void (*)(PagedMap&, const Call&, Value& reply);
@@ -35,6 +37,7 @@ struct CommandSpec {
   std::string_view since = {};
   std::string_view summary = {};
   std::string_view complexity = {};
+  bool searches = false;       // its work is in proportion to neither request nor reply
   ReadHandler read = nullptr;  // both null: the gateway answers the command itself
   WriteHandler write = nullptr;
 

@@ -62,6 +62,31 @@ Footprint KvStore::footprint(BytesView payload) const {
   return touched;
 }
 
+// A command that got an error, or no answer, has changed nothing. Without these the others have
+// more room for their replies, so they end as they did.
+std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView result) const {
+  Request request;
+  Response response;
+  if (!parse(payload, request) ||
+      !response.ParseFromArray(result.data(), static_cast<int>(result.size()))) {
+    return std::nullopt;
+  }
+  const auto failed = [](const Value& value) { return value.has_error(); };
+  if (response.values_size() == request.commands_size() && !response.has_memory() &&
+      std::none_of(response.values().begin(), response.values().end(), failed)) {
+    return std::nullopt;
+  }
+  Request done;
+  Response answered;
+  done.set_atomic(request.atomic());
+  for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
+    if (failed(response.values(i))) continue;
+    done.add_commands()->Swap(request.mutable_commands(i));
+    answered.add_values()->Swap(response.mutable_values(i));
+  }
+  return AcceptedPart{done.SerializeAsString(), answered.SerializeAsString()};
+}
+
 Bytes KvStore::describe(BytesView payload) const {
   Request request;
   if (!parse(payload, request) || request.commands_size() == 0) return "nothing";

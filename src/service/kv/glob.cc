@@ -44,6 +44,8 @@ bool match_one(std::string_view pattern, std::size_t& at, char c) {
   return pattern[at++] == c;
 }
 
+constexpr std::uint64_t bit_in_word(std::size_t i) { return std::uint64_t{1} << (i % 64); }
+
 }  // namespace
 
 // A mismatch lets the last star take one byte more; earlier stars never need another try, because
@@ -68,6 +70,56 @@ bool glob_match(std::string_view pattern, std::string_view text) {
     t = ++star_text;
   }
   return pattern.find_first_not_of('*', p) == std::string_view::npos;
+}
+
+Glob::Glob(std::string_view pattern) : pattern_(pattern), stars_(pattern.size() / 64 + 1) {
+  for (std::size_t at = 0; at < pattern.size();) {
+    if (pattern[at] == '*') {
+      stars_[elements_.size() / 64] |= bit_in_word(elements_.size());
+      ++at;
+    } else {
+      elements_.push_back(at);
+      match_one(pattern, at, 0);
+    }
+  }
+  reached_.resize(elements_.size() / 64 + 1);
+  by_byte_.resize(known_.size() * reached_.size());
+}
+
+const std::uint64_t* Glob::elements_matching(char c) {
+  const auto byte = static_cast<unsigned char>(c);
+  std::uint64_t* row = &by_byte_[byte * reached_.size()];
+  if (known_[byte]) return row;
+  known_[byte] = true;
+  for (std::size_t i = 0; i < elements_.size(); ++i) {
+    std::size_t at = elements_[i];
+    if (match_one(pattern_, at, c)) row[i / 64] |= bit_in_word(i);
+  }
+  return row;
+}
+
+bool Glob::matches(std::string_view text) {
+  const std::size_t all = elements_.size();
+  if (text.size() < all) return false;
+  const std::size_t spare = text.size() - all;  // what the stars take
+  const std::uint64_t last_star = stars_[all / 64] & bit_in_word(all);
+  std::fill(reached_.begin(), reached_.end(), 0);
+  reached_[0] = 1;
+  for (std::size_t t = 0; t < text.size() && (reached_.back() & last_star) == 0; ++t) {
+    const std::uint64_t* row = elements_matching(text[t]);
+    // Ways that are further behind cannot arrive any more, and none is further ahead.
+    const std::size_t last = std::min(t + 1, all) / 64;
+    std::uint64_t carry = 0;
+    std::uint64_t any = 0;
+    for (std::size_t word = (t - std::min(t, spare)) / 64; word <= last; ++word) {
+      const std::uint64_t moving = reached_[word] & row[word];
+      reached_[word] = (reached_[word] & stars_[word]) | (moving << 1) | carry;
+      carry = moving >> 63;
+      any |= reached_[word];
+    }
+    if (any == 0) return false;
+  }
+  return (reached_.back() & bit_in_word(all)) != 0;
 }
 
 }  // namespace steward::kv

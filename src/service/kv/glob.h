@@ -1,11 +1,32 @@
 // Redis' glob patterns: * ? [a-z] [^a] and \ to quote. Bytes, not characters.
 #pragma once
 
+#include <bitset>
+#include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace steward::kv {
 
 // Work is bounded by |pattern| x |text|.
 bool glob_match(std::string_view pattern, std::string_view text);
+
+// The same for many texts, each in |text| x |pattern| / 64 steps: all ways to match go on at once,
+// a bit for each (shift-and). `pattern` outlives it.
+class Glob {
+ public:
+  explicit Glob(std::string_view pattern);
+  bool matches(std::string_view text);
+
+ private:
+  const std::uint64_t* elements_matching(char c);
+
+  std::string_view pattern_;
+  std::vector<std::size_t> elements_;   // where each begins; stars are none
+  std::vector<std::uint64_t> stars_;    // bit i: one follows the first i elements
+  std::vector<std::uint64_t> reached_;  // bit i: these match the text so far
+  std::vector<std::uint64_t> by_byte_;  // bit i of a byte's row: element i matches it
+  std::bitset<256> known_;              // rows that are filled in
+};
 
 }  // namespace steward::kv

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
 #include <string>
 
 namespace steward::kv {
@@ -34,6 +35,28 @@ TEST(Glob, Escapes) {
   EXPECT_TRUE(glob_match("h\\*llo", "h*llo"));
   EXPECT_FALSE(glob_match("h\\*llo", "hxllo"));
   EXPECT_TRUE(glob_match("a\\", "a\\"));
+}
+
+TEST(Glob, BothMatchersAgree) {
+  std::mt19937 random(1);
+  const auto draw = [&](std::string_view letters, std::size_t below) {
+    std::string text(random() % below, ' ');
+    for (char& c : text) c = letters[random() % letters.size()];
+    return text;
+  };
+  int long_matches = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    const bool is_long = i % 10 == 0;  // several words
+    const std::string pattern = is_long ? draw("aaaa??????*", 250) : draw("ab**?[]^-\\\xff", 9);
+    Glob glob(pattern);
+    for (int j = 0; j < 10; ++j) {
+      const std::string text = is_long ? draw("aaaaaaaaaaab", 300) : draw("aab*]-\\\xff", 5);
+      const bool expected = glob_match(pattern, text);
+      ASSERT_EQ(glob.matches(text), expected) << pattern << " " << text;
+      long_matches += expected && pattern.size() > 150 ? 1 : 0;
+    }
+  }
+  EXPECT_GT(long_matches, 100);
 }
 
 TEST(Glob, ManyStarsStayCheap) {

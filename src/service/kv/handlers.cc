@@ -1,5 +1,7 @@
 #include "service/kv/handlers.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <cerrno>
 #include <cstdlib>
 #include <limits>
@@ -24,12 +26,47 @@ constexpr std::size_t kScanBytes = 256 << 10;
 
 const std::string& key_of(const Call& call) { return call.command.args(1); }
 
-// Stores one value; on failure the reply says why.
+// On failure the reply says why.
+bool store(PagedMap& map, std::span<const PagedMap::Pair> pairs, Value& reply) {
+  if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;
+  if (!map.put(pairs)) return set_error(reply, kPageFull), false;
+  return true;
+}
+
 bool store(PagedMap& map, BytesView key, BytesView value, Value& reply) {
   const PagedMap::Pair pair{key, value};
-  if (map.put({&pair, 1})) return true;
-  set_error(reply, kPageFull);
-  return false;
+  return store(map, {&pair, 1}, reply);
+}
+
+// Matches keys and counts the work, in units of about a nanosecond. Results of updates depend on
+// these prices, so they follow from sizes alone, whatever the matcher makes of them.
+class Search {
+ public:
+  Search(BytesView pattern, std::uint64_t& work)
+      : glob_(pattern), per_byte_(2 + pattern.size() / 64), work_(work) {
+    work_ += kPerPatternByte * pattern.size();
+  }
+
+  bool finds(BytesView key) {
+    work_ += kPerKey + per_byte_ * key.size();
+    return glob_.matches(key);
+  }
+
+ private:
+  static constexpr std::uint64_t kPerPatternByte = 256;
+  static constexpr std::uint64_t kPerKey = 64;
+
+  Glob glob_;
+  std::uint64_t per_byte_;
+  std::uint64_t& work_;
+};
+
+// Exact sizes, so that no value is copied for a reply that is then thrown away.
+std::size_t field_bytes(std::size_t content) {
+  return 1 + google::protobuf::io::CodedOutputStream::VarintSize64(content) + content;
+}
+std::size_t encoded_bytes(const Bytes* value) {
+  return field_bytes(value == nullptr ? 0 : value->size());
 }
 
 void add_bulk(Values& values, const std::string& text) { values.add_values()->set_bulk(text); }
@@ -115,7 +152,9 @@ std::optional<std::uint64_t> parse_cursor(const std::string& text) {
 }  // namespace
 
 void run_get(const PagedMap& map, const Call& call, Value& reply) {
-  set_bulk_or_null(reply, map.find(key_of(call)));
+  const Bytes* value = map.find(key_of(call));
+  if (encoded_bytes(value) > call.reply_budget) return set_error(reply, kReplyTooLarge);
+  set_bulk_or_null(reply, value);
 }
 
 void run_exists(const PagedMap& map, const Call& call, Value& reply) {
@@ -127,13 +166,15 @@ void run_exists(const PagedMap& map, const Call& call, Value& reply) {
 }
 
 void run_mget(const PagedMap& map, const Call& call, Value& reply) {
-  Values& values = *reply.mutable_array();
+  std::vector<const Bytes*> found;
   std::size_t bytes = 0;
-  for (int i = 1; i < call.command.args_size() && bytes <= call.reply_budget; ++i) {
-    const Bytes* value = map.find(call.command.args(i));
-    set_bulk_or_null(*values.add_values(), value);
-    bytes += value == nullptr ? 0 : value->size();
+  for (int i = 1; i < call.command.args_size(); ++i) {
+    found.push_back(map.find(call.command.args(i)));
+    bytes += field_bytes(encoded_bytes(found.back()));
   }
+  if (field_bytes(bytes) > call.reply_budget) return set_error(reply, kReplyTooLarge);
+  Values& values = *reply.mutable_array();
+  for (const Bytes* value : found) set_bulk_or_null(*values.add_values(), value);
 }
 
 void run_strlen(const PagedMap& map, const Call& call, Value& reply) {
@@ -162,10 +203,14 @@ void run_scan(const PagedMap& map, const Call& call, Value& reply) {
   std::uint64_t page = *cursor;
   std::int64_t seen = 0;
   std::size_t bytes = 0;
+  Search search(options.pattern, call.work);
   for (; page < PagedMap::kPages && seen < options.count && bytes < kScanBytes; ++page) {
-    for (const auto& [key, value] : map.page(static_cast<PageKey>(page))) {
+    const auto occupied = map.occupied().lower_bound(static_cast<PageKey>(page));
+    if (occupied == map.occupied().end()) return next.set_bulk("0");
+    page = *occupied;
+    for (const auto& [key, value] : map.page(*occupied)) {
       ++seen;
-      if (options.type != "string" || !glob_match(options.pattern, key)) continue;
+      if (!search.finds(key) || options.type != "string") continue;
       add_bulk(keys, key);
       bytes += key.size();
     }
@@ -179,9 +224,11 @@ void run_keys(const PagedMap& map, const Call& call, Value& reply) {
   }
   Values& keys = *reply.mutable_array();
   std::size_t bytes = 0;
-  for (PageKey page = 0; page < PagedMap::kPages && bytes <= call.reply_budget; ++page) {
+  Search search(call.command.args(1), call.work);
+  for (const PageKey page : map.occupied()) {
+    if (bytes > call.reply_budget) return;
     for (const auto& [key, value] : map.page(page)) {
-      if (!glob_match(call.command.args(1), key)) continue;
+      if (!search.finds(key)) continue;
       add_bulk(keys, key);
       bytes += key.size();
     }
@@ -215,8 +262,7 @@ void run_mset(PagedMap& map, const Call& call, Value& reply) {
   for (int i = 1; i < call.command.args_size(); i += 2) {
     pairs.emplace_back(call.command.args(i), call.command.args(i + 1));
   }
-  if (!map.put(pairs)) return set_error(reply, kPageFull);
-  set_ok(reply);
+  if (store(map, pairs, reply)) set_ok(reply);
 }
 
 void run_incr(PagedMap& map, const Call& call, Value& reply) {
@@ -247,10 +293,10 @@ void run_append(PagedMap& map, const Call& call, Value& reply) {
   const Bytes& suffix = call.command.args(2);
   const std::size_t size = (old_value == nullptr ? 0 : old_value->size()) + suffix.size();
   if (size > limits::kMaxValueBytes) return set_error(reply, kValueTooLarge);
-  const Bytes value = old_value == nullptr ? suffix : *old_value + suffix;
-  if (store(map, key_of(call), value, reply)) {
-    set_integer(reply, static_cast<std::int64_t>(size));
-  }
+  const std::size_t added = suffix.size() + (old_value == nullptr ? key_of(call).size() : 0);
+  if (!map.has_room(added)) return set_error(reply, kOutOfMemory);
+  if (!map.append(key_of(call), suffix)) return set_error(reply, kPageFull);
+  set_integer(reply, static_cast<std::int64_t>(size));
 }
 
 void run_getset(PagedMap& map, const Call& call, Value& reply) {

@@ -1,6 +1,7 @@
 #include "service/kv/kv_store.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
@@ -9,7 +10,12 @@
 namespace steward::kv {
 namespace {
 
-constexpr std::string_view kReplyTooLarge = "ERR reply would exceed the result limit";
+constexpr std::string_view kTooMuchWork =
+    "ERR too much work in one pipeline or transaction: send this command by itself";
+constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
+// A pipeline that is out of work goes on in another request if it has come one part in so many of
+// its way. Otherwise sending the rest again and again would cost more than the searches.
+constexpr int kMostPipelineParts = 32;
 // Kept free for each command of a transaction still to come, so that it can be told that error.
 constexpr std::size_t kReservePerCommand = 64;
 // No write replies with more than one value or a short line.
@@ -22,6 +28,10 @@ Bytes only_error(std::string_view message) {
   return response.SerializeAsString();
 }
 
+bool searches(const Command& command) {
+  return !check_call(command) && find_command(command.args(0))->searches;
+}
+
 // False: the reply might not fit and nothing was changed. `map` is a const map for queries.
 template <class Map>
 bool try_command(Map& map, const Call& call, Value& reply) {
@@ -32,7 +42,7 @@ bool try_command(Map& map, const Call& call, Value& reply) {
   const CommandSpec& spec = *find_command(call.command.args(0));
   if (spec.read != nullptr) {
     spec.read(map, call, reply);
-    return reply.ByteSizeLong() <= call.reply_budget;
+    return reply.error() != kReplyTooLarge && reply.ByteSizeLong() <= call.reply_budget;
   }
   if constexpr (std::is_const_v<Map>) {
     set_error(reply, "ERR this query contains a command that writes");
@@ -44,9 +54,12 @@ bool try_command(Map& map, const Call& call, Value& reply) {
   }
 }
 
-// Runs the commands as long as their replies fit into one result.
+// Runs the commands as long as their replies fit into one result. Only searches are refused for
+// their work, and never the first: a transaction loses no write to that.
 template <class Map>
-void run_commands(Map& map, const Request& request, Response& response) {
+void run_commands(Map& map, const Request& request, std::uint64_t most_work, Response& response) {
+  std::uint64_t work = 0;
+  bool may_pause = !request.atomic();
   std::size_t room = limits::kMaxServiceResultBytes;
   std::size_t left = static_cast<std::size_t>(request.commands_size());
   for (const Command& command : request.commands()) {
@@ -54,8 +67,16 @@ void run_commands(Map& map, const Request& request, Response& response) {
     if (!request.atomic() && room < kReservePerCommand) return;
     const std::size_t reserved = request.atomic() ? left * kReservePerCommand : 0;
     const std::size_t budget = room - reserved - kFramingBytes;
+    const bool refused = work >= most_work && searches(command);
+    if (refused && std::exchange(may_pause, false) &&
+        response.values_size() * kMostPipelineParts >= request.commands_size()) {
+      return;
+    }
     Value& reply = *response.add_values();
-    if (!try_command(map, {command, budget}, reply)) {
+    if (refused) set_error(reply, kTooMuchWork);
+    const bool fits =
+        refused ? reply.ByteSizeLong() <= budget : try_command(map, {command, budget, work}, reply);
+    if (!fits) {
       if (!request.atomic() && response.values_size() > 1) {
         response.mutable_values()->RemoveLast();
         return;
@@ -66,8 +87,21 @@ void run_commands(Map& map, const Request& request, Response& response) {
   }
 }
 
-template <class Map>
-Bytes run_request(Map& map, BytesView payload) {
+void run_update(PagedMap& map, const Request& request, Response& response) {
+  if (request.atomic()) map.begin_transaction();
+  run_commands(map, request, kMaxRequestWork, response);
+  if (!request.atomic() || map.end_transaction()) return;
+  response.set_discarded(true);
+  for (Value& reply : *response.mutable_values()) set_error(reply, kOutOfMemory);
+}
+
+void tell_memory(const MemoryFigures& memory, Response& response) {
+  response.mutable_memory()->set_used(memory.used);
+  response.mutable_memory()->set_limit(memory.limit);
+}
+
+template <class Run>
+Bytes run_request(BytesView payload, Run run) {
   Request request;
   if (payload.size() > limits::kMaxUpdateBytes ||
       !request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
@@ -77,14 +111,37 @@ Bytes run_request(Map& map, BytesView payload) {
     return only_error("ERR too many commands in one request");
   }
   Response response;
-  run_commands(map, request, response);
+  run(request, response);
   return response.SerializeAsString();
 }
 
 }  // namespace
 
-Bytes KvStore::apply(BytesView payload) { return run_request(map_, payload); }
+Bytes KvStore::apply_from(const Author& author, BytesView payload) {
+  order_.reset();
+  return run_request(payload, [&](const Request& request, Response& response) {
+    if (rules_ < 3) return run_commands(map_, request, kAnyWork, response);
+    if (request.has_new_maxmemory() && request.commands_size() == 0) {
+      order_maxmemory(author, request.new_maxmemory(), *response.add_values());
+    } else {
+      run_update(map_, request, response);
+    }
+    if (request.wants_memory()) tell_memory(memory(), response);
+  });
+}
 
-Bytes KvStore::query(BytesView payload) const { return run_request(map_, payload); }
+void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply) {
+  if (!author.is_operator) return set_error(reply, "NOPERM only operators set maxmemory");
+  map_.set_limit(bytes);
+  order_ = "set maxmemory to " + (bytes == 0 ? "none" : std::to_string(bytes) + " bytes");
+  set_ok(reply);
+}
+
+Bytes KvStore::query(BytesView payload) const {
+  return run_request(payload, [this](const Request& request, Response& response) {
+    run_commands(map_, request, kMaxRequestWork, response);
+    if (request.wants_memory()) tell_memory(memory(), response);
+  });
+}
 
 }  // namespace steward::kv

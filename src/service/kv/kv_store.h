@@ -2,6 +2,8 @@
 // thread.
 #pragma once
 
+#include <utility>
+
 #include "service/kv/command_spec.h"
 #include "service/kv/paged_map.h"
 #include "steward/state_machine.h"
@@ -11,18 +13,28 @@ namespace steward::kv {
 // More commands in one request are refused: the shortest replies of all must fit into one result.
 inline constexpr int kMaxRequestCommands = 1 << 16;
 
+// No further KEYS or SCAN begins in a request whose searches have cost so much (handlers.cc has the
+// prices). Part of rules 3.
+inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
+
 class KvStore final : public TraceableService {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
-  Bytes apply(BytesView payload) override;
+  void set_rules(std::uint32_t rules) override { rules_ = rules; }
+  Bytes apply(BytesView payload) override { return apply_from({}, payload); }
+  Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
   PageChanges collect() override { return map_.collect(); }
   bool load(const std::map<PageKey, Bytes>& pages) override { return map_.load(pages); }
   bool load_changes(const PageChanges& pages) override { return map_.load_changes(pages); }
   std::uint64_t size() const override { return map_.size(); }
+  MemoryFigures memory() const override { return map_.memory(); }
+  std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
 
   Footprint footprint(BytesView payload) const override;
+  std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
+  void set_memory_limit(std::uint64_t bytes) override { map_.set_limit(bytes); }
   Bytes describe(BytesView payload) const override;
   std::unique_ptr<TraceableService> clone() const override {
     return std::make_unique<KvStore>(*this);
@@ -30,7 +42,11 @@ class KvStore final : public TraceableService {
   void mark_all_changed() override { map_.mark_all_changed(); }
 
  private:
+  void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
+
   PagedMap map_;
+  std::uint32_t rules_ = 0;
+  std::optional<Bytes> order_;
 };
 
 }  // namespace steward::kv

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "service/kv/command_table.h"
+#include "service/kv/reply.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -178,6 +181,118 @@ TEST_F(KvStoreTest, StateMovesBetweenServers) {
   ASSERT_TRUE(other.load(pages));
   EXPECT_EQ(other.size(), 500U);
   EXPECT_EQ(texts_of(other.query(request_of({{"get", "k77"}}))), (std::vector<std::string>{"77"}));
+}
+
+class KvBoundsTest : public KvStoreTest {
+ protected:
+  KvBoundsTest() { store_.set_rules(3); }
+
+  // So many searches, each beyond the budget by itself, and a write.
+  std::vector<Words> slow(std::size_t searches) {
+    for (int i = 0; i < 500; ++i) run({"set", Bytes(1000, 'a') + std::to_string(i), ""});
+    std::vector<Words> commands(searches, {"keys", "*" + Bytes(500, 'a') + "b"});
+    commands.push_back({"set", "last", "1"});
+    return commands;
+  }
+
+  Words order(std::uint64_t bytes, bool is_operator = true) {
+    Request request;
+    request.set_new_maxmemory(bytes);
+    return texts_of(store_.apply_from({{}, {}, is_operator}, request.SerializeAsString()));
+  }
+
+  const std::string oom_ = "-" + std::string(kOutOfMemory);
+};
+
+TEST_F(KvBoundsTest, SearchesBeyondTheBudgetAreRefusedAndNothingElse) {
+  std::vector<Words> commands = slow(40);
+  commands[39] = {"scan", "0"};
+  for (const bool atomic : {false, true}) {
+    const Words texts = texts_of(store_.apply(request_of(commands, atomic)));
+    ASSERT_EQ(texts.size(), 41U);
+    EXPECT_EQ(texts[0], "[]");
+    for (std::size_t i = 1; i < 40; ++i) EXPECT_TRUE(texts[i].starts_with("-ERR too much work"));
+    EXPECT_EQ(texts[40], "+OK");
+  }
+}
+
+TEST_F(KvBoundsTest, OlderRulesHaveABudgetForQueriesOnlyAndNoLimit) {
+  store_.set_rules(2);
+  const Bytes request = request_of(slow(2), true);
+  EXPECT_EQ(texts_of(store_.apply(request)), (Words{"[]", "[]", "+OK"}));
+  EXPECT_TRUE(texts_of(store_.query(request)).at(1).starts_with("-ERR too much work"));
+  EXPECT_EQ(order(1), Words{});
+  EXPECT_EQ(store_.memory().limit, 0U);
+}
+
+TEST_F(KvBoundsTest, AShortPipelineGoesOnInAnotherRequest) {
+  EXPECT_EQ(texts_of(store_.apply(request_of(slow(3)))), Words{"[]"});
+  EXPECT_EQ(run({"exists", "last"}), ":0");
+}
+
+TEST_F(KvBoundsTest, CheapCommandsAreNeverTooMany) {
+  run({"set", "log", Bytes(400'000, '0')});
+  const std::vector<Words> commands(kMaxRequestCommands, {"append", "log", "0"});
+  EXPECT_EQ(texts_of(store_.apply(request_of(commands))).back(), ":465536");
+}
+
+TEST_F(KvBoundsTest, OnlyOperatorsSetTheLimit) {
+  EXPECT_EQ(order(10, false), Words{"-NOPERM only operators set maxmemory"});
+  EXPECT_EQ(store_.take_order(), std::nullopt);
+  EXPECT_EQ(order(10), Words{"+OK"});
+  EXPECT_EQ(store_.take_order(), "set maxmemory to 10 bytes");
+}
+
+TEST_F(KvBoundsTest, WhatAddsNothingGoesOnWhenItIsFull) {
+  order(10);
+  EXPECT_EQ(run({"mset", "a", "far too long", "n", "9", "a", "1234567"}), "+OK");
+  const std::vector<Words> growing = {{"set", "b", ""},
+                                      {"setnx", "b", ""},
+                                      {"append", "b", ""},
+                                      {"append", "a", "8"},
+                                      {"incr", "n"},
+                                      {"getset", "n", "10"},
+                                      {"mset", "a", "", "a", "12345678"}};
+  for (const Words& words : growing) EXPECT_EQ(run(words), oom_) << words[0];
+  order(1);
+  EXPECT_EQ(run({"decr", "n"}), ":8");
+  EXPECT_EQ(run({"getset", "a", "123"}), "1234567");
+  EXPECT_EQ(texts_of(store_.apply(request_of({{"set", "b", "123"}, {"del", "a"}}, true))),
+            (Words{"+OK", ":1"}));
+  EXPECT_EQ(run({"flushall"}), "+OK");
+  EXPECT_EQ(store_.memory().used, 0U);
+  EXPECT_EQ(store_.memory().limit, 1U);
+}
+
+// Against a store without a limit, and one that only sees the pages.
+TEST_F(KvBoundsTest, ATransactionFitsWholeOrLeavesNothing) {
+  std::mt19937 random(1);
+  const Bytes look = request_of({{"mget", "a", "b", "c", "d"}, {"keys", "*"}, {"dbsize"}});
+  KvStore follower{HashKey{}};
+  for (int round = 0; round < 500; ++round) {
+    const std::uint64_t limit = random() % 60;
+    order(limit);
+    std::vector<Words> commands;
+    for (int i = 0; i < 6; ++i) {
+      const Bytes key(1, "abcd"[random() % 4]);
+      const Bytes value(random() % 30, '1');
+      const Words choice[] = {
+          {"set", key, value}, {"append", key, value}, {"incr", key}, {"del", key}};
+      commands.push_back(random() % 20 == 0 ? Words{"flushall"} : choice[random() % 4]);
+    }
+    KvStore unlimited = store_;
+    unlimited.set_memory_limit(0);
+    const Words replies = texts_of(unlimited.apply(request_of(commands, true)));
+    const bool fits =
+        limit == 0 || unlimited.memory().used <= std::max(limit, store_.memory().used);
+    const Bytes expected = (fits ? unlimited : store_).query(look);
+    ASSERT_EQ(texts_of(store_.apply(request_of(commands, true))), fits ? replies : Words(6, oom_));
+    ASSERT_EQ(store_.query(look), expected);
+    ASSERT_TRUE(follower.load_changes(store_.collect()));
+    ASSERT_EQ(follower.query(look), expected);
+    ASSERT_EQ(follower.memory().used, store_.memory().used);
+    ASSERT_EQ(follower.memory().limit, limit);
+  }
 }
 
 TEST(CommandTable, RowsAreConsistent) {

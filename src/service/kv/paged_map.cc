@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include <algorithm>
 #include <cstring>
 #include <optional>
 
@@ -59,52 +60,154 @@ bool PagedMap::put(std::span<const Pair> pairs) {
     bytes += entry_bytes(key.size(), value.size());
     if (bytes > kMaxPageBytes) return false;
   }
-  for (const auto& [key, value] : pairs) put_one(key, value);
+  for (const auto& [key, value] : pairs) change(key, Bytes(value));
   return true;
 }
 
-void PagedMap::put_one(BytesView key, BytesView value) {
+// In place: it costs what is added, not what is there.
+bool PagedMap::append(BytesView key, BytesView suffix) {
   const PageKey page = page_of(key);
   Bucket& bucket = pages_[page];
   const auto it = bucket.entries.find(key);
   if (it == bucket.entries.end()) {
-    bucket.entries.emplace(key, value);
-    bucket.bytes += entry_bytes(key.size(), value.size());
-    ++size_;
-  } else {
-    bucket.bytes = bucket.bytes - it->second.size() + value.size();
-    it->second = value;
+    const Pair pair{key, suffix};
+    return put({&pair, 1});
   }
-  dirty_.insert(page);
-}
-
-bool PagedMap::erase(BytesView key) {
-  const PageKey page = page_of(key);
-  Bucket& bucket = pages_[page];
-  const auto it = bucket.entries.find(key);
-  if (it == bucket.entries.end()) return false;
-  bucket.bytes -= entry_bytes(it->first.size(), it->second.size());
-  bucket.entries.erase(it);
-  --size_;
+  if (bucket.bytes + suffix.size() > kMaxPageBytes) return false;
+  if (transaction_) {
+    transaction_->undo.emplace_back([name = Bytes(key), size = it->second.size()](PagedMap& map) {
+      std::optional<Bytes> value = map.exchange(name, std::nullopt);
+      value->resize(size);
+      if (value->capacity() > 2 * size) value->shrink_to_fit();
+      map.exchange(name, std::move(value));
+    });
+  }
+  it->second += suffix;
+  bucket.bytes += suffix.size();
+  used_ += suffix.size();
   dirty_.insert(page);
   return true;
 }
 
-void PagedMap::clear() {
-  for (PageKey page = 0; page < kPages; ++page) {
-    if (pages_[page].entries.empty()) continue;
-    pages_[page] = {};
-    dirty_.insert(page);
+// Gives what was there; nullopt is no value. A short value does not inherit a long one's memory.
+std::optional<Bytes> PagedMap::exchange(BytesView key, std::optional<Bytes> value) {
+  const PageKey page = page_of(key);
+  Bucket& bucket = pages_[page];
+  const auto it = bucket.entries.lower_bound(key);
+  const bool present = it != bucket.entries.end() && it->first == key;
+  if (!present && !value) return std::nullopt;
+  dirty_.insert(page);
+  if (value) {
+    bucket.bytes += entry_bytes(key.size(), value->size());
+    used_ += key.size() + value->size();
   }
-  size_ = 0;
+  if (!present) {
+    if (bucket.entries.empty()) occupied_.insert(page);
+    bucket.entries.emplace_hint(it, key, std::move(*value));
+    ++size_;
+    return std::nullopt;
+  }
+  bucket.bytes -= entry_bytes(key.size(), it->second.size());
+  used_ -= key.size() + it->second.size();
+  if (value) {
+    it->second.swap(*value);
+    return value;
+  }
+  Bytes old = std::move(it->second);
+  bucket.entries.erase(it);
+  --size_;
+  if (bucket.entries.empty()) occupied_.erase(page);
+  return old;
+}
+
+PagedMap::Bucket PagedMap::exchange_bucket(PageKey page, Bucket bucket) {
+  const auto used = [](const Bucket& of) {
+    return of.bytes - of.entries.size() * entry_bytes(0, 0);
+  };
+  used_ = used_ - used(pages_[page]) + used(bucket);
+  size_ = size_ - pages_[page].entries.size() + bucket.entries.size();
+  if (bucket.entries.empty()) {
+    occupied_.erase(page);
+  } else {
+    occupied_.insert(page);
+  }
+  return std::exchange(pages_[page], std::move(bucket));
+}
+
+// Whether the key was there.
+bool PagedMap::change(BytesView key, std::optional<Bytes> value) {
+  std::optional<Bytes> old = exchange(key, std::move(value));
+  const bool present = old.has_value();
+  if (transaction_) {
+    transaction_->undo.emplace_back(
+        [name = Bytes(key), kept = std::move(old)](PagedMap& map) mutable {
+          map.exchange(name, std::move(kept));
+        });
+  }
+  return present;
+}
+
+bool PagedMap::erase(BytesView key) { return change(key, std::nullopt); }
+
+void PagedMap::clear() {
+  while (!occupied_.empty()) {
+    const PageKey page = *occupied_.begin();
+    Bucket old = exchange_bucket(page, {});
+    dirty_.insert(page);
+    if (!transaction_) continue;
+    transaction_->undo.emplace_back([page, kept = std::move(old)](PagedMap& map) mutable {
+      map.exchange_bucket(page, std::move(kept));
+    });
+  }
+}
+
+void PagedMap::set_limit(std::uint64_t bytes) {
+  limit_ = bytes;
+  dirty_.insert(kLimitPage);
+}
+
+bool PagedMap::has_room(std::uint64_t more) const {
+  return limit_ == 0 || transaction_ || more == 0 || used_ + more <= limit_;
+}
+
+bool PagedMap::has_room(std::span<const Pair> pairs) const {
+  std::uint64_t added = 0;
+  for (const auto& [key, value] : pairs) added += key.size() + value.size();
+  if (has_room(added)) return true;
+  std::uint64_t replaced = 0;
+  std::set<BytesView> later;
+  for (auto it = pairs.rbegin(); it != pairs.rend(); ++it) {
+    const auto& [key, value] = *it;
+    if (!later.insert(key).second) {
+      replaced += key.size() + value.size();
+    } else if (const Bytes* old = find(key)) {
+      replaced += key.size() + old->size();
+    }
+  }
+  return has_room(added - std::min(added, replaced));
+}
+
+void PagedMap::begin_transaction() {
+  if (limit_ != 0) transaction_ = Transaction{used_, {}};
+}
+
+bool PagedMap::end_transaction() {
+  const std::optional<Transaction> ended = std::exchange(transaction_, std::nullopt);
+  if (!ended || used_ <= std::max(limit_, ended->used_before)) return true;
+  for (auto step = ended->undo.rbegin(); step != ended->undo.rend(); ++step) (*step)(*this);
+  return false;
 }
 
 void PagedMap::mark_all_changed() {
-  for (PageKey page = 0; page < kPages; ++page) dirty_.insert(dirty_.end(), page);
+  for (PageKey page = 0; page <= kLimitPage; ++page) dirty_.insert(dirty_.end(), page);
 }
 
 PageChanges PagedMap::collect() {
   PageChanges changes;
+  if (dirty_.erase(kLimitPage) != 0) {
+    std::optional<Bytes>& encoded = changes[kLimitPage];
+    if (limit_ != 0) append_u64(encoded.emplace(), limit_);
+  }
   for (const PageKey page : dirty_) {
     const Bucket& bucket = pages_[page];
     std::optional<Bytes>& encoded = changes[page];
@@ -120,20 +223,21 @@ PageChanges PagedMap::collect() {
 }
 
 bool PagedMap::load(const std::map<PageKey, Bytes>& pages) {
-  pages_.assign(kPages, {});
-  dirty_.clear();
-  size_ = 0;
+  *this = PagedMap(hash_key_);
   for (const auto& [page, encoded] : pages) {
-    if (page >= kPages || !load_page(page, encoded)) return false;
+    if (page > kLimitPage || !load_page(page, encoded)) return false;
   }
   return true;
 }
 
 bool PagedMap::load_changes(const PageChanges& pages) {
   for (const auto& [page, encoded] : pages) {
-    if (page >= kPages) return false;
-    size_ -= pages_[page].entries.size();
-    pages_[page] = {};
+    if (page > kLimitPage) return false;
+    if (page == kLimitPage) {
+      limit_ = 0;
+    } else {
+      exchange_bucket(page, {});
+    }
     dirty_.erase(page);
     if (encoded && !load_page(page, *encoded)) return false;
   }
@@ -142,8 +246,12 @@ bool PagedMap::load_changes(const PageChanges& pages) {
 
 // Accepts only what collect() writes: strictly ascending keys of this page, within the limits.
 bool PagedMap::load_page(PageKey page, BytesView encoded) {
+  if (page == kLimitPage) {
+    limit_ = encoded.size() == sizeof limit_ ? read_u64(encoded, 0) : 0;
+    return limit_ != 0;
+  }
   if (encoded.empty() || encoded.size() > kMaxPageBytes) return false;
-  Bucket& bucket = pages_[page];
+  Bucket bucket;
   bucket.bytes = encoded.size();
   while (!encoded.empty()) {
     const auto key = take_framed(encoded, limits::kMaxKeyBytes);
@@ -152,8 +260,8 @@ bool PagedMap::load_page(PageKey page, BytesView encoded) {
     if (!value) return false;
     if (!bucket.entries.empty() && *key <= bucket.entries.rbegin()->first) return false;
     bucket.entries.emplace_hint(bucket.entries.end(), *key, *value);
-    ++size_;
   }
+  exchange_bucket(page, std::move(bucket));
   return true;
 }
 

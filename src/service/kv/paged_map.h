@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <utility>
@@ -22,6 +24,7 @@ class PagedMap {
   using Page = std::map<Bytes, Bytes, std::less<>>;
   using Pair = std::pair<BytesView, BytesView>;
   static constexpr PageKey kPages = 4096;
+  static constexpr PageKey kLimitPage = kPages;  // absent without a limit
   // A page must fit into one message of a state transfer, and its keys into one reply of SCAN.
   static constexpr std::size_t kMaxPageBytes = 7 << 20;
 
@@ -32,13 +35,25 @@ class PagedMap {
 
   // Stores all pairs, later ones winning, or nothing: false when a page would grow too large.
   [[nodiscard]] bool put(std::span<const Pair> pairs);
-  bool erase(BytesView key);  // whether it was there
+  [[nodiscard]] bool append(BytesView key, BytesView suffix);  // likewise
+  bool erase(BytesView key);                                   // whether it was there
   void clear();
+
+  // Bytes of keys and values. Writers ask before they write; what adds nothing always has room.
+  MemoryFigures memory() const { return {used_, limit_}; }
+  void set_limit(std::uint64_t bytes);
+  bool has_room(std::uint64_t more) const;
+  bool has_room(std::span<const Pair> pairs) const;
+
+  // Between these everything has room. False: the changes together had none, and are undone.
+  void begin_transaction();
+  [[nodiscard]] bool end_transaction();
 
   // A name for `key` that hardly any other has.
   std::uint64_t hash(BytesView key) const;
 
   const Page& page(PageKey key) const { return pages_[key].entries; }
+  const std::set<PageKey>& occupied() const { return occupied_; }  // pages that are not empty
   std::uint64_t size() const { return size_; }
 
   // As in steward::StateMachine.
@@ -53,14 +68,25 @@ class PagedMap {
     std::size_t bytes = 0;  // of the encoding
   };
 
+  struct Transaction {
+    std::uint64_t used_before = 0;
+    std::vector<std::function<void(PagedMap&)>> undo;  // old values are moved here, never copied
+  };
+
   PageKey page_of(BytesView key) const;
-  void put_one(BytesView key, BytesView value);
+  std::optional<Bytes> exchange(BytesView key, std::optional<Bytes> value);
+  Bucket exchange_bucket(PageKey page, Bucket bucket);
+  bool change(BytesView key, std::optional<Bytes> value);
   bool load_page(PageKey page, BytesView encoded);
 
   HashKey hash_key_;
   std::vector<Bucket> pages_;
   std::set<PageKey> dirty_;
+  std::set<PageKey> occupied_;
   std::uint64_t size_ = 0;
+  std::uint64_t used_ = 0;
+  std::uint64_t limit_ = 0;
+  std::optional<Transaction> transaction_;
 };
 
 }  // namespace steward::kv

@@ -120,7 +120,7 @@ TEST(PagedMap, LoadsSomePagesAndKeepsTheRest) {
       EXPECT_EQ(*mine, *theirs);
     }
   }
-  EXPECT_FALSE(map.load_changes({{PagedMap::kPages, std::nullopt}}));
+  EXPECT_FALSE(map.load_changes({{PagedMap::kLimitPage + 1, std::nullopt}}));
   EXPECT_FALSE(map.load_changes({{0, "no page"}}));
 }
 

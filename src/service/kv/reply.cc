@@ -24,6 +24,7 @@ void set_bulk_or_null(Value& reply, const std::string* value) {
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
+  if (text.size() > std::string_view("-9223372036854775808").size()) return std::nullopt;
   std::int64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
