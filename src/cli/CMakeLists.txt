@@ -11,7 +11,7 @@ add_library(steward_verbs OBJECT
   graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
-  site_client.cc status.cc witnesses.cc)
+  maxmemory.cc site_client.cc status.cc stored.cc witnesses.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_cli_server steward_gateway
   steward_service steward_config steward_accountability steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

@@ -19,6 +19,7 @@ void add_gateway(Verb app, int& exit_code);
 void add_status(Verb app, int& exit_code);
 void add_cut(Verb app, int& exit_code);
 void add_rules(Verb app, int& exit_code);
+void add_maxmemory(Verb app, int& exit_code);
 void add_backup(Verb app, int& exit_code);
 void add_sim(Verb app, int& exit_code);
 void add_graph(Verb app, int& exit_code);

@@ -35,6 +35,7 @@ int main(int argc, char** argv) {
     steward::cli::add_status(program, exit_code);
     steward::cli::add_cut(program, exit_code);
     steward::cli::add_rules(program, exit_code);
+    steward::cli::add_maxmemory(program, exit_code);
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_sim(program, exit_code);
     steward::cli::add_graph(program, exit_code);

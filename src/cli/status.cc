@@ -8,6 +8,7 @@
 #include "cli/exit_code.h"
 #include "cli/health.h"
 #include "cli/operator_client.h"
+#include "cli/stored.h"
 #include "common/bytes.h"
 #include "net/link_word.h"
 #include "wire/offence.h"
@@ -59,6 +60,8 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"state_digest", to_hex(status.state_digest())},
                         {"updates_executed", status.updates_executed()},
                         {"keys", status.keys()},
+                        {"stored_bytes", status.stored_bytes()},
+                        {"maxmemory", status.max_stored_bytes()},
                         {"sessions", status.sessions()},
                         {"queued_events", status.queued_events()},
                         {"rules", status.rules()},
@@ -127,12 +130,21 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   return out;
 }
 
+// Figures that those who may lie cannot have made up.
+MemoryFigures believed_memory(const ClusterConfig& config, const Statuses& statuses) {
+  return {reached(config, statuses, &wire::StatusReply::stored_bytes),
+          reached(config, statuses, &wire::StatusReply::max_stored_bytes)};
+}
+
 void print_json(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
                 const Health& health) {
   nlohmann::json out = {{"cluster", config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
                         {"problems", health.problems}};
+  const MemoryFigures memory = believed_memory(config, statuses);
+  out["memory"] = {
+      {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
   out["servers"] = nlohmann::json::array();
   for (const ServerId id : all_servers(config)) {
     const auto status = statuses.find(id);
@@ -226,6 +238,9 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   fmt::print("\n{}", leader_site_line(config, statuses));
   print_graph(statuses);
   for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
+  const MemoryFigures memory = believed_memory(config, statuses);
+  // Older servers say neither.
+  if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
   for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);

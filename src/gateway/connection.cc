@@ -274,12 +274,16 @@ void Connection::run(kv::Command command) {
   if (local.handler == nullptr) return run_info(command);
   kv::Value value;
   local.handler(shared_, session_, command, value);
-  reply(value);
+  if (local.spec.name != "config|get" || maxmemory_in(value) == nullptr) return reply(value);
+  Slot slot;
+  slot.kind = Slot::Kind::kConfig;
+  slot.text = value.SerializeAsString();
+  ask_memory(std::move(slot));
 }
 
 void Connection::run_info(const kv::Command& command) {
   InfoText info = describe_gateway(shared_, command);
-  if (!info.wants_keyspace) {
+  if (!info.wants_keyspace && !info.wants_memory) {
     kv::Value value;
     value.mutable_verbatim()->set_text(std::move(info.text));
     return reply(value);
@@ -287,9 +291,18 @@ void Connection::run_info(const kv::Command& command) {
   Slot slot;
   slot.kind = Slot::Kind::kInfo;
   slot.text = std::move(info.text);
-  kv::Command count;
-  count.add_args("dbsize");
-  ask_service(std::move(count), std::move(slot));
+  slot.memory = info.wants_memory;
+  slot.keyspace = info.wants_keyspace;
+  ask_memory(std::move(slot));
+}
+
+// A slot needs a command; DBSIZE would make the connection rest on all who ever made a key.
+void Connection::ask_memory(Slot slot) {
+  request_.set_wants_memory(true);
+  kv::Command command;
+  command.add_args(slot.keyspace ? "dbsize" : "exists");
+  if (!slot.keyspace) command.add_args("");
+  ask_service(std::move(command), std::move(slot));
 }
 
 void Connection::ask_service(kv::Command command, Slot slot) {
@@ -348,6 +361,10 @@ void Connection::fill(const Bytes& result) {
       response.values_size() > asked) {
     return fill_all("ERR the service's answer makes no sense");
   }
+  if (response.discarded()) {
+    return fill_all("EXECABORT Transaction discarded because of: " + response.values(0).error());
+  }
+  memory_ = response.has_memory() ? std::optional(response.memory()) : std::nullopt;
   int used = 0;
   std::size_t done = 0;
   for (; done < slots_.size(); ++done) {
@@ -369,10 +386,19 @@ void Connection::fill(const Slot& slot, const kv::Value& value) {
       return;
     case Slot::Kind::kService:
       return write_value(value, slot.protocol, output_);
+    case Slot::Kind::kConfig: {
+      if (value.has_error()) return write_value(value, slot.protocol, output_);
+      kv::Value settings;
+      settings.ParseFromString(slot.text);
+      // Servers and rules that do not tell it have no limit.
+      maxmemory_in(settings)->set_bulk(std::to_string(memory_ ? memory_->limit() : 0));
+      return write_value(settings, slot.protocol, output_);
+    }
     case Slot::Kind::kInfo: {
       kv::Value info;
       std::string text = slot.text;
-      if (value.has_integer()) text += describe_keyspace(text, value.integer());
+      if (value.has_integer() && slot.memory && memory_) text += describe_memory(text, *memory_);
+      if (value.has_integer() && slot.keyspace) text += describe_keyspace(text, value.integer());
       info.mutable_verbatim()->set_text(std::move(text));
       return write_value(info, slot.protocol, output_);
     }

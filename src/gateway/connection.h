@@ -50,11 +50,13 @@ class Connection {
  private:
   // One reply to come, or text of finished ones.
   struct Slot {
-    enum class Kind { kReady, kService, kInfo };
+    enum class Kind { kReady, kService, kInfo, kConfig };
     Kind kind = Kind::kReady;
     bool ordered = false;  // kService: needs an update
     Protocol protocol = Protocol::kResp2;
-    Bytes text;  // kReady: as written; kInfo: what precedes the keyspace
+    Bytes text;  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
+    bool memory = false;  // kInfo: which sections follow
+    bool keyspace = false;
   };
 
   void parse(BytesView& bytes);
@@ -70,6 +72,7 @@ class Connection {
   void queue(ParsedCommand parsed);
   void run(kv::Command command);
   void run_info(const kv::Command& command);
+  void ask_memory(Slot slot);
   void ask_service(kv::Command command, Slot slot);
   void end_transaction();
 
@@ -93,6 +96,7 @@ class Connection {
 
   // The round being put together or under way.
   kv::Request request_;
+  std::optional<kv::Memory> memory_;  // as its response says
   std::vector<Slot> slots_;
   std::size_t round_cost_ = 0;
   std::size_t ready_bytes_ = 0;

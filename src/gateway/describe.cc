@@ -232,7 +232,13 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
       for (const auto& [name, value] : shared.backend_facts()) info.line(name, value);
     }
   }
-  return {info.take(), info.wants("keyspace")};
+  return {info.take(), info.wants("keyspace"), info.wants("memory")};
+}
+
+std::string describe_memory(const std::string& before, const kv::Memory& memory) {
+  return std::string(before.empty() ? "" : "\r\n") +
+         "# Memory\r\nused_memory:" + std::to_string(memory.used()) +
+         "\r\nmaxmemory:" + std::to_string(memory.limit()) + "\r\nmaxmemory_policy:noeviction\r\n";
 }
 
 std::string describe_keyspace(const std::string& before, std::int64_t keys) {

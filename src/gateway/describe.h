@@ -22,14 +22,16 @@ void run_command_list(Shared& shared, Session& session, const kv::Command& comma
 // One line of CLIENT LIST, without its end.
 std::string describe_session(const Session& session);
 
-// What INFO shows, without the keyspace, which only the service knows.
+// What INFO shows, without memory and keyspace, which only the service knows.
 struct InfoText {
   std::string text;
   bool wants_keyspace = false;
+  bool wants_memory = false;
 };
 InfoText describe_gateway(const Shared& shared, const kv::Command& command);
 
-// The section of the keyspace, as it follows `before`.
+// These sections, as they follow `before`.
+std::string describe_memory(const std::string& before, const kv::Memory& memory);
 std::string describe_keyspace(const std::string& before, std::int64_t keys);
 
 }  // namespace steward::gateway

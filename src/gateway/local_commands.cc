@@ -217,10 +217,11 @@ struct Parameter {
 };
 constexpr std::string_view kReadParameter = "steward-read";
 constexpr std::string_view kClientsParameter = "maxclients";
+constexpr std::string_view kMemoryParameter = "maxmemory";
 // What tools ask for before they start; true of this service, and not to be changed.
 constexpr Parameter kFixedParameters[] = {{"appendonly", "no"},
                                           {"databases", "1"},
-                                          {"maxmemory", "0"},
+                                          {"maxmemory-policy", "noeviction"},
                                           {"proto-max-bulk-len", "524288"},
                                           {"save", ""}};
 
@@ -237,6 +238,7 @@ void run_config_get(Shared& shared, Session& /*session*/, const kv::Command& com
     }
   };
   for (const auto& [name, value] : kFixedParameters) add_if_wanted(name, value);
+  add_if_wanted(kMemoryParameter, "");  // see maxmemory_in()
   add_if_wanted(kClientsParameter, std::to_string(shared.max_connections));
   add_if_wanted(kReadParameter, shared.linearizable_reads ? "linearizable" : "local");
 }
@@ -258,6 +260,9 @@ void run_config_set(Shared& shared, Session& /*session*/, const kv::Command& com
                        std::any_of(std::begin(kFixedParameters), std::end(kFixedParameters),
                                    [&](const Parameter& p) { return p.name == name; });
     if (fixed) return config_error(reply, command.args(i), "can't set immutable config");
+    if (name == kMemoryParameter) {
+      return config_error(reply, command.args(i), "operators set it with `steward maxmemory`");
+    }
     if (name == "requirepass") {
       return config_error(reply, command.args(i),
                           "passwords stand in the file that the gateway was started with");
@@ -399,6 +404,14 @@ std::optional<std::string> check_command(const kv::Command& command) {
   }
   if (!row->spec.accepts(command.args_size())) return "ERR " + kv::arity_error(row->spec);
   return std::nullopt;
+}
+
+kv::Value* maxmemory_in(kv::Value& settings) {
+  for (int i = 0; i + 1 < settings.map().values_size(); i += 2) {
+    if (settings.map().values(i).bulk() != kMemoryParameter) continue;
+    return settings.mutable_map()->mutable_values(i + 1);
+  }
+  return nullptr;
 }
 
 std::vector<const kv::CommandSpec*> all_commands() {

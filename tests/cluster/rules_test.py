@@ -28,6 +28,8 @@ class Rules(LoadedCase):
         cluster = self.cluster
         self.write_at([0])
         self.assertIn("4 of 4 servers follow rules 0", cluster.rules())
+        with self.assertRaisesRegex(ClusterError, "steward rules --raise"):
+            cluster.maxmemory("1GiB")
         cluster.stop_server(0, 3)
         with self.assertRaisesRegex(ClusterError, "server 0.3"):
             cluster.rules("--raise")
@@ -39,6 +41,7 @@ class Rules(LoadedCase):
         self.assertIn(f"the cluster follows rules {NEWEST}", cluster.rules("--raise"))
         wait_for("all servers follow them", lambda: self.followed() == {NEWEST})
         self.assertEqual({self.format_of(server) for server in range(4)}, {OLDEST_FORMAT + NEWEST})
+        self.assertIn("maxmemory is 1073741824", cluster.maxmemory("1GiB"))
         self.progress(5)
 
         for server in range(4):

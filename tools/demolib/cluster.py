@@ -214,6 +214,11 @@ class Cluster:
         """What `steward rules` says."""
         return self._run("rules", *self._operator(), *more, timeout_s=120).stdout
 
+    def maxmemory(self, *size, client=OPERATOR):
+        """What `steward maxmemory` says."""
+        return self._run("maxmemory", "--keys", str(self.folder(f"client-{client}")),
+                         "--client", client, *size, timeout_s=120).stdout
+
     def backup(self, site=0):
         """What `steward backup` writes."""
         return subprocess.run([self.steward, "backup", "--cluster", str(self.file),

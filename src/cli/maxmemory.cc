@@ -1,0 +1,78 @@
+// `steward maxmemory`: how much clients may store.
+#include <fmt/core.h>
+
+#include <memory>
+
+#include "cli/commands.h"
+#include "cli/exit_code.h"
+#include "cli/site_client.h"
+#include "cli/stored.h"
+#include "config/units.h"
+#include "service/audit/provenance.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::cli {
+namespace {
+
+struct MaxmemoryFlags {
+  SiteClientOptions client;
+  std::string size;
+};
+
+// A question is ordered too, so that it shows what was set at another site a moment ago.
+Result<MemoryFigures> submit_maxmemory(SiteClient& client, const kv::Request& request,
+                                       bool accountability) {
+  audit::Provenance provenance;
+  Bytes payload = request.SerializeAsString();
+  if (accountability) payload = provenance.request(std::move(payload), true);
+  Result<Bytes> result = client.submit(std::move(payload));
+  if (result.ok() && accountability) result = provenance.result(*result);
+  if (!result) return result.error();
+  kv::Response response;
+  if (!response.ParseFromString(*result)) return bad_input("the servers' answer makes no sense");
+  for (const kv::Value& value : response.values()) {
+    if (value.has_error()) return bad_input("the servers answer: " + value.error());
+  }
+  if (!response.has_memory()) {
+    return bad_input("the cluster's rules know no maxmemory: see `steward rules --raise`");
+  }
+  return MemoryFigures{response.memory().used(), response.memory().limit()};
+}
+
+int run(const MaxmemoryFlags& flags) {
+  kv::Request request;
+  request.set_wants_memory(true);
+  if (!flags.size.empty()) {
+    auto bytes = whole_number(flags.size);
+    if (!bytes) bytes = config::parse_size(flags.size);
+    if (!bytes) {
+      return report(bad_input(fmt::format(
+          "'{}' is no size: say 512MiB, 2GiB, a number of bytes, or 0 for no limit", flags.size)));
+    }
+    request.set_new_maxmemory(*bytes);
+  }
+  const auto cluster = load_cluster_config(flags.client.connection.cluster);
+  if (!cluster) return report(cluster.error());
+  const auto client = SiteClient::open(*cluster, flags.client);
+  if (!client) return report(client.error());
+  const auto memory = submit_maxmemory(**client, request, cluster->accountability.enabled);
+  if (!memory) return report(memory.error());
+  fmt::print("{}", describe_stored(*memory));
+  return kExitOk;
+}
+
+}  // namespace
+
+void add_maxmemory(Verb app, int& exit_code) {
+  auto flags = std::make_shared<MaxmemoryFlags>();
+  const Verb verb = app.add_subcommand(
+      "maxmemory",
+      "Say how many bytes of keys and values clients have stored and may store, or set that limit\n"
+      "for the whole cluster, which only operators do. Writes that would exceed it get Redis' OOM\n"
+      "error; nothing is evicted. A server needs several times as much (docs/operations.md).");
+  add_site_client_options(verb, flags->client);
+  verb.add_option("size", flags->size, "The new limit, such as 512MiB; 0 for none").not_empty();
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
+}
+
+}  // namespace steward::cli
