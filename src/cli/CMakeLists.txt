@@ -11,7 +11,7 @@ add_library(steward_verbs OBJECT
   graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
-  maxmemory.cc site_client.cc status.cc stored.cc witnesses.cc)
+  maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_cli_server steward_gateway
   steward_service steward_config steward_accountability steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
@@ -31,5 +31,6 @@ target_link_libraries(steward_without_sim PRIVATE steward_verbs)
 steward_test(cli SOURCES archived_graph.cc archived_graph_test.cc cluster_keys_test.cc curve.cc curve_test.cc
   exported_updates.cc graph_names.cc graph_names_test.cc health.cc
   health_test.cc key_shares.cc key_shares_test.cc options_test.cc reach.cc reach_test.cc witnesses.cc
+  presentable.cc presentable_test.cc
   DEPS steward_cli_server steward_wire steward_config steward_accountability steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)

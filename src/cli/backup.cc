@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/output.h"
+#include "cli/presentable.h"
 #include "cli/site_client.h"
 #include "gateway/resp.h"
 #include "service/audit/provenance.h"
@@ -63,14 +64,14 @@ class Backup {
     if (accountability_) payload = provenance.request(std::move(payload), ordered);
     Result<Bytes> result = ordered ? client_.submit(payload) : client_.query(payload);
     if (result.ok() && accountability_) result = provenance.result(*result);
-    if (!result) return result.error();
+    if (!result) return Error{result.error().code, presentable(result.error().message)};
     kv::Response response;
     if (!response.ParseFromString(*result) || response.values_size() == 0 ||
         response.values_size() > request.commands_size()) {
       return nonsense();
     }
     for (const kv::Value& value : response.values()) {
-      if (value.has_error()) return bad_input("the servers answer: " + value.error());
+      if (value.has_error()) return bad_input("the servers answer: " + presentable(value.error()));
     }
     return response;
   }

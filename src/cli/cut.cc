@@ -41,6 +41,7 @@ int run(const CutFlags& flags) {
                                  [](const auto& message) { return message.has_cut_reply(); });
   if (!heard) return report(heard.error());
   if (heard->answers.empty()) {
+    if (Status may = check_operator(flags.connection, *config); !may) return report(may.error());
     return report({ErrorCode::kUnavailable,
                    "no server of the site answers: " + heard->failures.begin()->second});
   }
@@ -57,7 +58,8 @@ void add_cut(Verb app, int& exit_code) {
       "cut",
       "Cut a site off from all others, or heal it: for demonstrations and tests, on clusters "
       "whose\n"
-      "wide-area links are emulated (topology.shape). Connections stay up; messages are dropped.");
+      "wide-area links are emulated (topology.shape). Connections stay up; messages are dropped.\n"
+      "For operators only.");
   add_operator_options(verb, flags->connection);
   verb.add_option("--site", flags->site, "Number of the site, from 0").required();
   verb.add_flag("--heal", flags->heal, "Connect it again");

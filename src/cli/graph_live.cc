@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -11,6 +12,8 @@
 #include "cli/graph.h"
 #include "cli/live_graph.h"
 #include "cli/output.h"
+#include "cli/presentable.h"
+#include "service/audit/account.h"
 
 namespace steward::cli {
 namespace {
@@ -65,10 +68,35 @@ int run_forgive(const GraphLiveFlags& flags) {
   return kExitOk;
 }
 
+// A mark on a user may find nobody. `told_apart`: the cluster has made sure that it would.
+Status check_user(LiveGraph& live, const audit::GraphMark& mark, bool told_apart) {
+  if (mark.client().size() <= audit::kClientKeyBytes) return {};
+  audit::Question question;
+  for (std::uint64_t from = mark.from();;) {
+    question.set_affected_from(from);
+    const auto answer = live.ask(question);
+    if (!answer) return answer.error();
+    if (std::count(answer->clients().begin(), answer->clients().end(), mark.client()) > 0)
+      return {};
+    if (answer->next() <= from) break;
+    from = answer->next();
+  }
+  const std::string nothing =
+      "the mark stands, and concerns no update of " + live.client_name(mark.client()) + " so far";
+  if (told_apart) {
+    remark("{}\n", nothing);
+    return {};
+  }
+  return Error{ErrorCode::kNotFound, nothing +
+                                         ": if 'steward status' says that names are used up, the "
+                                         "user is not told apart; mark the whole client then"};
+}
+
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return report(live.error());
   audit::Overview now;
+  int exit_code = kExitOk;
   for (const std::string& text : flags.what) {
     auto mark = (*live)->find_mark(text);
     if (!mark) return report(mark.error());
@@ -77,15 +105,20 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     auto answer = (*live)->order(order);
     if (!answer) return report(answer.error());
     now = answer->overview();
+    const Status found = check_user(**live, order.mark(), now.told_apart());
+    if (!found) exit_code = report(found.error());
   }
   print_counts(now);
-  return kExitOk;
+  if (!now.no_clean_state().empty()) {
+    fmt::print("the clean state cannot be regenerated: {}\n", presentable(now.no_clean_state()));
+  }
+  return exit_code;
 }
 
 std::string client_of(const LiveGraph& live, const audit::Answer& answer,
                       const audit::UpdateInfo& update) {
   const auto index = static_cast<int>(update.client());
-  if (update.gate() || index >= answer.clients_size()) return {};
+  if (update.gate() || index < 0 || index >= answer.clients_size()) return {};
   return live.client_name(answer.clients(index));
 }
 

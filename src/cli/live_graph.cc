@@ -8,6 +8,7 @@
 #include "cli/cluster_keys.h"
 #include "cli/commands.h"
 #include "cli/exported_updates.h"
+#include "cli/presentable.h"
 #include "service/audit/account.h"
 #include "service/kv/kv.pb.h"
 
@@ -37,7 +38,7 @@ class LiveGraph::Impl {
     }
     if (response.has_error()) {
       const std::string& text = response.error();  // code, blank, sentence
-      return bad_input(text.substr(std::min(text.size(), text.find(' ') + 1)));
+      return bad_input(presentable(text.substr(std::min(text.size(), text.find(' ') + 1))));
     }
     return response;
   }
@@ -108,7 +109,7 @@ std::string LiveGraph::client_name(const Bytes& client) const {
   const std::vector<std::string>& names = impl_->keys_.directory.client_names;
   const auto found = std::find(keys.begin(), keys.end(), key);
   const auto place = static_cast<std::size_t>(found - keys.begin());
-  return (place < names.size() ? names[place] : to_hex(key)) + user;
+  return (place < names.size() ? names[place] : to_hex(key)) + presentable(user);
 }
 
 Result<Bytes> LiveGraph::find_client(const std::string& name) const {

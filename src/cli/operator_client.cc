@@ -5,6 +5,7 @@
 
 #include "cli/cluster_keys.h"
 #include "cli/commands.h"
+#include "cli/presentable.h"
 #include "net/client_channel.h"
 
 namespace steward::cli {
@@ -25,6 +26,17 @@ std::vector<ServerId> all_servers(const ClusterConfig& config) {
       servers.push_back({site, i});
   }
   return servers;
+}
+
+Status check_operator(const OperatorOptions& options, const ClusterConfig& config) {
+  const auto keys = load_keys_of(config, options.keys);
+  if (!keys) return keys.error();
+  const crypto::KeyDirectory& all = keys->directory;
+  for (std::size_t i = 0; i < all.client_names.size(); ++i) {
+    if (all.client_names[i] != options.client || all.is_operator(all.clients[i])) continue;
+    return bad_input("client '" + options.client + "' is not an operator: see --client");
+  }
+  return {};
 }
 
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
@@ -54,12 +66,13 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
     callbacks.on_frame = [&, id](const Bytes& bytes) {
       wire::ClientMessage message;
       if (!message.ParseFromString(bytes) || !is_answer(message)) return;
+      if (message.has_status_reply()) make_presentable(config, id, *message.mutable_status_reply());
       heard.failures.erase(id);
       heard.answers.emplace(id, std::move(message));
       stop_when_all_are_heard();
     };
     callbacks.on_down = [&, id](const std::string& reason) {
-      if (!heard.answers.contains(id)) heard.failures.emplace(id, reason);
+      if (!heard.answers.contains(id)) heard.failures.emplace(id, presentable(reason));
       stop_when_all_are_heard();
     };
     auto channel = net::ClientChannel::open(context, channel_options, std::move(callbacks));

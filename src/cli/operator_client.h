@@ -32,9 +32,13 @@ struct Heard {
 
 // Sends `request` to each server of `servers` and takes the first answer of each that `is_answer`
 // accepts. A server that cannot be reached is not tried again; the others have the time-out.
+// Statuses come presentable (presentable.h).
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
                           const std::vector<ServerId>& servers, const wire::ClientMessage& request,
                           const std::function<bool(const wire::ClientMessage&)>& is_answer);
+
+// Servers do not answer the orders of a client that is no operator: this says why.
+Status check_operator(const OperatorOptions& options, const ClusterConfig& config);
 
 // --cluster, --keys, what opens them, and --client of a verb that asks servers.
 void add_operator_options(Verb verb, OperatorOptions& options);

@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/output.h"
+#include "cli/presentable.h"
 #include "cli/site_client.h"
 
 namespace steward::cli {
@@ -85,13 +86,14 @@ int run(const RulesFlags& flags) {
   const auto config = load_cluster_config(connection.cluster);
   if (!config) return report(config.error());
   if (!flags.raise) return show(connection, *config);
+  if (Status may = check_operator(connection, *config); !may) return report(may.error());
   auto client = SiteClient::open(*config, flags.client);
   if (!client) return report(client.error());
   if (const Status ready = make_all_ready(connection, *config); !ready)
     return report(ready.error());
   const auto rules = (*client)->raise_rules(kNewestRules);
   if (!rules) return report(rules.error());
-  fmt::print("the cluster follows rules {}\n", *rules);
+  fmt::print("the cluster follows rules {}\n", presentable(*rules));
   return kExitOk;
 }
 

@@ -10,7 +10,6 @@
 #include "cli/operator_client.h"
 #include "cli/stored.h"
 #include "common/bytes.h"
-#include "net/link_word.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 
@@ -113,6 +112,9 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                     {"suspect", graph.suspect()},
                     {"corrupt", graph.corrupt()},
                     {"marks", graph.marks()},
+                    {"clients_out_of_names", graph.clients_out_of_names()},
+                    {"clients_out_of_history", graph.clients_out_of_history()},
+                    {"updates_before_history", graph.updates_before_history()},
                     {"digest", to_hex(graph.digest())}};
   }
   out["evidence"] = nlohmann::json::array();
@@ -197,11 +199,19 @@ void print_transfer(ServerId id, const wire::TransferStatus& transfer) {
              static_cast<double>(transfer.fetched_bytes()) / 1e6);
 }
 
-// The graph as the server that is furthest sees it, and how many others at the same sequence agree.
-void print_graph(const Statuses& statuses) {
+// The graph as most servers see it, or else the furthest that a correct one has kept up with; and
+// how many at the same sequence agree.
+void print_graph(const ClusterConfig& config, const Statuses& statuses) {
+  const Sequence sure = reached(config, statuses, [](const auto& one) { return one.sequence(); });
+  std::map<std::pair<Sequence, Bytes>, int> alike;
+  std::pair<int, Sequence> best;
   const wire::StatusReply* furthest = nullptr;
   for (const auto& [id, status] : statuses) {
-    if (furthest == nullptr || status.sequence() > furthest->sequence()) furthest = &status;
+    const Sequence at = status.sequence();
+    const std::pair rank(++alike[{at, status.graph().SerializeAsString()}], at);
+    if (at > sure || rank <= best) continue;
+    best = rank;
+    furthest = &status;
   }
   if (furthest == nullptr || !furthest->has_graph()) return;
   const wire::GraphStatus& graph = furthest->graph();
@@ -217,6 +227,19 @@ void print_graph(const Statuses& statuses) {
       "agree.\n",
       to_hex(graph.digest()).substr(0, 8), graph.updates(), graph.corrupt(), graph.suspect(),
       graph.marks(), count(true), count(false), furthest->sequence());
+  if (graph.updates_before_history() > 0) {
+    fmt::print("its history is full: the first {} updates cannot be left out any more.\n",
+               graph.updates_before_history());
+  }
+  if (graph.clients_out_of_history() > 0) {
+    fmt::print(
+        "a client has used up its share of the history: its older updates can be left out only "
+        "together.\n");
+  }
+  if (graph.clients_out_of_names() > 0) {
+    fmt::print("names are used up for {} of the clients: further users are not told apart.\n",
+               graph.clients_out_of_names());
+  }
 }
 
 void print_table(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
@@ -236,7 +259,7 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
     }
   }
   fmt::print("\n{}", leader_site_line(config, statuses));
-  print_graph(statuses);
+  print_graph(config, statuses);
   for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
@@ -244,23 +267,6 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);
-}
-
-// A server that lies says who it is otherwise than the connection does, and has a terminal do
-// things.
-wire::StatusReply make_presentable(ServerId id, wire::StatusReply status) {
-  constexpr std::size_t kMostBytes = 512;
-  const auto clean = [](std::string* text) { *text = net::printable(*text, kMostBytes); };
-  status.set_site(id.site);
-  status.set_server(id.server);
-  clean(status.mutable_silent());
-  clean(status.mutable_site_key_scheme());
-  clean(status.mutable_refresh_phase());
-  for (wire::Counter& counter : *status.mutable_counters()) clean(counter.mutable_name());
-  for (wire::PeerStatus& peer : *status.mutable_peers()) {
-    for (std::string& name : *peer.mutable_differs()) clean(&name);
-  }
-  return status;
 }
 
 void print_counters(const Statuses& statuses) {
@@ -282,7 +288,7 @@ int run(const StatusFlags& flags) {
   if (!heard) return report(heard.error());
   Statuses statuses;
   for (auto& [id, message] : heard->answers) {
-    statuses[id] = make_presentable(id, std::move(*message.mutable_status_reply()));
+    statuses[id] = std::move(*message.mutable_status_reply());
   }
   const Health health = judge(*config, statuses);
   if (flags.json) {

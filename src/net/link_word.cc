@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "common/text.h"
+
 namespace steward::net {
 namespace {
 
@@ -58,10 +60,7 @@ std::string printable(const std::string& text, std::size_t most) {
   };
   std::size_t end = std::min(text.size(), most);
   while (end > 0 && inside_character(end)) --end;
-  std::string out = text.substr(0, end);
-  std::replace_if(
-      out.begin(), out.end(),
-      [](char one) { return static_cast<unsigned char>(one) < 0x20 || one == 0x7f; }, '?');
+  const std::string out = only_characters(text.substr(0, end));
   return end < text.size() ? out + "..." : out;
 }
 

@@ -1,6 +1,6 @@
 steward_library(replica
   SOURCES awaited.cc client_answers.cc client_table.cc common_server.cc evidence_keeper.cc
-    execution.cc lives.cc
+    execution.cc lives.cc order_trace.cc
     page_set.cc page_staging.cc promises.cc proposal_watch.cc readmission.cc server.cc server_clients.cc
     server_keys.cc server_lives.cc server_ordering.cc server_start.cc server_state.cc server_transfer.cc
     server_views.cc server_wide.cc snapshots.cc state_donor.cc state_fetch.cc steward_lives.cc
@@ -14,7 +14,7 @@ steward_test(replica
     readmission_swarm_test.cc readmission_test.cc server_test.cc
     state_donor_test.cc state_fetch_test.cc store_layout_test.cc verifier_limits_test.cc
     verifier_rules_test.cc verifier_test.cc verifier_views_test.cc verifier_wide_test.cc
-    wide_certificates_test.cc wishes_test.cc
+    wide_certificates_test.cc wishes_test.cc order_trace_test.cc
   DEPS steward_replica HEADERS wire JOINED)
 # The edge may lock, and tools/check looks at it by itself.
 set_source_files_properties(verifier.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -40,6 +40,7 @@ Status CommonServer::open(const storage::Store& store) {
 }
 
 Output CommonServer::start() {
+  (void)execution_.take_orders();  // those of its own snapshot were told in an earlier run
   replaying_ = true;
   replay();
   replaying_ = false;
@@ -51,12 +52,15 @@ Output CommonServer::start() {
   apply(std::move(asking));
   evidence_.start();
   settle();
+  for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
+  for (std::string& line : out_.orders) line += " (replayed at the start)";
   return take_output();
 }
 
 Output CommonServer::step(Input input) {
   std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(input));
   settle();
+  for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
   return take_output();
 }
 

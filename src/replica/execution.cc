@@ -54,9 +54,14 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
   if (!is_operator || update.raise_rules() == 0) {
-    return service_->apply_from({update.client(), signed_part, is_operator}, update.payload());
+    const Author author{update.client(), signed_part, is_operator};
+    Bytes result = service_->apply_from(author, update.payload());
+    const auto words = service_->take_order();
+    if (words && is_operator) orders_.add(executed_, update.client(), *words, rules_);
+    return result;
   }
   if (update.raise_rules() > rules_) set_rules(update.raise_rules());
+  orders_.add(executed_, update.client(), "rules " + std::to_string(rules_), rules_);
   return std::to_string(rules_);
 }
 
@@ -138,6 +143,7 @@ void Execution::flush() {
   pages_.apply({{kExecutionPage, page.SerializeAsString()}}, 0);
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
+  pages_.apply(orders_.collect(), kOrdersPage);
 }
 
 bool Execution::load(const Pages* before) {
@@ -152,7 +158,8 @@ bool Execution::load(const Pages* before) {
     set_rules(page.rules());
     before = nullptr;  // that is not what the service holds any more
   }
-  if (!table_.load(pages_.range(kTablePages, kServicePages), executed_)) return false;
+  if (!table_.load(pages_.range(kTablePages, kOrdersPage), executed_)) return false;
+  if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
   const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
     return true;

@@ -10,6 +10,7 @@
 
 #include "crypto/key_directory.h"
 #include "replica/client_table.h"
+#include "replica/order_trace.h"
 #include "replica/page_set.h"
 #include "site/application.h"
 #include "steward/state_machine.h"
@@ -74,6 +75,7 @@ class Execution : public site::Application {
   };
   std::vector<Done> take_executed() { return std::exchange(done_, {}); }
   std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
+  std::vector<std::string> take_orders() { return orders_.take_lines(); }
 
  private:
   void execute_update(Sequence sequence, BytesView signed_update);
@@ -84,6 +86,7 @@ class Execution : public site::Application {
   std::unique_ptr<StateMachine> service_;
   PageSet& pages_;
   ClientTable table_;
+  OrderTrace orders_;
   Sequence executed_ = 0;
   std::uint64_t updates_ = 0;
   std::uint32_t rules_ = 0;
@@ -97,6 +100,7 @@ class Execution : public site::Application {
 // Page keys of a server's whole state. Below kExecutionPage: the logical machine's own.
 inline constexpr PageKey kExecutionPage = 0x3fffffff;
 inline constexpr PageKey kTablePages = 0x40000000;
+inline constexpr PageKey kOrdersPage = 0x7fffffff;
 inline constexpr PageKey kServicePages = 0x80000000;
 
 }  // namespace steward::replica

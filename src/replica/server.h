@@ -103,6 +103,7 @@ struct Output {
   std::vector<Mark> marks;
   std::vector<Executed> executed;
   std::vector<Ordered> ordered;
+  std::vector<std::string> orders;  // of operators, as lines for the log (order_trace.h)
 };
 
 class Server {

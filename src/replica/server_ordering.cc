@@ -115,6 +115,11 @@ void ComposedServer::execute(const agreement::Commit& commit) {
   if (auto taken = execution_.take_checkpoint(); taken && config_.sites.size() > 1) {
     snapshots_.keep_wide(taken->first, std::move(taken->second));
   }
+  for (const auto& [client, epoch] : outputs.renewals) {
+    out_.orders.push_back("order of " + to_hex(client) + " at event " +
+                          std::to_string(commit.sequence) +
+                          " of this site: renew the key shares of epoch " + std::to_string(epoch));
+  }
   if (outputs.installed) store_installed(commit.sequence);
   apply(outputs);
   for (Execution::Done& done : execution_.take_executed()) {

@@ -1,5 +1,6 @@
 #include "runtime/server_host.h"
 
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -8,6 +9,7 @@
 #include "common/log.h"
 #include "common/rules.h"
 #include "crypto/secret.h"
+#include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
 
 namespace steward::runtime {
@@ -155,9 +157,16 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
   wire::ClientMessage ours;
   const bool parsed = ours.ParseFromString(frame);
   if (parsed && options_.config.topology.shape && ours.has_cut_request()) {
+    if (!options_.directory->is_operator(key)) {
+      return reject("client frame", "a cut by somebody who is no operator");
+    }
     const auto& sites = ours.cut_request().sites();
     const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
     if (!status) return reject("client frame", "a cut of a site that is not in the cluster file");
+    log::warning("order of {}: {} the links to sites {}",
+                 replica::with_names(to_hex(key), *options_.directory),
+                 ours.cut_request().cut() ? "cut" : "heal",
+                 fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
     replica::ToClient done{connection, {}, {}};
     done.message.mutable_cut_reply()->set_id(ours.cut_request().id());
     return answer(std::move(done));
@@ -230,6 +239,9 @@ replica::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
 }
 
 void ServerHost::perform(replica::Output output) {
+  for (const std::string& line : output.orders) {
+    log::warning("{}", replica::with_names(line, *options_.directory));
+  }
   if (output.new_share) {
     // Without the file the server goes on: the new share follows from the log again.
     const Status status = options_.replace_share(*output.new_share);

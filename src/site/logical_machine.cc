@@ -264,7 +264,9 @@ void LogicalMachine::on_refresh_order(const Bytes& encoded, LmOutputs& out) {
   if (!order.ParseFromString(encoded) || order.site() != self_) {
     return reject("refresh order: malformed");
   }
-  follow_refresh(refresh_.on_order(order.share_epoch()), out);
+  const char* const rejected = refresh_.on_order(order.share_epoch());
+  if (rejected == nullptr) out.renewals.emplace_back(order.client(), order.share_epoch());
+  follow_refresh(rejected, out);
 }
 
 // The phase timer runs while a renewal is under way, the interval timer (if one is asked for)

@@ -67,6 +67,7 @@ struct LmOutputs {
   std::vector<Bytes> refreshes;                         // events of a renewal, as they were ordered
   std::set<SiteId> not_taken;  // their messages came while the site did not listen
   std::set<std::pair<ServerIndex, std::uint64_t>> started;  // servers, with their nonces
+  std::vector<std::pair<Bytes, std::uint64_t>> renewals;    // orders taken: whose, of which epoch
   bool installed = false;                                   // a state of other sites
 };
 

@@ -3,10 +3,11 @@ which it came, and the clean state is read through a gateway, adopted, and kept 
 
 import json
 import os
+import re
 import subprocess
 import unittest
 
-from cluster_case import PATIENCE_S, ClusterCase, Redis, ReplyError, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, ClusterError, Redis, ReplyError, wait_for
 
 
 class Accountability(ClusterCase):
@@ -68,6 +69,51 @@ class Accountability(ClusterCase):
         folder = str(self.cluster.directory / "graph")
         self.graph("export", "--format", "folder", "--out", folder)
         self.assertIn("SET plan", self.offline("blast", folder, "SET sighting"))
+
+
+class Shares(ClusterCase):
+    """An intruder uses up its names and its history, while a server is away."""
+
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true", 'accountability_memory = "16MiB"')
+    ordering = ("checkpoint_interval = 16",)
+    clients = ("intruder",)
+
+    def test_it_is_left_out_and_all_logs_tell_by_whom(self):
+        cluster = self.cluster
+        port = cluster.start_gateway(0, "intruder")
+        wait_for("the intruder's gateway listens", lambda: self.listens(port))
+        cluster.kill_server(0, 3)
+        with self.redis() as good, Redis("127.0.0.1", port, timeout_s=PATIENCE_S) as bad:
+            good.command("SET", "plan", "stay")
+            bad.command("SET", "plan", "go")
+            for i in range(1005):
+                bad.command("CLIENT", "SETNAME", f"user{i}")
+                bad.command("SET", "large", "x" * 8000)
+                if i % 100 == 0:
+                    good.command("INCR", "count")
+            said = cluster.run_as("operator", "status")
+            self.assertIn("names are used up for 1 of the clients", said)
+            self.assertIn("a client has used up its share", said)
+            with self.assertRaisesRegex(ClusterError, "not told apart"):
+                cluster.graph("mark", "client:intruder/user1004")
+            self.assertIn("cannot be regenerated", cluster.graph("mark", "plan"))
+            cluster.graph("unmark", "plan")
+            cluster.graph("mark", "client:intruder")
+            digest = json.loads(cluster.graph("regenerate", "--json"))["digest"]
+            cluster.graph("adopt", digest)
+            self.assertEqual(good.command("MGET", "plan", "large", "count"), [b"stay", None, b"11"])
+            for _ in range(40):  # the orders come to lie before a checkpoint
+                good.command("INCR", "count")
+        cluster.start_server(0, 3)
+        self.wait_equal()
+        logs = [re.findall(r"order of operator at sequence (\d+): (.*)", cluster.log(0, server))
+                for server in range(4)]
+        self.assertEqual(logs, [logs[0]] * 4)
+        self.assertEqual([words for _, words in logs[0]],
+                         ["mark client:intruder/user1004@0 (refused)", "mark 1", "unmark 1",
+                          "mark client:intruder@0", "regenerate", f"adopt {digest[:16]}"])
 
 
 if __name__ == "__main__":

@@ -48,6 +48,8 @@ class Refresh(LoadedCase):
             file = self.share_file(0, server)
             self.assertEqual(file["epoch"], before + 3)
             self.assertNotEqual(file["share"], old[server])
+            self.assertRegex(self.cluster.log(0, server),
+                             rf"order of operator at event \d+ .*: renew .* of epoch {before}\n")
         self.finish()
 
     def test_a_server_that_was_down_follows(self):

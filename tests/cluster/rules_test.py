@@ -30,6 +30,8 @@ class Rules(LoadedCase):
         self.assertIn("4 of 4 servers follow rules 0", cluster.rules())
         with self.assertRaisesRegex(ClusterError, "steward rules --raise"):
             cluster.maxmemory("1GiB")
+        with self.assertRaisesRegex(ClusterError, "concerns no update"):
+            cluster.graph("mark", "client:gateway-amsterdam/nobody")
         cluster.stop_server(0, 3)
         with self.assertRaisesRegex(ClusterError, "server 0.3"):
             cluster.rules("--raise")
@@ -42,6 +44,7 @@ class Rules(LoadedCase):
         wait_for("all servers follow them", lambda: self.followed() == {NEWEST})
         self.assertEqual({self.format_of(server) for server in range(4)}, {OLDEST_FORMAT + NEWEST})
         self.assertIn("maxmemory is 1073741824", cluster.maxmemory("1GiB"))
+        self.assertRegex(cluster.log(0, 3), rf"order of operator at sequence \d+: rules {NEWEST}")
         self.progress(5)
 
         for server in range(4):

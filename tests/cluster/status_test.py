@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from cluster_case import ClusterCase, wait_for
+from cluster_case import ClusterCase, ClusterError, wait_for
 from demolib.cluster import die_with_parent, free_ports
 
 
@@ -32,7 +32,11 @@ class Sites(StatusCase):
 
     def test_a_site_is_cut_off_then_all_are_then_all_is_well(self):
         self.wait_status(self.HEALTHY)
+        with self.assertRaisesRegex(ClusterError, "not an operator"):
+            self.cluster.run_as("gateway-amsterdam", "cut", "--site", "2")
+        self.assertIn("a cut by somebody who is no operator", self.cluster.log(2, 0))
         self.cluster.cut(2)
+        self.assertIn("order of operator: cut the links to sites 0, 1", self.cluster.log(2, 0))
         self.wait_status(self.HEALTHY, "site chennai is cut off: it and the other sites have not")
         with self.redis(0) as redis:
             self.assertEqual(redis.command("SET", "the others", "go on"), b"OK")

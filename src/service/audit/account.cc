@@ -65,19 +65,28 @@ Account::Account(std::uint64_t graph_bytes)
 
 Bytes Account::name_of(const Author& author, const Bytes& user) const {
   Bytes name = author.client.empty() ? Bytes(kClientKeyBytes, '\0') : Bytes(author.client);
+  if (user.empty()) return name;
+  // A mark that waits for its user keeps him a name.
+  return tells_apart(name, user) || (rules_ >= 3 && is_marked(name + user)) ? name + user : name;
+}
+
+bool Account::tells_apart(const Bytes& key, const Bytes& user) const {
   const bool fits =
       user.size() <= limits::kMaxUserBytes &&
       std::all_of(user.begin(), user.end(), [](char c) { return c > ' ' && c <= '~'; });
-  if (user.empty() || !fits || name.size() != kClientKeyBytes) return name;
-  const Bytes full = name + user;
-  if (numbers_.contains(full)) return full;
+  if (!fits || key.size() != kClientKeyBytes) return false;
   // A client could make up users without end: those beyond the limit are not told apart.
-  std::size_t users = 0;
-  for (auto it = numbers_.lower_bound(name); it != numbers_.end() && it->first.starts_with(name);
-       ++it) {
-    ++users;
-  }
-  return users < limits::kMaxUsersPerClient ? full : name;
+  const auto names = names_.find(key);
+  if (names == names_.end() || names->second < limits::kMaxUsersPerClient) return true;
+  return numbers_.contains(key + user);
+}
+
+bool Account::holds_update(Node node) const {
+  return node >= graph_.horizon() && node < graph_.end() && !graph_.at(node).is_gate();
+}
+
+BytesView Account::key_of(Node update) const {
+  return BytesView(clients_[graph_.at(update).client]).substr(0, kClientKeyBytes);
 }
 
 // How far back it is from the next node. What is too far is as good as the past, or tainted for
@@ -209,6 +218,7 @@ void Account::begin_entry(std::size_t nodes, PagedLog::Place place) {
 void Account::add_client(const Bytes& name) {
   numbers_.emplace(name, static_cast<Client>(clients_.size()));
   clients_.push_back(name);
+  ++names_[name.substr(0, kClientKeyBytes)];
   if (graph_.clients() < clients_.size()) STEWARD_CHECK(graph_.add_client().ok());
 }
 
@@ -331,7 +341,12 @@ AccountFigures Account::figures() const {
   for (const std::uint64_t figure : {updates_, graph_.horizon(), counts.suspect, counts.corrupt}) {
     append_u64(all, figure);
   }
-  return {updates_, counts.suspect, counts.corrupt, marks_.size(), crypto::sha256(all).str()};
+  AccountFigures out{updates_, counts.suspect, counts.corrupt, marks_.size(),
+                     crypto::sha256(all).str()};
+  for (const auto& [key, names] : names_) {
+    if (names >= limits::kMaxUsersPerClient) ++out.clients_out_of_names;
+  }
+  return out;
 }
 
 }  // namespace steward::audit

@@ -88,6 +88,9 @@ class Account {
   const accountability::Graph& graph() const { return graph_; }
   const accountability::Classification& labels() const { return *labels_; }
   const std::vector<Bytes>& clients() const { return clients_; }
+  bool holds_update(Node node) const;   // and it is no gate
+  BytesView key_of(Node update) const;  // of the client of one that is held
+  std::uint32_t rules() const { return rules_; }
   std::uint64_t updates() const { return updates_; }
   Dependency dependency(Node update) const;
   std::vector<GraphMark> marks() const;
@@ -111,6 +114,7 @@ class Account {
   using Accused = std::set<std::pair<Client, accountability::Timestamp>>;
 
   Bytes name_of(const Author& author, const Bytes& user) const;
+  bool tells_apart(const Bytes& key, const Bytes& user) const;
   void declare(const Request& request, Entry& entry);
   std::uint64_t distance_to(Node node) const;
   Node resolve(const Dependency& dependency) const;
@@ -125,6 +129,7 @@ class Account {
   void find_records(const IsLeftOut& is_left_out);
 
   Status check(const GraphMark& mark) const;
+  bool is_marked(const Bytes& client) const;
   Covers covers_of(const GraphMark& mark) const;
   bool cover(Client newcomer);
   void accuse();
@@ -139,6 +144,7 @@ class Account {
   std::optional<accountability::Classification> labels_;
   std::vector<Bytes> clients_;
   std::map<Bytes, Client> numbers_;
+  std::map<Bytes, std::size_t> names_;  // how many of them each key has
   std::uint64_t updates_ = 0;
   crypto::Digest chain_;  // over all entries and orders
 

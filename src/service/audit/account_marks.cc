@@ -70,6 +70,14 @@ Status Account::check(const GraphMark& mark) const {
       return bad_input("this is no client's key");
     }
     if (mark.from() > graph_.end()) return bad_input("there are only " + last + " updates so far");
+    const Bytes user = mark.client().substr(kClientKeyBytes);
+    if (rules_ >= 3 && !user.empty() &&
+        !tells_apart(mark.client().substr(0, kClientKeyBytes), user)) {
+      return bad_input("this user is not told apart: a client has up to " +
+                       std::to_string(limits::kMaxUsersPerClient) +
+                       " names, of printable characters. Mark the whole client, or one of the "
+                       "user's updates with corrupt:N, which concerns all who are not told apart");
+    }
     return {};
   }
   const std::string update = "update " + std::to_string(mark.update());
@@ -81,6 +89,14 @@ Status Account::check(const GraphMark& mark) const {
     return not_found("there is no " + update);
   }
   return {};
+}
+
+bool Account::is_marked(const Bytes& client) const {
+  GraphMark least;
+  least.set_kind(MARK_CLIENT_FROM);
+  least.set_client(client);
+  const auto found = marks_.lower_bound(least);
+  return found != marks_.end() && found->first.client() == client;
 }
 
 Account::Covers Account::covers_of(const GraphMark& mark) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "service/audit/order_words.h"
 #include "service/audit/questions.h"
 #include "wire/limits.h"
 
@@ -18,7 +19,10 @@ constexpr PageKey kBaseWriters = 3 * kPart;
 constexpr PageKey kEntries = 4 * kPart;
 constexpr PageKey kPayloads = 8 * kPart;
 constexpr PageKey kInheritance = 12 * kPart;
+constexpr PageKey kReservePayloads = 13 * kPart - Reserve::kMaxPages;
 constexpr PageKey kExceptions = 13 * kPart;
+constexpr PageKey kReserveWriters = kExceptions + kPart / 4;
+constexpr PageKey kReserve = kExceptions + kPart / 2;
 constexpr PageKey kHead = 14 * kPart;
 static_assert(kEntries + PagedLog::kMaxPages <= kPayloads);
 static_assert(kPayloads + PagedLog::kMaxPages <= kInheritance);
@@ -137,7 +141,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
 
 // What the base has passed may go, when it has to.
 void AuditedService::forget() {
-  while (account_->is_full() && account_->next_horizon() <= history_->base()) {
+  while (account_->is_full() && account_->next_horizon() <= history_->oldest()) {
     history_->forget_before(account_->next_horizon(), *account_);
     account_->forget();
   }
@@ -145,15 +149,26 @@ void AuditedService::forget() {
 
 // --- orders
 
+std::optional<Bytes> AuditedService::take_order() {
+  return order_ ? std::exchange(order_, std::nullopt) : live_.service->take_order();
+}
+
 void AuditedService::follow(const Author& author, const Order& order, Response& response) {
   if (!is_operator(author.client)) {
     return set_error(response, "NOPERM", "only operators give orders about the graph");
   }
+  order_ = in_words(order);
   if (Status status = follow(order); !status) {
+    *order_ += " (refused)";
     return set_error(response, "ERR", status.error().message);
   }
   account_->note(order);
   *response.mutable_answer()->mutable_overview() = overview(*account_, history_->base());
+  if (rules_ < 3 || !order.has_mark()) return;
+  const auto first = history_->beginning(VIEW_CLEAN, *account_);
+  Overview& now = *response.mutable_answer()->mutable_overview();
+  now.set_told_apart(order.mark().client().size() > kClientKeyBytes);
+  now.set_no_clean_state(first ? "" : first.error().message);
 }
 
 // What was regenerated under other marks is not what it was asked to be any more.
@@ -193,6 +208,12 @@ Status AuditedService::adopt(const Adoption& adoption) {
 }
 
 // --- reads
+
+std::optional<AccountFigures> AuditedService::account() const {
+  AccountFigures figures = account_->figures();
+  history_->add_figures(figures);
+  return figures;
+}
 
 Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
   Request request;
@@ -270,6 +291,9 @@ PageChanges AuditedService::collect() {
   merge(history_->payloads().collect(), kPayloads, changes);
   merge(account_->inheritance().collect(), kInheritance, changes);
   merge(history_->exceptions().collect(), kExceptions, changes);
+  merge(history_->reserve().payloads().collect(), kReservePayloads, changes);
+  merge(history_->reserve().state().writers.collect(), kReserveWriters, changes);
+  merge(history_->reserve().state().service->collect(), kReserve, changes);
   account_->entries().release_full();
   Bytes encoded = head.SerializeAsString();
   if (encoded != head_) changes[kHead] = head_ = std::move(encoded);
@@ -280,14 +304,18 @@ bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
   account_ = std::make_unique<Account>(options_.memory_bytes / 2);
   account_->set_rules(rules_);
   State& base = history_->base_state();
+  Reserve& reserve = history_->reserve();
   const bool loaded = live_.service->load(part(pages, 0, kWriters)) &&
                       live_.writers.load(part(pages, kWriters, kBase)) &&
                       base.service->load(part(pages, kBase, kBaseWriters)) &&
                       base.writers.load(part(pages, kBaseWriters, kEntries)) &&
                       account_->entries().load(part(pages, kEntries, kPayloads)) &&
                       history_->payloads().load(part(pages, kPayloads, kInheritance)) &&
-                      account_->inheritance().load(part(pages, kInheritance, kExceptions)) &&
-                      history_->exceptions().load(part(pages, kExceptions, kHead));
+                      account_->inheritance().load(part(pages, kInheritance, kReservePayloads)) &&
+                      reserve.payloads().load(part(pages, kReservePayloads, kExceptions)) &&
+                      history_->exceptions().load(part(pages, kExceptions, kReserveWriters)) &&
+                      reserve.state().writers.load(part(pages, kReserveWriters, kReserve)) &&
+                      reserve.state().service->load(part(pages, kReserve, kHead));
   return loaded && !pages.empty() && pages.rbegin()->first == kHead &&
          load_head(pages.rbegin()->second);
 }
@@ -295,6 +323,7 @@ bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
 // What differs comes group by group, ascending; the head has changed if anything has.
 bool AuditedService::load_changes(const PageChanges& pages) {
   State& base = history_->base_state();
+  Reserve& reserve = history_->reserve();
   const bool loaded =
       live_.service->load_changes(part(pages, 0, kWriters)) &&
       live_.writers.load_changes(part(pages, kWriters, kBase)) &&
@@ -302,8 +331,11 @@ bool AuditedService::load_changes(const PageChanges& pages) {
       base.writers.load_changes(part(pages, kBaseWriters, kEntries)) &&
       account_->entries().load_changes(part(pages, kEntries, kPayloads)) &&
       history_->payloads().load_changes(part(pages, kPayloads, kInheritance)) &&
-      account_->inheritance().load_changes(part(pages, kInheritance, kExceptions)) &&
-      history_->exceptions().load_changes(part(pages, kExceptions, kHead));
+      account_->inheritance().load_changes(part(pages, kInheritance, kReservePayloads)) &&
+      reserve.payloads().load_changes(part(pages, kReservePayloads, kExceptions)) &&
+      history_->exceptions().load_changes(part(pages, kExceptions, kReserveWriters)) &&
+      reserve.state().writers.load_changes(part(pages, kReserveWriters, kReserve)) &&
+      reserve.state().service->load_changes(part(pages, kReserve, kHead));
   if (!loaded || pages.empty() || pages.rbegin()->first < kHead) return loaded;
   const auto& [key, head] = *pages.rbegin();
   return key == kHead && head && load_head(*head);
@@ -315,7 +347,7 @@ bool AuditedService::load_head(const Bytes& encoded) {
   head_ = encoded;
   const auto is_left_out = [this](Node update) { return history_->is_left_out(update); };
   return history_->load(head) && account_->load(head, is_left_out) &&
-         live_.writers.all_before(head.end()) &&
+         history_->load_shares(head, *account_) && live_.writers.all_before(head.end()) &&
          history_->base_state().writers.all_before(head.end());
 }
 

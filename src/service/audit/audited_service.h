@@ -38,9 +38,9 @@ class AuditedService final : public StateMachine {
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;
   MemoryFigures memory() const override { return live_.service->memory(); }
-  std::optional<Bytes> take_order() override { return live_.service->take_order(); }
   std::uint64_t size() const override { return live_.service->size(); }
-  std::optional<AccountFigures> account() const override { return account_->figures(); }
+  std::optional<AccountFigures> account() const override;
+  std::optional<Bytes> take_order() override;
 
   const Account& graph() const { return *account_; }
   Node base() const { return history_->base(); }
@@ -64,6 +64,7 @@ class AuditedService final : public StateMachine {
   State live_;
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;
+  std::optional<Bytes> order_;
   Bytes head_;  // as it was saved
 };
 

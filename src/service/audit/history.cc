@@ -10,25 +10,55 @@ namespace {
 constexpr View kViews[] = {VIEW_CLEAN, VIEW_CLEAN_AND_SUSPECT};
 constexpr std::uint64_t kAllAtOnce = 1 << 20;
 
+// From rules 3 on the bytes are so many shares: two are the reserve's.
+constexpr std::uint64_t kShares = 6;
+constexpr std::uint64_t kSharesOfHistory = kShares - 2;
+
 }  // namespace
+
+History::History(std::unique_ptr<TraceableService> fresh, Limits limits)
+    : limits_(limits),
+      base_{std::move(fresh), {}},
+      reserve_(base_.service->clone(), limits.bytes / kShares) {}
 
 void History::add(const Executed& update) {
   const Bytes record = update.encode();
   STEWARD_CHECK(payloads_.append(record));
   ++since_base_;
+  last_ = update.update;
   last_bytes_ = record.size();
+}
+
+void History::count(Node update, std::size_t bytes, bool comes, const Account& account) {
+  const BytesView key = account.key_of(update);
+  const auto known = held_.find(key);
+  Limits& held = known != held_.end() ? known->second : held_[Bytes(key)];
+  held = comes ? Limits{held.updates + 1, held.bytes + bytes}
+               : Limits{held.updates - 1, held.bytes - bytes};
+  held_bytes_ = comes ? held_bytes_ + bytes : held_bytes_ - bytes;
+}
+
+void History::add_figures(AccountFigures& figures) const {
+  figures.clients_out_of_history = reserve_.has_gap() ? 1 : 0;
+  figures.updates_before_history = figures.updates - since_base_ - reserve_.updates();
 }
 
 // --- the base
 
+std::uint64_t History::most_bytes(const Account& account) const {
+  return account.rules() < 3 ? limits_.bytes : limits_.bytes / kShares * kSharesOfHistory;
+}
+
 bool History::is_long(unsigned times, const Account& account) const {
-  return since_base_ > times * limits_.updates || payloads_.bytes() > times * limits_.bytes ||
+  return since_base_ > times * limits_.updates || payloads_.bytes() > times * most_bytes(account) ||
          (account.is_full(times) && base_node_ < account.next_horizon());
 }
 
 // Two updates for each, and for large ones as much as they bring, so that it catches up.
 void History::follow(const Account& account) {
-  if (!views_.empty() && is_long(2, account)) give_up_views();
+  count(last_, last_bytes_, true, account);
+  const bool holds_up_graph = account.is_full(2) && oldest() < account.next_horizon();
+  if (!views_.empty() && (is_long(2, account) || holds_up_graph)) give_up_views();
   if (!views_.empty()) return;
   std::size_t passed = 0;
   for (int step = 0; step < 2 || passed < 2 * last_bytes_; ++step) {
@@ -36,6 +66,27 @@ void History::follow(const Account& account) {
     passed += pass_one(account);
   }
   payloads_.drop_before(base_place_);
+  follow_with_reserve(std::max(passed, last_bytes_), account);
+}
+
+void History::follow_with_reserve(std::size_t bytes, const Account& account) {
+  std::size_t passed = 0;
+  for (int step = 0; reserve_.stands() && (step < 2 || passed < 2 * bytes); ++step) {
+    const bool holds_up_graph = account.is_full() && reserve_.first() < account.next_horizon();
+    if (!reserve_.is_full() && !holds_up_graph) break;
+    passed += reserve_.pass_one(account);
+  }
+}
+
+// All others together have written less than a share since. That is true of one client at a time,
+// and of another only after much of a history: a reserve costs a copy of the state.
+bool History::is_pushed_by_its_client(Node update, const Account& account) const {
+  if (account.is_full() && update < account.next_horizon()) return false;
+  const Limits& own = held_.find(account.key_of(update))->second;
+  const std::uint64_t bytes = most_bytes(account);
+  return (own.updates > limits_.updates / 2 || own.bytes > bytes / 2) &&
+         since_base_ - own.updates < limits_.updates / kSharesOfHistory &&
+         held_bytes_ - own.bytes < bytes / kSharesOfHistory;
 }
 
 std::size_t History::pass_one(const Account& account) {
@@ -43,10 +94,14 @@ std::size_t History::pass_one(const Account& account) {
   STEWARD_CHECK(record.has_value());
   const Executed one = *Executed::decode(*record);
   if (!is_left_out(one.update)) {
-    const Footprint touched = base_.service->footprint(one.payload);
-    (void)base_.service->apply(one.payload);
-    base_.writers.note(touched, one.update, account);
+    if (account.rules() >= 3 && reserve_.owner() != account.key_of(one.update) &&
+        is_pushed_by_its_client(one.update, account)) {
+      reserve_.open(base_, one.update, account);
+    }
+    reserve_.take(*record, account);
+    one.apply_to(base_, account);
   }
+  count(one.update, record->size(), false, account);
   base_node_ = one.update + 1;
   --since_base_;
   return record->size();
@@ -90,12 +145,13 @@ void History::forget_marks(const Account& account) {
 void History::give_up_views() {
   regenerations_.clear();
   views_.clear();
+  from_reserve_.clear();
   exceptions_are_old_ = true;
 }
 
 // It begins at the base, which therefore has to be without what the view is to be without, and with
-// everything else.
-Status History::regenerate(View view, const Account& account) {
+// everything else; or at the reserve, if that is so.
+Result<Node> History::beginning(View view, const Account& account) const {
   if (view != VIEW_CLEAN && view != VIEW_CLEAN_AND_SUSPECT) {
     return bad_input("there is no such view");
   }
@@ -112,13 +168,31 @@ Status History::regenerate(View view, const Account& account) {
     if (graph.at(node).is_gate() || is_missing == is_excluded(view, account.labels().label(node))) {
       continue;
     }
+    if (node >= oldest() && !is_missing) {
+      const auto lacking = reserve_.lacks(view, base_node_, account);
+      if (!lacking) return oldest();
+      const std::string number = std::to_string(*lacking);
+      return Error{ErrorCode::kNotFound,
+                   "update " + number + " would have to be executed, and is not kept: " +
+                       (is_left_out(*lacking) ? "it was left out before"
+                                              : "its client had used up its share of the history") +
+                       ". Mark corrupt:" + number +
+                       " to do without all that the client did from there on"};
+    }
     return Error{ErrorCode::kNotFound, "update " + std::to_string(node) + " would have to be " +
                                            (is_missing ? "executed" : "left out") +
                                            ", and only those from " + std::to_string(base_node_) +
                                            " on are still kept: see accountability_history"};
   }
+  return base_node_;
+}
+
+Status History::regenerate(View view, const Account& account) {
+  const auto first = beginning(view, account);
+  if (!first) return first.error();
+  if (*first < base_node_) from_reserve_.insert(view);
   regenerations_.erase(view);
-  views_[view] = graph.end();
+  views_[view] = account.graph().end();
   exceptions_are_old_ = true;
   return {};
 }
@@ -135,9 +209,10 @@ Result<State> History::adopt(const Adoption& adoption, const Account& account) {
     return bad_input("the regenerated state has another digest: look at it again");
   }
   State state = made.adopt(account, payloads_);
-  left_out_.erase(std::lower_bound(left_out_.begin(), left_out_.end(), base_node_),
-                  left_out_.end());
-  for (Node node = base_node_; node < account.graph().end(); ++node) {
+  const Node first = from_reserve_.contains(adoption.view()) ? oldest() : base_node_;
+  if (first < base_node_) base_ = reserve_.into_base(adoption.view(), account);
+  left_out_.erase(std::lower_bound(left_out_.begin(), left_out_.end(), first), left_out_.end());
+  for (Node node = first; node < account.graph().end(); ++node) {
     if (is_excluded(adoption.view(), account.labels().label(node))) left_out_.push_back(node);
   }
   give_up_views();
@@ -151,9 +226,10 @@ Regeneration* History::find(View view) const {
   if (stands == views_.end()) return nullptr;
   const auto found = regenerations_.find(view);
   if (found != regenerations_.end()) return &found->second;
-  return &regenerations_
-              .emplace(view, Regeneration(base_.copy(), base_place_, view, stands->second))
-              .first->second;
+  Regeneration made = from_reserve_.contains(view)
+                          ? reserve_.regenerate(view, base_place_, stands->second)
+                          : Regeneration(base_.copy(), base_place_, view, stands->second);
+  return &regenerations_.emplace(view, std::move(made)).first->second;
 }
 
 void History::advance(const Account& account, std::uint64_t steps) const {
@@ -170,6 +246,7 @@ std::vector<Regenerated> History::reports() const {
 
 void History::save(Head& head) {
   head.set_base(base_node_);
+  reserve_.save(head);
   if (!std::exchange(exceptions_are_old_, false)) return;
   Exceptions out;
   write_steps(left_out_, *out.mutable_left_out());
@@ -177,6 +254,7 @@ void History::save(Head& head) {
     StandingView& standing = *out.add_views();
     standing.set_view(view);
     standing.set_upto(upto);
+    standing.set_from_reserve(from_reserve_.contains(view));
   }
   for (const View view : spoilt_) out.add_spoilt(view);
   out.set_left_out_before(left_out_before_);
@@ -209,10 +287,26 @@ bool History::load(const Head& head) {
   return base_node_ <= head.end();
 }
 
+bool History::load_shares(const Head& head, const Account& account) {
+  held_.clear();
+  held_bytes_ = 0;
+  PagedLog::Place place = base_place_;
+  while (const auto record = payloads_.next(place)) {
+    const Node update = Executed::decode(*record)->update;
+    if (!account.holds_update(update)) return false;
+    count(update, record->size(), true, account);
+  }
+  return reserve_.load(head, account);
+}
+
 void History::load_exceptions(const Exceptions& exceptions) {
   left_out_ = read_steps(exceptions.left_out());
   views_.clear();
-  for (const StandingView& view : exceptions.views()) views_[view.view()] = view.upto();
+  from_reserve_.clear();
+  for (const StandingView& view : exceptions.views()) {
+    views_[view.view()] = view.upto();
+    if (view.from_reserve()) from_reserve_.insert(view.view());
+  }
   spoilt_.clear();
   for (const int view : exceptions.spoilt()) spoilt_.insert(static_cast<View>(view));
   left_out_before_ = exceptions.left_out_before();

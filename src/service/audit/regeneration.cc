@@ -12,6 +12,13 @@ constexpr std::size_t kMostDifferentNamed = 100;
 
 }  // namespace
 
+Bytes Executed::apply_to(State& state, const Account& account) const {
+  const Footprint touched = state.service->footprint(payload);
+  Bytes now = state.service->apply(payload);
+  state.writers.note(touched, update, account);
+  return now;
+}
+
 Bytes Executed::encode() const {
   Bytes record;
   record.reserve(kHeaderBytes + payload.size());
@@ -28,7 +35,8 @@ std::optional<Executed> Executed::decode(BytesView record) {
 
 bool Regeneration::step(const Account& account, const PagedLog& payloads) {
   PagedLog::Place next = place_;
-  const auto record = payloads.next(next);
+  auto record = earlier_ == nullptr ? std::nullopt : earlier_->next(earlier_place_);
+  if (!record) record = payloads.next(next);
   if (!record) return false;
   const Executed one = *Executed::decode(*record);
   if (one.update >= upto_) return false;
@@ -38,12 +46,10 @@ bool Regeneration::step(const Account& account, const PagedLog& payloads) {
     return true;
   }
   ++executed_;
-  const Footprint touched = state_.service->footprint(one.payload);
-  if (short_digest(state_.service->apply(one.payload)) != one.result) {
+  if (short_digest(one.apply_to(state_, account)) != one.result) {
     ++different_;
     if (first_different_.size() < kMostDifferentNamed) first_different_.push_back(one.update);
   }
-  state_.writers.note(touched, one.update, account);
   return true;
 }
 

@@ -30,6 +30,7 @@ struct Executed {
   std::uint64_t result = 0;  // its short_digest()
   BytesView payload;
 
+  Bytes apply_to(State& state, const Account& account) const;  // how it ends now
   Bytes encode() const;
   static std::optional<Executed> decode(BytesView record);
 };
@@ -39,6 +40,14 @@ class Regeneration {
   // `base` is the state at `from`, where the payloads of the updates after it begin.
   Regeneration(State base, PagedLog::Place from, View view, Node upto)
       : state_(std::move(base)), place_(from), view_(view), upto_(upto) {}
+
+  // The state is an older one: the updates of `earlier`, which outlives this, come first, but for
+  // `omitted` ones, which the view is without.
+  void begin_with(const PagedLog& earlier, PagedLog::Place from, std::uint64_t omitted) {
+    earlier_ = &earlier;
+    earlier_place_ = from;
+    excluded_ = omitted;
+  }
 
   // Goes on by at most `steps` updates. `payloads` and the labels before `upto` have only grown.
   void advance(const Account& account, const PagedLog& payloads, std::uint64_t steps);
@@ -56,6 +65,8 @@ class Regeneration {
 
   State state_;
   PagedLog::Place place_;
+  const PagedLog* earlier_ = nullptr;
+  PagedLog::Place earlier_place_;
   View view_;
   Node upto_;
   std::optional<crypto::Digest> digest_;

@@ -1,0 +1,192 @@
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "service/audit/testing/audited_service_case.h"
+#include "wire/limits.h"
+
+namespace steward::audit {
+namespace {
+
+class SharesTest : public AuditedServiceTest {
+ protected:
+  using AllPages = std::map<PageKey, Bytes>;
+  static constexpr std::uint64_t kMemoryBytes = 2 << 20;
+
+  SharesTest() { service_ = make(3); }
+
+  static std::unique_ptr<AuditedService> make(std::uint32_t rules) {
+    auto service = make_service(1000, kMemoryBytes);
+    service->set_rules(rules);
+    return service;
+  }
+
+  static PageChanges save(AuditedService& service, AllPages& pages) {
+    PageChanges differences;
+    for (auto& [key, content] : service.collect()) {
+      const bool differs =
+          content ? std::exchange(pages[key], *content) != *content : pages.erase(key) > 0;
+      if (differs) differences[key] = content;
+    }
+    return differences;
+  }
+
+  // Several times what the history holds.
+  void flood(User& user, int updates = 200) {
+    for (int i = 0; i < updates; ++i)
+      ASSERT_EQ(run(user, {"SET", "large", Bytes(10'000, 'x')}), "OK");
+  }
+
+  Node intrude() {
+    run(ann_, {"SET", "plan", "stay"});
+    run(eve_, {"SET", "before", "honest"});
+    run(eve_, {"SET", "plan", "go"});
+    const Node first = last_;
+    read(bob_, "plan");
+    run(bob_, {"SET", "copy", "go"});
+    for (int i = 0; i < 5; ++i) {
+      flood(eve_);
+      run(ann_, {"INCR", "count"});
+    }
+    return first;
+  }
+
+  void expect_repair() {
+    // The second time from the base that the first has left.
+    for (int time = 0; time < 2; ++time) {
+      ASSERT_EQ(regenerate(VIEW_CLEAN).error(), "");
+      ASSERT_EQ(adopt(regenerated()).error(), "");
+      EXPECT_EQ(read(ann_, "plan"), "stay");
+      EXPECT_EQ(read(ann_, "before"), "honest");
+      EXPECT_EQ(read(ann_, "copy"), "nil");
+      EXPECT_EQ(read(ann_, "count"), "5");
+    }
+    EXPECT_EQ(service_->account()->clients_out_of_history, 0U);
+  }
+};
+
+TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
+  flood(bob_);  // a busy gateway had the reserve
+  const Node first = intrude();
+  EXPECT_GT(service_->base(), first);
+  EXPECT_EQ(service_->account()->clients_out_of_history, 1U);
+  EXPECT_EQ(service_->account()->updates_before_history, 201U);
+  AllPages pages;
+  save(*service_, pages);
+  std::size_t bytes = 0;
+  for (const auto& [key, content] : pages) bytes += content.size();
+  EXPECT_LT(bytes, kMemoryBytes / 3);
+  EXPECT_EQ(mark_client(eve_.key, first).answer().overview().no_clean_state(), "");
+  expect_repair();
+}
+
+TEST_F(SharesTest, NorThatOfOneUserOfAGateway) {
+  eve_ = {ann_.key, {}, "eve"};
+  mark_client(eve_.key + "eve", intrude());
+  expect_repair();
+}
+
+TEST_F(SharesTest, NorOfManyNamesAndSmallUpdates) {
+  const Node first = intrude();
+  for (int i = 0; i < 5000; ++i) {
+    eve_.name = std::to_string(i / 1200);
+    run(eve_, {"SET", "small", "1"});
+  }
+  mark_client(eve_.key, first);
+  ASSERT_EQ(regenerate(VIEW_CLEAN).error(), "");
+  (void)overview();
+  EXPECT_EQ(regenerated().excluded(), 6002U);
+  EXPECT_EQ(read(ann_, "plan", VIEW_CLEAN), "stay");
+}
+
+TEST_F(SharesTest, OlderRulesHaveNoReserve) {
+  service_ = make(2);
+  EXPECT_EQ(mark_client(eve_.key, intrude()).answer().overview().no_clean_state(), "");
+  EXPECT_NE(regenerate(VIEW_CLEAN).error().find("would have to be left out"), Bytes::npos);
+}
+
+TEST_F(SharesTest, WhatIsNotKeptIsNeverLostInSilence) {
+  const Node first = intrude();
+  const Bytes said = mark(MARK_HONEST_BAD, first).answer().overview().no_clean_state();
+  EXPECT_NE(said.find("share of the history"), Bytes::npos);
+  EXPECT_EQ(regenerate(VIEW_CLEAN).error(), "ERR " + said);
+  flood(ann_);  // others do push it out
+  EXPECT_NE(mark_client(eve_.key, first).answer().overview().no_clean_state(), "");
+  EXPECT_TRUE(regenerate(VIEW_CLEAN).has_error());
+}
+
+// Floods of changing clients, until the graph has forgotten much.
+TEST_F(SharesTest, PagesFollowFromTheOrderAlone) {
+  auto restarted = make(3);
+  const auto lagging = make(3);
+  AllPages pages;
+  AllPages others;
+  const auto both = [&](const Bytes& key, const Request& request) {
+    const Bytes payload = request.SerializeAsString();
+    const Bytes result = service_->apply_from({key, payload}, payload);
+    EXPECT_EQ(restarted->apply_from({key, payload}, payload), result);
+  };
+  std::mt19937_64 random(7);
+  int adopted = 0;
+  for (int round = 0; round < 60; ++round) {
+    const Bytes heavy(32, static_cast<char>('A' + round / 10));
+    Request request;
+    for (int i = 0; i < 500; ++i) {
+      const bool own = random() % (round < 20 ? 6 : 100) != 0;
+      const Bytes key = (own ? heavy : ann_.key) + std::to_string(random() % 9);
+      request.set_service(kv_request({{"SET", key, Bytes(random() % 900, 'x')}}));
+      both(own ? heavy : ann_.key, request);
+    }
+    if (round % 20 == 4 && round > 20) {
+      request.mutable_order()->mutable_mark()->set_kind(MARK_CLIENT_FROM);
+      request.mutable_order()->mutable_mark()->set_client(heavy);
+      both(kOperator, request);
+      request.mutable_order()->set_regenerate(VIEW_CLEAN);
+      both(kOperator, request);
+    }
+    const PageChanges differences = save(*service_, pages);
+    save(*restarted, others);
+    ASSERT_TRUE(pages == others) << round;
+    restarted = make(3);
+    ASSERT_TRUE(restarted->load(others));
+    ASSERT_TRUE((round > 0 && lagging->load_changes(differences)) || lagging->load(pages));
+    EXPECT_EQ(lagging->account()->updates_before_history,
+              service_->account()->updates_before_history);
+    if (overview().regenerated().empty()) continue;
+    Adoption& adoption = *request.mutable_order()->mutable_adopt();
+    adoption.set_view(VIEW_CLEAN);
+    adoption.set_upto(regenerated().upto());
+    adoption.set_digest(regenerated().digest());
+    both(kOperator, request);
+    EXPECT_EQ(read(bob_, heavy + "1"), "nil");
+    ++adopted;
+  }
+  EXPECT_GT(adopted, 0);
+  EXPECT_GT(overview().first(), 0U);
+}
+
+TEST_F(SharesTest, TheReserveDoesNotHoldUpForgetting) {
+  for (int i = 0; i < 30'000; ++i) ASSERT_EQ(run(eve_, {"SET", "k", "1"}), "OK");
+  EXPECT_GT(overview().first(), 7000U);
+  EXPECT_NE(mark_client(eve_.key, 0).answer().overview().no_clean_state(), "");
+}
+
+TEST_F(SharesTest, AUserWhoIsNotToldApartCannotBeMarked) {
+  EXPECT_FALSE(mark_client(eve_.key + "expected", 0).has_error());
+  EXPECT_TRUE(mark_client(eve_.key + "no name", 0).has_error());
+  for (std::size_t i = 0; i < limits::kMaxUsersPerClient + 5; ++i) {
+    eve_.name = "user" + std::to_string(i);
+    run(eve_, {"SET", "k", "1"});
+  }
+  EXPECT_EQ(service_->account()->clients_out_of_names, 1U);
+  EXPECT_NE(mark_client(eve_.key + eve_.name, 0).error().find("not told apart"), Bytes::npos);
+  EXPECT_EQ(service_->take_order(), "mark client:" + to_hex(eve_.key) + "/user1004@0 (refused)");
+  EXPECT_EQ(mark_client(eve_.key + "user7", 0).answer().overview().corrupt(), 1U);
+  EXPECT_FALSE(mark_client(ann_.key + "anybody", 0).has_error());
+  eve_.name = "expected";
+  run(eve_, {"SET", "k", "1"});
+  EXPECT_EQ(label(last_), Label::kCorrupt);
+}
+
+}  // namespace
+}  // namespace steward::audit
