@@ -20,6 +20,7 @@ namespace steward {
 //   3  - a request has a budget of work; what clients store has a limit that operators set
 //      - a session belongs to the process that opened it, and outlives its large result
 //      - a client's traffic does not push its past out of the account
+//      - only users who are told apart are marked; operators' last orders are part of the state
 inline constexpr std::uint32_t kNewestRules = 3;
 
 }  // namespace steward
