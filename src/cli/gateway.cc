@@ -21,6 +21,9 @@
 namespace steward::cli {
 namespace {
 
+// Outlasts a change of leader, and not the 10 s after which containers are killed.
+constexpr Duration kStopPatience = 8s;
+
 struct GatewayFlags {
   SiteClientOptions client;
   std::string host;
@@ -54,7 +57,6 @@ int run(const GatewayFlags& flags) {
   if (!logging) return report(logging.error());
   boost::asio::io_context context;
   boost::asio::signal_set signals(context, SIGINT, SIGTERM);
-  signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
   auto backend = gateway::ClusterBackend::open(context, std::move(*options));
   if (!backend) return report(backend.error());
   gateway::GatewayOptions listen;
@@ -68,6 +70,10 @@ int run(const GatewayFlags& flags) {
   if (!gateway) return report(gateway.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}:{}{}", STEWARD_VERSION,
             config->name, listen.host, (*gateway)->port(), conditions(flags.access));
+  signals.async_wait([&](const boost::system::error_code&, int) {
+    signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
+    (*gateway)->stop(kStopPatience, [&] { context.stop(); });
+  });
   context.run();
   gateway->reset();
   log::info("stopped");

@@ -14,8 +14,72 @@ namespace {
 constexpr std::chrono::seconds kHandshakeLimit(10);
 // What a stranger can make us hold, and answer, at once.
 constexpr std::size_t kStrangerBytes = 4 << 10;
+constexpr std::size_t kWriteBytes = 64 << 10;
+// Who sends or reads less has stalled all the same.
+constexpr std::size_t kProgressBytes = 32 << 10;
+// After so long a client gives way, if there is no place for a new one.
+constexpr std::chrono::seconds kSilentFromTheStart(1);
+constexpr std::chrono::seconds kSilentAfterUse(60);
+
+Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
 
 }  // namespace
+
+Duration Common::now() const {
+  return std::chrono::duration_cast<Duration>(Clock::now() - shared.started);
+}
+
+void Common::settle() {
+  while (const auto number = buffers.one_too_many()) {
+    clients.at(*number)->evict("the gateway's buffers are full: read replies as they come");
+  }
+  if (const auto number = buffers.next_to_read()) clients.at(*number)->resume();
+  const Duration time = now();
+  while (const auto number = scheduler.next(time)) {
+    send(*number, clients.at(*number)->take_request());
+  }
+  const auto wake = scheduler.wake_at(time);
+  if (!wake || (pause_ends && *pause_ends <= *wake)) return;
+  pause_ends = wake;
+  pause.expires_at(shared.started + *wake);
+  pause.async_wait([weak = weak_from_this()](const ErrorOf& error) {
+    const auto self = weak.lock();
+    if (error || !self || self->closed) return;
+    self->pause_ends.reset();
+    self->settle();
+  });
+}
+
+void Common::send(std::uint64_t number, Connection::Request request) {
+  auto done = [weak = weak_from_this(), number](Result<Answer> answer) {
+    const auto self = weak.lock();
+    if (self && !self->closed) self->answered(number, std::move(answer));
+  };
+  if (request.update) {
+    backend.submit(std::move(request.payload), std::move(done));
+  } else {
+    backend.query(std::move(request.payload), seen, std::move(done));
+  }
+}
+
+void Common::answered(std::uint64_t number, Result<Answer> answer) {
+  const auto tell = [this](std::uint64_t whom, const Result<Bytes>& result) {
+    if (const auto found = clients.find(whom); found != clients.end()) {
+      found->second->answered(result);
+    }
+  };
+  if (answer.ok()) {
+    seen = std::max(seen, answer->sequence);
+    scheduler.answered(number, answer->result.size(), now());
+    tell(number, std::move(answer->result));
+  } else {
+    for (const std::uint64_t waiter : scheduler.failed(number, now())) {
+      tell(waiter, Error{ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"});
+    }
+    tell(number, answer.error());
+  }
+  settle();
+}
 
 Client::Client(Common& common, tcp::socket socket, const tcp::endpoint& peer)
     : common_(common),
@@ -25,6 +89,7 @@ Client::Client(Common& common, tcp::socket socket, const tcp::endpoint& peer)
       connection_(std::make_unique<Connection>(common.shared, address_, stream_.local_name())) {}
 
 void Client::start() {
+  common_.clients.emplace(number_, shared_from_this());
   if (stream_.has_tls()) limit_handshake();
   note_standing();
   wait_readable();
@@ -34,6 +99,7 @@ void Client::close() {
   deadline_.reset();
   stream_.close();
   connection_.reset();
+  Bytes().swap(outgoing_);
 }
 
 void Client::end() {
@@ -41,7 +107,27 @@ void Client::end() {
   close();
   common_.strangers.erase(number_);
   common_.in_handshake.erase(number_);
-  common_.clients.erase(self);
+  common_.buffers.forget(number_);
+  common_.scheduler.forget(number_);
+  common_.clients.erase(number_);
+}
+
+void Client::evict(const std::string& reason) {
+  common_.shared.evicted.add("closed the connection of " + address_ + ": " + reason);
+  // Anywhere else it would be taken for the reply to a command that may have been executed.
+  if (phase_ == Phase::kServing && (wait_ == Wait::kInput || wait_ == Wait::kRoom)) {
+    ErrorOf ignored;
+    const std::string text = "-ERR connection closed: " + reason + "\r\n";
+    stream_.write_some(asio::buffer(text), ignored);
+  }
+  end();
+}
+
+bool Client::dispensable(Duration now) const {
+  const Session& session = connection_->session();
+  const bool used = session.active != session.connected;
+  return wait_ == Wait::kInput &&
+         now - waits_since_ >= (used ? kSilentAfterUse : kSilentFromTheStart);
 }
 
 // Strangers give way to new clients when there is no room for all.
@@ -118,6 +204,8 @@ void Client::refuse_handshake(const std::string& reason) {
 }
 
 void Client::wait_readable() {
+  wait_ = Wait::kInput;
+  waits_since_ = common_.now();
   stream_.wait_input([self = shared_from_this()](const ErrorOf& error) {
     if (!self->connection_) return;
     if (error) return self->end();
@@ -127,92 +215,164 @@ void Client::wait_readable() {
       case Phase::kHandshake:
         return self->shake_hands();
       case Phase::kServing:
-        return self->read();
+        self->reading_ = true;
+        self->take_turn(kShortTurn);
+        return self->common_.settle();
     }
   });
 }
 
-// Takes what the socket has, as far as the connection wants it. Who sends faster than we read, or
-// nothing but blank lines, does not keep the others waiting.
-void Client::read() {
-  std::size_t taken = 0;
-  while (connection_->wants_input() && taken < kMaxRequestCost) {
+void Client::wait_writable() {
+  wait_ = Wait::kOutput;
+  waits_since_ = common_.now();
+  stream_.wait_output([self = shared_from_this()](const ErrorOf& error) {
+    if (!self->connection_) return;
+    if (error) return self->end();
+    self->take_turn(kShortTurn);
+    self->common_.settle();
+  });
+}
+
+void Client::resume() {
+  wait_ = Wait::kTurn;
+  common_.turns->add([self = shared_from_this()] {
+    if (!self->connection_) return;
+    self->take_turn(kLongTurn);
+    self->common_.settle();
+  });
+}
+
+// It ends with the client waiting for exactly one thing, or ended.
+void Client::take_turn(Budget budget) {
+  const auto self = shared_from_this();
+  if (wait_ == Wait::kInput || wait_ == Wait::kOutput) stall_ += common_.now() - waits_since_;
+  wait_ = Wait::kTurn;
+  if (write(budget) && read(budget)) work(budget);
+  if (!connection_) return;
+  note_standing();
+  note_holding();
+}
+
+// Takes what the socket has, as far as it is wanted and has room. False: the turn is over.
+bool Client::read(Budget& budget) {
+  while (reading_ && !common_.stopping && connection_->wants_input() &&
+         gathered_ < kMaxRequestCost) {
+    if (budget.input == 0) {
+      resume();
+      return false;
+    }
+    note_holding();
+    const std::size_t room =
+        std::min({budget.input, common_.buffers.may_read(number_, connection_->has_backlog()),
+                  connection_->authenticated() ? common_.scratch.size() : kStrangerBytes});
+    if (room == 0 && connection_->has_backlog()) break;
+    if (room == 0) {
+      wait_ = Wait::kRoom;
+      common_.buffers.wait(number_);
+      return false;
+    }
     ErrorOf error;
-    const std::size_t room = connection_->authenticated() ? common_.scratch.size() : kStrangerBytes;
     const std::size_t size = stream_.read_some(asio::buffer(common_.scratch.data(), room), error);
-    if (Stream::would_block(error)) break;
     if (error) {
-      finished_ = true;  // what came before is still answered
+      finished_ = !Stream::would_block(error);  // what came before is still answered
       break;
     }
     connection_->receive({common_.scratch.data(), size});
-    taken += size;
-    if (!connection_->has_backlog()) break;
+    budget.input -= size;
+    gathered_ += size;
+    note_moved(size);
   }
-  step();
-}
-
-// Goes on with whatever can be done now.
-void Client::step() {
-  while (!waiting_ && !writing_) {
-    auto request = connection_->advance();
-    if (request) issue(std::move(*request));
-    if (!write()) return end();
-    note_standing();
-    if (request || writing_ || connection_->has_backlog()) continue;
-    if (connection_->closing() || finished_) return end();
-    return wait_readable();
-  }
-}
-
-void Client::issue(Connection::Request request) {
-  waiting_ = true;
-  auto done = [self = shared_from_this()](Result<Answer> answer) {
-    if (self->connection_) self->answered(std::move(answer));
-  };
-  if (request.update) {
-    common_.backend.submit(std::move(request.payload), std::move(done));
-  } else {
-    common_.backend.query(std::move(request.payload), common_.seen, std::move(done));
-  }
-}
-
-void Client::answered(Result<Answer> answer) {
-  waiting_ = false;
-  if (answer.ok()) {
-    common_.seen = std::max(common_.seen, answer->sequence);
-    connection_->complete(std::move(answer->result));
-  } else {
-    connection_->complete(answer.error());
-  }
-  step();
-}
-
-// Writes the output at once if the socket takes it, else in the background. False: it is broken.
-bool Client::write() {
-  outgoing_ = std::exchange(connection_->output(), {});
-  sent_ = 0;
-  return flush();
-}
-
-bool Client::flush() {
-  while (sent_ < outgoing_.size()) {
-    ErrorOf error;
-    sent_ += stream_.write_some(asio::buffer(outgoing_) + sent_, error);
-    if (Stream::would_block(error)) {
-      writing_ = true;
-      stream_.wait_output([self = shared_from_this()](const ErrorOf& failure) {
-        if (!self->connection_) return;
-        self->writing_ = false;
-        if (failure || !self->flush()) return self->end();
-        self->step();
-      });
-      return true;
-    }
-    if (error) return false;
-  }
-  outgoing_ = {};
+  reading_ = false;
+  gathered_ = 0;
   return true;
+}
+
+// Nothing is asked of the cluster before all earlier replies are written: who does not read them
+// costs it nothing more.
+void Client::work(Budget& budget) {
+  auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
+  if (request && !common_.stopping) {
+    wait_ = Wait::kAnswer;
+    common_.scheduler.add(number_, request->update, request->load, common_.now());
+    request_ = std::move(request);
+    return;
+  }
+  if (request) connection_->complete(stops());
+  if (!write(budget)) return;
+  if (connection_->has_backlog()) return resume();
+  if (common_.stopping) {
+    wait_ = Wait::kInput;  // which is not taken any more
+  } else if (connection_->closing() || finished_) {
+    end();
+  } else {
+    wait_readable();
+  }
+}
+
+// False: the turn is over before all is written.
+bool Client::write(Budget& budget) {
+  if (outgoing_.empty()) outgoing_.swap(connection_->output());
+  while (sent_ < outgoing_.size()) {
+    if (budget.output == 0) {
+      resume();
+      return false;
+    }
+    // Whatever is left of the turn: TLS wants the same bytes again after it would have blocked.
+    const auto piece = asio::buffer(asio::buffer(outgoing_) + sent_, kWriteBytes);
+    ErrorOf error;
+    const std::size_t size = stream_.write_some(piece, error);
+    if (error) {
+      Stream::would_block(error) ? wait_writable() : end();
+      return false;
+    }
+    sent_ += size;
+    budget.output -= std::min(size, budget.output);
+    note_moved(size);
+  }
+  Bytes().swap(outgoing_);  // clear() would keep the memory
+  sent_ = 0;
+  return true;
+}
+
+void Client::answered(const Result<Bytes>& result) {
+  request_.reset();
+  stall_ = {};
+  common_.buffers.forget(number_);
+  connection_->complete(result);
+  take_turn(kShortTurn);
+}
+
+void Client::note_moved(std::size_t bytes) {
+  moved_ += bytes;
+  if (moved_ < kProgressBytes) return;
+  moved_ = 0;
+  stall_ = {};
+}
+
+void Client::note_holding() {
+  Buffers::Holding holding{connection_->held_input(),
+                           connection_->held_replies() + outgoing_.size(),
+                           wait_ == Wait::kInput && connection_->within_command()};
+  if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
+  if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
+  common_.buffers.note(number_, holding);
+}
+
+void Client::stop() {
+  if (!request_) return;
+  common_.scheduler.forget(number_);
+  answered(stops());
+}
+
+bool Client::all_answered() {
+  return (wait_ == Wait::kInput || wait_ == Wait::kRoom) && stream_.delivered();
+}
+
+void Client::give_up() {
+  if (wait_ != Wait::kAnswer) return;
+  answered(Error{
+      ErrorCode::kUnknown,
+      "the gateway stopped before the cluster answered: it may have been executed, or may be yet"});
 }
 
 }  // namespace steward::gateway

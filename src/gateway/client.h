@@ -9,10 +9,11 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 
 #include "gateway/backend.h"
+#include "gateway/buffers.h"
 #include "gateway/connection.h"
+#include "gateway/scheduler.h"
 #include "gateway/stream.h"
 #include "gateway/turns.h"
 
@@ -20,10 +21,21 @@ namespace steward::gateway {
 
 class Client;
 
-// What the clients of one gateway have in common.
-struct Common {
+// What the clients of one gateway have in common. Made with make_shared.
+struct Common : std::enable_shared_from_this<Common> {
   Common(boost::asio::io_context& io, Backend& service)
-      : context(io), backend(service), handshakes(std::make_shared<Turns>(io)) {}
+      : context(io),
+        backend(service),
+        handshakes(std::make_shared<Turns>(io)),
+        turns(std::make_shared<Turns>(io)),
+        pause(io) {}
+
+  Duration now() const;
+  // Does what `buffers` and `scheduler` want done. The last thing in each event, since any client
+  // may be ended by it.
+  void settle();
+  void send(std::uint64_t number, Connection::Request request);
+  void answered(std::uint64_t number, Result<Answer> answer);
 
   boost::asio::io_context& context;
   Backend& backend;
@@ -31,14 +43,21 @@ struct Common {
   // The newest state that any client has been told of: no client reads an older one, so that an
   // application may use several connections as if they were one.
   Sequence seen = 0;
-  std::set<std::shared_ptr<Client>> clients;
+  std::map<std::uint64_t, std::shared_ptr<Client>> clients;  // by number
   // Of these, by age, who is in its handshake or has yet to say a password.
   std::map<std::uint64_t, Client*> strangers;
   std::map<std::uint64_t, Client*> in_handshake;  // by age
   std::size_t max_handshakes = 0;
   std::uint64_t next_number = 0;
   std::shared_ptr<Turns> handshakes;
-  std::array<char, 64 << 10> scratch{};  // where every read lands first
+  std::shared_ptr<Turns> turns;  // of those who have more to do than fits into a short one
+  Buffers buffers;
+  Scheduler scheduler;
+  boost::asio::steady_timer pause;  // of the scheduler
+  std::optional<Duration> pause_ends;
+  bool stopping = false;
+  bool closed = false;
+  std::array<char, 16 << 10> scratch{};  // where every read lands first
 };
 
 // Alive as long as Common lists it or an operation of it is pending.
@@ -49,12 +68,37 @@ class Client : public std::enable_shared_from_this<Client> {
 
   void start();
   void end();
+  // Ends it, and tells it and the log why.
+  void evict(const std::string& reason);
+  // Whether it has been silent for so long that a new client may have its place.
+  bool dispensable(Duration now) const;
+
+  // Goes on when its turn has come, after it has waited for room in the buffers.
+  void resume();
+  // The request that has waited for the scheduler, and the end of it.
+  Connection::Request take_request() { return *std::exchange(request_, std::nullopt); }
+  void answered(const Result<Bytes>& result);
+
+  // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.
+  void stop();
+  bool all_answered();
+  void give_up();
 
   // Also from Common's end; nothing of Common is touched afterwards.
   void close();
 
  private:
   enum class Phase { kGreeting, kHandshake, kServing };
+  enum class Wait { kInput, kRoom, kTurn, kAnswer, kOutput };
+  // What is left of a turn.
+  struct Budget {
+    std::size_t input;   // bytes
+    std::size_t work;    // see Connection::Turn
+    std::size_t output;  // bytes
+  };
+  // A short one is taken at once; long ones go round, with all short ones in between.
+  static constexpr Budget kShortTurn{4 << 10, 32, 16 << 10};
+  static constexpr Budget kLongTurn{16 << 10, 256, 256 << 10};
 
   void limit_handshake();
   void greet();
@@ -64,12 +108,13 @@ class Client : public std::enable_shared_from_this<Client> {
   void refuse_handshake(const std::string& reason);
   void note_standing();
   void wait_readable();
-  void read();
-  void step();
-  void issue(Connection::Request request);
-  void answered(Result<Answer> answer);
-  bool write();
-  bool flush();
+  void wait_writable();
+  void take_turn(Budget budget);
+  bool read(Budget& budget);
+  void work(Budget& budget);
+  bool write(Budget& budget);
+  void note_moved(std::size_t bytes);
+  void note_holding();
 
   Common& common_;
   const std::uint64_t number_;
@@ -81,9 +126,14 @@ class Client : public std::enable_shared_from_this<Client> {
   Bytes outgoing_;
   std::size_t sent_ = 0;  // of outgoing_
   bool listed_ = false;   // among the strangers
-  bool waiting_ = false;  // for the backend
-  bool writing_ = false;
-  bool finished_ = false;  // the client sends no more
+  Wait wait_ = Wait::kInput;
+  Duration waits_since_{};
+  Duration stall_{};       // how long the client was waited for, since it last moved much
+  std::size_t moved_ = 0;  // bytes since then
+  std::optional<Connection::Request> request_;  // that has yet to leave
+  bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
+  std::size_t gathered_ = 0;  // bytes meanwhile
+  bool finished_ = false;     // the client sends no more
 };
 
 }  // namespace steward::gateway

@@ -16,6 +16,10 @@ namespace {
 constexpr std::size_t kMaxReadyBytes = 1 << 20;
 constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
+constexpr std::string_view kRepliesTooLarge =
+    "ERR not executed: the replies of this transaction exceed 8 MiB, send shorter ones";
+constexpr std::size_t kReplyBytesPerWork = 32;
+constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
 bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
 
@@ -81,18 +85,18 @@ void Connection::parse(BytesView& bytes) {
       bytes = {};  // nothing follows an error
       return;
     }
+    parsed->cost = std::min(parsed->cost, kMaxRequestCost);  // the rest was dropped
     backlog_cost_ += parsed->cost;
     backlog_.push_back(*std::move(parsed));
   }
 }
 
-bool Connection::parse_rest() {
-  if (!backlog_.empty() || unparsed_.empty()) return false;
+void Connection::parse_rest() {
+  if (!backlog_.empty() || unparsed_.empty()) return;
   const Bytes received = std::exchange(unparsed_, {});
   BytesView rest = received;
   parse(rest);
   unparsed_ = rest;
-  return !backlog_.empty();
 }
 
 void Connection::stop_input() {
@@ -117,29 +121,69 @@ void Connection::end_broken_input() {
   closing_ = true;
 }
 
-std::optional<Connection::Request> Connection::advance() {
+std::size_t Connection::held_input() const {
+  const std::size_t commands =
+      backlog_.size() + session_.queued.size() + to_run_.size() + slots_.size();
+  return 2 * (backlog_cost_ + queued_cost_ + to_run_cost_ + round_cost_) +
+         commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) + parser_.held() +
+         unparsed_.size() + session_.name.size() + session_.library_name.size() +
+         session_.library_version.size();
+}
+
+std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (waiting_) return std::nullopt;
-  do {
-    while (!backlog_.empty() && fits_round(backlog_.front())) {
-      ParsedCommand parsed = std::move(backlog_.front());
-      backlog_.pop_front();
-      backlog_cost_ -= parsed.cost;
-      take(std::move(parsed));
-    }
-  } while (parse_rest());
-  if (request_.commands_size() > 0) {
-    waiting_ = true;
-    const bool update =
-        std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.ordered; });
-    Bytes payload = request_.SerializeAsString();
-    if (shared_.accountability) {
-      payload = provenance_.request(std::move(payload), update, session_.view, session_.name);
-    }
-    return Request{update, std::move(payload)};
-  }
+  const bool whole = gather(turn.work);
+  const bool asks = request_.commands_size() > 0;
+  if (whole && asks) return make_request(turn.values);
+  if (asks || !to_run_.empty()) return std::nullopt;
   fill_all({});
   if (backlog_.empty() && !parser_.error().empty() && !closing_) end_broken_input();
   return std::nullopt;
+}
+
+// Puts the round together. False: the turn was over first.
+bool Connection::gather(std::size_t work) {
+  const std::size_t ready_before = ready_bytes_;
+  for (std::size_t done = 0;;) {
+    parse_rest();
+    if (to_run_.empty() && (backlog_.empty() || !fits_round(backlog_.front()))) return true;
+    if (done + (ready_bytes_ - ready_before) / kReplyBytesPerWork >= work) return false;
+    done += 1 + (to_run_.empty() ? backlog_.front() : to_run_.back()).cost / 256;
+    if (!to_run_.empty()) {
+      run_queued();
+      continue;
+    }
+    ParsedCommand parsed = std::move(backlog_.front());
+    backlog_.pop_front();
+    backlog_cost_ -= parsed.cost;
+    take(std::move(parsed));
+  }
+}
+
+Connection::Request Connection::make_request(std::size_t values) {
+  waiting_ = true;
+  Request out;
+  out.update =
+      std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.ordered; });
+  const bool whole = out.update || request_.atomic();
+  for (asked_ = 0; asked_ < request_.commands_size() && (whole || out.load.values < values);) {
+    out.load.add(request_.commands(asked_++));
+  }
+  if (asked_ == request_.commands_size()) {
+    out.payload = request_.SerializeAsString();
+  } else {
+    google::protobuf::RepeatedPtrField<kv::Command> others(request_.commands().begin(),
+                                                           request_.commands().begin() + asked_);
+    request_.mutable_commands()->Swap(&others);
+    out.payload = request_.SerializeAsString();
+    request_.mutable_commands()->Swap(&others);
+  }
+  if (shared_.accountability) {
+    out.payload =
+        provenance_.request(std::move(out.payload), out.update, session_.view, session_.name);
+  }
+  out.load.bytes = out.payload.size();
+  return out;
 }
 
 bool Connection::fits_round(const ParsedCommand& next) const {
@@ -228,13 +272,14 @@ bool Connection::take_control(std::string_view name) {
 void Connection::end_transaction() {
   session_.in_transaction = false;
   session_.transaction_failed = false;
-  session_.queued = {};
+  session_.queued = std::vector<ParsedCommand>();  // {} would keep the memory
   queued_cost_ = 0;
 }
 
 void Connection::exec() {
   if (!session_.in_transaction) return reply_error("ERR EXEC without MULTI");
   const bool failed = session_.transaction_failed;
+  const std::size_t cost = queued_cost_;
   std::vector<ParsedCommand> queued = std::move(session_.queued);
   end_transaction();
   if (failed) {
@@ -245,7 +290,21 @@ void Connection::exec() {
   Bytes header;
   write_array_header(queued.size(), header);
   ready(std::move(header));
-  for (ParsedCommand& parsed : queued) run(std::move(parsed.command));
+  to_run_ = std::move(queued);
+  to_run_cost_ = cost;
+  std::reverse(to_run_.begin(), to_run_.end());
+}
+
+// The service bounds its replies to a transaction in the same way.
+void Connection::run_queued() {
+  ParsedCommand parsed = std::move(to_run_.back());
+  to_run_.pop_back();
+  to_run_cost_ -= parsed.cost;
+  if (to_run_.empty()) to_run_.shrink_to_fit();
+  if (ready_bytes_ > limits::kMaxResultBytes && find_local(parsed.command) != nullptr) {
+    return reply_error(kRepliesTooLarge);
+  }
+  run(std::move(parsed.command));
 }
 
 void Connection::queue(ParsedCommand parsed) {
@@ -307,6 +366,8 @@ void Connection::ask_memory(Slot slot) {
 
 void Connection::ask_service(kv::Command command, Slot slot) {
   for (const Bytes& argument : command.args()) round_cost_ += argument.size() + 8;
+  round_arguments_ += static_cast<std::size_t>(command.args_size());
+  ready_bytes_ += slot.text.size();
   slot.protocol = session_.protocol;
   *request_.add_commands() = std::move(command);
   slots_.push_back(std::move(slot));
@@ -356,9 +417,8 @@ void Connection::complete(const Result<Bytes>& result) {
 
 void Connection::fill(const Bytes& result) {
   kv::Response response;
-  const int asked = request_.commands_size();
   if (!response.ParseFromString(result) || response.values_size() == 0 ||
-      response.values_size() > asked) {
+      response.values_size() > asked_) {
     return fill_all("ERR the service's answer makes no sense");
   }
   if (response.discarded()) {
@@ -373,7 +433,7 @@ void Connection::fill(const Bytes& result) {
     fill(slots_[done], ready ? kv::Value::default_instance() : response.values(used++));
   }
   if (done == slots_.size()) return finish_round();
-  // The replies would have outgrown one result: the rest of the round goes out again.
+  // The rest of the round goes out next: its replies would have made this result too long.
   slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(done));
   request_.mutable_commands()->DeleteSubrange(0, used);
 }
@@ -421,7 +481,7 @@ void Connection::finish_round() {
   request_ = kv::Request();  // Clear() would keep the memory
   slots_.clear();
   slots_.shrink_to_fit();
-  round_cost_ = ready_bytes_ = 0;
+  round_cost_ = round_arguments_ = ready_bytes_ = 0;
   round_closed_ = false;
 }
 

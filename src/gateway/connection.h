@@ -4,12 +4,14 @@
 // Not thread-safe. `shared` outlives the connection.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/result.h"
+#include "gateway/load.h"
 #include "gateway/session.h"
 #include "service/audit/provenance.h"
 
@@ -20,6 +22,12 @@ class Connection {
   struct Request {
     bool update = false;  // to be ordered; else a query will do
     Bytes payload;        // a kv::Request, within an audit::Request if there is accountability
+    Load load;
+  };
+  // What one call of advance() may do.
+  struct Turn {
+    std::size_t work;    // in short commands with short replies; no command is cut in two
+    std::size_t values;  // a query ends with the command that asks for so many
   };
 
   Connection(Shared& shared, std::string address, std::string local_address);
@@ -35,8 +43,16 @@ class Connection {
 
   // Works on what was received. Returns a request when one must be answered before anything else
   // can happen. nullopt with has_backlog(): write the output, then call again.
-  std::optional<Request> advance();
-  bool has_backlog() const { return !waiting_ && !(backlog_.empty() && unparsed_.empty()); }
+  std::optional<Request> advance(Turn turn = {SIZE_MAX, SIZE_MAX});
+  bool has_backlog() const {
+    return !waiting_ && !(backlog_.empty() && unparsed_.empty() && slots_.empty());
+  }
+
+  // About the memory that it takes, with the payload of its request.
+  std::size_t held_input() const;
+  std::size_t held_replies() const { return ready_bytes_ + output_.size(); }
+  bool within_command() const { return parser_.within_request(); }
+  const Session& session() const { return session_; }
 
   // The result of the request under way: a kv::Response, within an audit::Response if there is
   // accountability, or why there is none.
@@ -60,15 +76,18 @@ class Connection {
   };
 
   void parse(BytesView& bytes);
-  bool parse_rest();
+  void parse_rest();
   void stop_input();
   void note_foreign(const Foreign& foreign);
   void end_broken_input();
+  bool gather(std::size_t work);
+  Request make_request(std::size_t values);
   bool fits_round(const ParsedCommand& next) const;
   void take(ParsedCommand parsed);
   void reject(std::string_view name, std::string_view problem);
   bool take_control(std::string_view name);
   void exec();
+  void run_queued();
   void queue(ParsedCommand parsed);
   void run(kv::Command command);
   void run_info(const kv::Command& command);
@@ -99,8 +118,12 @@ class Connection {
   std::optional<kv::Memory> memory_;  // as its response says
   std::vector<Slot> slots_;
   std::size_t round_cost_ = 0;
+  std::size_t round_arguments_ = 0;
   std::size_t ready_bytes_ = 0;
-  bool round_closed_ = false;  // a transaction travels alone
+  bool round_closed_ = false;          // a transaction travels alone
+  int asked_ = 0;                      // the first commands of request_, which are under way
+  std::vector<ParsedCommand> to_run_;  // what is left of a transaction after EXEC, the next last
+  std::size_t to_run_cost_ = 0;
 
   std::size_t queued_cost_ = 0;  // of session_.queued
   bool waiting_ = false;

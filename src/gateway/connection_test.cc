@@ -157,6 +157,46 @@ TEST_F(ConnectionTest, LongLocalRepliesComeInPortions) {
   EXPECT_GT(total, 4U << 20);
 }
 
+TEST_F(ConnectionTest, ALongTransactionTakesManyTurnsAndHasBoundedReplies) {
+  Bytes lines = "CLIENT SETNAME " + Bytes(1000, 'n') + "\nMULTI\nINCR a\n";
+  for (int i = 0; i < 20'000; ++i) lines += "CLIENT GETNAME\n";
+  connection_.receive(lines + "INCR a\nEXEC\n");
+  std::optional<Connection::Request> request;
+  while (!request) {
+    ASSERT_TRUE(connection_.has_backlog());
+    const std::size_t before = connection_.held_replies();
+    request = connection_.advance({100, 1});
+    ASSERT_LT(connection_.held_replies(), before + 8192);
+    output();
+  }
+  EXPECT_EQ(commands_in(*request), 2);
+  answer(*request);
+  const Bytes replies = output();
+  EXPECT_LT(replies.size(), 10U << 20);
+  EXPECT_TRUE(replies.starts_with("*20002\r\n:1\r\n$1000\r\n"));
+  EXPECT_TRUE(replies.ends_with("send shorter ones\r\n:2\r\n"));
+  EXPECT_LT(connection_.held_input() + connection_.held_replies(), 2000U);
+}
+
+TEST_F(ConnectionTest, TurnsCutQueriesAndNoUpdates) {
+  connection_.receive("MSET a 1 b 2\nGET a\nSET b 2 GET\n");
+  EXPECT_FALSE(connection_.advance({2, 1}).has_value());
+  auto request = connection_.advance({2, 1});
+  ASSERT_TRUE(request.has_value());
+  EXPECT_EQ(request->load.commands, 4U);
+  EXPECT_EQ(request->load.values, 2U);
+  answer(*request);
+  output();
+  connection_.receive("GET a\nPING\nGET b\nGET c\n");
+  for (const int commands : {2, 1}) {
+    request = connection_.advance({100, 2});
+    ASSERT_TRUE(request.has_value());
+    EXPECT_EQ(commands_in(*request), commands);
+    answer(*request);
+  }
+  EXPECT_EQ(output(), "$1\r\n1\r\n+PONG\r\n$1\r\n2\r\n$-1\r\n");
+}
+
 // Whatever the method: a page of the same origin may choose any word.
 TEST_F(ConnectionTest, BrowsersAreCutOffWithoutAnAnswer) {
   std::uint64_t refused = 0;

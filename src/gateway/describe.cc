@@ -215,6 +215,7 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     info.line("total_connections_received", std::to_string(shared.connections_received));
     info.line("total_commands_processed", std::to_string(shared.commands_processed));
     info.line("rejected_connections", std::to_string(shared.rejected.count()));
+    info.line("evicted_clients", std::to_string(shared.evicted.count()));
   }
   if (info.begin("replication", "Replication")) {
     info.line("role", "master");

@@ -1,11 +1,16 @@
 #include "gateway/gateway.h"
 
 #include <boost/asio/steady_timer.hpp>
+#include <list>
 
 #include "common/log.h"
 #include "gateway/client.h"
 #include "gateway/exposure.h"
 #include "gateway/open_files.h"
+#include "net/listen.h"
+
+// Of jemalloc; null in builds without it.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
 
 namespace steward::gateway {
 
@@ -20,83 +25,158 @@ Error cannot_listen(const GatewayOptions& options, const std::string& reason) {
                               std::to_string(options.port) + ": " + reason};
 }
 
-// How often files of passwords and certificates are looked at.
+// How often files of passwords and certificates are looked at, and clients that have stalled.
 constexpr std::chrono::seconds kRefreshInterval(1);
+constexpr Duration kStopInterval = 10ms;
+constexpr Duration kSearchInterval = 100ms;  // for clients that may give way
+
+// One address at which clients come.
+struct Door {
+  explicit Door(tcp::acceptor listening)
+      : acceptor(std::move(listening)), retry(acceptor.get_executor()) {}
+
+  tcp::acceptor acceptor;
+  asio::steady_timer retry;
+  tcp::endpoint peer;
+};
 
 }  // namespace
 
 class Gateway::Impl : public std::enable_shared_from_this<Impl> {
  public:
   Impl(asio::io_context& context, const GatewayOptions& options, Backend& backend)
-      : common_(context, backend), acceptor_(context), retry_(context), refresh_(context) {
-    common_.shared.linearizable_reads = options.linearizable_reads;
-    common_.shared.accountability = options.accountability;
-    common_.max_handshakes = options.max_handshakes;
-    common_.shared.backend_facts = [&backend] { return backend.facts(); };
+      : common_(std::make_shared<Common>(context, backend)), refresh_(context), stop_(context) {
+    common_->shared.linearizable_reads = options.linearizable_reads;
+    common_->shared.accountability = options.accountability;
+    common_->max_handshakes = options.max_handshakes;
+    common_->shared.backend_facts = [this] {
+      auto facts = common_->backend.facts();
+      facts.emplace_back("steward_requests_waiting", std::to_string(common_->scheduler.waiting()));
+      facts.emplace_back("steward_buffered_bytes", std::to_string(common_->buffers.shared_bytes()));
+      return facts;
+    };
   }
 
   Status open(const GatewayOptions& options) {
     auto access = Access::load(options.access);
     if (!access) return access.error();
-    common_.shared.access = std::move(*access);
+    common_->shared.access = std::move(*access);
     const auto room = make_room_for(options.max_connections);
     if (!room) return room.error();
-    common_.shared.max_connections = *room;
-    ErrorOf error;
-    tcp::resolver resolver(common_.context);
-    const auto found =
-        resolver.resolve(options.host, std::to_string(options.port), tcp::resolver::passive, error);
-    if (error) return cannot_listen(options, error.message());
-    const tcp::endpoint endpoint = found.begin()->endpoint();
-    if (Status status = check_exposure(endpoint, options); !status) return status;
-    acceptor_.open(endpoint.protocol(), error);
-    if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error) acceptor_.bind(endpoint, error);
-    if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
-    if (error == asio::error::address_in_use) return cannot_listen(options, "the port is taken");
-    if (error) return cannot_listen(options, error.message());
-    common_.shared.port = acceptor_.local_endpoint(error).port();
+    common_->shared.max_connections = *room;
+    auto acceptors = net::listen_on_all(common_->context, options.host, options.port);
+    if (!acceptors) return cannot_listen(options, acceptors.error().message);
+    for (tcp::acceptor& acceptor : *acceptors) {
+      ErrorOf error;
+      const tcp::endpoint endpoint = acceptor.local_endpoint(error);
+      if (error) return cannot_listen(options, error.message());
+      if (Status status = check_exposure(endpoint, options); !status) return status;
+      common_->shared.port = endpoint.port();
+      doors_.emplace_back(std::move(acceptor));
+    }
+    for (Door& door : doors_) accept(door);
     return {};
   }
 
-  // Looks at the files of passwords and certificates every so often.
   void refresh() {
     refresh_.expires_after(kRefreshInterval);
     refresh_.async_wait([self = shared_from_this()](const ErrorOf& error) {
-      if (error || self->closed_) return;
-      self->common_.shared.access->refresh();
+      if (error || self->common_->closed) return;
+      self->common_->shared.access->refresh();
+      self->end_stalled();
       self->refresh();
     });
   }
 
-  void accept() {
-    acceptor_.async_accept(peer_,
-                           [self = shared_from_this()](const ErrorOf& error, tcp::socket socket) {
-                             if (self->closed_) return;
-                             if (error) return self->accept_later(error);
-                             self->admit(std::move(socket));
-                             self->accept();
-                           });
+  void stop(Duration patience, std::function<void()> done) {
+    close_doors();
+    for (const auto& [number, client] : std::map(common_->clients)) client->stop();
+    finish(common_->now() + patience, std::move(done));
   }
 
   void close() {
-    closed_ = true;
-    ErrorOf ignored;
-    acceptor_.close(ignored);
-    retry_.cancel();
+    common_->closed = true;
+    close_doors();
     refresh_.cancel();
-    for (const auto& client : common_.clients) client->close();
-    common_.strangers.clear();
-    common_.in_handshake.clear();
-    common_.clients.clear();
+    stop_.cancel();
+    common_->pause.cancel();
+    for (const auto& [number, client] : common_->clients) client->close();
+    common_->strangers.clear();
+    common_->in_handshake.clear();
+    common_->clients.clear();
   }
 
-  std::uint16_t port() const { return common_.shared.port; }
+  std::uint16_t port() const { return common_->shared.port; }
 
  private:
+  void accept(Door& door) {
+    door.acceptor.async_accept(
+        door.peer, [self = shared_from_this(), &door](const ErrorOf& error, tcp::socket socket) {
+          if (self->common_->stopping) return;
+          if (error) return self->accept_later(door, error);
+          self->admit(std::move(socket), door.peer);
+          self->accept(door);
+        });
+  }
+
+  void close_doors() {
+    common_->stopping = true;
+    for (Door& door : doors_) {
+      ErrorOf ignored;
+      door.acceptor.close(ignored);
+      door.retry.cancel();
+    }
+  }
+
+  // Looks again and again: no event tells that a client has received what was written.
+  void finish(Duration deadline, std::function<void()> done) {
+    const bool late = common_->now() >= deadline;
+    for (const auto& [number, client] : std::map(common_->clients)) {
+      if (late) client->give_up();
+      if (late || client->all_answered()) client->end();
+    }
+    if (common_->clients.empty()) return done();
+    stop_.expires_after(kStopInterval);
+    stop_.async_wait([self = shared_from_this(), deadline, done = std::move(done)](const ErrorOf&) {
+      if (!self->common_->closed) self->finish(deadline, done);
+    });
+  }
+
+  void end_stalled() {
+    for (const std::uint64_t number : common_->buffers.overdue(common_->now())) {
+      common_->clients.at(number)->evict(
+          "it kept memory without going on: send commands whole, and read replies as they come");
+    }
+    common_->settle();
+    // In an idle process the allocator would keep what a crowd has left behind.
+    const std::size_t held = common_->buffers.shared_bytes();
+    most_held_ = std::max(most_held_, held);
+    if (most_held_ < Buffers::kSharedBytes / 8 || held > most_held_ / 8) return;
+    most_held_ = held;
+    if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // 4096: all
+  }
+
+  bool end_silent() {
+    const Duration now = common_->now();
+    if (silent_.empty() && now - searched_ >= kSearchInterval) {
+      searched_ = now;
+      for (const auto& [number, client] : common_->clients) {
+        if (client->dispensable(now)) silent_.push_back(number);
+      }
+    }
+    while (!silent_.empty()) {
+      const auto found = common_->clients.find(silent_.front());
+      silent_.pop_front();
+      if (found == common_->clients.end() || !found->second->dispensable(now)) continue;
+      found->second->end();
+      return true;
+    }
+    return false;
+  }
+
   Status check_exposure(const tcp::endpoint& endpoint, const GatewayOptions& options) {
     const auto exposure = exposure_at(endpoint);
-    if (!exposure || !common_.shared.access->anybody()) return {};
+    if (!exposure || !common_->shared.access->anybody()) return {};
     if (!options.may_be_open) {
       return bad_input("the cluster file has open_gateways = false, and " + *exposure);
     }
@@ -105,15 +185,15 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   bool make_room() {
-    if (common_.clients.size() < common_.shared.max_connections) return true;
-    common_.shared.rejected.add("closed a connection: there are as many clients as may be, " +
-                                std::to_string(common_.shared.max_connections));
-    if (common_.strangers.empty()) return false;
-    common_.strangers.begin()->second->end();
+    if (common_->clients.size() < common_->shared.max_connections) return true;
+    common_->shared.rejected.add("closed a connection: there are as many clients as may be, " +
+                                 std::to_string(common_->shared.max_connections));
+    if (common_->strangers.empty()) return end_silent();
+    common_->strangers.begin()->second->end();
     return true;
   }
 
-  void admit(tcp::socket socket) {
+  void admit(tcp::socket socket, const tcp::endpoint& peer) {
     if (!make_room()) {
       constexpr std::string_view kFull = "-ERR max number of clients reached\r\n";
       ErrorOf ignored;
@@ -121,33 +201,31 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       socket.write_some(asio::buffer(kFull), ignored);
       return;
     }
-    auto client = std::make_shared<Client>(common_, std::move(socket), peer_);
-    common_.clients.insert(client);
-    client->start();
+    std::make_shared<Client>(*common_, std::move(socket), peer)->start();
   }
 
   // Out of file descriptors, most likely: others may be closed in a while.
-  void accept_later(const ErrorOf& error) {
+  void accept_later(Door& door, const ErrorOf& error) {
     log::warning("cannot accept a Redis client: {}", error.message());
-    retry_.expires_after(std::chrono::milliseconds(200));
-    retry_.async_wait([self = shared_from_this()](const ErrorOf&) {
-      if (!self->closed_) self->accept();
+    door.retry.expires_after(std::chrono::milliseconds(200));
+    door.retry.async_wait([self = shared_from_this(), &door](const ErrorOf&) {
+      if (!self->common_->stopping) self->accept(door);
     });
   }
 
-  Common common_;
-  tcp::acceptor acceptor_;
-  asio::steady_timer retry_;
+  const std::shared_ptr<Common> common_;
+  std::list<Door> doors_;
   asio::steady_timer refresh_;
-  tcp::endpoint peer_;
-  bool closed_ = false;
+  asio::steady_timer stop_;
+  std::list<std::uint64_t> silent_;  // who could give way at the last search
+  Duration searched_{};
+  std::size_t most_held_ = 0;
 };
 
 Result<std::unique_ptr<Gateway>> Gateway::listen(asio::io_context& context,
                                                  const GatewayOptions& options, Backend& backend) {
   auto impl = std::make_shared<Impl>(context, options, backend);
   if (Status opened = impl->open(options); !opened.ok()) return opened.error();
-  impl->accept();
   impl->refresh();
   return std::unique_ptr<Gateway>(new Gateway(std::move(impl)));
 }
@@ -157,5 +235,9 @@ Gateway::Gateway(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Gateway::~Gateway() { impl_->close(); }
 
 std::uint16_t Gateway::port() const { return impl_->port(); }
+
+void Gateway::stop(Duration patience, std::function<void()> done) {
+  impl_->stop(patience, std::move(done));
+}
 
 }  // namespace steward::gateway

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "common/result.h"
+#include "common/time.h"
 #include "gateway/access.h"
 #include "gateway/backend.h"
 
@@ -37,6 +39,11 @@ class Gateway {
   ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
 
   std::uint16_t port() const;
+
+  // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
+  // only read, and calls `done` when every connection is closed: after `patience` at the latest.
+  // Once, on the context's thread.
+  void stop(Duration patience, std::function<void()> done);
 
  private:
   class Impl;

@@ -99,7 +99,12 @@ void run_client_list(Shared& shared, Session& /*session*/, const kv::Command& co
                      kv::Value& reply) {
   if (command.args_size() > 2) return kv::set_error(reply, kv::kSyntaxError);
   std::string lines;
-  for (const auto& [id, session] : shared.sessions) lines += describe_session(*session) + "\n";
+  for (const auto& [id, session] : shared.sessions) {
+    lines += describe_session(*session) + "\n";
+    if (lines.size() > limits::kMaxResultBytes) {
+      return kv::set_error(reply, "ERR the list exceeds 8 MiB: give clients shorter names");
+    }
+  }
   reply.mutable_verbatim()->set_text(lines);
 }
 

@@ -148,6 +148,11 @@ std::optional<ParsedCommand> RequestParser::next(BytesView& input) {
   return std::nullopt;
 }
 
+std::size_t RequestParser::held() const {
+  const auto arguments = static_cast<std::size_t>(parsed_.command.args_size());
+  return partial_.capacity() + std::min(parsed_.cost, kMaxRequestCost) + arguments * sizeof(Bytes);
+}
+
 bool RequestParser::refuse(const Foreign* foreign) {
   if (foreign == nullptr) return false;
   foreign_ = foreign;

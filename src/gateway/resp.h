@@ -37,6 +37,10 @@ class RequestParser {
   // to a few short arguments, which take next to no memory.
   void set_stranger(bool stranger) { stranger_ = stranger; }
 
+  // About the memory that a partial request takes.
+  std::size_t held() const;
+  bool within_request() const { return state_ != State::kStart || skip_ > 0; }
+
   // Empty as long as all is well. Ends the connection: nothing more can be parsed.
   const std::string& error() const { return error_; }
   // Set with error() when the other side is no Redis client.

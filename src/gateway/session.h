@@ -69,6 +69,7 @@ struct Shared {
   Refusals wrong_passwords;
   Refusals failed_handshakes;
   Refusals rejected;                       // since there is no room
+  Refusals evicted;                        // for what they kept from others
   std::uint64_t dependencies_dropped = 0;  // read and not named, since there were too many
   Clock::time_point started = Clock::now();
   std::map<std::uint64_t, const Session*> sessions;

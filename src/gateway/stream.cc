@@ -1,7 +1,9 @@
 #include "gateway/stream.h"
 
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 
 #include <boost/asio/post.hpp>
 
@@ -17,6 +19,16 @@ std::string reason_of_failure(const SSL* session) {
   const char* reason = ERR_reason_error_string(ERR_peek_error());
   if (verified != X509_V_OK) return X509_verify_cert_error_string(verified);
   return reason == nullptr ? "the other side went away" : reason;
+}
+
+// By itself the system waits two hours for a client that has vanished.
+void notice_vanishing(int socket) {
+  const auto set = [socket](int option, int value) {
+    ::setsockopt(socket, IPPROTO_TCP, option, &value, sizeof value);
+  };
+  set(TCP_KEEPIDLE, 60);           // seconds
+  set(TCP_KEEPINTVL, 20);          // seconds
+  set(TCP_USER_TIMEOUT, 180'000);  // milliseconds; also with replies under way
 }
 
 }  // namespace
@@ -37,6 +49,7 @@ Stream::Stream(tcp::socket socket, const TlsServer* tls)
   socket_.non_blocking(true, ignored);
   socket_.set_option(tcp::no_delay(true), ignored);
   socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+  notice_vanishing(socket_.native_handle());
   if (has_tls_) session_ = tls->new_session(socket_.native_handle());
 }
 
@@ -127,6 +140,14 @@ void Stream::write_plainly(std::string_view text) {
   char unread[4096];
   socket_.read_some(asio::buffer(unread), ignored);
   socket_.write_some(asio::buffer(text), ignored);
+}
+
+bool Stream::delivered() {
+  Error gone;
+  socket_.remote_endpoint(gone);
+  int unacknowledged = 0;
+  return gone || ::ioctl(socket_.native_handle(), TIOCOUTQ, &unacknowledged) != 0 ||
+         unacknowledged == 0;
 }
 
 void Stream::close() {

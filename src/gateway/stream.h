@@ -42,6 +42,8 @@ class Stream {
 
   // Bytes past TLS, for who does not speak it; they leave at once or not at all.
   void write_plainly(std::string_view text);
+  // Whether closing loses nothing that was written: with input unread it is a reset.
+  bool delivered();
   void close();
 
  private:

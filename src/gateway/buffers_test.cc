@@ -1,0 +1,61 @@
+#include "gateway/buffers.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::gateway {
+namespace {
+
+using Ids = std::vector<Buffers::Id>;
+
+TEST(Buffers, ACrowdFinishesCommandsThatDoNotFitTogether) {
+  Buffers buffers;
+  std::map<Buffers::Id, std::size_t> read;
+  for (Buffers::Id id = 0; id < 600; ++id) read[id] = 0;
+  while (!read.empty()) {
+    std::size_t progress = 0;
+    for (auto& [id, bytes] : read) {
+      const std::size_t more = 8 * buffers.may_read(id, false);
+      progress += more;
+      buffers.note(id, {bytes += more});
+      if (bytes >= 1 << 20) buffers.forget(id);
+    }
+    ASSERT_GT(progress, 0U);
+    ASSERT_FALSE(buffers.one_too_many());
+    ASSERT_GT(buffers.may_read(1000, false), 0U) << "short commands have room of their own";
+    std::erase_if(read, [](const auto& one) { return one.second >= 1 << 20; });
+  }
+  EXPECT_EQ(buffers.shared_bytes(), 0U);
+}
+
+TEST(Buffers, WhoStallsGoesSoonOnlyIfOthersWait) {
+  Buffers buffers;
+  buffers.note(0, {100, 0, true, 0s});
+  buffers.note(1, {2 << 20, 0, true, 0s});
+  buffers.note(2, {0, 1 << 20, false, 0s});
+  for (Buffers::Id id = 3; id <= 66; ++id) buffers.note(id, {2 << 20});
+  EXPECT_EQ(buffers.overdue(59s), Ids{});
+  EXPECT_EQ(buffers.overdue(60s), Ids{1});
+  ASSERT_EQ(buffers.may_read(66, false), 0U);
+  buffers.wait(66);
+  EXPECT_FALSE(buffers.next_to_read());
+  EXPECT_EQ(buffers.overdue(1s), Ids{});
+  EXPECT_EQ(buffers.overdue(2s), (Ids{1, 2}));
+  buffers.forget(1);
+  EXPECT_EQ(buffers.next_to_read(), 66U);
+  EXPECT_FALSE(buffers.next_to_read());
+}
+
+TEST(Buffers, UnreadRepliesCostWhoHasNotReadForLongest) {
+  Buffers buffers;
+  buffers.note(0, {0, 8 << 20});
+  for (Buffers::Id id = 1; !buffers.one_too_many(); ++id) {
+    buffers.note(id, {0, 1 << 20, false, id == 7 ? 1s : 2s});
+  }
+  EXPECT_GT(buffers.may_read(0, false), 0U);
+  EXPECT_EQ(buffers.one_too_many(), 7U);
+  buffers.forget(7);
+  EXPECT_FALSE(buffers.one_too_many());
+}
+
+}  // namespace
+}  // namespace steward::gateway

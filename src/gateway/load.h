@@ -1,0 +1,19 @@
+// What a request asks of the cluster, as far as that can be told before it is answered.
+#pragma once
+
+#include <cstddef>
+
+#include "service/kv/kv.pb.h"
+
+namespace steward::gateway {
+
+struct Load {
+  // A command of the service, with the right number of arguments.
+  void add(const kv::Command& command);
+
+  std::size_t bytes = 0;     // of the payload
+  std::size_t commands = 0;  // once for each key; one that walks the store counts as thousands
+  std::size_t values = 0;    // replies that may be long
+};
+
+}  // namespace steward::gateway

@@ -1,0 +1,97 @@
+// Which connection's request leaves for the cluster, and when. What is under way is bounded in
+// requests, commands and bytes, those of expected answers too; the rest waits, for as long as the
+// cluster answers anybody. Light and heavy requests each have room of their own, and so have reads,
+// which go on where nothing can be ordered. Within one room connections get equal shares of cost
+// (fair queueing). A connection has one request at a time.
+//
+// Reads no clock: times are since any fixed instant. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "gateway/load.h"
+#include "gateway/pacer.h"
+
+namespace steward::gateway {
+
+class Scheduler {
+ public:
+  using Id = std::uint64_t;  // of a connection
+
+  static constexpr std::size_t kMaxRequests = 1000;  // in all: fewer than client::Client takes
+  // In each room. A request that is larger travels alone.
+  static constexpr std::size_t kMaxBytes = 4 << 20;
+  static constexpr std::size_t kMaxCommands = 32'768;
+
+  void add(Id id, bool update, const Load& load, Duration now);
+  // Whose request leaves now. After any other call it is asked until there is none, with one time.
+  std::optional<Id> next(Duration now);
+  // When next() is to be asked although nothing has happened.
+  std::optional<Duration> wake_at(Duration now) const;
+
+  // One of them ends each request that has left.
+  void answered(Id id, std::size_t bytes, Duration now);
+  // If the cluster is down: who has waited in vain, and waits no more.
+  std::vector<Id> failed(Id id, Duration now);
+
+  // The connection is gone, or its request is not to leave any more.
+  void forget(Id id);
+
+  // How many values one query of the connection had better ask for.
+  std::size_t values_at_once(Id id) const;
+  std::size_t waiting() const;
+
+ private:
+  using Queue = std::multimap<std::uint64_t, Id>;  // by the virtual time at which each is due
+  struct Room {
+    bool heavy = false;
+    bool update = false;
+    Queue queue = {};
+    std::uint64_t clock = 0;
+    std::size_t requests = 0;  // under way
+    std::size_t bytes = 0;
+    std::size_t commands = 0;
+  };
+  struct User {
+    std::optional<std::size_t> value_bytes;  // of what it has read lately
+    std::size_t used = 0;                    // the cost of its last requests
+    Duration answered = Pacer::kLongAgo;
+    bool steady = false;  // light, and soon back for more
+    Load load;
+    Room* waits_in = nullptr;
+    Queue::iterator place;
+  };
+  struct Flight {
+    Room* room;
+    Load load;
+    std::size_t bytes;  // with its answer
+    bool steady;
+    Duration left;
+  };
+  // What is expected of the values of connections that have read none yet.
+  struct Newcomers {
+    std::size_t seen = 0;
+    std::size_t feared = 256 << 10;  // shrinks with each answer
+    Duration noted = Pacer::kLongAgo;
+  };
+
+  std::size_t expected_bytes(const User& user, std::size_t if_unknown) const;
+  bool is_heavy(const User& user) const;
+  void enqueue(Id id, User& user, bool update);
+  bool fits(const Room& room, std::size_t bytes, std::size_t commands, Duration now) const;
+  std::optional<Id> next_of(Room& room, Duration now);
+  Flight land(Id id, Duration now);
+
+  std::array<Room, 4> rooms_{{{false, false}, {false, true}, {true, false}, {true, true}}};
+  std::map<Id, User> users_;
+  std::map<Id, Flight> flights_;
+  std::array<Duration, 2> progress_{};  // the last answer to a query, to an update
+  Newcomers newcomers_;
+  Pacer pacer_;
+};
+
+}  // namespace steward::gateway
