@@ -240,6 +240,8 @@ class Core {
   virtual bool can_propose() const = 0;
 
   virtual Progress progress() const = 0;
+  // Of the batches that were committed since the last sequence at which a checkpoint was due.
+  virtual std::size_t bytes_since_checkpoint() const = 0;
 
   // Why inputs were dropped, by reason code.
   virtual const std::map<std::string, std::uint64_t>& rejections() const = 0;

@@ -434,6 +434,17 @@ Progress LeaderCore::progress() const {
           log_.stable(), log_.slots().size(), plan_.last};
 }
 
+std::size_t LeaderCore::bytes_since_checkpoint() const {
+  const Sequence last = log_.committed();
+  const auto& slots = log_.slots();
+  std::size_t bytes = 0;
+  for (auto slot = slots.upper_bound(last - last % options_.checkpoint_interval);
+       slot != slots.end() && slot->first <= last; ++slot) {
+    if (slot->second.chosen) bytes += slot->second.chosen->batch->encoded.size();
+  }
+  return bytes;
+}
+
 void LeaderCore::check_invariants() const {
   log_.check_invariants();
   STEWARD_CHECK(options_.quorums.sound());

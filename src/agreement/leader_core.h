@@ -40,6 +40,7 @@ class LeaderCore : public Core {
   void step(Event event, Actions& actions) final;
   bool can_propose() const final;
   Progress progress() const final;
+  std::size_t bytes_since_checkpoint() const final;
   const std::map<std::string, std::uint64_t>& rejections() const final { return rejections_; }
   void check_invariants() const override;
   Bytes save() const final;

@@ -21,6 +21,7 @@ namespace steward {
 //      - a session belongs to the process that opened it, and outlives its large result
 //      - a client's traffic does not push its past out of the account
 //      - only users who are told apart are marked; operators' last orders are part of the state
+//      - a site repeats no bulk that is on a link, and goes to a checkpoint when its log is large
 inline constexpr std::uint32_t kNewestRules = 3;
 
 }  // namespace steward

@@ -20,6 +20,7 @@
 // Not thread-safe.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -44,6 +45,9 @@ struct Options {
   Duration status_interval{100'000};  // while something is unfinished
   Duration idle_status_interval{1'000'000};
   Duration retransmit{500'000};
+  // May the leader's copy of this ordered batch still be travelling? Then no other is given.
+  std::function<bool(const wire::Batch&, SiteId to)> is_on_its_way = [](const wire::Batch&,
+                                                                        SiteId) { return false; };
 };
 
 struct Received {

@@ -138,6 +138,7 @@ void Reconciliation::give_ordered(ServerId to, const proto::Standing& standing) 
     if (!ordered) return;
     const History::Slot* slot = context_.history.find(n);
     const wire::BatchPtr batch = context_.history.batch(n, digest_of(*slot->proposal));
+    if (context_.options.is_on_its_way(*batch, to.site)) return;
     bytes += batch->encoded.size();
     context_.give(to, n, std::move(*ordered), batch);
   }

@@ -1,7 +1,7 @@
 steward_library(net
   SOURCES client_channel.cc client_sessions.cc connection.cc dialer.cc frame.cc incoming.cc
           key_renewal.cc link_word.cc links.cc listen.cc listener.cc lookup.cc peer.cc shaper.cc
-          tls_identity.cc
+          pieces.cc tls_identity.cc
   DEPS steward_common steward_crypto steward_wire steward_config OpenSSL::SSL Boost::headers Threads::Threads HEADERS net JOINED)
 if(STEWARD_SANITIZE MATCHES thread)
   # Asio has fences, which the sanitizer does not model and g++ warns of.
@@ -10,5 +10,5 @@ endif()
 steward_test(net
   SOURCES client_channel_test.cc connection_test.cc frame_test.cc key_renewal_test.cc
           link_word_test.cc links_test.cc lookup_test.cc shaper_test.cc tls_identity_test.cc
-          twins_test.cc
+          pieces_test.cc twins_test.cc
   DEPS steward_net HEADERS wire JOINED)

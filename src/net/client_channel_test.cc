@@ -197,6 +197,20 @@ TEST(ClientSessions, AClientThatDoesNotReadIsCutOff) {
   EXPECT_EQ(server.links().stats().clients, 0U);
 }
 
+TEST(ClientSessions, WhereAllTogetherHoldTooMuchTheLargestGoes) {
+  const TestCluster cluster({1});
+  auto options = cluster.options(kServer);
+  options.max_clients_bytes = 4 << 20;
+  TestServer server(options);
+  TestClient modest(cluster, cluster.client_seed);
+  ASSERT_TRUE(modest.connects());
+  TestClient deaf(cluster, cluster.client_seed);
+  ASSERT_TRUE(deaf.connects());
+  const std::set<ClientConnectionId> both = server.clients();
+  for (int i = 0; i < 30; ++i) server.links().send_client(*both.rbegin(), Bytes(1 << 20, 'x'));
+  EXPECT_TRUE(eventually([&] { return server.clients() == std::set{*both.begin()}; }));
+}
+
 TEST(ClientSessions, AListedClientThatSendsGarbageIsCutOff) {
   const TestCluster cluster({1});
   TestServer server(cluster.options(kServer));

@@ -1,5 +1,8 @@
 #include "net/client_sessions.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/log.h"
 
 namespace steward::net {
@@ -74,7 +77,28 @@ void ClientSessions::send(ClientConnectionId to, FramePtr frame) {
   if (connection.backlog().bytes + frame->size() > options_.max_client_queue_bytes) {
     return refuse(to, "it does not read what it asked for");
   }
+  sent_since_ += frame->size();
   connection.send(std::move(frame));
+  if (held_ + sent_since_ > options_.max_clients_bytes) keep_within_bounds();
+}
+
+void ClientSessions::keep_within_bounds() {
+  sent_since_ = 0;
+  while (true) {
+    std::map<Bytes, std::size_t> by_key;
+    std::size_t all = 0;
+    for (const auto& [id, session] : sessions_) {
+      by_key[session->connection().peer_key()] += session->connection().held_bytes();
+      all += session->connection().held_bytes();
+    }
+    held_ = all;
+    if (all <= options_.max_clients_bytes) return;
+    const auto most = std::ranges::max_element(sessions_, {}, [&by_key](const auto& entry) {
+      const Connection& connection = entry.second->connection();
+      return std::pair(by_key[connection.peer_key()], connection.held_bytes());
+    });
+    refuse(most->first, "answers that are not read and requests half sent take too much memory");
+  }
 }
 
 void ClientSessions::refuse(ClientConnectionId client, const std::string& reason) {

@@ -27,7 +27,11 @@ class ClientSessions {
 
   void refuse(ClientConnectionId client, const std::string& reason);
 
+  // Every so often. While all together hold too much, the key that holds most loses a connection.
+  void keep_within_bounds();
+
   // Any thread.
+  std::uint64_t held_bytes() const { return held_; }  // when they were last looked at
   std::uint64_t count() const { return count_; }
   std::uint64_t refused() const { return refused_; }
   const Traffic& traffic() const { return *traffic_; }
@@ -44,6 +48,8 @@ class ClientSessions {
   std::map<ClientConnectionId, std::unique_ptr<Session>> sessions_;  // the oldest first
   ClientConnectionId last_id_ = 0;
   OccasionalLog log_;
+  std::size_t sent_since_ = 0;  // that look
+  std::atomic<std::uint64_t> held_ = 0;
   std::atomic<std::uint64_t> count_ = 0;
   std::atomic<std::uint64_t> refused_ = 0;
 };

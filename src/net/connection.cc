@@ -38,6 +38,7 @@ void configure(tcp::socket& socket) {
     ::setsockopt(socket.native_handle(), level, name, &value, sizeof value);
   };
   set(IPPROTO_TCP, TCP_NODELAY, 1);
+  set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, 128 << 10);  // what the kernel holds cannot be overtaken
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
   set(IPPROTO_TCP, TCP_KEEPIDLE, 10);  // seconds
   set(IPPROTO_TCP, TCP_KEEPINTVL, 5);  // seconds

@@ -80,6 +80,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::uint64_t peer_process() const { return peer_process_; }  // net/tls_identity.h
   const std::string& remote() const { return remote_; }         // "127.0.0.1:4711", for log lines
   const Backlog& backlog() const { return backlog_; }
+  std::size_t held_bytes() const { return backlog_.bytes + parser_.unfinished_bytes(); }
   // When something came last, be it part of a frame.
   std::chrono::steady_clock::time_point last_read() const { return last_read_; }
 

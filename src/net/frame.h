@@ -23,6 +23,7 @@ class FrameParser {
   // Appends the payloads that `chunk` completes. False when a header announces too much; the stream
   // is then useless and every later call is false, too.
   bool feed(BytesView chunk, std::vector<Bytes>& frames);
+  std::size_t unfinished_bytes() const { return payload_.size(); }
 
  private:
   std::size_t max_payload_bytes_;

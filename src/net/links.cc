@@ -190,6 +190,7 @@ void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
 
 void Links::Impl::call_peers() {
   for (const auto& [id, peer] : peers_) peer->tick();
+  clients_.keep_within_bounds();
   call_timer_.expires_after(options_.call_interval);
   call_timer_.async_wait([this](const boost::system::error_code& error) {
     if (!error) call_peers();
@@ -272,6 +273,7 @@ LinksStats Links::Impl::stats() const {
     stats.refused_connections += peer->incoming().refused();
   }
   stats.clients = clients_.count();
+  stats.client_bytes_held = clients_.held_bytes();
   stats.client_bytes_in = clients_.traffic().bytes_in;
   stats.client_bytes_out = clients_.traffic().bytes_out;
   stats.refused_connections += refused_ + clients_.refused() + listener_->failed_handshakes();

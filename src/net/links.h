@@ -2,12 +2,13 @@
 // on one port. Owns a thread, the "net thread".
 //
 // Every server dials every other and sends only on the connection that it dialled; it receives on
-// those that others dialled. Frames to one server arrive in order, each at most once; what cannot
-// be sent is dropped and counted, and the layers above send again what still matters:
+// those that others dialled. Frames to one server arrive at most once and in order, but that small
+// ones overtake bulk (pieces.h); what cannot be sent is dropped and counted, and the layers above
+// send again what still matters:
 //   - while there is no connection, and what was queued when it broke;
 //   - beyond `max_peer_queue_bytes`;
 //   - over a cut link.
-// A frame does not begin with a zero byte: those are the links' own (link_word.h).
+// A frame does not begin with a byte below 4: those are the links' own (link_word.h, pieces.h).
 // With `topology.shape`, frames to servers of other sites wait as long as a real wide-area link
 // would take (shaper.h). Each server has the link's whole rate for itself: nothing is shared
 // between processes, so a site whose servers all send at once gets more than the file says.
@@ -41,6 +42,7 @@ struct LinksOptions {
   Settings settings;  // in which others must not differ; empty: nobody is asked
   std::size_t max_peer_queue_bytes = 16 << 20;    // waiting to leave, per server
   std::size_t max_client_queue_bytes = 32 << 20;  // a client that lets more pile up is cut off
+  std::size_t max_clients_bytes = 128 << 20;      // of all, with what has come of their frames
   std::size_t max_clients = 256;                  // connections
   std::size_t max_connections_per_client = 16;    // with one key; the oldest gives way
   std::size_t max_pending_handshakes = 128;
@@ -80,6 +82,7 @@ struct LinksStats {
   std::uint64_t clients = 0;
   std::uint64_t client_bytes_in = 0;
   std::uint64_t client_bytes_out = 0;
+  std::uint64_t client_bytes_held = 0;
   std::uint64_t refused_connections = 0;  // not authenticated, garbage, or over a limit
   std::uint64_t twins = 0;                // times that another server was found to run twice
   std::uint64_t twin_notices = 0;         // that others gave: another server runs with our key

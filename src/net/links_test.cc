@@ -188,6 +188,21 @@ TEST(Links, FramesBetweenSitesTakeTheLinksTimeAndOthersDoNot) {
   EXPECT_GE(std::chrono::steady_clock::now() - start, std::chrono::milliseconds(599));
 }
 
+TEST(Links, ASmallFrameOvertakesALargeOne) {
+  TestCluster cluster({1, 1});
+  cluster.config.topology.shape = true;
+  cluster.config.topology.wide = {1ms, 10'000'000, 0};
+  TestServer a(cluster.options(kA));
+  TestServer far(cluster.options(kFar));
+  ASSERT_TRUE(eventually([&] { return a.connected_with(kFar); }));
+  const Bytes body(1 << 20, 'b');
+  a.send(kFar, body);
+  a.send(kFar, "vote");
+  ASSERT_TRUE(eventually([&] { return far.frames_from(kA).size() == 2; }));
+  EXPECT_TRUE((far.frames_from(kA) == std::vector<Bytes>{"vote", body}));
+  EXPECT_TRUE(eventually([&] { return a.peer(kFar).queued_bytes == 0; }));
+}
+
 TEST(Links, ASlowLinkFillsTheQueueUpToItsLimit) {
   TestCluster cluster({1, 1});
   cluster.config.topology.shape = true;

@@ -3,12 +3,16 @@
 #include <fmt/format.h>
 
 #include "common/log.h"
+#include "wire/bulk.h"
 
 namespace steward::net {
 namespace {
 
 // What TLS adds to a frame that travels alone: record header, content type and tag.
 constexpr std::size_t kTlsRecordBytes = 22;
+// So far pieces are ahead of the link, which must not run dry.
+constexpr std::size_t kAheadBytes = 2 * kPieceBytes;
+constexpr Duration kAheadTime = 10ms;
 
 Duration now() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
@@ -17,6 +21,7 @@ Duration now() {
 FramePtr make_hello(const Settings& settings) {
   wire::LinkWord word;
   add_settings(settings, word);
+  word.set_takes_pieces(true);
   return make_frame(word);
 }
 
@@ -37,7 +42,8 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
                                        options.handshake_limit, traffic_,
                                        static_cast<Dialer::Owner&>(*this))),
       incoming_(traffic_, hello_, options.patience, static_cast<Incoming::Owner&>(*this)),
-      timer_(context) {}
+      timer_(context),
+      piece_timer_(context) {}
 
 Peer::~Peer() { dialer_->stop(); }
 
@@ -56,6 +62,42 @@ void Peer::send(FramePtr frame) {
     ++dropped_;
     return;
   }
+  if (takes_pieces_ && !cut_ && frame->size() >= wire::kBulkBytes) {
+    pieces_.add(std::move(frame));
+    return pass_pieces();
+  }
+  // Small frames that fill the link get half of it.
+  overtaken_by_ = pieces_.empty() ? 0 : overtaken_by_ + frame->size();
+  pass(std::move(frame));
+  for (; overtaken_by_ >= kPieceBytes && !pieces_.empty(); overtaken_by_ -= kPieceBytes)
+    pass_piece();
+}
+
+void Peer::pass_piece() {
+  ++queued_bytes_;  // its mark
+  pass(pieces_.next());
+}
+
+// As the link takes them, so that what else is sent gets between.
+void Peer::pass_pieces() {
+  while (!pieces_.empty() && outgoing_->backlog().bytes < kAheadBytes) {
+    if (shaper_ && shaper_->free_at() > now() + kAheadTime) {
+      piece_timer_.expires_at(
+          std::chrono::steady_clock::time_point(shaper_->free_at() - kAheadTime));
+      return piece_timer_.async_wait([this](const boost::system::error_code& error) {
+        if (!error) pass_pieces();
+      });
+    }
+    pass_piece();
+  }
+}
+
+void Peer::on_written(std::size_t bytes) {
+  queued_bytes_ -= bytes;
+  pass_pieces();
+}
+
+void Peer::pass(FramePtr frame) {
   if (!shaper_) return outgoing_->send(std::move(frame));
   const auto departure = shaper_->pass(now(), frame->size() + kFrameHeaderBytes + kTlsRecordBytes);
   if (!departure) {
@@ -85,6 +127,9 @@ void Peer::discard_delayed(std::atomic<std::uint64_t>& counter) {
   counter += delayed_.size();
   delayed_.clear();
   timer_.cancel();
+  queued_bytes_ -= pieces_.bytes();
+  counter += pieces_.frames();
+  pieces_ = {};
 }
 
 void Peer::set_cut(bool cut) {
@@ -105,6 +150,7 @@ void Peer::on_up(Connection& connection) {
 void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason) {
   connected_ = false;
   outgoing_ = nullptr;
+  takes_pieces_ = false;
   queued_bytes_ -= unsent.bytes;
   dropped_ += unsent.frames;
   discard_delayed(dropped_);
@@ -118,6 +164,7 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
 void Peer::on_frame(Bytes frame) {
   if (outgoing_ == nullptr) return;
   const auto word = outgoing_->read_word(frame);
+  if (word && word->takes_pieces()) takes_pieces_ = true;
   if (!word || cut_) return;
   if (word->call() != 0) {
     wire::LinkWord answer;
@@ -131,9 +178,11 @@ void Peer::on_frame(Bytes frame) {
 void Peer::on_incoming_frame(Bytes frame) {
   if (cut_) {
     ++cut_frames_;
+    assembly_ = {};
     return;
   }
-  on_frame_(id_, std::move(frame));
+  if (!is_piece(frame)) return on_frame_(id_, std::move(frame));
+  if (auto whole = assembly_.add(frame)) on_frame_(id_, std::move(*whole));
 }
 
 // What its cluster file says. It may say nothing.

@@ -13,6 +13,7 @@
 #include "net/link_word.h"
 #include "net/links.h"
 #include "net/occasional_log.h"
+#include "net/pieces.h"
 #include "net/shaper.h"
 
 namespace steward::net {
@@ -49,12 +50,15 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const Incoming& incoming() const { return incoming_; }  // for what any thread may ask
 
  private:
+  void pass(FramePtr frame);
+  void pass_piece();
+  void pass_pieces();
   void release_due();
   void discard_delayed(std::atomic<std::uint64_t>& counter);
 
   void on_up(Connection& connection) override;
   void on_frame(Bytes frame) override;  // words only, on the connection that we dialled
-  void on_written(std::size_t bytes) override { queued_bytes_ -= bytes; }
+  void on_written(std::size_t bytes) override;
   void on_down(bool was_up, const Backlog& unsent, const std::string& reason) override;
 
   void on_incoming_frame(Bytes frame) override;
@@ -80,6 +84,11 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   Incoming incoming_;
   std::deque<Delayed> delayed_;
   asio::steady_timer timer_;
+  bool takes_pieces_ = false;  // older programs do not
+  Pieces pieces_;
+  std::size_t overtaken_by_ = 0;  // bytes
+  asio::steady_timer piece_timer_;
+  Assembly assembly_;
   bool failure_logged_ = false;
   OccasionalLog log_;
 

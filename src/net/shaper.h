@@ -27,6 +27,9 @@ class Shaper {
   // since a start that the caller chooses; `now` never goes back. Arrivals never overtake.
   std::optional<Duration> pass(Duration now, std::size_t bytes);
 
+  // When all that was handed over has left.
+  Duration free_at() const { return Duration(free_at_ns_ / 1000); }
+
   // A cut link drops everything at once, also what still waited to leave: the caller discards that.
   void set_cut(bool cut);
   bool is_cut() const { return cut_; }

@@ -1,10 +1,27 @@
 #include "replica/common_server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "replica/store_layout.h"
+#include "wire/limits.h"
 
 namespace steward::replica {
+namespace {
+
+constexpr std::size_t kMaxLogBytes = 32 << 20;
+
+// What keeps the slowest link busy while an update goes its way, and not much more.
+std::size_t window_bytes(const ClusterConfig& config) {
+  constexpr std::size_t kLeast = 512 << 10;
+  constexpr std::size_t kUnknown = 2 << 20;
+  const std::uint64_t bits_per_s = wire::BulkTimes(config).rate();
+  if (bits_per_s == 0) return kUnknown;
+  const auto way_ms = static_cast<std::uint64_t>((6 * longest_latency(config) + 100ms) / 1ms);
+  return std::clamp<std::size_t>(bits_per_s / 8000 * way_ms, kLeast, wire::BulkTimes::kMostBytes);
+}
+
+}  // namespace
 
 CommonServer::CommonServer(Options& options, const Kind& kind)
     : Outbox(options.self, options.config.sites.at(options.self.site).servers.size()),
@@ -20,6 +37,8 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
                 keys_->sites[self_.site].site->threshold(),
                 keys_->sites[self_.site].site->shares_prove_themselves(), kind.integrated}),
       evidence_(signing_, keys_, domain_, *this),
+      transit_(config_, *this),
+      window_(window_bytes(config_), wire::longest_hold(config_)),
       awaited_(kind.awaited),
       integrated_(kind.integrated) {}
 
@@ -51,17 +70,22 @@ Output CommonServer::start() {
   readmission_->start(asking);
   apply(std::move(asking));
   evidence_.start();
-  settle();
-  for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
-  for (std::string& line : out_.orders) line += " (replayed at the start)";
-  return take_output();
+  Output output = finish();
+  for (std::string& line : output.orders) line += " (replayed at the start)";
+  return output;
 }
 
 Output CommonServer::step(Input input) {
   std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(input));
+  return finish();
+}
+
+Output CommonServer::finish() {
   settle();
   for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
-  return take_output();
+  Output output = take_output();
+  transit_.finish(output);
+  return output;
 }
 
 void CommonServer::signing_done(const site::SigningResult& result) {
@@ -96,6 +120,8 @@ void CommonServer::handle(TimerFired input) {
       return on_idle_timer();
     case TimerClass::kEvidence:
       return evidence_.on_timer();
+    case TimerClass::kTransit:
+      return transit_.on_timer();
     case TimerClass::kCore:
     case TimerClass::kLogicalMachine:
     case TimerClass::kRetransmit:
@@ -108,8 +134,41 @@ void CommonServer::handle(TimerFired input) {
     case TimerClass::kGreeting:
       break;
   }
+  if (transit_.draws_out(input.timer, time_for_bulk(timer_class, number))) return;
   fired(timer_class, number);
 }
+
+// A large one travels alone: nothing waits for it, and a copy of it is known for one.
+void CommonServer::send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates,
+                                bool overdue) {
+  wire::Forward message;
+  message.set_overdue(overdue);
+  std::size_t bytes = 0;
+  const auto flush = [&] {
+    if (message.updates_size() > 0) send(to, wire::KIND_FORWARD, message);
+    message.clear_updates();
+    bytes = 0;
+  };
+  for (const Bytes& update : updates) {
+    const bool large = update.size() >= wire::kBulkBytes;
+    const bool full =
+        static_cast<std::size_t>(message.updates_size()) == limits::kMaxForwardUpdates;
+    if (large || full || bytes + update.size() > limits::kMaxBatchBytes) flush();
+    bytes += update.size();
+    message.add_updates(update);
+    if (large) flush();
+  }
+  flush();
+}
+
+void CommonServer::logged(Sequence sequence, const wire::Batch& batch) {
+  if (!replaying_) transit_.committed(batch);
+  const bool checkpoint = sequence % config_.ordering.checkpoint_interval == 0;
+  log_bytes_ = checkpoint ? 0 : log_bytes_ + batch.encoded.size();
+  window_.close_shared(log_is_full());
+}
+
+bool CommonServer::log_is_full() const { return log_bytes_ >= kMaxLogBytes; }
 
 void CommonServer::ask_for_shares() {
   if (signing_timer_ || !signing_.needs_retry()) return;
@@ -122,6 +181,7 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
   reply.set_server(self_.server);
   execution_.add_status(reply);
   add_counters("server.", rejections_, reply);
+  add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
   evidence_.add_status(reply);
   snapshots_.add_status(reply);
   reply.set_silent(to_string(readmission_->state()));

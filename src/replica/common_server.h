@@ -15,7 +15,9 @@
 #include "replica/readmission.h"
 #include "replica/server.h"
 #include "replica/snapshots.h"
+#include "replica/transit.h"
 #include "site/threshold_sign.h"
+#include "site/update_window.h"
 
 namespace steward::replica {
 
@@ -48,6 +50,8 @@ class CommonServer : public Server, protected Outbox {
   virtual void hear(FromServer input) = 0;
   virtual void hear(FromClient input) = 0;
   virtual void fired(TimerClass timer_class, std::uint64_t number) = 0;  // of the protocol's timers
+  // How much longer one of them runs for the bulk that is under way.
+  virtual Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const = 0;
   virtual void signing_done(const site::SigningResult& result);
   virtual void apply(site::SigningActions actions) = 0;
   virtual void apply(Snapshots::Outcome outcome) = 0;
@@ -58,6 +62,11 @@ class CommonServer : public Server, protected Outbox {
 
   void add_common_status(wire::StatusReply& reply);
   void ask_for_shares();  // again, as long as some are missing
+  void send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates,
+                    bool overdue = false);
+  // Batches are kept until the next checkpoint: once they are many bytes, empty ones lead there.
+  void logged(Sequence sequence, const wire::Batch& batch);
+  bool log_is_full() const;
 
   const ClusterConfig config_;
   const SiteConfig& site_;
@@ -70,6 +79,8 @@ class CommonServer : public Server, protected Outbox {
   ClientAnswers answers_;
   site::ThresholdSign signing_;
   EvidenceKeeper evidence_;
+  Transit transit_;
+  site::UpdateWindow window_;
   bool replaying_ = false;
   std::uint32_t expected_rules_ = 0;
 
@@ -85,9 +96,12 @@ class CommonServer : public Server, protected Outbox {
   void handle(FromClient input) { hear(std::move(input)); }
   void handle(TimerFired input);
   void handle(SigningDone input) { signing_done(input.result); }
+  void handle(Resting input) { window_.rest(std::move(input.clients)); }
+  Output finish();
 
   const bool integrated_;
   bool signing_timer_ = false;
+  std::size_t log_bytes_ = 0;  // since the last checkpoint
 };
 
 }  // namespace steward::replica

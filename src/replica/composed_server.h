@@ -148,12 +148,20 @@ class ComposedServer final : public CommonServer {
   // --- updates for the leader site (server_wide.cc)
   void forward(const CheckedUpdate& update);
   void flush_forward();
-  void remember_forwarded(const CheckedUpdate& update);
+  bool remember_forwarded(const CheckedUpdate& update);  // false: its client has too many
   void forget_forwarded(const site::UpdateKey& key);
   void watch_forwarded();
   void order_here(const CheckedUpdate& update);
   void follow_leader_site();
   void hand_over(bool to_send);
+
+  // --- large updates (server_bulk.cc)
+  Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const override;
+  bool has_said_expired(site::LmTimerId timer) const;
+  Duration late_after(const CheckedUpdate& update) const;
+  bool has_too_much_under_way(const CheckedUpdate& update) const;
+  site::UpdateWindow* window();
+  void watch_window(Duration tick);
 
   // --- clients and recovery (server_clients.cc)
   void accept_update(const CheckedUpdate& update, bool pass_on);
@@ -174,6 +182,7 @@ class ComposedServer final : public CommonServer {
   site::blink::Forwarder forwarder_;
 
   Sequence proposed_ = 0;  // highest local sequence proposed by this server
+  Duration quiet_{0};      // since a batch was executed, as long as something has waited
 
   struct Start {
     bool sure = false;
@@ -217,7 +226,7 @@ class ComposedServer final : public CommonServer {
   std::map<site::LmTimerId, std::map<ServerIndex, Expiry>> expiries_;
   bool refresh_timer_ = false;
 
-  std::vector<CheckedUpdate> to_forward_;
+  std::vector<Bytes> to_forward_;
   bool forward_timer_ = false;
   // To the leader site, and not executed yet.
   struct Forwarded {
@@ -227,6 +236,7 @@ class ComposedServer final : public CommonServer {
   };
   std::map<site::UpdateKey, Forwarded> forwarded_;
   std::size_t forwarded_bytes_ = 0;
+  std::map<Bytes, std::size_t> forwarded_by_client_;
   std::uint32_t forward_shift_ = 0;  // from our index to that of the server they go to
   bool shifted_ = false;             // since the last look at them
   bool late_timer_ = false;

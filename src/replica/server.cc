@@ -139,9 +139,9 @@ void ComposedServer::settle() {
   follow_leader_site();
   follow_awaited();
   follow_wanted_state();
+  answer_clients();
   propose();
   expect_work();
-  answer_clients();
   ask_for_shares();
 }
 

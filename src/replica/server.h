@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -44,7 +45,12 @@ struct TimerFired {
 struct SigningDone {
   site::SigningResult result;
 };
-using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone>;
+// From now on this server, if it leads, lets the updates of these clients wait: the world, which
+// has a clock, finds that they slow others down.
+struct Resting {
+  std::set<Bytes> clients;
+};
+using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting>;
 
 // An envelope before it is signed and framed: see make_frame.
 struct Outgoing {

@@ -27,9 +27,12 @@ void ComposedServer::on(ConnectionId connection, const CheckedUpdate& in) {
 void ComposedServer::accept_update(const CheckedUpdate& update, bool pass_on) {
   const site::UpdateKey key = key_of(update);
   if (execution_.settled(key)) return reject("update: executed before");
+  transit_.saw(update.encoded.size());
   if (machine_.leader_site() != self_.site) return forward(update);
   if (machine_.knows(key)) return reject("update: being ordered");
+  if (has_too_much_under_way(update)) return reject("update: too much of its client under way");
   if (!queue_.add_update(key, update.encoded)) reject("update: waiting already, or queue full");
+  if (!queue_.knows(key)) return;  // a flood goes no further
   if (pass_on && core_->progress().leader != self_.server) forward(update);
 }
 
@@ -60,7 +63,9 @@ void ComposedServer::on(ServerId from, const ForwardedUpdates& in) {
 
 void ComposedServer::answer_clients() {
   for (wire::Reply& reply : execution_.take_replies()) {
-    forget_forwarded({reply.client(), reply.session(), reply.timestamp()});
+    const site::UpdateKey key{reply.client(), reply.session(), reply.timestamp()};
+    forget_forwarded(key);
+    window_.forget(key);
     answers_.tell(std::move(reply));
   }
   answers_.answer_waiting();

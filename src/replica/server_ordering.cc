@@ -12,6 +12,9 @@ namespace {
 constexpr Duration kRepeatExpiry = 500ms;
 // While batches are in flight, the next one waits until it is this full: half a batch.
 constexpr std::size_t kFullEnough = 2;
+// Followers see that updates wait, and not why. A leader that holds them back shows by an empty
+// batch that it is there, after this part of their time-out.
+constexpr int kSignOfLifePart = 8;
 
 bool is_of_state(site::LmTimerId timer) {
   return timer == site::kStateTimer || timer == site::kStateGoneTimer;
@@ -33,6 +36,10 @@ wire::Kind kind_of(const wire::AgreementMessage& body) {
 
 void ComposedServer::on(ServerId from, const LocalAgreement& in) {
   if (!heard_in_time(from, in)) return;
+  if (const wire::BatchPtr& batch = (*in.message)->batch;
+      batch && from.server == core_->progress().leader) {
+    for (const Bytes& event : batch->items) transit_.saw(event.size());
+  }
   look_for_own_birth((*in.message)->births);
   if (signs_) {
     const agreement::Message& message = **in.message;
@@ -66,6 +73,9 @@ void ComposedServer::apply(agreement::Actions actions) {
 }
 
 void ComposedServer::send_agreement(agreement::Send send) {
+  if (send.body.has_committed() && transit_.is_on_its_way(*send.batch, self_.site)) {
+    return reject("bulk: under way from the leader");
+  }
   Outgoing outgoing;
   if (send.to) {
     outgoing.to_self = *send.to == self_.server;
@@ -88,14 +98,17 @@ void ComposedServer::propose() {
     const bool idle = proposed_ <= core_->progress().committed;
     if (!idle && queue_.bytes() < config_.ordering.max_batch_bytes / kFullEnough) return;
     std::vector<Bytes> items = queue_.take_timeouts(site::kStartTimer);
-    if (items.empty() && !doubts()) items = queue_.take();
+    if (items.empty() && !doubts()) items = queue_.take(window());
     if (items.empty()) break;
     proposed_ = std::max(proposed_, core_->progress().committed) + 1;
     out_.marks.push_back({Mark::Kind::kOrderingStarted, proposed_});
     step_core(agreement::Propose{wire::make_batch(std::move(items))});
   }
   // An empty batch does nothing at all but to bring the site on, and is no matter of latencies.
-  if (!empty_due_ || !core_->can_propose() || proposed_ > core_->progress().committed) return;
+  const bool silent =
+      window_.holds_back() && quiet_ >= config_.timeouts.view_change / kSignOfLifePart;
+  const bool due = empty_due_ || ((silent || log_is_full()) && !doubts());
+  if (!due || !core_->can_propose() || proposed_ > core_->progress().committed) return;
   empty_due_ = false;
   proposed_ = core_->progress().committed + 1;
   step_core(agreement::Propose{wire::make_batch({})});
@@ -109,6 +122,8 @@ void ComposedServer::commit(const agreement::Commit& commit) {
 
 void ComposedServer::execute(const agreement::Commit& commit) {
   if (!replaying_) out_.marks.push_back({Mark::Kind::kOrdered, commit.sequence});
+  logged(commit.sequence, *commit.batch);
+  quiet_ = Duration(0);
   site::LmOutputs outputs;
   machine_.execute(commit.sequence, *commit.batch, outputs);
   out_.ordered.push_back({commit.sequence, commit.batch, std::move(outputs.taken)});

@@ -33,7 +33,7 @@ void ComposedServer::expect_work() {
     follow_view();
   }
   const bool alone = site_.servers.size() == 1 && config_.sites.size() == 1;
-  if (watch_timer_ || queue_.empty() || alone) return;
+  if (watch_timer_ || queue_.empty() || (alone && !window_.holds_back())) return;
   watch_timer_ = true;
   set_timer(timer_id(TimerClass::kWatch), config_.timeouts.view_change / kWatchPart);
 }
@@ -46,6 +46,7 @@ void ComposedServer::follow_view() {
   watched_.clear();
   proposed_ = 0;
   queue_.forget_drawn();
+  window_.forget_if([](const site::UpdateKey&) { return true; });
   for (const auto& [site, link] : machine_.links()) {
     queue_.forget_site_data(site, link.next_in(), link.last_ack_number());
   }
@@ -67,6 +68,8 @@ void ComposedServer::watch_queues() {
   const agreement::Progress now = core_->progress();
   forget_settled();
   watch_links(tick);
+  watch_window(tick);
+  const Duration for_bulk = transit_.times().within(transit_.expected_bytes());
   bool starved = false;
   std::map<std::uint64_t, Watched> watched;
   std::set<std::uint64_t> to_share;
@@ -81,8 +84,10 @@ void ComposedServer::watch_queues() {
     queue.age += tick;
     // It may be that few know of it, or that the leader does not. All have to know soon where
     // nothing is ordered at all: a leader is not replaced by one server.
-    const Duration since_shared = queue.age - queue.shared.value_or(Duration(0));
-    const bool stands_still = !queue.shared && now.committed == queue.committed;
+    const std::size_t bytes = one.data ? one.data->ByteSizeLong() : one.first_bytes;
+    const Duration way = bytes < wire::kBulkBytes ? Duration(0) : for_bulk;
+    const Duration since_shared = queue.age - way - queue.shared.value_or(Duration(0));
+    const bool stands_still = !queue.shared && now.committed == queue.committed && queue.age > way;
     if (stands_still || since_shared >= config_.timeouts.view_change / kSharePart) {
       to_share.insert(one.stamp);
       queue.shared = queue.age;
@@ -138,15 +143,7 @@ void ComposedServer::share_queues(const std::set<std::uint64_t>& stamps) {
 void ComposedServer::share(const site::EventQueue::Waiting& waiting,
                            const std::vector<ServerId>& to, bool overdue) {
   if (waiting.data) send(to, wire::KIND_SITE_DATA, *waiting.data);
-  wire::Forward forward;
-  forward.set_overdue(overdue);
-  std::size_t bytes = 0;
-  for (const Bytes& update : waiting.updates) {
-    if (bytes + update.size() > limits::kMaxBatchBytes) break;
-    bytes += update.size();
-    forward.add_updates(update);
-  }
-  if (forward.updates_size() > 0) send(to, wire::KIND_FORWARD, forward);
+  send_updates(to, waiting.updates, overdue);
 }
 
 }  // namespace steward::replica

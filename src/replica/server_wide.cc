@@ -2,6 +2,8 @@
 // until they are executed, has its own site order those that the leader site is late with, and
 // hands them to the next leader site (docs/protocols.md, section 12).
 
+#include <algorithm>
+
 #include "replica/composed_server.h"
 #include "wire/limits.h"
 
@@ -10,8 +12,10 @@ namespace {
 
 // Updates for the leader site are gathered for so long while others are on their way.
 constexpr Duration kForwardDelay = 2ms;
-constexpr std::size_t kMaxForwarded = 1 << 14;
-constexpr std::size_t kMaxForwardedBytes = 16 << 20;
+// Passed on and not executed. Of one client no more than it leaves free to the next.
+constexpr std::size_t kMaxForwardedBytes = 64 << 20;
+constexpr std::size_t kMaxForwardedOfClient = 5 << 20;
+constexpr std::size_t kForwardedOverhead = 1 << 10;  // counted for each
 
 // Parts and multiples of T0, after which an update is late.
 constexpr int kLookPart = 4;
@@ -33,14 +37,17 @@ std::optional<CheckedUpdate> known_update(const Bytes& encoded) {
 
 // Gathers: the first goes at once, what follows shortly after goes together.
 void ComposedServer::forward(const CheckedUpdate& update) {
-  if (to_forward_.size() >= limits::kMaxForwardUpdates) return reject("forward: queue full");
   if (machine_.leader_site() != self_.site) {
     // It comes again, so whoever got it may be down: from now on the next server gets all.
-    const bool again = forwarded_.contains(key_of(update));
+    const auto known = forwarded_.find(key_of(update));
+    const bool again = known != forwarded_.end();
+    if (again && known->second.age < transit_.times().across(update.encoded.size())) {
+      return reject("forward: may be under way");
+    }
     if (again && !std::exchange(shifted_, true)) ++forward_shift_;
-    if (!again) remember_forwarded(update);
+    if (!again && !remember_forwarded(update)) return reject("forward: too many of one client");
   }
-  to_forward_.push_back(update);
+  to_forward_.push_back(update.encoded);
   if (!forward_timer_) flush_forward();
 }
 
@@ -55,44 +62,36 @@ void ComposedServer::flush_forward() {
     target = {leader_site, static_cast<ServerIndex>((self_.server + forward_shift_) % servers)};
   }
   if (target == self_) {  // became leader meanwhile
-    for (const CheckedUpdate& update : std::exchange(to_forward_, {})) accept_update(update, false);
+    for (const Bytes& encoded : std::exchange(to_forward_, {})) {
+      if (const auto update = known_update(encoded)) accept_update(*update, false);
+    }
     return;
   }
-  wire::Forward message;
-  std::size_t bytes = 0;
-  const auto flush = [&] {
-    if (message.updates_size() > 0) send({target}, wire::KIND_FORWARD, message);
-    message.clear_updates();
-    bytes = 0;
-  };
-  for (CheckedUpdate& update : std::exchange(to_forward_, {})) {
-    if (bytes + update.encoded.size() > limits::kMaxBatchBytes) flush();
-    bytes += update.encoded.size();
-    message.add_updates(std::move(update.encoded));
-  }
-  flush();
+  send_updates({target}, std::exchange(to_forward_, {}));
   forward_timer_ = true;
   set_timer(timer_id(TimerClass::kForward), kForwardDelay);
 }
 
-void ComposedServer::remember_forwarded(const CheckedUpdate& update) {
-  const bool full = forwarded_.size() >= kMaxForwarded ||
-                    forwarded_bytes_ + update.encoded.size() > kMaxForwardedBytes;
-  if (full) {
-    reject("forward: too many to remember");
-    forwarded_.clear();
-    forwarded_bytes_ = 0;
+bool ComposedServer::remember_forwarded(const CheckedUpdate& update) {
+  const std::size_t bytes = update.encoded.size() + kForwardedOverhead;
+  std::size_t& of_client = forwarded_by_client_[update.client];
+  if (of_client + bytes > std::min(kMaxForwardedOfClient, kMaxForwardedBytes - forwarded_bytes_))
+    return false;
+  if (!forwarded_.emplace(key_of(update), Forwarded{update}).second) return true;
+  of_client += bytes;
+  forwarded_bytes_ += bytes;
+  if (!std::exchange(late_timer_, true)) {
+    set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookPart);
   }
-  if (!forwarded_.emplace(key_of(update), Forwarded{update}).second) return;
-  forwarded_bytes_ += update.encoded.size();
-  if (std::exchange(late_timer_, true)) return;
-  set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookPart);
+  return true;
 }
 
 void ComposedServer::forget_forwarded(const site::UpdateKey& key) {
   const auto known = forwarded_.find(key);
   if (known == forwarded_.end()) return;
-  forwarded_bytes_ -= known->second.update.encoded.size();
+  const std::size_t bytes = known->second.update.encoded.size() + kForwardedOverhead;
+  forwarded_bytes_ -= bytes;
+  forwarded_by_client_[key.client] -= bytes;
   forwarded_.erase(known);
 }
 
@@ -107,11 +106,12 @@ void ComposedServer::watch_forwarded() {
   for (auto& [key, one] : forwarded_) {
     one.age += t0 / kLookPart;
     late_already += one.late ? 1 : 0;
-    if (execution_.settled(key) || one.age > kForgetAfter * t0) settled.push_back(key);
+    if (execution_.settled(key) || one.age > kForgetAfter * late_after(one.update))
+      settled.push_back(key);
   }
   for (auto& [key, one] : forwarded_) {
     if (late_already >= kMaxLate || machine_.leader_site() == self_.site) break;
-    if (one.late || one.age < t0 || execution_.settled(key)) continue;
+    if (one.late || one.age < late_after(one.update) || execution_.settled(key)) continue;
     one.late = true;
     ++late_already;
     late.push_back(&one.update);
@@ -120,9 +120,7 @@ void ComposedServer::watch_forwarded() {
   for (const CheckedUpdate* update : late) {
     reject("forward: the leader site is late");
     order_here(*update);
-    wire::Forward message;
-    message.add_updates(update->encoded);
-    if (leader != self_.server) send({in_site(leader)}, wire::KIND_FORWARD, message);
+    if (leader != self_.server) send_updates({in_site(leader)}, {update->encoded});
   }
   for (const site::UpdateKey& key : settled) forget_forwarded(key);
   if (forwarded_.empty() || std::exchange(late_timer_, true)) return;
@@ -146,6 +144,7 @@ void ComposedServer::follow_leader_site() {
   if (followed_leader_ == self_.site) {
     for (const auto& [key, one] : std::exchange(forwarded_, {})) accept_update(one.update, true);
     forwarded_bytes_ = 0;
+    forwarded_by_client_.clear();
     return;
   }
   if (led) hand_over(core_->progress().leader == self_.server);
@@ -155,8 +154,7 @@ void ComposedServer::follow_leader_site() {
     // The server that the client asks first has it, and is one; if it does not pass it on, it will
     // be late again.
     if (key.session % site_.servers.size() != self_.server) continue;
-    if (to_forward_.size() >= limits::kMaxForwardUpdates) flush_forward();
-    to_forward_.push_back(one.update);
+    to_forward_.push_back(one.update.encoded);
   }
   if (!forward_timer_) flush_forward();
 }
@@ -171,16 +169,11 @@ void ComposedServer::hand_over(bool to_send) {
     const auto update = known_update(encoded);
     if (!update) continue;
     queue_.forget_update(key_of(*update));
-    remember_forwarded(*update);
+    (void)remember_forwarded(*update);
   }
   if (!to_send) return;
   for (Bytes& encoded : machine_.pending_updates().waiting()) updates.push_back(std::move(encoded));
-  for (const Bytes& encoded : updates) {
-    const auto update = known_update(encoded);
-    if (!update) continue;
-    if (to_forward_.size() >= limits::kMaxForwardUpdates) flush_forward();
-    to_forward_.push_back(*update);
-  }
+  to_forward_.insert(to_forward_.end(), updates.begin(), updates.end());
 }
 
 }  // namespace steward::replica

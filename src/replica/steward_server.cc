@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "hierarchy/context.h"
 #include "hierarchy/decode.h"
+#include "hierarchy/time_outs.h"
 #include "replica/promises.h"
 #include "replica/store_layout.h"
 
@@ -30,8 +31,9 @@ hierarchy::Options core_options(const ClusterConfig& config, ServerId self) {
 
 // The leader site has the updates of all others' clients from them, so each has a full share.
 site::PendingUpdates::Limits pending_limits(std::size_t sites) {
-  constexpr site::PendingUpdates::Load kEach{16384, 8 << 20};
-  return {{sites * kEach.updates, sites * kEach.bytes}, kEach, kEach};
+  constexpr site::PendingUpdates::Load kEach{16384, 16 << 20};
+  constexpr site::PendingUpdates::Load kClient{4096, 4 << 20};
+  return {{sites * kEach.updates, sites * kEach.bytes}, kEach, kEach, kClient};
 }
 
 }  // namespace
@@ -44,7 +46,11 @@ StewardServer::StewardServer(Options options)
       pending_(self_.site, pending_limits(config_.sites.size())) {}
 
 Status StewardServer::open_core(const std::vector<agreement::Record>& records) {
-  auto core = hierarchy::open_core(core_options(config_, self_), records, execution_.executed());
+  hierarchy::Options options = core_options(config_, self_);
+  options.is_on_its_way = [this](const wire::Batch& batch, SiteId to) {
+    return transit_.is_on_its_way(batch, to);
+  };
+  auto core = hierarchy::open_core(options, records, execution_.executed());
   if (!core) return core.error();
   core_ = std::move(*core);
   return {};
@@ -99,6 +105,11 @@ void StewardServer::fired(TimerClass timer_class, std::uint64_t number) {
     late_timer_ = false;
     watch_updates();
   }
+}
+
+Duration StewardServer::time_for_bulk(TimerClass timer_class, std::uint64_t number) const {
+  const bool patience = timer_class == TimerClass::kCore && number != hierarchy::TimeOuts::kTick;
+  return transit_.times().across(patience ? transit_.expected_bytes() : 0);
 }
 
 void StewardServer::on(ServerId from, const HierarchyMessage& in) {
@@ -166,6 +177,7 @@ void StewardServer::commit(const agreement::Commit& commit) {
   if (commit.sequence <= execution_.executed()) return;  // the snapshot already holds it
   execution_.execute(commit.sequence, commit.batch);
   forget(*commit.batch);
+  logged(commit.sequence, *commit.batch);
   for (Execution::Done& done : execution_.take_executed()) {
     out_.executed.push_back({done.sequence, std::move(done.batch)});
   }

@@ -40,6 +40,7 @@ class StewardServer final : public CommonServer {
   void hear(FromServer input) override;
   void hear(FromClient input) override;
   void fired(TimerClass timer_class, std::uint64_t number) override;
+  Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const override;
 
   void on(ServerId from, const HierarchyMessage& in);
   void on(ServerId from, const SiteWordReceived& in);
@@ -90,7 +91,6 @@ class StewardServer final : public CommonServer {
   void forget_settled();  // whoever it was that had them executed, or expired
   void forward(Bytes update);
   void flush_forward();
-  void send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates);
   void follow_leader();
   void propose();
   void expect_work();

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "replica/steward_server.h"
-#include "wire/limits.h"
 
 namespace steward::replica {
 namespace {
@@ -38,6 +37,7 @@ void StewardServer::take(const CheckedUpdate& update, SiteId from, bool pass_on)
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (execution_.settled(key)) return reject("update: executed before");
   if (proposed_.contains(key)) return reject("update: being ordered");
+  transit_.saw(update.encoded.size());
   if (pending_.add(key, update.encoded, from, false) == site::PendingUpdates::Added::kFull) {
     return reject("update: too many waiting");
   }
@@ -50,19 +50,20 @@ void StewardServer::forget(const wire::Batch& batch) {
     if (!key) continue;
     pending_.forget(*key);
     proposed_.erase(*key);
+    window_.forget(*key);
   }
 }
 
 void StewardServer::forget_settled() {
   const auto settled = [this](const site::UpdateKey& key) { return execution_.settled(key); };
   pending_.forget_if(settled);
+  window_.forget_if(settled);
   std::erase_if(proposed_, [&](const auto& entry) { return settled(entry.first); });
 }
 
 // --- to others
 
 void StewardServer::forward(Bytes update) {
-  if (to_forward_.size() >= limits::kMaxForwardUpdates) return reject("forward: queue full");
   to_forward_.push_back(std::move(update));
   if (!forward_timer_) flush_forward();
 }
@@ -76,25 +77,6 @@ void StewardServer::flush_forward() {
   set_timer(timer_id(TimerClass::kForward), kGatherFor);
 }
 
-void StewardServer::send_updates(const std::vector<ServerId>& to,
-                                 const std::vector<Bytes>& updates) {
-  wire::Forward message;
-  std::size_t bytes = 0;
-  const auto flush = [&] {
-    if (message.updates_size() > 0) send(to, wire::KIND_FORWARD, message);
-    message.clear_updates();
-    bytes = 0;
-  };
-  for (const Bytes& update : updates) {
-    const bool full =
-        static_cast<std::size_t>(message.updates_size()) == limits::kMaxForwardUpdates;
-    if (full || bytes + update.size() > limits::kMaxBatchBytes) flush();
-    bytes += update.size();
-    message.add_updates(update);
-  }
-  flush();
-}
-
 // A new leader may not know what waits here, and what this server proposed before may be lost.
 void StewardServer::follow_leader() {
   const hierarchy::Progress now = core_->progress();
@@ -104,6 +86,7 @@ void StewardServer::follow_leader() {
   together_.change_views();
   for (const auto& [key, update] : std::exchange(proposed_, {})) pending_.put_back(key, update);
   pending_.new_leader();
+  window_.forget_if([](const site::UpdateKey&) { return true; });
   if (now.leader != self_) send_updates({now.leader}, pending_.waiting());
 }
 
@@ -116,13 +99,14 @@ void StewardServer::propose() {
     const bool full_enough = pending_.bytes() >= ordering.max_batch_bytes / kFullEnough ||
                              pending_.size() >= most / kFullEnough;
     if (core_->progress().busy && !full_enough) return;
-    std::vector<Bytes> items = pending_.take(most, ordering.max_batch_bytes);
+    std::vector<Bytes> items = pending_.take(most, ordering.max_batch_bytes, &window_);
+    if (items.empty()) break;
     for (const Bytes& item : items) {
       if (const auto key = site::update_key(item)) proposed_.emplace(*key, item);
     }
     step_core(hierarchy::Propose{wire::make_batch(std::move(items))});
   }
-  if (!empty_due_ || !proposed_.empty()) return;
+  if (!log_is_full() && (!empty_due_ || !proposed_.empty())) return;
   if (core_->can_propose()) empty_due_ = false;
   while (core_->can_propose()) step_core(hierarchy::Propose{wire::make_batch({})});
 }
@@ -142,7 +126,10 @@ void StewardServer::watch_updates() {
   const Duration tick = config_.timeouts.client_retry / kLookAtWaitingPart;
   const auto patience = static_cast<std::uint32_t>(config_.timeouts.fair / tick);
   forget_settled();
-  site::PendingUpdates::Tick waited = pending_.tick(execution_.executed(), patience);
+  window_.pass(tick);
+  const auto for_bulk =
+      static_cast<std::uint32_t>(2 * transit_.times().across(transit_.expected_bytes()) / tick);
+  site::PendingUpdates::Tick waited = pending_.tick(execution_.executed(), patience, for_bulk);
   std::size_t bytes = 0;
   std::erase_if(waited.to_leader, [&bytes](const Bytes& update) {
     return std::exchange(bytes, bytes + update.size()) > kToldBytes;

@@ -17,6 +17,16 @@ TEST(Intake, WhoeverFloodsIsRefusedAndTakesNothingFromOthers) {
   EXPECT_NE(intake.admit("flood", 10 << 10), nullptr);
 }
 
+TEST(Intake, ManyThatFloodStayWithinTheTotalAndLeaveRoom) {
+  Intake intake(1 << 20, 2 << 20);
+  std::vector<Intake::Ticket> tickets;
+  for (char source = 'a'; source <= 'z'; ++source) {
+    while (Intake::Ticket ticket = intake.admit({source}, 50 << 10)) tickets.push_back(ticket);
+  }
+  EXPECT_LE(intake.bytes(), 2U << 20);
+  EXPECT_NE(intake.admit("other", 200), nullptr);
+}
+
 TEST(Intake, OneFrameIsAlwaysTaken) {
   Intake intake(1 << 10);
   Intake::Ticket only = intake.admit("source", 1 << 20);

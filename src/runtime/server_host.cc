@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -11,15 +12,20 @@
 #include "crypto/secret.h"
 #include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
+#include "runtime/metered_service.h"
 
 namespace steward::runtime {
 namespace {
 
-// Frames waiting to be verified, and bytes of one sender that wait to be verified or for the
-// protocol thread; beyond it they are dropped, and come again by retransmission.
-constexpr std::size_t kMaxUnverified = 8192;
-constexpr std::size_t kMaxWaitingBytes = 32 << 20;
-constexpr std::size_t kMaxJobs = 4096;
+// What waits to be verified or for the protocol thread; beyond it frames are dropped, and come
+// again by retransmission.
+constexpr std::size_t kMaxBytesOfServer = 32 << 20;
+constexpr std::size_t kMaxBytesOfClient = 12 << 20;
+constexpr std::size_t kMaxBytesOfClients = 96 << 20;
+
+// A rest ends well before its clients ask again.
+constexpr int kRestPart = 2;
+constexpr replica::TimerId kRestTimer = 0;  // none of the server's
 
 constexpr std::chrono::seconds kLookInterval{1};  // at what is worth a line in the log
 
@@ -42,6 +48,14 @@ net::Settings settings_to_compare(const ClusterConfig& config, const Bytes& clus
   return settings;
 }
 
+// An envelope begins with its kind, or is refused.
+bool carries_updates(BytesView frame) {
+  return frame.size() > 1 && frame[0] == wire::Envelope::kKindFieldNumber << 3 &&
+         frame[1] == wire::KIND_FORWARD;
+}
+
+Bytes lane_of_reads(const Bytes& client) { return "reads" + client; }
+
 std::uint64_t draw_nonce() {
   const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
   return read_u64(drawn.view(), 0);
@@ -54,10 +68,18 @@ ServerHost::ServerHost(ServerHostOptions options)
       domain_{options_.directory->cluster_id().str(), options_.config.epoch},
       verifier_(options_.config, options_.directory, options_.self),
       chronicle_(options_.config),
-      intake_(kMaxWaitingBytes),
-      loop_([this](replica::TimerId timer) { step(replica::TimerFired{timer}); }),
-      verifying_(options_.verify_threads, kMaxUnverified),
-      signing_(options_.signing_threads, kMaxJobs),
+      shares_(
+          std::min(options_.config.timeouts.client_retry, options_.config.timeouts.view_change) /
+          kRestPart),
+      from_servers_(kMaxBytesOfServer),
+      from_clients_(kMaxBytesOfClient, kMaxBytesOfClients),
+      loop_([this](replica::TimerId timer) {
+        if (timer == kRestTimer) return follow_shares();
+        step(replica::TimerFired{timer});
+      }),
+      verifying_(options_.verify_threads),
+      verifying_clients_(options_.verify_threads),
+      signing_(options_.signing_threads),
       writer_(*options_.store) {}
 
 Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options) {
@@ -72,7 +94,7 @@ Status ServerHost::open() {
                                           options_.self,
                                           options_.directory,
                                           options_.site_key_share,
-                                          std::move(options_.state_machine),
+                                          metered(std::move(options_.state_machine)),
                                           draw_nonce()};
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
   auto server = replica::Server::open(std::move(server_options), *options_.store);
@@ -117,6 +139,7 @@ ServerHost::~ServerHost() {
   signing_.stop();
   writer_.stop();
   verifying_.stop();
+  verifying_clients_.stop();
   links_.reset();
 }
 
@@ -127,29 +150,33 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   Bytes source = "server";
   append_u32(source, from.site);
   append_u32(source, from.server);
-  auto ticket = intake_.admit(source, frame.size());
-  if (!ticket) return reject("server frame", "too many bytes waiting");
-  auto task = [this, from, ticket = std::move(ticket), frame = std::move(frame)] {
+  const bool of_clients = carries_updates(frame);
+  auto ticket = (of_clients ? from_clients_ : from_servers_).admit(source, frame.size());
+  if (!ticket)
+    return reject(of_clients ? "client frame" : "server frame", "too many bytes waiting");
+  auto task = [=, this, frame = std::move(frame)] {
     replica::Work work;
     auto message = verifier_.from_server(from, frame, work);
     if (!message) return reject("server frame", message.error().message);
-    loop_.post([this, from, ticket, message = std::move(*message)]() mutable {
+    auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
       step(replica::FromServer{from, std::move(message)});
-    });
+    };
+    if (of_clients) return loop_.post_for_client(source, std::move(hear));
+    loop_.post(std::move(hear));
   };
-  if (!verifying_.post(std::move(task))) reject("server frame", "too many waiting");
+  (of_clients ? verifying_clients_ : verifying_).post(std::move(task), source);
 }
 
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                  Bytes frame) {
   if (!open_) return;
-  auto ticket = intake_.admit("client" + key, frame.size());
+  auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return reject("client frame", "too many bytes waiting");
   auto task = [this, connection, key, ticket = std::move(ticket),
                frame = std::move(frame)]() mutable {
     verify_client_frame(connection, key, std::move(frame), std::move(ticket));
   };
-  if (!verifying_.post(std::move(task))) reject("client frame", "too many waiting");
+  verifying_clients_.post(std::move(task), key);
 }
 
 void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
@@ -183,7 +210,8 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     reject("client frame", message.error().message);
     return links_->close_client(connection);
   }
-  loop_.post(
+  loop_.post_for_client(
+      ours.has_query() ? lane_of_reads(key) : key,
       [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
         step(replica::FromClient{connection, std::move(message)});
       });
@@ -203,8 +231,70 @@ void ServerHost::on_client_closed(net::ClientConnectionId connection) {
 
 void ServerHost::step(replica::Input input) {
   if (failed_) return;
-  perform(server_->step(std::move(input)));
+  time_updates(input);
+  replica::Output output = server_->step(std::move(input));
+  time_answers(output);
+  perform(std::move(output));
+  follow_shares();
   tell_changes();
+}
+
+std::unique_ptr<StateMachine> ServerHost::metered(std::unique_ptr<StateMachine> service) {
+  const auto update = [this](const Bytes& client, std::size_t bytes, Duration work) {
+    shares_.executed(client, bytes, work, TimeShares::Clock::now());
+  };
+  const auto read = [this](const Bytes& client, std::size_t bytes, Duration work) {
+    const auto now = TimeShares::Clock::now();
+    const auto next = shares_.read(client, bytes, work, now);
+    if (next > now) loop_.pause(lane_of_reads(client), next);
+  };
+  return std::make_unique<MeteredService>(std::move(service), update, read);
+}
+
+void ServerHost::time_updates(const replica::Input& input) {
+  const auto asked = [this](const replica::CheckedUpdate& update) {
+    shares_.asked({update.client, update.session, update.timestamp}, TimeShares::Clock::now());
+  };
+  if (const auto* client = std::get_if<replica::FromClient>(&input)) {
+    if (const auto* update = std::get_if<replica::CheckedUpdate>(&*client->message)) asked(*update);
+  } else if (const auto* server = std::get_if<replica::FromServer>(&input)) {
+    const auto* forwarded = std::get_if<replica::ForwardedUpdates>(&*server->message);
+    if (forwarded != nullptr && !forwarded->overdue)
+      std::ranges::for_each(forwarded->updates, asked);
+  }
+}
+
+void ServerHost::time_answers(const replica::Output& output) {
+  if (output.executed.empty()) return;
+  const auto now = TimeShares::Clock::now();
+  std::set<site::UpdateKey> answered;
+  for (const replica::ToClient& one : output.to_clients) {
+    if (!one.message.has_reply()) continue;
+    const wire::Reply& reply = one.message.reply();
+    shares_.answered(*answered.insert({reply.client(), reply.session(), reply.timestamp()}).first,
+                     now);
+  }
+  // What is ordered out of its session's turn costs as well, though the service never sees it.
+  std::size_t ordered = 0;
+  for (const replica::Executed& one : output.executed) ordered += one.batch->items.size();
+  if (ordered == answered.size()) return;
+  for (const replica::Executed& one : output.executed) {
+    for (const Bytes& update : one.batch->items) {
+      const auto key = site::update_key(update);
+      if (key && !answered.contains(*key)) shares_.executed(key->client, update.size(), 0us, now);
+    }
+  }
+}
+
+void ServerHost::follow_shares() {
+  const auto now = TimeShares::Clock::now();
+  const std::set<Bytes>& resting = shares_.resting(now);
+  if (!resting.empty()) {
+    loop_.set_timer(kRestTimer, std::chrono::ceil<Duration>(shares_.rest_ends() - now));
+  }
+  if (resting == resting_) return;
+  resting_ = resting;
+  step(replica::Resting{resting_});
 }
 
 // A server has something to do at least as often as it compares notes with its peers.
@@ -260,7 +350,7 @@ void ServerHost::perform(replica::Output output) {
   for (const replica::Mark& mark : output.marks) latency_.on_mark(mark);
   for (const replica::TimerChange& timer : output.timers) loop_.set_timer(timer.timer, timer.after);
   for (site::SigningJob& job : output.jobs) {
-    signing_.post([this, job = std::move(job)] { run_job(job); }, true);
+    signing_.post([this, job = std::move(job)] { run_job(job); });
   }
   std::vector<replica::Outgoing> at_once;
   std::vector<replica::Outgoing> promises;
@@ -269,8 +359,7 @@ void ServerHost::perform(replica::Output output) {
   }
   const auto post_transmit = [this](std::vector<replica::Outgoing> sends) {
     if (sends.empty()) return;
-    verifying_.post([this, sends = std::move(sends)]() mutable { transmit(std::move(sends)); },
-                    true);
+    verifying_.post([this, sends = std::move(sends)]() mutable { transmit(std::move(sends)); });
   };
   post_transmit(std::move(at_once));
   if (!output.write.empty() || !promises.empty()) {
@@ -352,6 +441,10 @@ void ServerHost::add_runtime_status(wire::StatusReply& reply) {
   for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
   reply.set_resident_bytes(resident_bytes());
   latency_.fill(reply);
+  add_counter("bytes.from_servers", from_servers_.bytes());
+  add_counter("bytes.from_clients", from_clients_.bytes());
+  add_counter("bytes.clients_connections", links.client_bytes_held);
+  add_counter("clients.rests", shares_.rests());
   add_counter("net.clients", links.clients);
   add_counter("net.refused_connections", links.refused_connections);
   add_counter("net.dropped_frames", dropped);

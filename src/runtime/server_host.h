@@ -1,9 +1,10 @@
 // The real world around one replica::Server: sockets, disk, clock and threads.
 //
 // Threads: the net thread (in net::Links) moves frames; a verifying pool decodes and checks what
-// comes in and signs what goes out; a signing pool does threshold cryptography; the log writer
-// commits to disk in groups; the protocol thread runs the server itself and nothing slow.
-// A promise travels: protocol thread → log writer → verifying pool (signature) → net thread.
+// servers say and signs what goes out, another one checks what clients ask for, whoever brings it;
+// a signing pool does threshold cryptography; the log writer commits to disk in groups; the
+// protocol thread runs the server itself and nothing slow. A promise travels: protocol thread → log
+// writer → verifying pool (signature) → net thread.
 #pragma once
 
 #include <atomic>
@@ -25,6 +26,7 @@
 #include "runtime/latency.h"
 #include "runtime/protocol_loop.h"
 #include "runtime/standstill.h"
+#include "runtime/time_shares.h"
 #include "runtime/worker_pool.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -64,6 +66,7 @@ class ServerHost {
   explicit ServerHost(ServerHostOptions options);
 
   Status open();
+  std::unique_ptr<StateMachine> metered(std::unique_ptr<StateMachine> service);
   void on_server_frame(ServerId from, Bytes frame);
   void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
   void on_client_closed(net::ClientConnectionId connection);
@@ -72,6 +75,9 @@ class ServerHost {
 
   void step(replica::Input input);                    // protocol thread
   void perform(replica::Output output);               // protocol thread
+  void time_updates(const replica::Input& input);     // protocol thread
+  void time_answers(const replica::Output& output);   // protocol thread
+  void follow_shares();                               // protocol thread
   void tell_changes();                                // protocol thread
   void keep_older_programs_out(std::uint32_t rules);  // any thread
   replica::ToClient make_ready(net::ClientConnectionId connection,
@@ -93,7 +99,10 @@ class ServerHost {
   Chronicle chronicle_;
   std::chrono::steady_clock::time_point last_look_;
   Standstill standstill_{std::chrono::steady_clock::now()};
-  Intake intake_;
+  TimeShares shares_;
+  std::set<Bytes> resting_;  // as the server was told
+  Intake from_servers_;
+  Intake from_clients_;
   std::atomic<std::uint32_t> ready_ = 0;  // for these rules: so much the store requires
   std::atomic<bool> failed_ = false;
   std::atomic<bool> open_ = false;  // frames that come before links_ is there are dropped
@@ -107,6 +116,7 @@ class ServerHost {
   std::unique_ptr<net::Links> links_;
   ProtocolLoop loop_;
   WorkerPool verifying_;
+  WorkerPool verifying_clients_;
   WorkerPool signing_;
   storage::LogWriter writer_;
 };

@@ -1,28 +1,29 @@
 #include "runtime/worker_pool.h"
 
+#include <utility>
+
 namespace steward::runtime {
 
-WorkerPool::WorkerPool(std::size_t threads, std::size_t max_tasks) : max_tasks_(max_tasks) {
+WorkerPool::WorkerPool(std::size_t threads) {
   for (std::size_t i = 0; i < threads; ++i) threads_.emplace_back([this] { run(); });
 }
 
 WorkerPool::~WorkerPool() { stop(); }
 
-bool WorkerPool::post(Task task, bool must) {
+void WorkerPool::post(Task task, const Bytes& lane) {
   {
     const std::lock_guard lock(mutex_);
-    if (stopping_ || (!must && tasks_.size() >= max_tasks_)) return false;
-    tasks_.push_back(std::move(task));
+    if (stopping_) return;
+    tasks_.add(lane, std::move(task));
   }
   wake_.notify_one();
-  return true;
 }
 
 void WorkerPool::stop() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
-    tasks_.clear();
+    tasks_ = Lanes();
   }
   wake_.notify_all();
   for (std::thread& thread : threads_) {
@@ -30,21 +31,17 @@ void WorkerPool::stop() {
   }
 }
 
-std::size_t WorkerPool::waiting() const {
-  const std::lock_guard lock(mutex_);
-  return tasks_.size();
-}
-
 void WorkerPool::run() {
   std::unique_lock lock(mutex_);
   while (true) {
     wake_.wait(lock, [this] { return stopping_ || !tasks_.empty(); });
     if (stopping_) return;
-    Task task = std::move(tasks_.front());
-    tasks_.pop_front();
+    const auto begun = Lanes::Clock::now();
+    Lanes::Turn turn = tasks_.take(begun);
     lock.unlock();
-    task();
+    std::exchange(turn.task, nullptr)();
     lock.lock();
+    tasks_.used(turn.lane, Lanes::Clock::now() - begun);
   }
 }
 

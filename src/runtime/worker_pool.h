@@ -1,14 +1,15 @@
-// A few threads that run tasks in the order in which they were posted. Bounded by count: a task
-// that does not fit is refused, and its poster counts the loss.
+// A few threads that run tasks: those of one lane in the order in which they were posted, the lanes
+// in turn. Whoever posts sees to a bound.
 #pragma once
 
 #include <condition_variable>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <mutex>
 #include <thread>
 #include <vector>
+
+#include "runtime/lanes.h"
 
 namespace steward::runtime {
 
@@ -16,27 +17,23 @@ class WorkerPool {
  public:
   using Task = std::function<void()>;
 
-  WorkerPool(std::size_t threads, std::size_t max_tasks);
+  explicit WorkerPool(std::size_t threads);
   ~WorkerPool();  // stops
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
-  // Any thread. Our own tasks (`must`) are taken even when the pool is full: they are bounded by
-  // the protocol's windows. False when refused, or after stop().
-  bool post(Task task, bool must = false);
+  // Any thread. Dropped after stop().
+  void post(Task task, const Bytes& lane = {});
 
   // Tasks not yet begun are dropped; waits for those that run.
   void stop();
 
-  std::size_t waiting() const;
-
  private:
   void run();
 
-  const std::size_t max_tasks_;
-  mutable std::mutex mutex_;
+  std::mutex mutex_;
   std::condition_variable wake_;
-  std::deque<Task> tasks_;
+  Lanes tasks_;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

@@ -259,6 +259,10 @@ void Machine::jump_clock(Duration by) {
   }
 }
 
+void Machine::rest(std::set<Bytes> clients) {
+  step(std::make_shared<std::optional<replica::Input>>(replica::Resting{std::move(clients)}));
+}
+
 void Machine::tell(const replica::Output& output) const {
   const std::string who = "server " + to_string(self_);
   for (const replica::Outgoing& outgoing : output.sends) {

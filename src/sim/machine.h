@@ -74,6 +74,7 @@ class Machine {
   void set_clock(std::uint32_t percent) { clock_percent_ = percent; }
   // Timers run out so much earlier, or later.
   void jump_clock(Duration by);
+  void rest(std::set<Bytes> clients);  // as a real server does by its clock: replica::Resting
 
   void receive(ServerId from, const Frame& sent);
   // A frame that was damaged on its way: it is verified and counted like any other, and goes no

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::uint64_t kCounters = 8;
 constexpr Duration kPauseAfterFailure{100'000};
-constexpr std::size_t kMostOperators = 4;
+constexpr std::size_t kMostOperators = 8;
 
 client::Options client_options(SiteId site, const Environment& env, const Workload& workload) {
   const Quorums quorums = env.config.sites[site].quorums();

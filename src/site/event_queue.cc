@@ -53,6 +53,9 @@ class EventQueue::Drawer {
   }
 
   std::vector<Bytes> items;
+  UpdateWindow* window = nullptr;
+  std::set<const ClientQueue*> without_room;
+  bool turn_stays = false;
 
  private:
   // So that the largest event still fits into a batch that is not full.
@@ -208,6 +211,7 @@ std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) co
   std::vector<Waiting> out;
   for (const auto& [name, client] : clients_) {
     Waiting one{client.stamp, {}, nullptr, false, client.waiting.empty()};
+    if (!one.dropped) one.first_bytes = client.waiting.front().second.size();
     for (const auto& [key, update] : client.waiting) {
       if (one.updates.size() == max_updates) break;
       one.updates.push_back(update);
@@ -271,8 +275,9 @@ std::size_t EventQueue::size() const {
   return count;
 }
 
-std::vector<Bytes> EventQueue::take() {
+std::vector<Bytes> EventQueue::take(UpdateWindow* window) {
   Drawer drawer(limits_);
+  drawer.window = window;
   draw_timeouts(drawer);
   draw_refreshes(drawer);
   if (std::exchange(clients_first_, !clients_first_)) draw_clients(drawer);
@@ -304,7 +309,7 @@ bool EventQueue::draw_clients(Drawer& drawer) {
   bool any = false;
   for (const auto& it : round_robin(clients_, last_client_)) {
     if (!draw_client(it->second, drawer)) continue;
-    last_client_ = it->first;
+    if (!drawer.turn_stays) last_client_ = it->first;
     any = true;
   }
   return any;
@@ -350,10 +355,25 @@ bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
   return true;
 }
 
+// The small updates of a gateway overtake its large ones. Who finds the window full keeps its turn.
+EventQueue::WaitingUpdate EventQueue::first_with_room(ClientQueue& client, Drawer& drawer) {
+  if (drawer.without_room.contains(&client)) return client.waiting.end();
+  auto next = client.waiting.begin();
+  for (std::size_t i = 0; i < UpdateWindow::kLookAhead && next != client.waiting.end();
+       ++i, ++next) {
+    if (drawer.window->take(next->first, next->second.size())) return next;
+    if (!drawer.window->rests(next->first.client)) drawer.turn_stays = true;
+  }
+  drawer.without_room.insert(&client);
+  return client.waiting.end();
+}
+
 bool EventQueue::draw_client(ClientQueue& client, Drawer& drawer) {
   if (client.waiting.empty() || drawer.full()) return false;
+  const auto next = drawer.window ? first_with_room(client, drawer) : client.waiting.begin();
+  if (next == client.waiting.end()) return false;
   wire::LmEvent event;
-  event.set_client_update(take_out(client, client.waiting.begin()));
+  event.set_client_update(take_out(client, next));
   appoint_oldest(client);
   drawer.add(event);
   return true;

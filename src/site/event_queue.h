@@ -20,6 +20,7 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "site/application.h"
+#include "site/update_window.h"
 #include "wire/site.pb.h"
 
 namespace steward::site {
@@ -56,6 +57,7 @@ class EventQueue {
   bool has_work() const;
   // Is there an update, waiting or drawn, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
+  bool knows(const UpdateKey& key) const { return known_updates_.contains(key); }
   bool has_acknowledgement(SiteId from) const {
     return links_.contains(from) && links_.at(from).ack_only != nullptr;
   }
@@ -63,8 +65,9 @@ class EventQueue {
   std::size_t bytes() const { return bytes_; }
 
   // The leader's next batch: encoded LmEvents, in the order in which they are to be executed.
-  // What is drawn is remembered until it is executed, so that it is not drawn twice.
-  std::vector<Bytes> take();
+  // What is drawn is remembered until it is executed, so that it is not drawn twice. Of updates
+  // only those that have room in `window`, where there is one.
+  std::vector<Bytes> take(UpdateWindow* window = nullptr);
   // The same of nothing but the time-outs of this timer.
   std::vector<Bytes> take_timeouts(std::uint64_t timer);
 
@@ -100,8 +103,9 @@ class EventQueue {
     std::uint64_t stamp = 0;
     std::vector<Bytes> updates;
     std::shared_ptr<const wire::SiteData> data;
-    bool held_back = false;  // so that no leader is to blame for it
-    bool dropped = false;    // nothing waits, but what came next would have waited before
+    bool held_back = false;       // so that no leader is to blame for it
+    bool dropped = false;         // nothing waits, but what came next would have waited before
+    std::size_t first_bytes = 0;  // of the update that comes next
   };
   // With at most so many updates of each client.
   std::vector<Waiting> waiting(std::size_t max_updates) const;
@@ -151,6 +155,7 @@ class EventQueue {
   bool draw_clients(Drawer& drawer);
   bool draw_link(LinkQueue& link, Drawer& drawer);
   bool draw_client(ClientQueue& client, Drawer& drawer);
+  static WaitingUpdate first_with_room(ClientQueue& client, Drawer& drawer);
   // Is what comes next in the order of this link here?
   static bool has_next(const LinkQueue& link);
   bool is_ready(const LinkQueue& link) const;

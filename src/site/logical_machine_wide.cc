@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "site/logical_machine.h"
 #include "site/machine_timers.h"
+#include "wire/bulk.h"
 #include "wire/limits.h"
 
 namespace steward::site {
@@ -17,6 +18,9 @@ constexpr std::size_t kMaxWideBodyBytes = limits::kMaxSiteDataBytes - (64 << 10)
 
 // Answers to one other site in one batch of events: what a flood of its statuses can ask for.
 constexpr std::uint32_t kMaxAnswers = 64;
+
+// Batches are kept until the next checkpoint, in memory and in each snapshot of the site.
+constexpr std::size_t kMaxWideLogBytes = 16 << 20;
 
 constexpr int kPendingPart = 4;  // of the time-out of wide views
 
@@ -104,6 +108,17 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
     std::vector<Bytes> items = pending_.take(config_.ordering.max_batch_items, max_bytes);
     step_wide(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
+  while (application_.rules() >= 3 && may_propose() &&
+         wide_->bytes_since_checkpoint() >= kMaxWideLogBytes) {
+    step_wide(agreement::Propose{wire::make_batch({})}, out);
+  }
+}
+
+// Links lose nothing: a copy would only stand behind it. For what is asked for again if need be.
+bool LogicalMachine::under_way(SiteId to, const Bytes& body, std::size_t bytes) const {
+  if (application_.rules() < 3 || bytes < wire::kBulkBytes) return false;
+  return std::ranges::any_of(links_.at(to).unacknowledged(),
+                             [&body](const blink::OutMessage& one) { return one.body == body; });
 }
 
 // After each batch of events: what waits is work for which the leader site is responsible, and what
@@ -141,6 +156,7 @@ void LogicalMachine::on_pending_timer(LmOutputs& out) {
   const auto patience = static_cast<std::uint32_t>(config_.timeouts.fair / tick) + 2;
   const PendingUpdates::Tick passed = pending_.tick(wide.committed, patience);
   for (const Bytes& update : passed.to_leader) {
+    if (under_way(wide.leader, update, update.size())) continue;
     outputs_.push_back({wide.leader, wire::LEAF_UPDATE, 0, update, nullptr});
   }
   if (!passed.starved) return;
@@ -227,8 +243,10 @@ void LogicalMachine::send_wide(agreement::Send send, std::deque<agreement::Event
   const Bytes body = send.body.SerializeAsString();
   // It would stand in the way of everything behind it (config/rules.cc).
   if (body.size() > kMaxWideBodyBytes) return reject("wide message: too large");
+  const bool proposal = send.body.has_proposal() || send.body.has_pre_prepare();
   for (const auto& [site, link] : links_) {
     if (send.to && *send.to != site) continue;
+    if (send.to && proposal && under_way(site, body, send.batch->encoded.size())) continue;
     outputs_.push_back({site, wire::LEAF_MESSAGE, 0, body, send.batch});
   }
   if (!send.to || *send.to == self_) {

@@ -1,7 +1,10 @@
 #include "site/pending_updates.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "wire/bulk.h"
 
 namespace steward::site {
 namespace {
@@ -22,9 +25,25 @@ bool has_room(const PendingUpdates::Load& load, std::size_t bytes,
 
 bool PendingUpdates::fits(const Waiting& one) const {
   if (!has_room({waiting_.size(), bytes_}, one.update.size(), limits_.all)) return false;
-  const auto load = by_site_.find(one.from);
-  return load == by_site_.end() ||
-         has_room(load->second, one.update.size(), one.from == self_ ? limits_.own : limits_.other);
+  const auto site = by_site_.find(one.from);
+  Load load = site == by_site_.end() ? Load{} : site->second;
+  const auto line = by_client_.find(one.key.client);
+  if (limits_.client && line != by_client_.end()) {
+    const Load has{line->second.places.size(), line->second.bytes};
+    if (!has_room(has, one.update.size(), *limits_.client)) return false;
+    load = {load.updates + has.updates, load.bytes + has.bytes};
+  }
+  return has_room(load, one.update.size(), one.from == self_ ? limits_.own : limits_.other);
+}
+
+std::size_t PendingUpdates::bytes_of(const Bytes& client) const {
+  const auto line = by_client_.find(client);
+  std::size_t bytes = line == by_client_.end() ? 0 : line->second.bytes;
+  for (auto one = large_proposed_.lower_bound({client, 0, 0});
+       one != large_proposed_.end() && one->first.client == client; ++one) {
+    bytes += one->second;
+  }
+  return bytes;
 }
 
 void PendingUpdates::insert(Place place, const UpdateKey& key, Waiting one) {
@@ -33,13 +52,20 @@ void PendingUpdates::insert(Place place, const UpdateKey& key, Waiting one) {
   ++load.updates;
   load.bytes += one.update.size();
   known_[key] = place;
+  Line& line = by_client_[key.client];
+  line.places.insert(place);
+  line.bytes += one.update.size();
+  one.key = key;
   waiting_.emplace(place, std::move(one));
 }
 
 PendingUpdates::Waiting PendingUpdates::remove(std::map<Place, Waiting>::iterator at) {
   Waiting one = std::move(at->second);
-  waiting_.erase(at);
   const std::size_t size = one.update.size();
+  Line& line = by_client_.at(one.key.client);
+  line.places.erase(at->first);
+  line.bytes -= size;
+  waiting_.erase(at);
   bytes_ -= size;
   const auto take_off = [size](Load& load) {
     --load.updates;
@@ -62,7 +88,7 @@ PendingUpdates::Added PendingUpdates::add(const UpdateKey& key, Bytes update, Si
     insert({false, next_++}, key, std::move(one));
     return Added::kKnown;
   }
-  Waiting one{std::move(update), from, false, 0, 0};
+  Waiting one{std::move(update), from, false, 0, 0, key};
   if (!fits(one)) return Added::kFull;
   insert({!late, next_++}, key, std::move(one));
   return Added::kNew;
@@ -71,6 +97,7 @@ PendingUpdates::Added PendingUpdates::add(const UpdateKey& key, Bytes update, Si
 void PendingUpdates::put_back(const UpdateKey& key, const Bytes& update) {
   const auto known = known_.find(key);
   if (known == known_.end() || known->second) return;
+  large_proposed_.erase(key);
   known_.erase(known);
   (void)add(key, update, self_, false);
 }
@@ -79,6 +106,7 @@ void PendingUpdates::forget(const UpdateKey& key) {
   const auto known = known_.find(key);
   if (known == known_.end()) return;
   if (known->second) (void)remove(waiting_.find(*known->second));
+  large_proposed_.erase(key);
   known_.erase(known);
 }
 
@@ -95,17 +123,36 @@ bool PendingUpdates::has_update(const std::function<bool(const UpdateKey&)>& wha
                      [&what](const auto& entry) { return what(entry.first); });
 }
 
-std::vector<Bytes> PendingUpdates::take(std::size_t max_items, std::size_t max_bytes) {
+std::vector<Bytes> PendingUpdates::take(std::size_t max_items, std::size_t max_bytes,
+                                        UpdateWindow* window) {
   std::vector<Bytes> items;
   std::size_t bytes = 0;
-  while (!waiting_.empty() && items.size() < max_items) {
-    const auto next = waiting_.begin();
-    bytes += next->second.update.size();
-    if (!items.empty() && bytes > max_bytes) break;
-    if (const auto key = update_key(next->second.update)) known_[*key] = std::nullopt;
+  bool full = false;
+  const auto draw = [&](std::map<Place, Waiting>::iterator next) {
+    const std::size_t size = next->second.update.size();
+    full = full || items.size() >= max_items || (!items.empty() && bytes + size > max_bytes);
+    if (full || (window != nullptr && !window->take(next->second.key, size))) return false;
+    bytes += size;
+    if (size > UpdateWindow::kOwnBytes) large_proposed_[next->second.key] = size;
+    known_[next->second.key] = std::nullopt;
     items.push_back(remove(next).update);
+    return true;
+  };
+  while (!waiting_.empty() && draw(waiting_.begin())) {
   }
+  if (full || waiting_.empty()) return items;
+  for (const Place& place : heads_of_lines()) draw(waiting_.find(place));
   return items;
+}
+
+// Those that may overtake an update that has no room.
+std::set<PendingUpdates::Place> PendingUpdates::heads_of_lines() const {
+  std::set<Place> heads;
+  for (const auto& [client, line] : by_client_) {
+    std::copy_n(line.places.begin(), std::min(line.places.size(), UpdateWindow::kLookAhead),
+                std::inserter(heads, heads.end()));
+  }
+  return heads;
 }
 
 std::vector<Bytes> PendingUpdates::to_tell() {
@@ -127,9 +174,11 @@ void PendingUpdates::tell_again() {
   told_ = {};
 }
 
-PendingUpdates::Tick PendingUpdates::tick(Sequence committed, std::uint32_t patience) {
+PendingUpdates::Tick PendingUpdates::tick(Sequence committed, std::uint32_t patience,
+                                          std::uint32_t for_bulk) {
   Tick tick;
   for (auto& [place, one] : waiting_) {
+    if (one.update.size() >= wire::kBulkBytes && one.travelled++ < for_bulk) continue;
     // Where nothing is executed at all, the leader site serves nobody else either.
     const bool others_served = one.age > 0 && committed > std::exchange(one.since, committed);
     if (one.age == 0) one.since = committed;

@@ -10,11 +10,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "site/application.h"
+#include "site/update_window.h"
 #include "wire/site.pb.h"
 
 namespace steward::site {
@@ -32,6 +34,7 @@ class PendingUpdates {
     Load all{65536, 8 << 20};  // of a logical machine: one page of a snapshot, with their keys
     Load own{65536, 8 << 20};  // from clients of this site
     Load other{256, 4 << 20};  // told of by each other site: four times as much as it tells at once
+    std::optional<Load> client = {};  // of one, and no more than it leaves free of its site's
   };
 
   explicit PendingUpdates(SiteId self) : PendingUpdates(self, Limits()) {}
@@ -45,7 +48,9 @@ class PendingUpdates {
   void forget_if(const std::function<bool(const UpdateKey&)>& settled);
 
   // The next to propose, at least one where one waits; they are known until they are executed.
-  std::vector<Bytes> take(std::size_t max_items, std::size_t max_bytes);
+  // With a window only those that have room in it.
+  std::vector<Bytes> take(std::size_t max_items, std::size_t max_bytes,
+                          UpdateWindow* window = nullptr);
 
   // Own ones of which the other sites are to be told now: so many at a time as make them expect
   // work, and cannot burden them.
@@ -58,12 +63,15 @@ class PendingUpdates {
     std::vector<Bytes> to_leader;
     bool starved = false;  // something has waited for `patience` ticks while others were executed
   };
-  Tick tick(Sequence committed, std::uint32_t patience);
+  // Bulk begins to wait `for_bulk` ticks later; that is not kept in pages.
+  Tick tick(Sequence committed, std::uint32_t patience, std::uint32_t for_bulk = 0);
   void new_leader();  // all begin to wait anew
 
   bool empty() const { return waiting_.empty(); }
   std::size_t size() const { return waiting_.size(); }
   std::size_t bytes() const { return bytes_; }
+  // Waiting, or large and proposed since the last load(): no replicated decision may rest on it.
+  std::size_t bytes_of(const Bytes& client) const;
   bool knows(const UpdateKey& key) const { return known_.contains(key); }
   // Is there one, waiting or proposed, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
@@ -80,11 +88,18 @@ class PendingUpdates {
     bool told = false;
     std::uint32_t age = 0;  // ticks, from 1 again where one of them saw nothing executed
     Sequence since = 0;     // committed at the last tick
+    UpdateKey key = {};
+    std::uint32_t travelled = 0;  // ticks
+  };
+  struct Line {
+    std::set<Place> places;
+    std::size_t bytes = 0;
   };
 
   void insert(Place place, const UpdateKey& key, Waiting one);
   Waiting remove(std::map<Place, Waiting>::iterator at);
   bool fits(const Waiting& one) const;
+  std::set<Place> heads_of_lines() const;
 
   SiteId self_;
   Limits limits_;
@@ -93,7 +108,9 @@ class PendingUpdates {
   std::uint64_t next_ = 1;
   std::size_t bytes_ = 0;           // waiting
   std::map<SiteId, Load> by_site_;  // waiting, by where they came from
-  Load told_;                       // own ones that others were told of
+  std::map<Bytes, Line> by_client_;
+  std::map<UpdateKey, std::size_t> large_proposed_;
+  Load told_;  // own ones that others were told of
 };
 
 }  // namespace steward::site

@@ -3,6 +3,9 @@ add_executable(lying_server lying_server.cc)
 target_link_libraries(lying_server PRIVATE steward_options steward_cli_server steward_service
   CLI11::CLI11)
 steward_test_code(lying_server wire)
+add_executable(flooding_client flooding_client.cc)
+target_link_libraries(flooding_client PRIVATE steward_options steward_cli_server steward_client)
+steward_test_code(flooding_client net)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)
@@ -19,7 +22,7 @@ function(cluster_test name)
     TIMEOUT 240
     RUN_SERIAL ON
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;LYING_SERVER=$<TARGET_FILE:lying_server>;\
-HIREDIS_CLIENT=$<TARGET_FILE:hiredis_client>;\
+FLOODING_CLIENT=$<TARGET_FILE:flooding_client>;HIREDIS_CLIENT=$<TARGET_FILE:hiredis_client>;\
 HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>")
 endfunction()
 
@@ -34,6 +37,7 @@ cluster_test(overload)
 cluster_test(ceremony)
 cluster_test(refresh)
 cluster_test(faults)
+cluster_test(fairness)
 cluster_test(failover)
 cluster_test(leader_site)
 cluster_test(lost_site)

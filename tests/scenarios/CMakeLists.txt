@@ -10,3 +10,4 @@ steward_test(scenarios
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.
 steward_cold(scenarios_test)
+steward_test(bulk SOURCES bulk_test.cc DEPS steward_sim HEADERS wire)

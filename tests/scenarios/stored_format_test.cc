@@ -138,6 +138,7 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values(Kind{"paxos-pbft", LocalProtocol::kPbft, WideProtocol::kPaxos},
                       Kind{"paxos-pbft-rules-1", LocalProtocol::kPbft, WideProtocol::kPaxos, 1},
                       Kind{"paxos-pbft-rules-2", LocalProtocol::kPbft, WideProtocol::kPaxos, 2},
+                      Kind{"paxos-pbft-rules-3", LocalProtocol::kPbft, WideProtocol::kPaxos, 3},
                       Kind{"steward", LocalProtocol::kPbft, WideProtocol::kSteward}),
     [](const auto& kind) {
       return (kind.param.wide == WideProtocol::kSteward ? "Steward" : "Composed") +

@@ -1,0 +1,74 @@
+// What a server of the composable architecture does about large updates and batches
+// (docs/protocols.md, section 18).
+
+#include "agreement/progress_watch.h"
+#include "replica/composed_server.h"
+#include "site/machine_timers.h"
+
+namespace steward::replica {
+namespace {
+
+// Of a link that works: where a site is away bytes pile up, and do not move.
+std::size_t bulk_on(const site::blink::Link& link) {
+  if (link.failures() > 1) return 0;
+  std::size_t bytes = 0;
+  for (const site::blink::OutMessage& message : link.unacknowledged()) {
+    if (message.bytes() >= wire::kBulkBytes) bytes += message.bytes();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t number) const {
+  const wire::BulkTimes& times = transit_.times();
+  const std::size_t expected = transit_.expected_bytes();
+  if (timer_class == TimerClass::kCore) {
+    using agreement::ProgressWatch;
+    const bool patience = number == ProgressWatch::kTimer || number == ProgressWatch::kLateTimer;
+    return times.within(patience ? expected : 0);
+  }
+  const auto site = static_cast<SiteId>(number);
+  const site::LmTimerId kind = timer_class == TimerClass::kLogicalMachine ? number - site : 0;
+  // What has been said once is repeated as often as ever.
+  if (kind != 0 && has_said_expired(number)) return Duration(0);
+  if (timer_class == TimerClass::kRetransmit || kind == site::kLinkTimer) {
+    return times.across(expected + bulk_on(machine_.links().at(site)));
+  }
+  return times.across(kind == site::kWideTimer ? expected : 0);
+}
+
+bool ComposedServer::has_said_expired(site::LmTimerId timer) const {
+  const auto said = expiries_.find(timer);
+  return said != expiries_.end() && said->second.contains(self_.server) &&
+         machine_.armed(timer, said->second.at(self_.server).generation);
+}
+
+// A large update crosses to the leader site, waits there for its turn, and crosses back.
+Duration ComposedServer::late_after(const CheckedUpdate& update) const {
+  const Duration crossing = transit_.times().across(transit_.expected_bytes());
+  const Duration soon = config_.timeouts.client_retry + crossing;
+  if (update.encoded.size() < wire::kBulkBytes) return soon;
+  return soon + wire::longest_hold(config_) + crossing;
+}
+
+// What is held back goes in the end, so the window alone does not bound a client that waits for
+// nothing.
+bool ComposedServer::has_too_much_under_way(const CheckedUpdate& update) const {
+  return update.encoded.size() > site::UpdateWindow::kOwnBytes &&
+         machine_.pending_updates().bytes_of(update.client) > wire::BulkTimes::kMostBytes;
+}
+
+// Elsewhere a site orders only what is late already.
+site::UpdateWindow* ComposedServer::window() {
+  return machine_.leader_site() == self_.site ? &window_ : nullptr;
+}
+
+void ComposedServer::watch_window(Duration tick) {
+  window_.pass(tick);
+  window_.forget_if(
+      [this](const site::UpdateKey& key) { return !queue_.knows(key) && !machine_.knows(key); });
+  quiet_ += tick;
+}
+
+}  // namespace steward::replica

@@ -1,0 +1,55 @@
+// What size costs in time (docs/protocols.md, section 18). Time-outs are made for small messages;
+// whoever waits for bulk adds what is computed here.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "common/time.h"
+#include "steward/cluster_config.h"
+
+namespace steward::wire {
+
+inline constexpr std::size_t kBulkBytes = 64 << 10;  // from here on a message is bulk
+
+class BulkTimes {
+ public:
+  explicit BulkTimes(const ClusterConfig& config) : alone_(config.sites.size() == 1) {
+    rate_ = config.topology.wide.rate_bits_per_s;
+    for (const LinkOverride& one : config.topology.overrides) {
+      const std::uint64_t rate = one.link.rate_bits_per_s;
+      if (rate != 0 && (rate_ == 0 || rate < rate_)) rate_ = rate;
+    }
+  }
+
+  // Of the slowest link between sites, in bits a second; 0: the cluster file does not say.
+  std::uint64_t rate() const { return alone_ ? 0 : rate_; }
+
+  // Until a busy server of the same site has received, checked and stored so much.
+  static Duration within(std::size_t bytes) { return at(kWithinRate, bytes); }
+  // The same of another site, where there is one.
+  Duration across(std::size_t bytes) const {
+    return within(bytes) + (alone_ ? Duration(0) : at(rate_ == 0 ? kAssumedRate : rate_, bytes));
+  }
+
+  // More than this gives no more time: a liar could say that ever more is coming.
+  static constexpr std::size_t kMostBytes = 4 << 20;
+
+ private:
+  static constexpr std::uint64_t kWithinRate = 32'000'000;
+  static constexpr std::uint64_t kAssumedRate = 10'000'000;
+
+  static Duration at(std::uint64_t bits_per_s, std::size_t bytes) {
+    if (bytes < kBulkBytes) return Duration(0);
+    return Duration(std::min(bytes, kMostBytes) * 8'000'000 / bits_per_s);
+  }
+
+  bool alone_;
+  std::uint64_t rate_ = 0;
+};
+
+// A leader holds no update back for longer (site/update_window.h).
+inline Duration longest_hold(const ClusterConfig& config) { return config.timeouts.fair / 2; }
+
+}  // namespace steward::wire
