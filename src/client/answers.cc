@@ -38,4 +38,10 @@ std::optional<Answer> believe_query(const Answers& answers, const Rules& rules,
   return std::nullopt;
 }
 
+std::uint64_t believe_number(std::vector<std::uint64_t> claims, const Rules& rules) {
+  if (claims.size() < rules.one_correct) return 0;
+  std::sort(claims.rbegin(), claims.rend());
+  return claims[rules.one_correct - 1];
+}
+
 }  // namespace steward::client

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "common/bytes.h"
 #include "common/ids.h"
@@ -37,5 +38,8 @@ std::optional<Answer> believe_update(const Answers& answers, const Rules& rules)
 // state that some correct server answered from.
 std::optional<Answer> believe_query(const Answers& answers, const Rules& rules,
                                     Sequence min_sequence);
+
+// The highest number that a correct server has reached, of one claim a server; 0 of too few.
+std::uint64_t believe_number(std::vector<std::uint64_t> claims, const Rules& rules);
 
 }  // namespace steward::client

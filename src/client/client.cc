@@ -4,17 +4,29 @@
 #include <limits>
 #include <utility>
 
+#include "wire/sessions.h"
+
 namespace steward::client {
 namespace {
 
 constexpr std::uint32_t kMaxDoublings = 3;   // of T0
 constexpr std::uint32_t kQueryAttempts = 2;  // before a read is ordered
+constexpr std::uint32_t kProbeAttempts = 4;  // before updates go without their answers
+constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
+
+// An update is heavy when it is above the first, and all that is under way above the second.
+constexpr std::size_t kLightBytes = 4 << 10;
+constexpr std::size_t kLightLoadBytes = 64 << 10;
+constexpr std::size_t kBytesInT0 = 512 << 10;  // that a slow cluster is thought to order
 
 // Two timers a request; their ids carry the request's.
 enum class TimerKind : std::uint64_t { kRetry = 0, kDeadline = 1 };
 constexpr TimerId timer_of(RequestId request, TimerKind kind) {
   return request * 2 + static_cast<std::uint64_t>(kind);
 }
+// No request has the id 0.
+constexpr TimerId kProbeTimer = 0;
+constexpr TimerId kIdleTimer = 1;
 
 // A query's id names its attempt too, so that an answer to the first is not taken for the second's.
 constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
@@ -23,6 +35,24 @@ constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
 
 Error unknown(const std::string& why) {
   return {ErrorCode::kUnknown, why + ": it may have been executed, or may be yet"};
+}
+
+bool is_anothers(const wire::Reply& reply, const Options& options) {
+  return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
+}
+
+// An idle session does not hold on to a large result.
+Answer abridged(Sequence sequence, const Bytes& result) {
+  return {sequence, wire::OUTCOME_EXECUTED, result.substr(0, kLightBytes)};
+}
+
+template <class Said>
+std::uint64_t believe_field(const std::map<ServerIndex, Said>& said, std::uint64_t Said::*field,
+                            const Rules& rules) {
+  std::vector<std::uint64_t> claims;
+  claims.reserve(said.size());
+  for (const auto& [server, one] : said) claims.push_back(one.*field);
+  return believe_number(std::move(claims), rules);
 }
 
 }  // namespace
@@ -37,8 +67,11 @@ wire::SignedUpdate sign_update(const wire::Domain& domain, const crypto::Signer&
 
 Client::Client(Options options)
     : options_(std::move(options)),
+      servers_(options_.servers),
       next_session_(options_.first_session),
-      lies_(options_.servers, 0) {}
+      lies_(options_.servers, 0),
+      probed_(options_.servers, 0),
+      informed_(options_.origin.empty()) {}
 
 void Client::submit(Bytes payload, Token token, Duration deadline, Output& out) {
   if (const auto id = admit(std::move(payload), token, deadline, out)) {
@@ -73,17 +106,20 @@ std::optional<RequestId> Client::admit(Bytes payload, Token token, Duration dead
   Request& request = requests_[id];
   request.token = token;
   request.payload = std::move(payload);
+  payload_bytes_ += request.payload.size();
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), deadline});
   return id;
 }
 
 // Gives the request a session and asks for its signature.
 void Client::order(RequestId id, Request& request, Output& out) {
+  request.is_query = false;
+  request.waits = 0;
+  if (!informed_) return await_standings(id, out);
   if (free_sessions_.empty()) {
     free_sessions_.push_back(next_session_);
     sessions_[next_session_++] = {};
   }
-  request.is_query = false;
   request.session = free_sessions_.back();
   free_sessions_.pop_back();
   Session& session = sessions_.at(request.session);
@@ -94,8 +130,13 @@ void Client::order(RequestId id, Request& request, Output& out) {
   request.sent_to.clear();
   request.was_sent = false;
   request.seen = seen_;
-  request.expired.clear();
+  request.refusals.clear();
+  request.refuser.reset();
   request.signed_message.reset();
+  if (request.payload.size() > kLightBytes && payload_bytes_ > kLightLoadBytes) {
+    request.patience = static_cast<std::uint32_t>(
+        std::min<std::size_t>(1 + payload_bytes_ / kBytesInT0, kMaxPatience));
+  }
 
   wire::Update update;
   update.set_client(options_.client);
@@ -103,6 +144,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_timestamp(request.timestamp);
   update.set_payload(request.payload);
   update.set_raise_rules(request.raise_rules);
+  update.set_origin(options_.origin);
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
 
@@ -113,23 +155,59 @@ void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out)
   send_update(id, found->second, out);
 }
 
-// The server that this session's updates go to first, among those that are there.
-std::vector<ServerIndex> Client::preferred(const Request& request) const {
-  for (std::uint32_t i = 0; i < options_.servers; ++i) {
-    const auto server = static_cast<ServerIndex>((request.session + i) % options_.servers);
-    if (connected_.contains(server)) return {server};
-  }
-  return {};
-}
-
 void Client::send_update(RequestId id, Request& request, Output& out) {
-  auto to = request.attempts == 0 ? preferred(request)
-                                  : std::vector<ServerIndex>(connected_.begin(), connected_.end());
+  std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
+  const bool heavy = request.patience > 0;
+  if (!request.refuser && (request.attempts == 0 || heavy)) {
+    if (const auto one = servers_.best(request.session, request.sent_to)) to = {*one};
+  }
   request.sent_to.insert(to.begin(), to.end());
   request.was_sent |= !to.empty();
-  const auto doublings = std::min(request.attempts, kMaxDoublings);
+  request.waits = 0;
+  request.looked = servers_.now();
+  const auto doublings = heavy ? 0 : std::min(request.attempts, kMaxDoublings);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry * (1 << doublings)});
-  if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message});
+  if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
+}
+
+void Client::not_sent(RequestId update, ServerIndex to) {
+  const auto found = requests_.find(update);
+  if (found == requests_.end()) return;
+  found->second.sent_to.erase(to);
+  servers_.await(to);
+}
+
+void Client::update_is_late(RequestId id, Request& request, Output& out) {
+  if (request.refusals.size() >= options_.rules.one_correct) {
+    // Who had its result would have said so.
+    const auto executed = std::count_if(request.refusals.begin(), request.refusals.end(),
+                                        [](const auto& one) { return one.second.executed; });
+    const Error gone{ErrorCode::kUnknown,
+                     "it was executed, but its answer was lost and too large to be kept"};
+    skip_sessions(request);
+    return complete(
+        id, executed >= options_.rules.one_correct ? gone : unknown("the session expired"), 0, out);
+  }
+  if (!request.signed_message) return;
+  ++request.waits;
+  if (is_under_way(request, out)) {
+    request.looked = servers_.now();
+    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
+  }
+  if (request.sent_to.size() == 1) servers_.failed(*request.sent_to.begin(), request.looked);
+  ++request.attempts;
+  send_update(id, request, out);
+}
+
+// Whether a heavy update may just be slow. Not if those who have it are the ones that are silent.
+bool Client::is_under_way(const Request& request, Output& out) {
+  const std::uint32_t patience = request.patience << std::min(request.attempts, kMaxDoublings);
+  if (request.sent_to.empty() || request.waits >= std::min(patience, kMaxPatience)) return false;
+  const auto spoke = [&](ServerIndex one) { return servers_.heard_since(one, request.looked); };
+  if (std::any_of(request.sent_to.begin(), request.sent_to.end(), spoke)) return true;
+  probe(out);
+  const auto& all = servers_.connected();
+  return std::count_if(all.begin(), all.end(), spoke) < options_.rules.one_correct;
 }
 
 wire::ClientMessage Client::query_message(RequestId id, const Request& request) {
@@ -144,11 +222,32 @@ wire::ClientMessage Client::query_message(RequestId id, const Request& request) 
 void Client::send_query(RequestId id, Request& request, Output& out) {
   request.answers.clear();
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
-  if (connected_.empty()) return;
-  out.sends.push_back({{connected_.begin(), connected_.end()}, query_message(id, request)});
+  request.waits = 0;
+  request.probes = probes_;
+  const auto& all = servers_.connected();
+  if (!all.empty()) out.sends.push_back({{all.begin(), all.end()}, query_message(id, request)});
 }
 
-void Client::query_failed(RequestId id, Request& request, Output& out) {
+// Who has answered a later probe, and not the read, is not working on it.
+bool Client::round_is_over(const Request& request) const {
+  std::size_t done = 0;
+  for (ServerIndex server = 0; server < options_.servers; ++server) {
+    if (request.answers.contains(server) || probed_[server] > request.probes) ++done;
+  }
+  if (done >= std::max(options_.rules.quorum, options_.servers / 2 + 1)) return true;
+  const bool long_ago = options_.query_timeout * request.waits >= options_.retry * kMaxPatience;
+  return done >= options_.rules.one_correct && (long_ago || done >= servers_.connected().size());
+}
+
+void Client::query_is_late(RequestId id, Request& request, Output& out) {
+  if (!round_is_over(request)) {
+    ++request.waits;
+    probe(out);
+    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
+  }
+  for (const ServerIndex server : servers_.connected()) {
+    if (!request.answers.contains(server)) servers_.await(server);
+  }
   if (++request.attempts < kQueryAttempts) {
     send_query(id, request, out);
   } else {
@@ -158,6 +257,8 @@ void Client::query_failed(RequestId id, Request& request, Output& out) {
 }
 
 void Client::timer_fired(TimerId timer, Output& out) {
+  if (timer == kProbeTimer) just_probed_ = false;
+  if (timer == kIdleTimer) look_if_idle(out);
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;
@@ -170,19 +271,20 @@ void Client::timer_fired(TimerId timer, Output& out) {
                  : unknown("not enough servers of the site agreed in time"),
              0, out);
   } else if (request.is_query) {
-    query_failed(id, request, out);
-  } else if (request.expired.size() >= options_.rules.one_correct) {
-    // Who had executed it would have said so.
-    skip_sessions(request);
-    complete(id, unknown("the session expired"), 0, out);
-  } else if (request.signed_message) {
-    ++request.attempts;
-    send_update(id, request, out);
+    query_is_late(id, request, out);
+  } else if (!uninformed_.contains(id)) {
+    update_is_late(id, request, out);
+  } else if (servers_.connected().size() >= options_.rules.one_correct &&
+             ++request.waits >= kProbeAttempts) {
+    begin(out);
+  } else {
+    await_standings(id, out);
   }
 }
 
 void Client::received(ServerIndex from, const wire::ClientMessage& message, Output& out) {
   if (from >= options_.servers) return;
+  servers_.heard(from);
   if (message.has_reply()) reply_received(from, message.reply(), out);
   if (message.has_query_reply()) query_reply_received(from, message.query_reply(), out);
 }
@@ -193,40 +295,50 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
       reply.timestamp() != session->second.timestamp) {
     return;
   }
-  if (reply.outcome() == wire::OUTCOME_SESSION_EXPIRED) {
+  if (reply.outcome() != wire::OUTCOME_EXECUTED || is_anothers(reply, options_)) {
     // Of an answered update it is no news: one that is ordered twice finds its session gone.
-    if (session->second.request) expired(*session->second.request, from, reply, out);
+    if (session->second.request) refused(*session->second.request, from, reply, out);
     return;
   }
-  const Answer answer{reply.sequence(), reply.outcome(), reply.result()};
   if (!session->second.request) {
-    if (answer != session->second.last) ++lies_[from];
+    if (abridged(reply.sequence(), reply.result()) != session->second.last) ++lies_[from];
     return;
   }
   const RequestId id = *session->second.request;
   Request& request = requests_.at(id);
-  request.answers[from] = answer;
-  request.expired.erase(from);
+  request.answers[from] = {reply.sequence(), reply.outcome(), reply.result()};
+  request.refusals.erase(from);
   const auto accepted = believe_update(request.answers, options_.rules);
   if (!accepted) return;
   count_lies(request, *accepted);
   session->second.request.reset();
-  session->second.last = *accepted;
+  session->second.last = abridged(accepted->sequence, accepted->result);
+  if (request.refuser) servers_.failed(*request.refuser, request.looked);
   free_sessions_.push_back(request.session);
   complete(id, accepted->result, accepted->sequence, out);
 }
 
-// The update gets another session if it was not executed in this one, which is if not before it was
-// signed. Else those that executed it may still tell; "expired" never replaces their word. A read
-// may be executed twice.
-void Client::expired(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out) {
+// The update gets another session if it was not executed in this one: if that is another's, or has
+// executed nothing since it was signed. Else those that executed it may still tell; a refusal never
+// replaces their word. A read may be executed twice.
+void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out) {
   Request& request = requests_.at(id);
   if (request.answers.contains(from)) return;
+  // The signature that is being made would be taken for that of the next session.
+  if (!request.signed_message) return;
   const bool never = reply.has_executed_by() && reply.executed_by() <= request.seen;
-  request.expired[from] = {never || request.is_read, reply.next_session()};
-  const auto agree = std::count_if(request.expired.begin(), request.expired.end(),
+  const bool taken = is_anothers(reply, options_);
+  request.refusals[from] = {never || taken || request.is_read,
+                            !taken && reply.outcome() == wire::OUTCOME_RESULT_GONE,
+                            reply.next_session()};
+  const auto agree = std::count_if(request.refusals.begin(), request.refusals.end(),
                                    [](const auto& one) { return one.second.repeatable; });
-  if (agree < options_.rules.one_correct) return;
+  if (agree < options_.rules.one_correct) {
+    if (request.refuser || !request.sent_to.contains(from)) return;
+    // It has not passed the update on, so the others say nothing unless they are asked.
+    request.refuser = from;
+    return send_update(id, request, out);
+  }
   skip_sessions(request);
   sessions_.erase(request.session);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
@@ -235,27 +347,34 @@ void Client::expired(RequestId id, ServerIndex from, const wire::Reply& reply, O
 
 // To an id that can still be opened, by the word of a correct server.
 void Client::skip_sessions(const Request& request) {
-  std::vector<std::uint64_t> lowest;
-  for (const auto& [server, expiry] : request.expired) lowest.push_back(expiry.next_session);
-  std::sort(lowest.rbegin(), lowest.rend());
-  const std::uint64_t next = lowest[options_.rules.one_correct - 1];
-  if (next <= next_session_) return;
-  const std::uint64_t room = std::numeric_limits<std::uint64_t>::max() - next;
-  next_session_ = next + std::min(options_.sessions_apart, room);
+  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.rules));
+}
+
+void Client::skip_to(std::uint64_t session) {
+  if (session <= next_session_) return;
+  const std::uint64_t room = std::numeric_limits<std::uint64_t>::max() - session;
+  next_session_ = session + std::min(options_.sessions_apart, room);
 }
 
 void Client::query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out) {
+  if (reply.id() >= wire::kProbeIds) return probe_answered(from, reply, out);
   const auto found = requests_.find(reply.id() / kQueryAttempts);
   if (found == requests_.end() || !found->second.is_query) return;
   const RequestId id = found->first;
   Request& request = found->second;
   if (reply.id() != query_id(id, request.attempts)) return;
+  const bool again = request.answers.contains(from);  // which must not put the timer off
   request.answers[from] = {reply.sequence(), wire::OUTCOME_EXECUTED, reply.result()};
   const auto accepted = believe_query(request.answers, options_.rules, request.min_sequence);
   if (accepted) {
     count_lies(request, *accepted);
-    complete(id, accepted->result, accepted->sequence, out);
-  } else if (request.answers.size() >= connected_.size()) {
+    return complete(id, accepted->result, accepted->sequence, out);
+  }
+  const auto awaited = [&](ServerIndex one) {
+    return !request.answers.contains(one) && !servers_.silent(one);
+  };
+  const auto& all = servers_.connected();
+  if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited)) {
     out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_pause});
   }
 }
@@ -280,26 +399,30 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), std::nullopt});
   seen_ = std::max(seen_, sequence);
   out.completions.push_back({found->second.token, std::move(result), sequence});
+  payload_bytes_ -= found->second.payload.size();
+  uninformed_.erase(id);
   requests_.erase(found);
 }
 
 void Client::connected(ServerIndex server, Output& out) {
-  if (server >= options_.servers || !connected_.insert(server).second) return;
+  if (server >= options_.servers || !servers_.connect(server)) return;
+  if (!uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
+  const bool needed = servers_.connected().size() <= options_.rules.quorum;
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
       out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message) {
+    } else if (request.signed_message && (needed || request.patience == 0)) {
       // It may have executed it already, and had nobody to tell.
       request.sent_to.insert(server);
-      out.sends.push_back({{server}, *request.signed_message});
+      out.sends.push_back({{server}, *request.signed_message, id});
     }
   }
 }
 
 void Client::disconnected(ServerIndex server, Output& out) {
-  if (connected_.erase(server) == 0) return;
+  if (!servers_.disconnect(server)) return;
   for (auto& [id, request] : requests_) {
     if (request.is_query || !request.signed_message) continue;
     // Nobody else has it: do not wait for the timer.
@@ -307,6 +430,71 @@ void Client::disconnected(ServerIndex server, Output& out) {
       send_update(id, request, out);
     }
   }
+}
+
+// --- where the servers stand
+
+wire::ClientMessage Client::probe_message() const {
+  wire::ClientMessage message;
+  message.mutable_query()->set_id(wire::kProbeIds + probes_);
+  return message;
+}
+
+// One for all requests that are late at about the same time.
+void Client::probe(Output& out) {
+  if (std::exchange(just_probed_, true)) return;
+  out.timers.push_back({kProbeTimer, options_.query_timeout / 2});
+  ++probes_;
+  const auto& all = servers_.connected();
+  for (const ServerIndex server : all) servers_.await(server);
+  if (!all.empty()) out.sends.push_back({{all.begin(), all.end()}, probe_message()});
+}
+
+void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out) {
+  const std::uint64_t number = reply.id() - wire::kProbeIds;
+  if (number > probes_) return;
+  probed_[from] = std::max(probed_[from], number);
+  if (uninformed_.empty()) return;
+  const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
+  standings_[from] = said;
+  const auto alike = std::count_if(standings_.begin(), standings_.end(),
+                                   [&said](const auto& one) { return one.second == said; });
+  if (alike >= options_.rules.one_correct || standings_.size() >= options_.rules.quorum) begin(out);
+}
+
+void Client::await_standings(RequestId id, Output& out) {
+  if (uninformed_.empty()) {
+    standings_.clear();
+    just_probed_ = false;
+  }
+  uninformed_.insert(id);
+  probe(out);
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
+}
+
+void Client::begin(Output& out) {
+  const auto believed = [this](std::uint64_t Standing::*field) {
+    return believe_field(standings_, field, options_.rules);
+  };
+  const std::uint64_t next = believed(&Standing::next_session);
+  const bool first = !std::exchange(begun_, true);
+  if (first && next > 0 && believed(&Standing::rules) >= wire::kRulesOfOrigins) next_session_ = 0;
+  skip_to(next);
+  seen_ = std::max(seen_, believed(&Standing::sequence));
+  informed_ = true;
+  idle_from_ = next_request_;
+  out.timers.push_back({kIdleTimer, options_.retry});
+  for (const RequestId id : std::exchange(uninformed_, {})) {
+    out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
+    order(id, requests_.at(id), out);
+  }
+}
+
+// Sessions may expire while they are not used. Only who knows a recent sequence can tell that this
+// was before its update.
+void Client::look_if_idle(Output& out) {
+  informed_ = std::exchange(idle_from_, next_request_) != next_request_ || !requests_.empty();
+  if (informed_) out.timers.push_back({kIdleTimer, options_.retry});
 }
 
 }  // namespace steward::client

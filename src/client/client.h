@@ -4,7 +4,8 @@
 //
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
 // used again. An update goes to one server, after T0 to all, doubling to 8 T0. A read goes to all
-// servers; when they do not agree, twice in a row, it is ordered like an update.
+// servers; when they do not agree, twice in a row, it is ordered like an update. What is large
+// or merely slow is not multiplied. docs/protocols.md, section 6, has the rules.
 //
 // Not thread-safe.
 #pragma once
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "client/answers.h"
+#include "client/servers.h"
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/result.h"
@@ -36,9 +38,11 @@ struct Options {
   Rules rules;
   Duration retry{2'000'000};        // T0
   Duration query_pause{50'000};     // before servers that disagreed are asked again
-  Duration query_timeout{500'000};  // for answers to a read, before they are asked for again
-  // Ids of sessions grow over the whole life of the key. Where this one is too low, as after a
-  // clock was set back, servers say so.
+  Duration query_timeout{500'000};  // for answers to a read, before servers are probed
+  // wire::kOriginBytes that no other process has. Without, this is the only one that ever has the
+  // key, and does not ask where to begin.
+  Bytes origin;
+  // Where sessions have no origin, or servers do not say where to begin: ids are at least this.
   std::uint64_t first_session = 1;
   // Left out after ids that others with this key have used. Each process draws its own.
   std::uint64_t sessions_apart = 0;
@@ -48,6 +52,7 @@ struct Options {
 struct Send {
   std::vector<ServerIndex> to;
   wire::ClientMessage message;
+  RequestId update = 0;  // if it is one
 };
 
 // Sign `update` with sign_update, on any thread, and hand the result to Client::update_signed.
@@ -94,6 +99,8 @@ class Client {
   void update_signed(RequestId request, wire::SignedUpdate update, Output& out);
   void received(ServerIndex from, const wire::ClientMessage& message, Output& out);
   void timer_fired(TimerId timer, Output& out);
+  // The host had no room for this Send.
+  void not_sent(RequestId update, ServerIndex to);
 
   // All servers count as disconnected until said otherwise.
   void connected(ServerIndex server, Output& out);
@@ -105,10 +112,18 @@ class Client {
   const std::vector<std::uint64_t>& lies() const { return lies_; }
 
  private:
-  // What a server says of a session that it has forgotten.
-  struct Expiry {
-    bool repeatable = false;  // the update, in another one
+  // What a server says instead of a result.
+  struct Refusal {
+    bool repeatable = false;  // the update, in another session
+    bool executed = false;
     std::uint64_t next_session = 0;
+  };
+  // What it has answered to a probe.
+  struct Standing {
+    Sequence sequence = 0;
+    std::uint64_t next_session = 0;
+    std::uint64_t rules = 0;
+    bool operator==(const Standing&) const = default;
   };
   struct Request {
     Token token = 0;
@@ -116,10 +131,12 @@ class Client {
     std::uint32_t raise_rules = 0;
     Answers answers;
     std::uint32_t attempts = 0;
+    std::uint32_t waits = 0;  // time-outs that this attempt has sat out
     // Reads, until they fall back to ordering:
     bool is_query = false;
     bool is_read = false;  // also when it is ordered
     Sequence min_sequence = 0;
+    std::uint64_t probes = 0;  // sent before this attempt
     // Updates:
     std::uint64_t session = 0;
     std::uint64_t timestamp = 0;
@@ -127,30 +144,42 @@ class Client {
     std::set<ServerIndex> sent_to;
     bool was_sent = false;  // in this session, to whomever
     Sequence seen = 0;      // what had been executed when it was signed
-    std::map<ServerIndex, Expiry> expired;
+    std::map<ServerIndex, Refusal> refusals;
+    std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
+    Servers::Moment looked = 0;          // when it was last sent, or waited on
+    std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
   };
   struct Session {
     std::uint64_t timestamp = 0;  // of the last update
     std::optional<RequestId> request;
-    Answer last;  // to that update, to judge replies that come late
+    Answer last;  // to that update, abridged, to judge replies that come late
   };
 
   std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
   void send_update(RequestId id, Request& request, Output& out);
+  void update_is_late(RequestId id, Request& request, Output& out);
+  bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void send_query(RequestId id, Request& request, Output& out);
-  void query_failed(RequestId id, Request& request, Output& out);
+  bool round_is_over(const Request& request) const;
+  void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
-  void expired(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
+  void refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
   void skip_sessions(const Request& request);
+  void skip_to(std::uint64_t session);
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);
   void count_lies(const Request& request, const Answer& accepted);
-  std::vector<ServerIndex> preferred(const Request& request) const;
+  wire::ClientMessage probe_message() const;
+  void probe(Output& out);
+  void probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out);
+  void await_standings(RequestId id, Output& out);
+  void begin(Output& out);
+  void look_if_idle(Output& out);
 
   const Options options_;
-  std::set<ServerIndex> connected_;
+  Servers servers_;
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive
@@ -158,6 +187,16 @@ class Client {
   Sequence seen_ = 0;  // the newest state that an answer was from
   RequestId next_request_ = 1;
   std::vector<std::uint64_t> lies_;
+  std::size_t payload_bytes_ = 0;  // of all requests
+
+  std::uint64_t probes_ = 0;
+  bool just_probed_ = false;
+  std::vector<std::uint64_t> probed_;  // the last that each server has answered
+  bool informed_;                      // of where the servers stand, lately
+  bool begun_ = false;                 // was so once
+  std::set<RequestId> uninformed_;     // updates that wait for it
+  std::map<ServerIndex, Standing> standings_;
+  RequestId idle_from_ = 0;  // next_request_ at the last look
 };
 
 }  // namespace steward::client

@@ -4,11 +4,14 @@
 
 #include <algorithm>
 
+#include "wire/sessions.h"
+
 namespace steward::client {
 namespace {
 
 constexpr Duration kDeadline = 60s;
 constexpr std::uint64_t kApart = 100;
+constexpr std::uint64_t kTimeOfDay = 1'000'000;
 
 class EchoSigner : public crypto::Signer {
  public:
@@ -19,18 +22,20 @@ class EchoSigner : public crypto::Signer {
 // A client of one site of four servers, of which one may lie; signs and collects what comes out.
 class ClientTest : public testing::Test {
  protected:
-  explicit ClientTest(Rules rules = {2, 3}, std::uint32_t servers = 4)
-      : servers_(servers), client_(options(rules, servers)) {
+  explicit ClientTest(Rules rules = {2, 3}, std::uint32_t servers = 4, const Bytes& origin = {})
+      : servers_(servers), client_(options(rules, servers, origin)) {
     for (ServerIndex i = 0; i < servers_; ++i) client_.connected(i, out_);
   }
 
-  static Options options(Rules rules, std::uint32_t servers) {
+  static Options options(Rules rules, std::uint32_t servers, const Bytes& origin) {
     Options out;
     out.client = "key";
     out.servers = servers;
     out.rules = rules;
     out.max_outstanding = 3;
     out.sessions_apart = kApart;
+    out.origin = origin;
+    if (!origin.empty()) out.first_session = kTimeOfDay;
     return out;
   }
 
@@ -71,6 +76,7 @@ class ClientTest : public testing::Test {
     r.set_sequence(sequence);
     r.set_result(result);
     r.set_outcome(outcome);
+    r.set_origin(update.origin());
     client_.received(from, message, out_);
     sign_all();
   }
@@ -82,6 +88,14 @@ class ClientTest : public testing::Test {
     message.mutable_query_reply()->set_sequence(sequence);
     message.mutable_query_reply()->set_result(result);
     client_.received(from, message, out_);
+  }
+
+  // On the read that was last sent.
+  void disagree() {
+    const auto id = last_send().message.query().id();
+    for (ServerIndex i = 0; i < servers_; ++i) query_reply(i, id, i + 1, std::to_string(i));
+    client_.timer_fired(armed(50ms), out_);
+    sign_all();
   }
 
   // The armed timer with this duration; clears the log of changes.
@@ -199,6 +213,9 @@ class ForgottenSession : public ClientTest {
     client_.received(from, message, out_);
     sign_all();
   }
+  void expect_no_other_session() {
+    for (const Send& send : out_.sends) EXPECT_EQ(update_of(send).session(), update_.session());
+  }
   void expect_unknown() {
     ASSERT_EQ(out_.completions.size(), 1U);
     EXPECT_EQ(out_.completions[0].result.error().code, ErrorCode::kUnknown);
@@ -230,7 +247,7 @@ TEST_F(ForgottenSession, AfterwardsDoesNotUndoAnAnswer) {
     reply(server, update_, 6, "done");
     forgotten(server, 6);
   }
-  EXPECT_TRUE(out_.sends.empty());
+  expect_no_other_session();
   ASSERT_EQ(out_.completions.size(), 1U);
   EXPECT_EQ(*out_.completions[0].result, "done");
   EXPECT_EQ(client_.lies(), std::vector<std::uint64_t>(4, 0));
@@ -240,7 +257,7 @@ TEST_F(ForgottenSession, PerhapsSinceItsUpdateWasExecutedLeavesTheOutcomeUnknown
   for (const ServerIndex server : {0U, 1U, 2U, 3U}) forgotten(server, 6);
   EXPECT_TRUE(out_.completions.empty()) << "somebody may still tell";
   client_.timer_fired(armed(2s), out_);
-  EXPECT_TRUE(out_.sends.empty());
+  expect_no_other_session();
   expect_unknown();
 }
 
@@ -253,8 +270,7 @@ TEST_F(ForgottenSession, ByServersThatCannotSayWhenLeavesTheOutcomeUnknown) {
 // It changes nothing, so it does not matter whether it was.
 TEST_F(ForgottenSession, PerhapsSinceAReadWasExecutedIsReplaced) {
   client_.query("q", 0, 2, kDeadline, out_);
-  for (int attempt = 0; attempt < 2; ++attempt) client_.timer_fired(armed(500ms), out_);
-  sign_all();
+  for (int attempt = 0; attempt < 2; ++attempt) disagree();
   update_ = update_of(last_send());
   for (const ServerIndex server : {0U, 1U}) forgotten(server, 6);
   EXPECT_TRUE(out_.completions.empty());
@@ -286,11 +302,8 @@ TEST_F(ClientTest, WhatChangedNothingIsUnavailable) {
   client_.connected(0, out_);
   client_.query("q", 0, 2, kDeadline, out_);
   const TimerId deadline = armed(kDeadline);
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    client_.query("other", 0, 3, kDeadline, out_);
-    client_.timer_fired(deadline - 1, out_);  // nobody answers: it is ordered
-  }
-  sign_all();
+  for (int attempt = 0; attempt < 2; ++attempt) disagree();
+  EXPECT_EQ(update_of(last_send()).payload(), "q");
   client_.timer_fired(deadline, out_);
   ASSERT_EQ(out_.completions.size(), 2U);
   for (const Completion& one : out_.completions) {
@@ -350,13 +363,12 @@ TEST_F(ClientTest, AReadThatNobodyAgreesOnTwiceIsOrdered) {
   const auto first = last_send().message.query().id();
   for (ServerIndex i = 0; i < 4; ++i) query_reply(i, first, i + 1, "v" + std::to_string(i));
   client_.timer_fired(armed(50ms), out_);
-  const auto second = last_send().message.query().id();
+  const auto second = out_.sends.back().message.query().id();
   EXPECT_NE(second, first);
   query_reply(0, first, 9, "late");
   query_reply(1, first, 9, "late");
   EXPECT_TRUE(out_.completions.empty()) << "answers to the first attempt";
-  client_.timer_fired(armed(500ms), out_);
-  sign_all();
+  disagree();
   const wire::Update update = update_of(last_send());
   EXPECT_EQ(update.payload(), "get");
   reply(0, update, 12, "v");
@@ -377,6 +389,124 @@ TEST_F(ClientTest, IgnoresWhatItDidNotAskFor) {
   client_.timer_fired(77, out_);
   EXPECT_TRUE(out_.completions.empty());
   EXPECT_TRUE(out_.sends.empty());
+}
+
+// --- what is slow is not multiplied
+
+TEST_F(ClientTest, AReadIsRepeatedOnlyWhenServersHavePassedItOver) {
+  client_.query("get", 0, 5, kDeadline, out_);
+  query_reply(0, last_send().message.query().id(), 1, "lie");
+  for (int i = 0; i < 50; ++i) client_.timer_fired(armed(500ms), out_);
+  EXPECT_TRUE(out_.to_sign.empty());
+  for (const Send& send : out_.sends) ASSERT_TRUE(wire::is_probe(send.message.query()));
+  const auto probe = last_send().message.query().id();
+  for (const ServerIndex server : {1U, 2U}) query_reply(server, probe, 1, "");
+  client_.timer_fired(armed(500ms), out_);
+  EXPECT_EQ(last_send().message.query().payload(), "get");
+}
+
+class HeavyUpdate : public ClientTest {
+ protected:
+  HeavyUpdate() {
+    client_.submit(Bytes(2'000'000, 'x'), 1, kDeadline, out_);
+    sign_all();
+    first_ = last_send();
+  }
+  // Who gets it again after a T0 in which these were heard.
+  std::vector<ServerIndex> after_hearing(const std::vector<ServerIndex>& servers) {
+    for (const ServerIndex server : servers) query_reply(server, wire::kProbeIds, 0, "");
+    out_.sends.clear();
+    client_.timer_fired(armed(2s), out_);
+    const bool sent = !out_.sends.empty() && out_.sends.back().message.has_update();
+    return sent ? last_send().to : std::vector<ServerIndex>();
+  }
+  Send first_;
+};
+
+TEST_F(HeavyUpdate, GetsTimeForItsSizeAndThenOneMoreServer) {
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(after_hearing({0, 1, 2, 3}).empty());
+  EXPECT_EQ(after_hearing({0, 1, 2, 3}), std::vector<ServerIndex>{2});
+}
+
+TEST_F(HeavyUpdate, DoesNotWaitForAServerThatAloneIsSilent) {
+  EXPECT_TRUE(after_hearing({}).empty());
+  EXPECT_EQ(after_hearing({0, 3}), std::vector<ServerIndex>{3});
+}
+
+TEST_F(HeavyUpdate, IsNotWaitedForIfItNeverLeft) {
+  client_.not_sent(first_.update, first_.to[0]);
+  EXPECT_EQ(after_hearing({}), std::vector<ServerIndex>{2});
+}
+
+TEST_F(ClientTest, AServerThatFailedIsAvoidedUntilAllHave) {
+  for (const ServerIndex expected : {1U, 2U, 3U, 0U, 1U, 2U}) {
+    submit();
+    const Send send = last_send();
+    EXPECT_EQ(send.to, std::vector<ServerIndex>{expected});
+    client_.timer_fired(armed(2s), out_);
+    for (ServerIndex i = 0; i < 4; ++i) reply(i, update_of(send), 1, "");
+  }
+}
+
+// --- one of several processes with the key
+
+class SharedKey : public ClientTest {
+ protected:
+  SharedKey() : ClientTest({2, 3}, 4, Bytes(wire::kOriginBytes, 'a')) { submit(); }
+
+  // Server 0 lies, and 1 hangs.
+  Send informed(std::uint64_t next_session, std::uint32_t rules, std::uint64_t lie = ~0ULL) {
+    wire::ClientMessage message;
+    wire::QueryReply& r = *message.mutable_query_reply();
+    r.set_id(last_send().message.query().id());
+    r.set_rules(rules);
+    for (const ServerIndex server : {0U, 2U, 3U}) {
+      EXPECT_TRUE(out_.to_sign.empty());
+      r.set_next_session(server == 0 ? lie : next_session);
+      client_.received(server, message, out_);
+    }
+    sign_all();
+    return last_send();
+  }
+};
+
+TEST_F(SharedKey, BeginsWhereCorrectServersSayWithOneThatAnswers) {
+  const Send send = informed(9, 3);
+  EXPECT_EQ(update_of(send).session(), 9 + kApart);
+  EXPECT_EQ(send.to, std::vector<ServerIndex>{2});
+}
+
+TEST_F(SharedKey, GoesByTheClockUnderOlderRules) {
+  EXPECT_EQ(update_of(informed(9, 2)).session(), kTimeOfDay);
+}
+
+TEST_F(SharedKey, GoesByTheClockWhenNobodySays) {
+  for (int i = 0; i < 4; ++i) client_.timer_fired(armed(500ms), out_);
+  sign_all();
+  EXPECT_EQ(update_of(last_send()).session(), kTimeOfDay);
+}
+
+TEST_F(SharedKey, DoesNotGoByAClockThatIsBehind) {
+  EXPECT_EQ(update_of(informed(2 * kTimeOfDay, 2, 0)).session(), 2 * kTimeOfDay + kApart);
+}
+
+TEST_F(SharedKey, DoesNotTakeAnothersResult) {
+  const Send send = informed(9, 3);
+  wire::Update others = update_of(send);
+  others.set_origin(Bytes(wire::kOriginBytes, 'b'));
+  reply(send.to[0], others, 0, "", wire::OUTCOME_SESSION_TAKEN);
+  EXPECT_EQ(last_send().to.size(), 4U) << "at once";
+  for (const ServerIndex server : {0U, 3U}) reply(server, others, 1, "the other's");
+  EXPECT_TRUE(out_.completions.empty());
+  EXPECT_GT(update_of(last_send()).session(), others.session());
+}
+
+TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
+  const wire::Update update = update_of(informed(9, 3));
+  for (const ServerIndex server : {0U, 3U}) reply(server, update, 1, "", wire::OUTCOME_RESULT_GONE);
+  client_.timer_fired(armed(2s), out_);
+  EXPECT_TRUE(out_.sends.empty());
+  EXPECT_TRUE(out_.completions.at(0).result.error().message.starts_with("it was executed"));
 }
 
 class CrashClientTest : public ClientTest {

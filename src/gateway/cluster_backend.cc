@@ -9,7 +9,9 @@
 
 #include "client/client.h"
 #include "common/log.h"
+#include "crypto/secret.h"
 #include "net/client_channel.h"
+#include "wire/sessions.h"
 
 namespace steward::gateway {
 namespace {
@@ -22,6 +24,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   // Servers that only crash do not lie: one answer will do.
   out.rules = {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
   out.retry = options.config.timeouts.client_retry;
+  out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
   out.first_session = options.first_session;
   out.sessions_apart = std::random_device()();
   return out;
@@ -166,7 +169,8 @@ void ClusterBackend::Impl::send(const client::Send& send) {
   const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
   for (const ServerIndex server : send.to) {
     const auto channel = channels_.find(server);
-    if (channel != channels_.end()) (void)channel->second->send(frame);
+    const bool sent = channel != channels_.end() && channel->second->send(frame);
+    if (!sent) client_.not_sent(send.update, server);
   }
 }
 
@@ -178,8 +182,9 @@ void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
       [this, id = change.timer, self = timer.get()](const boost::system::error_code& error) {
         // One that had expired already when it was moved says no error, and is not the one in
         // place.
+        if (error) return;
         const auto armed = timers_.find(id);
-        if (error || armed == timers_.end() || armed->second.get() != self) return;
+        if (armed == timers_.end() || armed->second.get() != self) return;
         timers_.erase(armed);
         client::Output out;
         client_.timer_fired(id, out);

@@ -23,7 +23,7 @@ struct ClusterBackendOptions {
   std::shared_ptr<const crypto::KeyDirectory> directory;
   std::shared_ptr<const crypto::Signer> signer;  // the client's key
   Bytes seed;                                    // the same key's, for TLS
-  // Session ids grow over the key's whole life: a time in nanoseconds does, mostly.
+  // For clusters below rules 3 (client::Options): a time in nanoseconds.
   std::uint64_t first_session = 1;
   Duration deadline{60'000'000};  // after it a request fails
 };

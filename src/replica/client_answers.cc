@@ -2,18 +2,27 @@
 
 #include <algorithm>
 
+#include "wire/sessions.h"
+
 namespace steward::replica {
 namespace {
 
 constexpr std::size_t kMaxParkedQueries = 4096;
 constexpr std::size_t kMaxParkedBytes = 16 << 20;
+// Of one key in one step, or it could save up its reads for one moment.
+constexpr std::size_t kMaxAnswersAtOnce = 64;
+constexpr std::size_t kMaxAnswerBytesAtOnce = 4 << 20;
+
+std::size_t room_of(const wire::Query& query) {
+  return std::max(query.payload().size(), kMaxParkedBytes / kMaxParkedQueries);
+}
 
 }  // namespace
 
 // --- updates
 
 bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate& update) {
-  auto reply = execution_.reply({update.client, update.session, update.timestamp});
+  auto reply = execution_.reply({update.client, update.session, update.timestamp}, update.origin);
   if (!reply) return false;
   ToClient answer{connection, update.client, {}};
   *answer.message.mutable_reply() = std::move(*reply);
@@ -30,12 +39,21 @@ void ClientAnswers::tell(wire::Reply reply) {
 // --- reads
 
 void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
-  if (query.min_sequence() <= execution_.executed()) return answer(connection, query);
-  parked_.push_back({connection, query});
-  parked_bytes_ += query.payload().size();
-  while (parked_.size() > kMaxParkedQueries || parked_bytes_ > kMaxParkedBytes) {
-    parked_bytes_ -= parked_.front().query.payload().size();
-    parked_.pop_front();
+  if (query.min_sequence() <= execution_.executed()) {
+    answer(connection, query);
+    return;
+  }
+  Waiting& own = parked_[query.client()];
+  own.queries.push_back({connection, query});
+  own.bytes += room_of(query);
+  parked_bytes_ += room_of(query);
+  while (parked_bytes_ > kMaxParkedBytes) {
+    const auto less = [](const auto& a, const auto& b) { return a.second.bytes < b.second.bytes; };
+    Waiting& most = std::max_element(parked_.begin(), parked_.end(), less)->second;
+    const std::size_t room = room_of(most.queries.front().query);
+    most.bytes -= room;
+    parked_bytes_ -= room;
+    most.queries.pop_front();
     box_.reject("query: too many waiting");
   }
 }
@@ -44,24 +62,37 @@ void ClientAnswers::answer_waiting() {
   const auto ready = [&](const Parked& parked) {
     return parked.query.min_sequence() <= execution_.executed();
   };
-  if (std::none_of(parked_.begin(), parked_.end(), ready)) return;
-  for (Parked& parked : std::exchange(parked_, {})) {
-    if (ready(parked)) {
-      parked_bytes_ -= parked.query.payload().size();
-      answer(parked.connection, parked.query);
-    } else {
-      parked_.push_back(std::move(parked));
+  for (auto& [client, waiting] : parked_) {
+    if (std::none_of(waiting.queries.begin(), waiting.queries.end(), ready)) continue;
+    std::size_t answers = 0;
+    std::size_t bytes = 0;
+    for (Parked& parked : std::exchange(waiting.queries, {})) {
+      if (ready(parked) && answers++ < kMaxAnswersAtOnce && bytes < kMaxAnswerBytesAtOnce) {
+        waiting.bytes -= room_of(parked.query);
+        parked_bytes_ -= room_of(parked.query);
+        bytes += answer(parked.connection, parked.query);
+      } else {
+        waiting.queries.push_back(std::move(parked));
+      }
     }
   }
+  std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
 }
 
-void ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
+std::size_t ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
   ToClient answer{connection, {}, {}};
   wire::QueryReply* reply = answer.message.mutable_query_reply();
   reply->set_id(query.id());
   reply->set_sequence(execution_.executed());
-  reply->set_result(execution_.query(query.client(), query.payload()));
+  if (wire::is_probe(query)) {
+    reply->set_next_session(execution_.table().next_session(query.client()));
+    reply->set_rules(execution_.rules());
+  } else {
+    reply->set_result(execution_.query(query.client(), query.payload()));
+  }
+  const std::size_t bytes = reply->result().size();
   box_.output().to_clients.push_back(std::move(answer));
+  return bytes;
 }
 
 void ClientAnswers::tell_status(ConnectionId connection, std::uint64_t id,

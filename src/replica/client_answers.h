@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 
 #include "replica/execution.h"
 #include "replica/outbox.h"
@@ -24,16 +25,21 @@ class ClientAnswers {
   void answer_waiting();
 
  private:
-  void answer(ConnectionId connection, const wire::Query& query);
+  // The size of the result.
+  std::size_t answer(ConnectionId connection, const wire::Query& query);
 
   struct Parked {
     ConnectionId connection;
     wire::Query query;
   };
+  struct Waiting {
+    std::deque<Parked> queries;
+    std::size_t bytes = 0;
+  };
 
   const Execution& execution_;
   Outbox& box_;
-  std::deque<Parked> parked_;
+  std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
 };
 

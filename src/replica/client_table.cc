@@ -1,6 +1,7 @@
 #include "replica/client_table.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "common/check.h"
 #include "crypto/sha256.h"
@@ -12,6 +13,11 @@ namespace {
 
 constexpr PageKey kClientsPage = 0;  // what is kept per client
 constexpr PageKey kSessionPages = 1024;
+
+// Results above the first size are forgotten before those above the second, which all may keep.
+constexpr std::size_t kLargeResultBytes = 64 << 10;
+constexpr std::size_t kSmallResultBytes =
+    limits::kMaxClientResultBytes / limits::kMaxSessionsPerClient;
 
 PageKey page_of(const Bytes& client, std::uint64_t session) {
   const std::uint64_t spread = client.size() < 8 ? 0 : read_u64(client, 0);
@@ -32,7 +38,8 @@ ClientTable::Verdict ClientTable::judge(const site::UpdateKey& key) const {
   return key.timestamp == session->timestamp + 1 ? Verdict::kExecute : Verdict::kGap;
 }
 
-void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes result) {
+void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes result,
+                         BytesView owner) {
   STEWARD_CHECK(judge(key) == Verdict::kExecute);
   Client& client = clients_[key.client];
   if (!client.sessions.contains(key.session)) {
@@ -45,11 +52,37 @@ void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes re
   Session& session = client.sessions[key.session];
   client.result_bytes += result.size();
   client.result_bytes -= session.result.size();
-  session = {key.timestamp, sequence, std::move(result)};
+  Bytes().swap(session.result);  // a short one would inherit its memory
+  session = {key.timestamp, sequence, std::move(result), Bytes(owner), false};
+  if (!owner.empty()) forget_results(key.client, client);
   while (client.result_bytes > limits::kMaxClientResultBytes && client.sessions.size() > 1) {
     expire_oldest(key.client, client, key.session);
   }
   touch(key.client, key.session);
+}
+
+bool ClientTable::taken(const site::UpdateKey& key, BytesView owner) const {
+  const Session* session = find(key.client, key.session);
+  return session != nullptr && !session->owner.empty() && session->owner != owner;
+}
+
+void ClientTable::forget_results(const Bytes& name, Client& client) {
+  for (const std::size_t above : {kLargeResultBytes, kSmallResultBytes}) {
+    if (client.result_bytes <= limits::kMaxClientResultBytes) return;
+    std::vector<std::pair<Sequence, std::uint64_t>> by_age;
+    for (const auto& [id, session] : client.sessions) {
+      if (session.result.size() > above) by_age.emplace_back(session.sequence, id);
+    }
+    std::sort(by_age.begin(), by_age.end());
+    for (const auto& [sequence, id] : by_age) {
+      if (client.result_bytes <= limits::kMaxClientResultBytes) return;
+      Session& session = client.sessions.at(id);
+      client.result_bytes -= session.result.size();
+      Bytes().swap(session.result);
+      session.result_gone = true;
+      touch(name, id);
+    }
+  }
 }
 
 void ClientTable::expire_oldest(const Bytes& name, Client& client, std::uint64_t kept) {
@@ -94,7 +127,12 @@ Sequence ClientTable::executed_by(const site::UpdateKey& key) const {
 
 std::uint64_t ClientTable::next_session(const Bytes& client) const {
   const auto found = clients_.find(client);
-  return found == clients_.end() ? 1 : found->second.expired_up_to + 1;
+  if (found == clients_.end()) return 1;
+  // One stray id does not lead all others to the end of the numbers.
+  const auto& sessions = found->second.sessions;
+  const auto stray = sessions.upper_bound(limits::kMaxClaimedNumber);
+  const std::uint64_t highest = stray == sessions.begin() ? 0 : std::prev(stray)->first;
+  return std::max(found->second.expired_up_to, highest) + 1;
 }
 
 std::size_t ClientTable::sessions() const {
@@ -122,6 +160,8 @@ PageChanges ClientTable::collect() {
       entry->set_timestamp(state.timestamp);
       entry->set_sequence(state.sequence);
       entry->set_result(state.result);
+      entry->set_origin(state.owner);
+      entry->set_result_gone(state.result_gone);
     }
     const bool gone = page.clients().empty() && page.sessions().empty();
     changes[key] = gone ? std::nullopt : std::optional(page.SerializeAsString());
@@ -145,7 +185,8 @@ bool ClientTable::load(const std::map<PageKey, Bytes>& pages, Sequence sequence)
       pages_[key].insert({entry.client(), entry.session()});
       Client& client = clients_[entry.client()];
       client.result_bytes += entry.result().size();
-      client.sessions[entry.session()] = {entry.timestamp(), entry.sequence(), entry.result()};
+      client.sessions[entry.session()] = {entry.timestamp(), entry.sequence(), entry.result(),
+                                          entry.origin(), entry.result_gone()};
     }
   }
   return true;

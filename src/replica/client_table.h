@@ -2,9 +2,9 @@
 // answered. Replicated state: every decision is a function of the ordered history.
 //
 // Timestamps of a session are consecutive from 1. A client keeps at most
-// limits::kMaxSessionsPerClient sessions and limits::kMaxClientResultBytes of results; more expires
-// the session used longest ago, and sessions with ids up to the highest expired one cannot be
-// opened again, so an old update cannot come back to life.
+// limits::kMaxSessionsPerClient sessions; more expires the one used longest ago, and sessions with
+// ids up to the highest expired one cannot be opened again, so an old update cannot come back to
+// life. Beyond limits::kMaxClientResultBytes large results are forgotten; below rules 3, sessions.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,8 @@ class ClientTable {
     std::uint64_t timestamp = 0;  // of the last executed update
     Sequence sequence = 0;        // where it was executed
     Bytes result;
+    Bytes owner;  // wire::owner_of; empty: not used since rules 3
+    bool result_gone = false;
   };
   enum class Verdict { kExecute, kDuplicate, kGap, kExpired };
 
@@ -31,7 +33,11 @@ class ClientTable {
   Verdict judge(const site::UpdateKey& key) const;
 
   // Records the outcome of an update that judge() allowed; opens the session if it is new.
-  void record(const site::UpdateKey& key, Sequence sequence, Bytes result);
+  // `owner`: from rules 3 on, and only then.
+  void record(const site::UpdateKey& key, Sequence sequence, Bytes result, BytesView owner = {});
+
+  // Is the session another's? Then the update is never executed, whatever judge() says.
+  bool taken(const site::UpdateKey& key, BytesView owner) const;
 
   // Null when the session is not known.
   const Session* find(const Bytes& client, std::uint64_t session) const;
@@ -39,7 +45,7 @@ class ClientTable {
   // If this update of an expired session was ever executed, then here or before: as exactly as this
   // server remembers.
   Sequence executed_by(const site::UpdateKey& key) const;
-  // The lowest id of a session that this client can still open.
+  // An id above those that this client has used.
   std::uint64_t next_session(const Bytes& client) const;
 
   std::size_t sessions() const;
@@ -64,6 +70,7 @@ class ClientTable {
 
   // Of all but `kept`.
   void expire_oldest(const Bytes& client, Client& state, std::uint64_t kept);
+  void forget_results(const Bytes& name, Client& client);
   void touch(const Bytes& client, std::uint64_t session);
 
   std::map<Bytes, Client> clients_;

@@ -26,6 +26,27 @@ void update_pages(PlainPages& pages, const PageChanges& changes) {
   }
 }
 
+TEST(ClientTable, LargeResultsCostNeitherSessionsNorSmallerResults) {
+  ClientTable table;
+  table.record(key(1, 1), 1, "small", "me");
+  table.record(key(2, 1), 2, Bytes(10'000, 'm'), "me");
+  for (std::uint64_t i = 3; i <= 22; ++i) table.record(key(i, 1), i, Bytes(500'000, 'x'), "me");
+  PlainPages pages;
+  update_pages(pages, table.collect());
+  for (std::uint64_t i = 1; i <= 22; ++i) {
+    EXPECT_EQ(table.judge(key(i, 2)), Verdict::kExecute);
+    ASSERT_NE(table.find("alice", i), nullptr);
+    EXPECT_EQ(table.find("alice", i)->result_gone, i >= 3 && i <= 6) << i;
+  }
+  table.record(key(23, 1), 23, Bytes(limits::kMaxResultBytes, 'y'), "me");
+  update_pages(pages, table.collect());
+  ASSERT_TRUE(table.load(pages, 23));
+  for (std::uint64_t i = 1; i <= 23; ++i) EXPECT_EQ(table.find("alice", i)->result_gone, i > 2);
+  EXPECT_TRUE(table.taken(key(1, 2), "another"));
+  table.record(key(~0ULL, 1), 24, "", "me");
+  EXPECT_EQ(table.next_session("alice"), 24U);
+}
+
 TEST(ClientTable, EachTimestampOfASessionOnceAndInOrder) {
   ClientTable table;
   EXPECT_EQ(table.judge(key(1, 2)), Verdict::kGap);
@@ -64,7 +85,7 @@ TEST(ClientTable, ResultsOfOneClientAreBoundedAlsoAfterARestart) {
   EXPECT_EQ(table.sessions(), 3U);
   table.record(key(4, 1), 5, third);
   EXPECT_EQ(table.judge(key(1, 2)), Verdict::kExpired);
-  EXPECT_EQ(table.next_session("alice"), 2U);
+  EXPECT_EQ(table.next_session("alice"), 5U);
   EXPECT_EQ(table.executed_by(key(1, 1)), 1U);
   EXPECT_EQ(table.executed_by(key(1, 2)), 0U) << "never";
   EXPECT_EQ(table.executed_by(key(0, 1)), 9U) << "or before: the pages do not say";

@@ -3,9 +3,21 @@
 #include "common/check.h"
 #include "common/rules.h"
 #include "wire/limits.h"
+#include "wire/sessions.h"
 #include "wire/state.pb.h"
 
 namespace steward::replica {
+namespace {
+
+wire::Reply reply_to(const site::UpdateKey& key) {
+  wire::Reply reply;
+  reply.set_client(key.client);
+  reply.set_session(key.session);
+  reply.set_timestamp(key.timestamp);
+  return reply;
+}
+
+}  // namespace
 
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys)
@@ -40,13 +52,23 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
   if (!outer.ParseFromArray(signed_update.data(), size)) return;
   if (!update.ParseFromString(outer.update())) return;
   const site::UpdateKey key{update.client(), update.session(), update.timestamp()};
+  const BytesView owner =
+      rules_ >= wire::kRulesOfOrigins ? wire::owner_of(update.origin()) : BytesView();
+  // Not answered here: that would go to the owner too, which may be an older program.
+  if (table_.taken(key, owner)) return;
   if (table_.judge(key) == ClientTable::Verdict::kExecute) {
     Bytes result = apply(update, outer.update());
     STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
-    table_.record(key, sequence, std::move(result));
+    // Told also if the table has no room for it.
+    wire::Reply& answer = replies_.emplace_back(reply_to(key));
+    answer.set_sequence(sequence);
+    answer.set_result(result);
+    answer.set_origin(Bytes(owner));
+    table_.record(key, sequence, std::move(result), owner);
     ++updates_;
+  } else if (auto answer = reply(key, update.origin())) {
+    replies_.push_back(std::move(*answer));
   }
-  if (auto answer = reply(key)) replies_.push_back(std::move(*answer));
 }
 
 // Of anybody else it is an update like any other, as for the first release, which may have ordered
@@ -65,11 +87,8 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   return std::to_string(rules_);
 }
 
-std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key) const {
-  wire::Reply reply;
-  reply.set_client(key.client);
-  reply.set_session(key.session);
-  reply.set_timestamp(key.timestamp);
+std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key, BytesView origin) const {
+  wire::Reply reply = reply_to(key);
   const ClientTable::Verdict verdict = table_.judge(key);
   if (verdict == ClientTable::Verdict::kExpired) {
     reply.set_outcome(wire::OUTCOME_SESSION_EXPIRED);
@@ -78,10 +97,22 @@ std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key) const {
     return reply;
   }
   const ClientTable::Session* session = table_.find(key.client, key.session);
+  if (session == nullptr) return std::nullopt;
+  reply.set_origin(session->owner);
+  // Older programs would take an outcome that they do not know for an empty result.
+  const auto known = [&origin](wire::Outcome outcome) {
+    return origin.empty() ? wire::OUTCOME_SESSION_EXPIRED : outcome;
+  };
+  if (table_.taken(key, wire::owner_of(origin))) {
+    reply.set_outcome(known(wire::OUTCOME_SESSION_TAKEN));
+    reply.set_next_session(table_.next_session(key.client));
+    return reply;
+  }
   // Only the last answer of a session is kept; its client has seen the ones before.
-  if (session == nullptr || session->timestamp != key.timestamp) return std::nullopt;
+  if (session->timestamp != key.timestamp) return std::nullopt;
   reply.set_sequence(session->sequence);
   reply.set_result(session->result);
+  if (session->result_gone) reply.set_outcome(known(wire::OUTCOME_RESULT_GONE));
   return reply;
 }
 

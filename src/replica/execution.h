@@ -58,9 +58,9 @@ class Execution : public site::Application {
     return service_->query_from(client, payload);
   }
 
-  // The answer to an update that was executed or whose session is gone; nullopt while it is
-  // neither.
-  std::optional<wire::Reply> reply(const site::UpdateKey& key) const;
+  // The answer to an update that was executed or whose session is gone or another origin's;
+  // else nullopt.
+  std::optional<wire::Reply> reply(const site::UpdateKey& key, BytesView origin) const;
 
   // Moves what changed into the page set.
   void flush();

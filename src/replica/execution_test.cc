@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "common/rules.h"
+#include "replica/client_answers.h"
 #include "replica/page_set.h"
 #include "replica/testing/memory_store.h"
 #include "site/testing/sites.h"
+#include "wire/limits.h"
+#include "wire/sessions.h"
 
 namespace steward::replica {
 namespace {
@@ -130,6 +133,76 @@ TEST_F(RaisedRules, ApplyFromAnOperatorsOrderOnAndStandInTheState) {
   ASSERT_TRUE(other.load());
   EXPECT_EQ(other.rules(), kNewestRules);
   EXPECT_EQ(other.digest(), execution.digest());
+}
+
+// --- processes that share a key
+
+class Origins : public RaisedRules {
+ protected:
+  std::vector<wire::Reply> run(const Bytes& origin, std::uint64_t session, std::uint64_t timestamp,
+                               const Bytes& payload = "x") {
+    wire::Update inner;
+    inner.set_origin(origin);
+    wire::SignedUpdate outer;
+    EXPECT_TRUE(outer.ParseFromString(update(session, timestamp, payload)));
+    outer.mutable_update()->append(inner.SerializeAsString());
+    return run(outer.SerializeAsString());
+  }
+  std::vector<wire::Reply> run(const Bytes& item) {
+    own_.execute(own_.executed() + 1, wire::make_batch({item}));
+    return own_.take_replies();
+  }
+  wire::Outcome told(const Bytes& origin, std::uint64_t session, std::uint64_t timestamp) {
+    return own_.reply({keys_.client->public_key(), session, timestamp}, origin).value().outcome();
+  }
+
+  const Bytes a_ = Bytes(wire::kOriginBytes, 'a');
+  const Bytes b_ = Bytes(wire::kOriginBytes, 'b');
+  PageSet own_pages_;
+  Execution own_{std::make_unique<testing::Notebook>(), own_pages_, directory_};
+};
+
+TEST_F(Origins, OwnTheirSessionsFromRules3On) {
+  EXPECT_EQ(run(a_, 5, 1).at(0).origin(), "");
+  execute({update(5, 1, "x")});
+  EXPECT_EQ(own_.digest(), execution_.digest()) << "as if there were none";
+  run(order(*keys_.client, 1));
+  EXPECT_EQ(run(a_, 5, 2).at(0).origin(), a_);
+  EXPECT_TRUE(run(b_, 5, 3).empty());
+  EXPECT_TRUE(run("", 5, 3).empty());
+  EXPECT_EQ(own_.query("", "x"), "xx");
+  EXPECT_EQ(told(b_, 5, 1), wire::OUTCOME_SESSION_TAKEN);
+  EXPECT_EQ(told(a_, 5, 2), wire::OUTCOME_EXECUTED);
+  EXPECT_EQ(run(Bytes(1000, 'o'), 6, 1).at(0).origin(), wire::owner_of(""));
+  EXPECT_EQ(told(a_, 6, 1), wire::OUTCOME_SESSION_TAKEN);
+}
+
+TEST_F(Origins, AreToldAResultThatIsNotKept) {
+  run(order(*keys_.client, 1));
+  const Bytes large(limits::kMaxResultBytes, 'x');
+  EXPECT_EQ(run(a_, 5, 1, large).at(0).result().size(), large.size());
+  EXPECT_EQ(told(a_, 5, 1), wire::OUTCOME_RESULT_GONE);
+  run("", 6, 1, Bytes(large.size(), 'y'));
+  EXPECT_EQ(told("", 6, 1), wire::OUTCOME_SESSION_EXPIRED) << "in words that older programs know";
+}
+
+TEST_F(ExecutionTest, AKeyWithTooManyWaitingReadsLosesItsOwn) {
+  Outbox box({0, 0}, 1);
+  ClientAnswers answers(execution_, box);
+  wire::Query query;
+  query.set_min_sequence(1);
+  query.set_payload("x");
+  query.set_client("modest");
+  answers.read(1, query);
+  query.set_client("greedy");
+  for (int i = 0; i < 5000; ++i) answers.read(2, query);
+  execute({});
+  answers.answer_waiting();
+  const auto& told = box.output().to_clients;
+  ASSERT_EQ(told.size(), 64U + 1);
+  EXPECT_EQ(told.back().connection, 1U);
+  for (int step = 0; step < 100; ++step) answers.answer_waiting();
+  EXPECT_EQ(told.size(), 4096U);
 }
 
 TEST_F(ExecutionTest, TheCheckpointIsAFunctionOfTheHistoryAndPagesCarryIt) {

@@ -24,6 +24,7 @@ struct CheckedUpdate {
   std::uint64_t session = 0;
   std::uint64_t timestamp = 0;
   Bytes encoded;  // the SignedUpdate, as it travels and is ordered
+  Bytes origin = {};
 };
 
 struct LocalAgreement {

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "replica/composed_server.h"
 #include "wire/limits.h"
+#include "wire/sessions.h"
 
 namespace steward::replica {
 namespace {
@@ -83,7 +84,7 @@ bool ComposedServer::updates_wait() const {
 // --- reads
 
 void ComposedServer::on(ConnectionId connection, const wire::Query& in) {
-  if (!may_read()) return reject("read: the site may have forgotten");
+  if (!may_read() && !wire::is_probe(in)) return reject("read: the site may have forgotten");
   answers_.read(connection, in);
 }
 

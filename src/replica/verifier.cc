@@ -10,6 +10,7 @@
 #include "site/machine_timers.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
+#include "wire/sessions.h"
 
 namespace steward::replica {
 
@@ -268,7 +269,8 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   known.mutable_update()->swap(*outer->mutable_update());
   known.mutable_signature()->swap(*outer->mutable_signature());
   return CheckedUpdate{update->client(), update->session(), update->timestamp(),
-                       known.SerializeAsString()};
+                       known.SerializeAsString(),
+                       update->origin().substr(0, wire::kOriginBytes + 1)};
 }
 
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
@@ -284,6 +286,10 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     auto update = check_update(message->update().SerializeAsString(), work);
     if (!update) return update.error();
     if (update->client != client) return bad_input("an update in another client's name");
+    // Only here: older programs pass on and order whatever stands there.
+    if (!update->origin.empty() && update->origin.size() != wire::kOriginBytes) {
+      return bad_input("an update whose origin does not have 16 bytes");
+    }
     return verified(std::move(*update));
   }
   if (message->has_query()) {

@@ -406,6 +406,15 @@ TEST_F(VerifierTest, ClientsSpeakForThemselvesOnly) {
   EXPECT_FALSE(from(keys_.other_client->public_key(), message));
   message.mutable_update()->mutable_signature()->back() ^= 1;
   EXPECT_FALSE(from(name, message));
+  for (const std::size_t origin_bytes : {15U, 16U, 1000U}) {
+    wire::Update inner;
+    inner.set_client(name);
+    inner.set_origin(Bytes(origin_bytes, 'o'));
+    wire::SignedUpdate& outer = *message.mutable_update();
+    outer.set_update(inner.SerializeAsString());
+    outer.set_signature(keys_.client->sign(wire::client_statement(keys_.domain, outer.update())));
+    EXPECT_EQ(from(name, message), origin_bytes == 16);
+  }
   message.mutable_query()->set_payload("GET");
   EXPECT_TRUE(from(name, message));
   message.mutable_status_request()->set_id(1);

@@ -1,6 +1,9 @@
 #include "sim/site_clients.h"
 
+#include <algorithm>
+
 #include "service/kv/kv.pb.h"
+#include "wire/sessions.h"
 
 namespace steward::sim {
 namespace {
@@ -33,27 +36,43 @@ SiteClients::SiteClients(SiteId site, const Environment& environment, const Work
       env_(environment),
       workload_(workload),
       carry_(std::move(carry)),
-      client_(client_options(site, environment, workload)),
       users_(workload.users) {
   for (User& user : users_) user.name = next_name_++;
+  client::Options options = client_options(site, environment, workload);
+  for (std::uint32_t process = 0; process < workload.processes; ++process) {
+    if (workload.processes > 1)
+      options.origin = Bytes(wire::kOriginBytes, static_cast<char>(process));
+    clients_.emplace_back(options);
+  }
+}
+
+bool SiteClients::idle() const {
+  return std::all_of(clients_.begin(), clients_.end(),
+                     [](const client::Client& one) { return one.outstanding() == 0; });
 }
 
 void SiteClients::connected(ServerIndex server) {
-  client::Output output;
-  client_.connected(server, output);
-  perform(std::move(output));
+  for (client::Client& client : clients_) {
+    client::Output output;
+    client.connected(server, output);
+    perform(client, std::move(output));
+  }
 }
 
 void SiteClients::disconnected(ServerIndex server) {
-  client::Output output;
-  client_.disconnected(server, output);
-  perform(std::move(output));
+  for (client::Client& client : clients_) {
+    client::Output output;
+    client.disconnected(server, output);
+    perform(client, std::move(output));
+  }
 }
 
 void SiteClients::receive(ServerIndex from, const wire::ClientMessage& message) {
-  client::Output output;
-  client_.received(from, message, output);
-  perform(std::move(output));
+  for (client::Client& client : clients_) {
+    client::Output output;
+    client.received(from, message, output);
+    perform(client, std::move(output));
+  }
 }
 
 void SiteClients::start() {
@@ -111,13 +130,14 @@ void SiteClients::ask(std::size_t index) {
     user.payload = user.provenance.request(std::move(user.payload), !user.reading, audit::VIEW_LIVE,
                                            "user" + std::to_string(index));
   }
+  client::Client& client = clients_[index % clients_.size()];
   client::Output output;
   if (user.reading) {
-    client_.query(user.payload, user.seen, index, workload_.deadline, output);
+    client.query(user.payload, user.seen, index, workload_.deadline, output);
   } else {
-    client_.submit(user.payload, index, workload_.deadline, output);
+    client.submit(user.payload, index, workload_.deadline, output);
   }
-  perform(std::move(output));
+  perform(client, std::move(output));
 }
 
 Bytes SiteClients::write_payload(User& user) {
@@ -147,16 +167,16 @@ void SiteClients::submit(Bytes payload, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {payload, true, std::move(done)};
   client::Output output;
-  client_.submit(std::move(payload), token, workload_.deadline, output);
-  perform(std::move(output));
+  clients_.front().submit(std::move(payload), token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
 }
 
 void SiteClients::query(Bytes payload, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {payload, false, std::move(done)};
   client::Output output;
-  client_.query(std::move(payload), 0, token, workload_.deadline, output);
-  perform(std::move(output));
+  clients_.front().query(std::move(payload), 0, token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
 }
 
 void SiteClients::order_completed(const client::Completion& completion) {
@@ -220,7 +240,7 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
   }
 }
 
-void SiteClients::perform(client::Output output) {
+void SiteClients::perform(client::Client& client, client::Output output) {
   for (const client::Send& send : output.sends) {
     const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
     for (const ServerIndex to : send.to) carry_(to, frame);
@@ -228,25 +248,27 @@ void SiteClients::perform(client::Output output) {
   for (client::SignRequest& request : output.to_sign) {
     auto update =
         client::sign_update(env_.domain, *env_.keys.clients[site_], std::move(request.update));
-    env_.events.after(env_.costs.sign, [this, id = request.request, update = std::move(update)] {
-      client::Output next;
-      client_.update_signed(id, update, next);
-      perform(std::move(next));
-    });
+    env_.events.after(env_.costs.sign,
+                      [this, &client, id = request.request, update = std::move(update)] {
+                        client::Output next;
+                        client.update_signed(id, update, next);
+                        perform(client, std::move(next));
+                      });
   }
   for (const client::TimerChange& change : output.timers) {
-    const auto armed = timers_.find(change.timer);
+    const auto armed = timers_.find({&client, change.timer});
     if (armed != timers_.end()) {
       env_.events.cancel(armed->second);
       timers_.erase(armed);
     }
     if (!change.after) continue;
-    timers_[change.timer] = env_.events.after(*change.after, [this, timer = change.timer] {
-      timers_.erase(timer);
-      client::Output next;
-      client_.timer_fired(timer, next);
-      perform(std::move(next));
-    });
+    timers_[{&client, change.timer}] =
+        env_.events.after(*change.after, [this, &client, timer = change.timer] {
+          timers_.erase({&client, timer});
+          client::Output next;
+          client.timer_fired(timer, next);
+          perform(client, std::move(next));
+        });
   }
   for (const client::Completion& completion : output.completions) completed(completion);
 }

@@ -21,6 +21,9 @@ struct Workload {
   std::uint32_t payload_bytes = 200;
   std::uint32_t read_percent = 20;
   Duration deadline{3'600'000'000};  // of a request
+  // That share the key and the users, each with an origin, and all after the same sessions. A
+  // single one has the key to itself.
+  std::uint32_t processes = 1;
 };
 
 class SiteClients {
@@ -41,7 +44,7 @@ class SiteClients {
   void are_deceived() { deceived_ = true; }
   // From now on they may not find what they wrote: an operator has it taken out of the state.
   void may_lose_writes() { may_lose_writes_ = true; }
-  bool idle() const { return client_.outstanding() == 0; }
+  bool idle() const;
 
   // An operator of this site asks or gives an order, whose outcome the checker looks at like all.
   using Done = std::function<void(const Result<Bytes>& result)>;
@@ -57,7 +60,7 @@ class SiteClients {
   const std::vector<Duration>& update_latencies() const { return update_latencies_; }
   const std::vector<Duration>& read_latencies() const { return read_latencies_; }
   std::uint64_t failed() const { return failed_; }
-  const client::Client& client() const { return client_; }
+  const client::Client& client() const { return clients_.front(); }
 
  private:
   struct User {
@@ -81,14 +84,14 @@ class SiteClients {
   void completed(const client::Completion& completion);
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
-  void perform(client::Output output);
+  void perform(client::Client& client, client::Output output);
 
   const SiteId site_;
   const Environment& env_;
   const Workload workload_;
   const Carry carry_;
-  client::Client client_;
-  std::map<client::TimerId, EventQueue::EventId> timers_;
+  std::vector<client::Client> clients_;
+  std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;
   std::vector<User> users_;
   std::uint64_t next_name_ = 0;
   std::uint64_t next_nonce_ = 0;

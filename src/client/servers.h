@@ -1,0 +1,52 @@
+// What a client knows of the servers of its site: who is connected, who answers, and who was given
+// an update in vain. Decides whom to ask, never what to believe. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "common/ids.h"
+
+namespace steward::client {
+
+class Servers {
+ public:
+  using Moment = std::uint64_t;  // counts events here
+
+  explicit Servers(std::uint32_t count) : servers_(count) {}
+
+  // False: that is no news.
+  bool connect(ServerIndex server) { return connected_.insert(server).second; }
+  bool disconnect(ServerIndex server) { return connected_.erase(server) != 0; }
+  const std::set<ServerIndex>& connected() const { return connected_; }
+
+  Moment now() const { return now_; }
+  void heard(ServerIndex server);
+  bool heard_since(ServerIndex server, Moment then) const { return servers_[server].heard > then; }
+
+  // It owes an answer: silent until it is heard.
+  void await(ServerIndex server) { servers_[server].silent = true; }
+  bool silent(ServerIndex server) const { return servers_[server].silent; }
+
+  // Nothing came of an update that it alone got at `given`.
+  void failed(ServerIndex server, Moment given);
+
+  // The best connected one outside `but`; `turn` spreads requests over those that are as good.
+  std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
+
+ private:
+  struct Server {
+    Moment heard = 0;
+    bool silent = false;
+    bool avoided = false;  // also over a new connection, which costs a liar nothing
+  };
+
+  std::vector<Server> servers_;
+  std::set<ServerIndex> connected_;
+  Moment now_ = 0;
+  Moment forgiven_ = 0;
+};
+
+}  // namespace steward::client

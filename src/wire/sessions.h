@@ -1,0 +1,27 @@
+// What clients and servers read alike into fields of client.proto (docs/protocols.md, section 6).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "common/bytes.h"
+#include "wire/client.pb.h"
+
+namespace steward::wire {
+
+inline constexpr std::size_t kOriginBytes = 16;
+inline constexpr std::uint32_t kRulesOfOrigins = 3;
+
+// Whose the session of an update with this origin is. Never empty, which is nobody's, nor large:
+// older programs name none, and order updates with anything in that field.
+inline BytesView owner_of(BytesView origin) {
+  return origin.size() == kOriginBytes ? origin : BytesView("-");
+}
+
+// A probe asks where a server stands, and nothing of the service. To older programs it is a read.
+inline constexpr std::uint64_t kProbeIds = std::uint64_t{1} << 63;  // and above
+inline bool is_probe(const Query& query) {
+  return query.id() >= kProbeIds && query.payload().empty();
+}
+
+}  // namespace steward::wire
