@@ -24,7 +24,7 @@ class Scheduler {
 
   static constexpr std::size_t kMaxRequests = 1000;  // in all: fewer than client::Client takes
   // In each room. A request that is larger travels alone.
-  static constexpr std::size_t kMaxBytes = 4 << 20;
+  static constexpr std::size_t kMaxBytes = 3 << 20;  // less than a server holds for one key
   static constexpr std::size_t kMaxCommands = 32'768;
 
   void add(Id id, bool update, const Load& load, Duration now);

@@ -9,9 +9,6 @@ namespace {
 
 constexpr std::size_t kMaxParkedQueries = 4096;
 constexpr std::size_t kMaxParkedBytes = 16 << 20;
-// Of one key in one step, or it could save up its reads for one moment.
-constexpr std::size_t kMaxAnswersAtOnce = 64;
-constexpr std::size_t kMaxAnswerBytesAtOnce = 4 << 20;
 
 std::size_t room_of(const wire::Query& query) {
   return std::max(query.payload().size(), kMaxParkedBytes / kMaxParkedQueries);
@@ -39,10 +36,7 @@ void ClientAnswers::tell(wire::Reply reply) {
 // --- reads
 
 void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
-  if (query.min_sequence() <= execution_.executed()) {
-    answer(connection, query);
-    return;
-  }
+  if (query.min_sequence() <= execution_.executed()) return answer(connection, query);
   Waiting& own = parked_[query.client()];
   own.queries.push_back({connection, query});
   own.bytes += room_of(query);
@@ -58,28 +52,27 @@ void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
   }
 }
 
+// One of each key, and the next when all else has had a turn: a key could save up slow reads for
+// one moment.
 void ClientAnswers::answer_waiting() {
+  if (timer_) return;
   const auto ready = [&](const Parked& parked) {
     return parked.query.min_sequence() <= execution_.executed();
   };
   for (auto& [client, waiting] : parked_) {
-    if (std::none_of(waiting.queries.begin(), waiting.queries.end(), ready)) continue;
-    std::size_t answers = 0;
-    std::size_t bytes = 0;
-    for (Parked& parked : std::exchange(waiting.queries, {})) {
-      if (ready(parked) && answers++ < kMaxAnswersAtOnce && bytes < kMaxAnswerBytesAtOnce) {
-        waiting.bytes -= room_of(parked.query);
-        parked_bytes_ -= room_of(parked.query);
-        bytes += answer(parked.connection, parked.query);
-      } else {
-        waiting.queries.push_back(std::move(parked));
-      }
-    }
+    const auto next = std::ranges::find_if(waiting.queries, ready);
+    if (next == waiting.queries.end()) continue;
+    waiting.bytes -= room_of(next->query);
+    parked_bytes_ -= room_of(next->query);
+    answer(next->connection, next->query);
+    waiting.queries.erase(next);
+    timer_ = timer_ || !waiting.queries.empty();
   }
+  if (timer_) box_.set_timer(timer_id(TimerClass::kReads), Duration(0));
   std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
 }
 
-std::size_t ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
+void ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
   ToClient answer{connection, {}, {}};
   wire::QueryReply* reply = answer.message.mutable_query_reply();
   reply->set_id(query.id());
@@ -90,9 +83,7 @@ std::size_t ClientAnswers::answer(ConnectionId connection, const wire::Query& qu
   } else {
     reply->set_result(execution_.query(query.client(), query.payload()));
   }
-  const std::size_t bytes = reply->result().size();
   box_.output().to_clients.push_back(std::move(answer));
-  return bytes;
 }
 
 void ClientAnswers::tell_status(ConnectionId connection, std::uint64_t id,

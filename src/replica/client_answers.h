@@ -23,10 +23,10 @@ class ClientAnswers {
   // After something was executed.
   void tell(wire::Reply reply);
   void answer_waiting();
+  void on_timer() { timer_ = false; }
 
  private:
-  // The size of the result.
-  std::size_t answer(ConnectionId connection, const wire::Query& query);
+  void answer(ConnectionId connection, const wire::Query& query);
 
   struct Parked {
     ConnectionId connection;
@@ -41,6 +41,7 @@ class ClientAnswers {
   Outbox& box_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
+  bool timer_ = false;
 };
 
 }  // namespace steward::replica

@@ -122,6 +122,8 @@ void CommonServer::handle(TimerFired input) {
       return evidence_.on_timer();
     case TimerClass::kTransit:
       return transit_.on_timer();
+    case TimerClass::kReads:
+      return answers_.on_timer();
     case TimerClass::kCore:
     case TimerClass::kLogicalMachine:
     case TimerClass::kRetransmit:

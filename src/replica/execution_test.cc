@@ -199,9 +199,12 @@ TEST_F(ExecutionTest, AKeyWithTooManyWaitingReadsLosesItsOwn) {
   execute({});
   answers.answer_waiting();
   const auto& told = box.output().to_clients;
-  ASSERT_EQ(told.size(), 64U + 1);
+  ASSERT_EQ(told.size(), 2U);
   EXPECT_EQ(told.back().connection, 1U);
-  for (int step = 0; step < 100; ++step) answers.answer_waiting();
+  for (int step = 0; step < 5000; ++step) {
+    answers.on_timer();
+    answers.answer_waiting();
+  }
   EXPECT_EQ(told.size(), 4096U);
 }
 
