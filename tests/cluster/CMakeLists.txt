@@ -5,7 +5,7 @@ target_link_libraries(lying_server PRIVATE steward_options steward_cli_server st
 steward_test_code(lying_server wire)
 add_executable(flooding_client flooding_client.cc)
 target_link_libraries(flooding_client PRIVATE steward_options steward_cli_server steward_client)
-steward_test_code(flooding_client net)
+steward_test_code(flooding_client wire)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)
