@@ -128,6 +128,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   request.attempts = 0;
   request.answers.clear();
   request.sent_to.clear();
+  request.tried.clear();
   request.was_sent = false;
   request.seen = seen_;
   request.refusals.clear();
@@ -158,9 +159,9 @@ void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out)
 void Client::send_update(RequestId id, Request& request, Output& out) {
   std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
   const bool heavy = request.patience > 0;
-  if (!request.refuser && (request.attempts == 0 || heavy)) {
-    if (const auto one = servers_.best(request.session, request.sent_to)) to = {*one};
-  }
+  const bool to_one = !request.refuser && (request.attempts == 0 || heavy);
+  request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
+  if (request.chosen) to = {*request.tried.insert(*request.chosen).first};
   request.sent_to.insert(to.begin(), to.end());
   request.was_sent |= !to.empty();
   request.waits = 0;
@@ -194,7 +195,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   }
-  if (request.sent_to.size() == 1) servers_.failed(*request.sent_to.begin(), request.looked);
+  if (request.chosen) servers_.failed(*request.chosen);
   ++request.attempts;
   send_update(id, request, out);
 }
@@ -313,7 +314,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   count_lies(request, *accepted);
   session->second.request.reset();
   session->second.last = abridged(accepted->sequence, accepted->result);
-  if (request.refuser) servers_.failed(*request.refuser, request.looked);
+  if (request.refuser) servers_.failed(*request.refuser);
   free_sessions_.push_back(request.session);
   complete(id, accepted->result, accepted->sequence, out);
 }
@@ -341,6 +342,8 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   }
   skip_sessions(request);
   sessions_.erase(request.session);
+  // Those that were idle for longer have expired, too.
+  for (const std::uint64_t session : std::exchange(free_sessions_, {})) sessions_.erase(session);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   order(id, request, out);
 }
@@ -425,6 +428,7 @@ void Client::disconnected(ServerIndex server, Output& out) {
   if (!servers_.disconnect(server)) return;
   for (auto& [id, request] : requests_) {
     if (request.is_query || !request.signed_message) continue;
+    if (request.chosen == server && request.waits > 0) servers_.failed(server);
     // Nobody else has it: do not wait for the timer.
     if (request.sent_to.erase(server) != 0 && request.sent_to.empty()) {
       send_update(id, request, out);

@@ -142,8 +142,10 @@ class Client {
     std::uint64_t timestamp = 0;
     std::optional<wire::ClientMessage> signed_message;
     std::set<ServerIndex> sent_to;
-    bool was_sent = false;  // in this session, to whomever
-    Sequence seen = 0;      // what had been executed when it was signed
+    std::set<ServerIndex> tried;        // one at a time, whether or not they still have it
+    std::optional<ServerIndex> chosen;  // the last of them
+    bool was_sent = false;              // in this session, to whomever
+    Sequence seen = 0;                  // what had been executed when it was signed
     std::map<ServerIndex, Refusal> refusals;
     std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;          // when it was last sent, or waited on

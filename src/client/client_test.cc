@@ -438,8 +438,20 @@ TEST_F(HeavyUpdate, IsNotWaitedForIfItNeverLeft) {
   EXPECT_EQ(after_hearing({}), std::vector<ServerIndex>{2});
 }
 
-TEST_F(ClientTest, AServerThatFailedIsAvoidedUntilAllHave) {
-  for (const ServerIndex expected : {1U, 2U, 3U, 0U, 1U, 2U}) {
+TEST_F(HeavyUpdate, DoesNotReturnToAServerThatSpeaksAndDoesNotRead) {
+  client_.not_sent(first_.update, first_.to[0]);
+  EXPECT_EQ(after_hearing({0, 1, 2, 3}), std::vector<ServerIndex>{2});
+}
+
+TEST_F(HeavyUpdate, IsNotPassedBackAndForthByTwoThatComeAndGo) {
+  client_.disconnected(1, out_);
+  client_.connected(1, out_);
+  client_.disconnected(2, out_);
+  EXPECT_EQ(last_send().to, std::vector<ServerIndex>{3});
+}
+
+TEST_F(ClientTest, AServerThatFailedIsAvoidedUntilHalfOfAllHaveSince) {
+  for (const ServerIndex expected : {1U, 2U, 3U, 1U, 2U}) {
     submit();
     const Send send = last_send();
     EXPECT_EQ(send.to, std::vector<ServerIndex>{expected});

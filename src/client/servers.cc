@@ -10,22 +10,19 @@ void Servers::heard(ServerIndex server) {
   servers_[server].silent = false;
 }
 
-void Servers::failed(ServerIndex server, Moment given) {
+// Where many fail it is not their fault, and a liar must not be the only one that is left.
+void Servers::failed(ServerIndex server) {
   await(server);
-  if (given < forgiven_) return;
-  servers_[server].avoided = true;
-  const auto is_left = [this](ServerIndex one) { return !servers_[one].avoided; };
-  if (std::any_of(connected_.begin(), connected_.end(), is_left)) return;
-  // Where all fail it is not their fault.
-  for (Server& one : servers_) one.avoided = false;
-  forgiven_ = ++now_;
+  std::erase(avoided_, server);
+  avoided_.push_back(server);
+  if (avoided_.size() > servers_.size() / 2) avoided_.erase(avoided_.begin());
 }
 
 std::optional<ServerIndex> Servers::best(std::uint64_t turn,
                                          const std::set<ServerIndex>& but) const {
   // In this order, or who passes nothing on would get updates by being the first to answer.
   const auto rank = [this](ServerIndex one) {
-    return std::pair(servers_[one].avoided, servers_[one].silent);
+    return std::pair(std::ranges::count(avoided_, one), servers_[one].silent);
   };
   std::optional<ServerIndex> found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {

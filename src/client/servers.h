@@ -30,8 +30,8 @@ class Servers {
   void await(ServerIndex server) { servers_[server].silent = true; }
   bool silent(ServerIndex server) const { return servers_[server].silent; }
 
-  // Nothing came of an update that it alone got at `given`.
-  void failed(ServerIndex server, Moment given);
+  // Nothing came of an update that it alone got.
+  void failed(ServerIndex server);
 
   // The best connected one outside `but`; `turn` spreads requests over those that are as good.
   std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
@@ -40,13 +40,13 @@ class Servers {
   struct Server {
     Moment heard = 0;
     bool silent = false;
-    bool avoided = false;  // also over a new connection, which costs a liar nothing
   };
 
   std::vector<Server> servers_;
   std::set<ServerIndex> connected_;
   Moment now_ = 0;
-  Moment forgiven_ = 0;
+  // The last to have failed; also over a new connection, which costs a liar nothing.
+  std::vector<ServerIndex> avoided_;
 };
 
 }  // namespace steward::client

@@ -36,7 +36,9 @@ void ClientAnswers::tell(wire::Reply reply) {
 // --- reads
 
 void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
-  if (query.min_sequence() <= execution_.executed()) return answer(connection, query);
+  // A probe that overtook reads would say that they were dropped.
+  const bool in_line = timer_ && wire::is_probe(query) && parked_.contains(query.client());
+  if (!in_line && query.min_sequence() <= execution_.executed()) return answer(connection, query);
   Waiting& own = parked_[query.client()];
   own.queries.push_back({connection, query});
   own.bytes += room_of(query);
