@@ -60,6 +60,17 @@ TEST_F(RefusedWrites, StayRefusedAndTheLimitStaysWhenAStateIsAdopted) {
   EXPECT_TRUE(pipeline({{"SET", "more", large_}}).has_written());
 }
 
+TEST_F(RefusedWrites, SearchesTaintAndAreNotExecutedAgain) {
+  run(bob_, {"SET", "z", "1"});
+  run(eve_, {"FLUSHALL"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  const Response done = pipeline({{"KEYS", "z"}, {"SCAN", "0"}, {"SET", "a", "1"}});
+  EXPECT_EQ(label(done.written().update()), Label::kSuspect);
+  regenerate(VIEW_CLEAN_AND_SUSPECT);
+  EXPECT_EQ(regenerated().different(), 0U) << "they would find z";
+  EXPECT_EQ(read(bob_, "a", VIEW_CLEAN_AND_SUSPECT), "1");
+}
+
 TEST_F(RefusedWrites, AnOrderedReadOfOlderRulesHasNoBudget) {
   service_->set_rules(2);
   for (int i = 0; i < 300; ++i) run(ann_, {"SET", Bytes(1000, 'a') + std::to_string(i), ""});

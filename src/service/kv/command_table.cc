@@ -289,4 +289,8 @@ std::optional<std::string> check_call(const Command& command) {
   return std::nullopt;
 }
 
+bool searches(const Command& command) {
+  return !check_call(command) && find_command(command.args(0))->searches;
+}
+
 }  // namespace steward::kv

@@ -24,6 +24,8 @@ std::string arity_error(const CommandSpec& spec);
 // value beyond limits.h. nullopt when there is nothing; the text then starts with its code.
 std::optional<std::string> check_call(const Command& command);
 
+bool searches(const Command& command);  // its work grows with the number of keys
+
 // Calls visit(key) for every key of a command that `spec` accepts.
 template <class Visit>
 void for_each_key(const CommandSpec& spec, const Command& command, Visit visit) {

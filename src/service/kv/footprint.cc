@@ -63,7 +63,8 @@ Footprint KvStore::footprint(BytesView payload) const {
 }
 
 // A command that got an error, or no answer, has changed nothing. Without these the others have
-// more room for their replies, so they end as they did.
+// more room for their replies, so they end as they did. Nor has a search, which in another state
+// could take any time.
 std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView result) const {
   Request request;
   Response response;
@@ -73,6 +74,7 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   }
   const auto failed = [](const Value& value) { return value.has_error(); };
   if (response.values_size() == request.commands_size() && !response.has_memory() &&
+      std::none_of(request.commands().begin(), request.commands().end(), searches) &&
       std::none_of(response.values().begin(), response.values().end(), failed)) {
     return std::nullopt;
   }
@@ -80,7 +82,7 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   Response answered;
   done.set_atomic(request.atomic());
   for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
-    if (failed(response.values(i))) continue;
+    if (failed(response.values(i)) || searches(request.commands(i))) continue;
     done.add_commands()->Swap(request.mutable_commands(i));
     answered.add_values()->Swap(response.mutable_values(i));
   }

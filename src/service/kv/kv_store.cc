@@ -28,10 +28,6 @@ Bytes only_error(std::string_view message) {
   return response.SerializeAsString();
 }
 
-bool searches(const Command& command) {
-  return !check_call(command) && find_command(command.args(0))->searches;
-}
-
 // False: the reply might not fit and nothing was changed. `map` is a const map for queries.
 template <class Map>
 bool try_command(Map& map, const Call& call, Value& reply) {
