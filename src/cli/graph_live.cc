@@ -11,8 +11,10 @@
 #include "cli/exit_code.h"
 #include "cli/graph.h"
 #include "cli/live_graph.h"
+#include "cli/operator_client.h"
 #include "cli/output.h"
 #include "cli/presentable.h"
+#include "cli/witnesses.h"
 #include "service/audit/account.h"
 
 namespace steward::cli {
@@ -68,8 +70,27 @@ int run_forgive(const GraphLiveFlags& flags) {
   return kExitOk;
 }
 
+// Of any client: servers do not say of which.
+Result<bool> are_names_used_up(const OperatorOptions& connection) {
+  const auto config = load_cluster_config(connection.cluster);
+  if (!config) return config.error();
+  wire::ClientMessage request;
+  request.mutable_status_request()->set_id(1);
+  const auto heard =
+      ask_servers(connection, *config, all_servers(*config), request,
+                  [](const wire::ClientMessage& message) { return message.has_status_reply(); });
+  if (!heard) return heard.error();
+  Statuses statuses;
+  for (const auto& [id, answer] : heard->answers) statuses[id] = answer.status_reply();
+  const auto clients = [](const wire::StatusReply& one) {
+    return one.graph().clients_out_of_names();
+  };
+  return reached(*config, statuses, clients) > 0;
+}
+
 // A mark on a user may find nobody. `told_apart`: the cluster has made sure that it would.
-Status check_user(LiveGraph& live, const audit::GraphMark& mark, bool told_apart) {
+Status check_user(LiveGraph& live, const OperatorOptions& connection, const audit::GraphMark& mark,
+                  bool told_apart) {
   if (mark.client().size() <= audit::kClientKeyBytes) return {};
   audit::Question question;
   for (std::uint64_t from = mark.from();;) {
@@ -83,13 +104,18 @@ Status check_user(LiveGraph& live, const audit::GraphMark& mark, bool told_apart
   }
   const std::string nothing =
       "the mark stands, and concerns no update of " + live.client_name(mark.client()) + " so far";
-  if (told_apart) {
-    remark("{}\n", nothing);
-    return {};
+  if (!audit::is_user_name(mark.client().substr(audit::kClientKeyBytes))) {
+    return bad_input(nothing + ": such a name is not told apart; mark the whole client");
   }
-  return Error{ErrorCode::kNotFound, nothing +
-                                         ": if 'steward status' says that names are used up, the "
-                                         "user is not told apart; mark the whole client then"};
+  const auto used_up = told_apart ? Result<bool>(false) : are_names_used_up(connection);
+  if (!used_up) return used_up.error();
+  if (*used_up) {
+    return Error{ErrorCode::kNotFound, nothing +
+                                           ": a client's names are used up, so the user may not be "
+                                           "told apart; mark the whole client"};
+  }
+  remark("{}\n", nothing);
+  return {};
 }
 
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
@@ -105,7 +131,7 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     auto answer = (*live)->order(order);
     if (!answer) return report(answer.error());
     now = answer->overview();
-    const Status found = check_user(**live, order.mark(), now.told_apart());
+    const Status found = check_user(**live, flags.live.connection, order.mark(), now.told_apart());
     if (!found) exit_code = report(found.error());
   }
   print_counts(now);

@@ -30,8 +30,15 @@ class Rules(LoadedCase):
         self.assertIn("4 of 4 servers follow rules 0", cluster.rules())
         with self.assertRaisesRegex(ClusterError, "steward rules --raise"):
             cluster.maxmemory("1GiB")
-        with self.assertRaisesRegex(ClusterError, "concerns no update"):
-            cluster.graph("mark", "client:gateway-amsterdam/nobody")
+        cluster.graph("mark", "client:gateway-amsterdam/nobody")
+        with self.assertRaisesRegex(ClusterError, "not told apart"):
+            cluster.graph("mark", "client:gateway-amsterdam/no name")
+        with self.redis() as client:
+            for i in range(1001):
+                client.command("CLIENT", "SETNAME", f"user{i}")
+                client.command("DEL", "nothing")
+        with self.assertRaisesRegex(ClusterError, "names are used up"):
+            cluster.graph("mark", "client:gateway-amsterdam/user1000")
         cluster.stop_server(0, 3)
         with self.assertRaisesRegex(ClusterError, "server 0.3"):
             cluster.rules("--raise")

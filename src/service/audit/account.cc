@@ -51,6 +51,11 @@ bool is_excluded(audit::View view, Label label) {
       label);
 }
 
+bool is_user_name(BytesView name) {
+  return name.size() <= limits::kMaxUserBytes &&
+         std::all_of(name.begin(), name.end(), [](char c) { return c > ' ' && c <= '~'; });
+}
+
 std::uint64_t short_digest(BytesView bytes) {
   const std::uint64_t first = read_u64(crypto::sha256(bytes).view(), 0);
   return first == 0 ? 1 : first;
@@ -66,15 +71,11 @@ Account::Account(std::uint64_t graph_bytes)
 Bytes Account::name_of(const Author& author, const Bytes& user) const {
   Bytes name = author.client.empty() ? Bytes(kClientKeyBytes, '\0') : Bytes(author.client);
   if (user.empty()) return name;
-  // A mark that waits for its user keeps him a name.
-  return tells_apart(name, user) || (rules_ >= 3 && is_marked(name + user)) ? name + user : name;
+  return tells_apart(name, user) ? name + user : name;
 }
 
 bool Account::tells_apart(const Bytes& key, const Bytes& user) const {
-  const bool fits =
-      user.size() <= limits::kMaxUserBytes &&
-      std::all_of(user.begin(), user.end(), [](char c) { return c > ' ' && c <= '~'; });
-  if (!fits || key.size() != kClientKeyBytes) return false;
+  if (!is_user_name(user) || key.size() != kClientKeyBytes) return false;
   // A client could make up users without end: those beyond the limit are not told apart.
   const auto names = names_.find(key);
   if (names == names_.end() || names->second < limits::kMaxUsersPerClient) return true;

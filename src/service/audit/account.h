@@ -47,6 +47,8 @@ inline constexpr std::size_t kClientKeyBytes = 32;
 // Whether `view` is without updates of this label.
 bool is_excluded(View view, Label label);
 
+bool is_user_name(BytesView name);  // others are never told apart
+
 class Account {
  public:
   // `graph_bytes`: what the graph may take.
@@ -129,7 +131,7 @@ class Account {
   void find_records(const IsLeftOut& is_left_out);
 
   Status check(const GraphMark& mark) const;
-  bool is_marked(const Bytes& client) const;
+  void keep_name(const Bytes& client);
   Covers covers_of(const GraphMark& mark) const;
   bool cover(Client newcomer);
   void accuse();

@@ -91,12 +91,13 @@ Status Account::check(const GraphMark& mark) const {
   return {};
 }
 
-bool Account::is_marked(const Bytes& client) const {
-  GraphMark least;
-  least.set_kind(MARK_CLIENT_FROM);
-  least.set_client(client);
-  const auto found = marks_.lower_bound(least);
-  return found != marks_.end() && found->first.client() == client;
+// A user who is marked before he writes gets his name at once, while there is one.
+void Account::keep_name(const Bytes& client) {
+  if (rules_ < 3 || client.size() <= kClientKeyBytes || numbers_.contains(client)) return;
+  add_client(client);
+  labels_->catch_up();
+  if (cover(numbers_.at(client))) accuse();
+  inheritance_is_old_ = true;
 }
 
 Account::Covers Account::covers_of(const GraphMark& mark) const {
@@ -140,6 +141,7 @@ void Account::accuse() {
 Status Account::mark(const GraphMark& given) {
   const GraphMark mark = canonical(given);
   if (Status status = check(mark); !status) return status;
+  keep_name(mark.client());
   if (!marks_.emplace(mark, covers_of(mark)).second) return {};
   inheritance_is_old_ = true;
   if (!is_malice(mark)) return labels_->mark(mark_of_update(mark));

@@ -37,6 +37,19 @@ class SharesTest : public AuditedServiceTest {
       ASSERT_EQ(run(user, {"SET", "large", Bytes(10'000, 'x')}), "OK");
   }
 
+  void use_up_names() {
+    for (std::size_t i = 0; i < limits::kMaxUsersPerClient + 5; ++i) {
+      eve_.name = "user" + std::to_string(i);
+      run(eve_, {"SET", "k", "1"});
+    }
+  }
+
+  void restart() {
+    save(*service_, saved_);
+    service_ = make(3);
+    ASSERT_TRUE(service_->load(saved_));
+  }
+
   Node intrude() {
     run(ann_, {"SET", "plan", "stay"});
     run(eve_, {"SET", "before", "honest"});
@@ -63,6 +76,8 @@ class SharesTest : public AuditedServiceTest {
     }
     EXPECT_EQ(service_->account()->clients_out_of_history, 0U);
   }
+
+  AllPages saved_;
 };
 
 TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
@@ -174,16 +189,35 @@ TEST_F(SharesTest, TheReserveDoesNotHoldUpForgetting) {
 TEST_F(SharesTest, AUserWhoIsNotToldApartCannotBeMarked) {
   EXPECT_FALSE(mark_client(eve_.key + "expected", 0).has_error());
   EXPECT_TRUE(mark_client(eve_.key + "no name", 0).has_error());
-  for (std::size_t i = 0; i < limits::kMaxUsersPerClient + 5; ++i) {
-    eve_.name = "user" + std::to_string(i);
-    run(eve_, {"SET", "k", "1"});
-  }
+  restart();
+  use_up_names();
+  restart();
+  EXPECT_FALSE(mark_client(eve_.key + "expected", 0).has_error());
   EXPECT_EQ(service_->account()->clients_out_of_names, 1U);
   EXPECT_NE(mark_client(eve_.key + eve_.name, 0).error().find("not told apart"), Bytes::npos);
   EXPECT_EQ(service_->take_order(), "mark client:" + to_hex(eve_.key) + "/user1004@0 (refused)");
   EXPECT_EQ(mark_client(eve_.key + "user7", 0).answer().overview().corrupt(), 1U);
   EXPECT_FALSE(mark_client(ann_.key + "anybody", 0).has_error());
   eve_.name = "expected";
+  run(eve_, {"SET", "k", "1"});
+  EXPECT_EQ(label(last_), Label::kCorrupt);
+}
+
+TEST_F(SharesTest, AMarkOfOlderRulesKeepsNoName) {
+  service_ = make(2);
+  use_up_names();
+  EXPECT_FALSE(mark_client(eve_.key + eve_.name, 0).has_error());
+  service_->set_rules(3);
+  run(eve_, {"SET", "k", "2"});
+  EXPECT_NE(mark_client(eve_.key + eve_.name, 0).error().find("not told apart"), Bytes::npos);
+}
+
+TEST_F(SharesTest, AMarkOnAKeyConcernsANameThatWasKept) {
+  mark_client(eve_.key, 0);
+  eve_.name = "eve";
+  Order back;
+  *back.mutable_withdraw() = mark_client(eve_.key + "eve", 0).answer().overview().marks(1);
+  ASSERT_FALSE(order(back).has_error());
   run(eve_, {"SET", "k", "1"});
   EXPECT_EQ(label(last_), Label::kCorrupt);
 }
