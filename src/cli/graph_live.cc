@@ -276,6 +276,7 @@ int run_regenerate(const GraphLiveFlags& flags) {
            {"digest", to_hex(made->digest())},
            {"executed", made->executed()},
            {"excluded", made->excluded()},
+           {"from_reserve", made->from_reserve()},
            {"different", made->different()},
            {"different_updates", std::vector<std::uint64_t>(made->different_updates().begin(),
                                                             made->different_updates().end())}});
@@ -287,6 +288,11 @@ int run_regenerate(const GraphLiveFlags& flags) {
     fmt::print("{} of them end otherwise than before: they read what they had not declared\n",
                made->different());
     for (const std::uint64_t update : made->different_updates()) fmt::print("  {}\n", update);
+  }
+  if (made->from_reserve()) {
+    fmt::print(
+        "it reaches back before the history, which works once: after adopting it nothing else that "
+        "old can be left out or brought back. Mark all that is bad first\n");
   }
   fmt::print(
       "read it at a gateway with: SELECT {}\n"
@@ -395,7 +401,8 @@ void add_graph_adopt(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
   const Verb verb = add_verb(graph, "adopt",
                              "Make a regenerated state the live one. Updates that came since are "
-                             "kept, but for tainted ones.",
+                             "kept, but for tainted ones.\nIf it reaches back before the history, "
+                             "nothing else that old can be left out afterwards.",
                              flags);
   verb.add_option("digest", flags->what, "As `steward graph regenerate` gave it")
       .required()

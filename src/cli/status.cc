@@ -233,8 +233,8 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
   }
   if (graph.clients_out_of_history() > 0) {
     fmt::print(
-        "a client has used up its share of the history: its older updates can be left out only "
-        "together.\n");
+        "a client has used up its share of the history: some of these still can, but only with all "
+        "that it wrote since.\n");
   }
   if (graph.clients_out_of_names() > 0) {
     fmt::print("names are used up for {} of the clients: further users are not told apart.\n",

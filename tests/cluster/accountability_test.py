@@ -101,7 +101,9 @@ class Shares(ClusterCase):
             self.assertIn("cannot be regenerated", cluster.graph("mark", "plan"))
             cluster.graph("unmark", "plan")
             cluster.graph("mark", "client:intruder")
-            digest = json.loads(cluster.graph("regenerate", "--json"))["digest"]
+            said = cluster.graph("regenerate")
+            self.assertIn("Mark all that is bad first", said)
+            digest = re.search(r"graph adopt (\w+)", said)[1]
             cluster.graph("adopt", digest)
             self.assertEqual(good.command("MGET", "plan", "large", "count"), [b"stay", None, b"11"])
             for _ in range(40):  # the orders come to lie before a checkpoint

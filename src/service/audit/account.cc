@@ -86,8 +86,13 @@ bool Account::holds_update(Node node) const {
   return node >= graph_.horizon() && node < graph_.end() && !graph_.at(node).is_gate();
 }
 
-BytesView Account::key_of(Node update) const {
-  return BytesView(clients_[graph_.at(update).client]).substr(0, kClientKeyBytes);
+BytesView Account::key_of(Node update) const { return user_of(update).substr(0, kClientKeyBytes); }
+
+BytesView Account::user_of(Node update) const { return clients_[graph_.at(update).client]; }
+
+bool Account::has_named_users(BytesView key) const {
+  const auto next = numbers_.upper_bound(Bytes(key));
+  return next != numbers_.end() && next->first.starts_with(key);
 }
 
 // How far back it is from the next node. What is too far is as good as the past, or tainted for

@@ -90,8 +90,10 @@ class Account {
   const accountability::Graph& graph() const { return graph_; }
   const accountability::Classification& labels() const { return *labels_; }
   const std::vector<Bytes>& clients() const { return clients_; }
-  bool holds_update(Node node) const;   // and it is no gate
-  BytesView key_of(Node update) const;  // of the client of one that is held
+  bool holds_update(Node node) const;    // and it is no gate
+  BytesView key_of(Node update) const;   // of the client of one that is held
+  BytesView user_of(Node update) const;  // that key, and the name if he has one
+  bool has_named_users(BytesView key) const;
   std::uint32_t rules() const { return rules_; }
   std::uint64_t updates() const { return updates_; }
   Dependency dependency(Node update) const;

@@ -19,13 +19,23 @@ constexpr PageKey kBaseWriters = 3 * kPart;
 constexpr PageKey kEntries = 4 * kPart;
 constexpr PageKey kPayloads = 8 * kPart;
 constexpr PageKey kInheritance = 12 * kPart;
-constexpr PageKey kReservePayloads = 13 * kPart - Reserve::kMaxPages;
 constexpr PageKey kExceptions = 13 * kPart;
-constexpr PageKey kReserveWriters = kExceptions + kPart / 4;
-constexpr PageKey kReserve = kExceptions + kPart / 2;
 constexpr PageKey kHead = 14 * kPart;
 static_assert(kEntries + PagedLog::kMaxPages <= kPayloads);
 static_assert(kPayloads + PagedLog::kMaxPages <= kInheritance);
+
+// Reserves lie behind parts that need few keys.
+struct ReserveKeys {
+  PageKey payloads;
+  PageKey writers;
+  PageKey service;
+};
+constexpr PageKey kHalf = kPart / 2;
+constexpr PageKey kQuarter = kPart / 4;
+constexpr ReserveKeys kReserves[] = {
+    {kInheritance + kHalf, kExceptions + kQuarter, kExceptions + kHalf},
+    {kWriters + kHalf, kBaseWriters + kQuarter, kBaseWriters + kHalf}};
+static_assert(Reserve::kMaxPages <= kHalf && LastWriters::kPages <= kQuarter);
 
 // Held in memory twice: by the log, and as pages.
 constexpr std::uint64_t kCopiesOfPayloads = 2;
@@ -291,9 +301,12 @@ PageChanges AuditedService::collect() {
   merge(history_->payloads().collect(), kPayloads, changes);
   merge(account_->inheritance().collect(), kInheritance, changes);
   merge(history_->exceptions().collect(), kExceptions, changes);
-  merge(history_->reserve().payloads().collect(), kReservePayloads, changes);
-  merge(history_->reserve().state().writers.collect(), kReserveWriters, changes);
-  merge(history_->reserve().state().service->collect(), kReserve, changes);
+  for (Reserve& reserve : history_->reserves()) {
+    const ReserveKeys& at = kReserves[reserve.of()];
+    merge(reserve.payloads().collect(), at.payloads, changes);
+    merge(reserve.state().writers.collect(), at.writers, changes);
+    merge(reserve.state().service->collect(), at.service, changes);
+  }
   account_->entries().release_full();
   Bytes encoded = head.SerializeAsString();
   if (encoded != head_) changes[kHead] = head_ = std::move(encoded);
@@ -304,18 +317,23 @@ bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
   account_ = std::make_unique<Account>(options_.memory_bytes / 2);
   account_->set_rules(rules_);
   State& base = history_->base_state();
-  Reserve& reserve = history_->reserve();
-  const bool loaded = live_.service->load(part(pages, 0, kWriters)) &&
-                      live_.writers.load(part(pages, kWriters, kBase)) &&
-                      base.service->load(part(pages, kBase, kBaseWriters)) &&
-                      base.writers.load(part(pages, kBaseWriters, kEntries)) &&
-                      account_->entries().load(part(pages, kEntries, kPayloads)) &&
-                      history_->payloads().load(part(pages, kPayloads, kInheritance)) &&
-                      account_->inheritance().load(part(pages, kInheritance, kReservePayloads)) &&
-                      reserve.payloads().load(part(pages, kReservePayloads, kExceptions)) &&
-                      history_->exceptions().load(part(pages, kExceptions, kReserveWriters)) &&
-                      reserve.state().writers.load(part(pages, kReserveWriters, kReserve)) &&
-                      reserve.state().service->load(part(pages, kReserve, kHead));
+  for (Reserve& reserve : history_->reserves()) {
+    const ReserveKeys& at = kReserves[reserve.of()];
+    if (!reserve.payloads().load(part(pages, at.payloads, at.payloads + kHalf)) ||
+        !reserve.state().writers.load(part(pages, at.writers, at.service)) ||
+        !reserve.state().service->load(part(pages, at.service, at.service + kHalf))) {
+      return false;
+    }
+  }
+  const bool loaded =
+      live_.service->load(part(pages, 0, kWriters)) &&
+      live_.writers.load(part(pages, kWriters, kWriters + kHalf)) &&
+      base.service->load(part(pages, kBase, kBaseWriters)) &&
+      base.writers.load(part(pages, kBaseWriters, kBaseWriters + kQuarter)) &&
+      account_->entries().load(part(pages, kEntries, kPayloads)) &&
+      history_->payloads().load(part(pages, kPayloads, kInheritance)) &&
+      account_->inheritance().load(part(pages, kInheritance, kInheritance + kHalf)) &&
+      history_->exceptions().load(part(pages, kExceptions, kExceptions + kQuarter));
   return loaded && !pages.empty() && pages.rbegin()->first == kHead &&
          load_head(pages.rbegin()->second);
 }
@@ -323,19 +341,23 @@ bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
 // What differs comes group by group, ascending; the head has changed if anything has.
 bool AuditedService::load_changes(const PageChanges& pages) {
   State& base = history_->base_state();
-  Reserve& reserve = history_->reserve();
+  for (Reserve& reserve : history_->reserves()) {
+    const ReserveKeys& at = kReserves[reserve.of()];
+    if (!reserve.payloads().load_changes(part(pages, at.payloads, at.payloads + kHalf)) ||
+        !reserve.state().writers.load_changes(part(pages, at.writers, at.service)) ||
+        !reserve.state().service->load_changes(part(pages, at.service, at.service + kHalf))) {
+      return false;
+    }
+  }
   const bool loaded =
       live_.service->load_changes(part(pages, 0, kWriters)) &&
-      live_.writers.load_changes(part(pages, kWriters, kBase)) &&
+      live_.writers.load_changes(part(pages, kWriters, kWriters + kHalf)) &&
       base.service->load_changes(part(pages, kBase, kBaseWriters)) &&
-      base.writers.load_changes(part(pages, kBaseWriters, kEntries)) &&
+      base.writers.load_changes(part(pages, kBaseWriters, kBaseWriters + kQuarter)) &&
       account_->entries().load_changes(part(pages, kEntries, kPayloads)) &&
       history_->payloads().load_changes(part(pages, kPayloads, kInheritance)) &&
-      account_->inheritance().load_changes(part(pages, kInheritance, kReservePayloads)) &&
-      reserve.payloads().load_changes(part(pages, kReservePayloads, kExceptions)) &&
-      history_->exceptions().load_changes(part(pages, kExceptions, kReserveWriters)) &&
-      reserve.state().writers.load_changes(part(pages, kReserveWriters, kReserve)) &&
-      reserve.state().service->load_changes(part(pages, kReserve, kHead));
+      account_->inheritance().load_changes(part(pages, kInheritance, kInheritance + kHalf)) &&
+      history_->exceptions().load_changes(part(pages, kExceptions, kExceptions + kQuarter));
   if (!loaded || pages.empty() || pages.rbegin()->first < kHead) return loaded;
   const auto& [key, head] = *pages.rbegin();
   return key == kHead && head && load_head(*head);

@@ -10,16 +10,40 @@ namespace {
 constexpr View kViews[] = {VIEW_CLEAN, VIEW_CLEAN_AND_SUSPECT};
 constexpr std::uint64_t kAllAtOnce = 1 << 20;
 
-// From rules 3 on the bytes are so many shares: two are the reserve's.
+// From rules 3 on the bytes are so many shares: each reserve has one.
 constexpr std::uint64_t kShares = 6;
 constexpr std::uint64_t kSharesOfHistory = kShares - 2;
+
+void follow_with(Reserve& reserve, std::size_t bytes, const Account& account) {
+  std::size_t passed = 0;
+  for (int step = 0; reserve.stands() && (step < 2 || passed < 2 * bytes); ++step) {
+    const bool holds_up_graph = account.is_full() && reserve.first() < account.next_horizon();
+    if (!reserve.is_full() && !holds_up_graph) break;
+    passed += reserve.pass_one(account);
+  }
+}
+
+Error too_old(Node update, const std::string& to_be, Node base) {
+  return {ErrorCode::kNotFound, "update " + std::to_string(update) + " would have to be " + to_be +
+                                    ", and only those from " + std::to_string(base) +
+                                    " on are still kept: see accountability_history"};
+}
 
 }  // namespace
 
 History::History(std::unique_ptr<TraceableService> fresh, Limits limits)
     : limits_(limits),
       base_{std::move(fresh), {}},
-      reserve_(base_.service->clone(), limits.bytes / kShares) {}
+      reserves_{Reserve(Reserve::kKey, base_.service->clone(), limits.bytes / kShares),
+                Reserve(Reserve::kUser, base_.service->clone(), limits.bytes / kShares)} {}
+
+Node History::oldest() const {
+  Node first = base_node_;
+  for (const Reserve& reserve : reserves_) {
+    if (reserve.stands()) first = std::min(first, reserve.first());
+  }
+  return first;
+}
 
 void History::add(const Executed& update) {
   const Bytes record = update.encode();
@@ -30,17 +54,30 @@ void History::add(const Executed& update) {
 }
 
 void History::count(Node update, std::size_t bytes, bool comes, const Account& account) {
-  const BytesView key = account.key_of(update);
-  const auto known = held_.find(key);
-  Limits& held = known != held_.end() ? known->second : held_[Bytes(key)];
-  held = comes ? Limits{held.updates + 1, held.bytes + bytes}
-               : Limits{held.updates - 1, held.bytes - bytes};
+  for (const Reserve& reserve : reserves_) {
+    const BytesView client = reserve.client_of(update, account);
+    auto& all = held_[reserve.of()];
+    const auto known = all.find(client);
+    Limits& held = known != all.end() ? known->second : all[Bytes(client)];
+    held = comes ? Limits{held.updates + 1, held.bytes + bytes}
+                 : Limits{held.updates - 1, held.bytes - bytes};
+  }
   held_bytes_ = comes ? held_bytes_ + bytes : held_bytes_ - bytes;
 }
 
+// A reserve with a gap serves only against its owner, so its updates count as lost.
 void History::add_figures(AccountFigures& figures) const {
-  figures.clients_out_of_history = reserve_.has_gap() ? 1 : 0;
-  figures.updates_before_history = figures.updates - since_base_ - reserve_.updates();
+  std::set<Bytes> keys;
+  std::uint64_t kept = 0;
+  for (const Reserve& reserve : reserves_) {
+    if (reserve.has_gap()) {
+      keys.insert(reserve.owner().substr(0, kClientKeyBytes));
+    } else {
+      kept = std::max(kept, reserve.kept());
+    }
+  }
+  figures.clients_out_of_history = keys.size();
+  figures.updates_before_history = figures.updates - since_base_ - kept;
 }
 
 // --- the base
@@ -66,27 +103,19 @@ void History::follow(const Account& account) {
     passed += pass_one(account);
   }
   payloads_.drop_before(base_place_);
-  follow_with_reserve(std::max(passed, last_bytes_), account);
+  for (Reserve& reserve : reserves_) follow_with(reserve, std::max(passed, last_bytes_), account);
 }
 
-void History::follow_with_reserve(std::size_t bytes, const Account& account) {
-  std::size_t passed = 0;
-  for (int step = 0; reserve_.stands() && (step < 2 || passed < 2 * bytes); ++step) {
-    const bool holds_up_graph = account.is_full() && reserve_.first() < account.next_horizon();
-    if (!reserve_.is_full() && !holds_up_graph) break;
-    passed += reserve_.pass_one(account);
-  }
-}
-
-// All others together have written less than a share since. That is true of one client at a time,
-// and of another only after much of a history: a reserve costs a copy of the state.
-bool History::is_pushed_by_its_client(Node update, const Account& account) const {
+// All others together have written little since. That is true of one client at a time, and of
+// another only after much of a history: a reserve costs a copy of the state.
+bool History::is_pushed_by_its_client(const Reserve& reserve, Node update,
+                                      const Account& account) const {
   if (account.is_full() && update < account.next_horizon()) return false;
-  const Limits& own = held_.find(account.key_of(update))->second;
-  const std::uint64_t bytes = most_bytes(account);
-  return (own.updates > limits_.updates / 2 || own.bytes > bytes / 2) &&
-         since_base_ - own.updates < limits_.updates / kSharesOfHistory &&
-         held_bytes_ - own.bytes < bytes / kSharesOfHistory;
+  const Limits& own = held_[reserve.of()].find(reserve.client_of(update, account))->second;
+  return (own.updates > limits_.updates / 2 || own.bytes > most_bytes(account) / 2) &&
+         since_base_ - own.updates < limits_.updates / 4 &&
+         held_bytes_ - own.bytes < reserve.room_of_others() &&
+         (reserve.of() == Reserve::kKey || account.has_named_users(account.key_of(update)));
 }
 
 std::size_t History::pass_one(const Account& account) {
@@ -94,11 +123,13 @@ std::size_t History::pass_one(const Account& account) {
   STEWARD_CHECK(record.has_value());
   const Executed one = *Executed::decode(*record);
   if (!is_left_out(one.update)) {
-    if (account.rules() >= 3 && reserve_.owner() != account.key_of(one.update) &&
-        is_pushed_by_its_client(one.update, account)) {
-      reserve_.open(base_, one.update, account);
+    for (Reserve& reserve : reserves_) {
+      if (account.rules() >= 3 && reserve.owner() != reserve.client_of(one.update, account) &&
+          is_pushed_by_its_client(reserve, one.update, account)) {
+        reserve.open(base_, one.update, account);
+      }
+      reserve.take(*record, account);
     }
-    reserve_.take(*record, account);
     one.apply_to(base_, account);
   }
   count(one.update, record->size(), false, account);
@@ -150,8 +181,8 @@ void History::give_up_views() {
 }
 
 // It begins at the base, which therefore has to be without what the view is to be without, and with
-// everything else; or at the reserve, if that is so.
-Result<Node> History::beginning(View view, const Account& account) const {
+// everything else; or at a reserve, if that is so.
+Result<const Reserve*> History::beginning(View view, const Account& account) const {
   if (view != VIEW_CLEAN && view != VIEW_CLEAN_AND_SUSPECT) {
     return bad_input("there is no such view");
   }
@@ -168,29 +199,39 @@ Result<Node> History::beginning(View view, const Account& account) const {
     if (graph.at(node).is_gate() || is_missing == is_excluded(view, account.labels().label(node))) {
       continue;
     }
-    if (node >= oldest() && !is_missing) {
-      const auto lacking = reserve_.lacks(view, base_node_, account);
-      if (!lacking) return oldest();
-      const std::string number = std::to_string(*lacking);
-      return Error{ErrorCode::kNotFound,
-                   "update " + number + " would have to be executed, and is not kept: " +
-                       (is_left_out(*lacking) ? "it was left out before"
-                                              : "its client had used up its share of the history") +
-                       ". Mark corrupt:" + number +
-                       " to do without all that the client did from there on"};
-    }
-    return Error{ErrorCode::kNotFound, "update " + std::to_string(node) + " would have to be " +
-                                           (is_missing ? "executed" : "left out") +
-                                           ", and only those from " + std::to_string(base_node_) +
-                                           " on are still kept: see accountability_history"};
+    if (is_missing) return too_old(node, "executed", base_node_);
+    return reserve_without(node, view, account);
   }
-  return base_node_;
+  return static_cast<const Reserve*>(nullptr);
+}
+
+// A further mark is spoken of only for what the same user did later, and with its price.
+Result<const Reserve*> History::reserve_without(Node update, View view,
+                                                const Account& account) const {
+  Node needed = update;
+  for (const Reserve& reserve : reserves_) {
+    if (!reserve.stands() || reserve.first() > update) continue;
+    const auto lacking = reserve.lacks(view, base_node_, account);
+    if (!lacking) return &reserve;
+    if (account.user_of(*lacking) == account.user_of(update)) needed = std::max(needed, *lacking);
+  }
+  if (needed == update) return too_old(update, "left out", base_node_);
+  if (is_left_out(needed)) return too_old(needed, "executed", base_node_);
+  const accountability::Graph& graph = account.graph();
+  const std::uint64_t lost = *graph.last_time(graph.at(needed).client) - graph.time_of(needed) + 1;
+  const std::string number = std::to_string(needed);
+  return Error{ErrorCode::kNotFound, "update " + number +
+                                         " would have to be executed, and is not kept: its client "
+                                         "had used up its share of the history. A mark corrupt:" +
+                                         number + " would drop all its " + std::to_string(lost) +
+                                         " updates from there on, honest ones too, and what rests "
+                                         "on them; if that is too much, repair the state by hand"};
 }
 
 Status History::regenerate(View view, const Account& account) {
-  const auto first = beginning(view, account);
-  if (!first) return first.error();
-  if (*first < base_node_) from_reserve_.insert(view);
+  const auto reserve = beginning(view, account);
+  if (!reserve) return reserve.error();
+  if (*reserve != nullptr) from_reserve_[view] = (*reserve)->of();
   regenerations_.erase(view);
   views_[view] = account.graph().end();
   exceptions_are_old_ = true;
@@ -209,8 +250,12 @@ Result<State> History::adopt(const Adoption& adoption, const Account& account) {
     return bad_input("the regenerated state has another digest: look at it again");
   }
   State state = made.adopt(account, payloads_);
-  const Node first = from_reserve_.contains(adoption.view()) ? oldest() : base_node_;
-  if (first < base_node_) base_ = reserve_.into_base(adoption.view(), account);
+  Node first = base_node_;
+  if (const auto from = from_reserve_.find(adoption.view()); from != from_reserve_.end()) {
+    first = reserves_[from->second].first();
+    base_ = reserves_[from->second].into_base(adoption.view(), account);
+    for (Reserve& reserve : reserves_) reserve.give_up();  // the other leads to the old base
+  }
   left_out_.erase(std::lower_bound(left_out_.begin(), left_out_.end(), first), left_out_.end());
   for (Node node = first; node < account.graph().end(); ++node) {
     if (is_excluded(adoption.view(), account.labels().label(node))) left_out_.push_back(node);
@@ -226,9 +271,10 @@ Regeneration* History::find(View view) const {
   if (stands == views_.end()) return nullptr;
   const auto found = regenerations_.find(view);
   if (found != regenerations_.end()) return &found->second;
-  Regeneration made = from_reserve_.contains(view)
-                          ? reserve_.regenerate(view, base_place_, stands->second)
-                          : Regeneration(base_.copy(), base_place_, view, stands->second);
+  Regeneration made =
+      from_reserve_.contains(view)
+          ? reserves_[from_reserve_.at(view)].regenerate(view, base_place_, stands->second)
+          : Regeneration(base_.copy(), base_place_, view, stands->second);
   return &regenerations_.emplace(view, std::move(made)).first->second;
 }
 
@@ -246,7 +292,7 @@ std::vector<Regenerated> History::reports() const {
 
 void History::save(Head& head) {
   head.set_base(base_node_);
-  reserve_.save(head);
+  for (const Reserve& reserve : reserves_) reserve.save(head);
   if (!std::exchange(exceptions_are_old_, false)) return;
   Exceptions out;
   write_steps(left_out_, *out.mutable_left_out());
@@ -254,7 +300,7 @@ void History::save(Head& head) {
     StandingView& standing = *out.add_views();
     standing.set_view(view);
     standing.set_upto(upto);
-    standing.set_from_reserve(from_reserve_.contains(view));
+    if (from_reserve_.contains(view)) standing.set_reserve(from_reserve_.at(view) + 1U);
   }
   for (const View view : spoilt_) out.add_spoilt(view);
   out.set_left_out_before(left_out_before_);
@@ -288,7 +334,7 @@ bool History::load(const Head& head) {
 }
 
 bool History::load_shares(const Head& head, const Account& account) {
-  held_.clear();
+  held_ = {};
   held_bytes_ = 0;
   PagedLog::Place place = base_place_;
   while (const auto record = payloads_.next(place)) {
@@ -296,7 +342,8 @@ bool History::load_shares(const Head& head, const Account& account) {
     if (!account.holds_update(update)) return false;
     count(update, record->size(), true, account);
   }
-  return reserve_.load(head, account);
+  return std::all_of(reserves_.begin(), reserves_.end(),
+                     [&](Reserve& reserve) { return reserve.load(head, account); });
 }
 
 void History::load_exceptions(const Exceptions& exceptions) {
@@ -305,7 +352,8 @@ void History::load_exceptions(const Exceptions& exceptions) {
   from_reserve_.clear();
   for (const StandingView& view : exceptions.views()) {
     views_[view.view()] = view.upto();
-    if (view.from_reserve()) from_reserve_.insert(view.view());
+    if (view.reserve() == 0) continue;
+    from_reserve_[view.view()] = view.reserve() == 1 ? Reserve::kKey : Reserve::kUser;
   }
   spoilt_.clear();
   for (const int view : exceptions.spoilt()) spoilt_.insert(static_cast<View>(view));

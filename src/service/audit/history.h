@@ -6,7 +6,7 @@
 // regenerated view, which begins at it, unless the history becomes twice as long: then the views
 // are given up. The base leaves out what an adoption left out. Once it has executed something that
 // a view is to be without, that view cannot be made any more, until the marks say otherwise;
-// unless it was one client that drove the base so far, and the reserve has the state before
+// unless it was one client that drove the base so far, and a reserve has the state before
 // (reserve.h).
 //
 // Where a server stands in the making of a view may differ from others, and what comes out does
@@ -14,6 +14,7 @@
 // are pages of the state. Not thread-safe.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -37,15 +38,13 @@ class History {
   void add(const Executed& update);
   void follow(const Account& account);      // after each update
   Node base() const { return base_node_; }  // updates from here on can be executed again
-  Node oldest() const {
-    return reserve_.stands() ? reserve_.first() : base_node_;
-  }  // needs the graph
+  Node oldest() const;                      // that needs the graph
   void add_figures(AccountFigures& figures) const;
 
   // --- orders
 
-  // Where a regeneration would begin, or why there can be none.
-  Result<Node> beginning(View view, const Account& account) const;
+  // Where a regeneration would begin (nullptr: at the base), or why there can be none.
+  Result<const Reserve*> beginning(View view, const Account& account) const;
   Status regenerate(View view, const Account& account);
   // The live state from now on; refused if it is not what the operator saw.
   Result<State> adopt(const Adoption& adoption, const Account& account);
@@ -68,7 +67,7 @@ class History {
 
   State& base_state() { return base_; }
   PagedLog& payloads() { return payloads_; }
-  Reserve& reserve() { return reserve_; }
+  std::array<Reserve, 2>& reserves() { return reserves_; }
   PagedText& exceptions() { return exceptions_; }
   void save(Head& head);
   bool load(const Head& head);  // once all have been loaded, or changed
@@ -77,18 +76,19 @@ class History {
  private:
   std::uint64_t most_bytes(const Account& account) const;
   void count(Node update, std::size_t bytes, bool comes, const Account& account);
-  bool is_pushed_by_its_client(Node update, const Account& account) const;
-  void follow_with_reserve(std::size_t bytes, const Account& account);
+  bool is_pushed_by_its_client(const Reserve& reserve, Node update, const Account& account) const;
+  Result<const Reserve*> reserve_without(Node update, View view, const Account& account) const;
   bool is_long(unsigned times, const Account& account) const;
   std::size_t pass_one(const Account& account);
   void load_exceptions(const Exceptions& exceptions);
 
   const Limits limits_;
   State base_;
-  Reserve reserve_;
-  std::map<Bytes, Limits, std::less<>> held_;  // since the base, by each client's key
-  std::uint64_t held_bytes_ = 0;               // by all
-  Node last_ = 0;                              // the newest update
+  std::array<Reserve, 2> reserves_;  // by Reserve::Of
+  // Since the base, by each key and by each user.
+  std::array<std::map<Bytes, Limits, std::less<>>, 2> held_;
+  std::uint64_t held_bytes_ = 0;  // by all
+  Node last_ = 0;                 // the newest update
   Node base_node_ = 0;
   PagedLog::Place base_place_;    // its payload
   std::uint64_t since_base_ = 0;  // updates
@@ -97,7 +97,7 @@ class History {
   bool left_out_before_ = false;  // but whether there were any
   std::set<View> spoilt_;         // something forgotten is in the base and not to be, or vice versa
   std::map<View, Node> views_;    // that stand, with the update that they end before
-  std::set<View> from_reserve_;   // of these, those that begin there
+  std::map<View, Reserve::Of> from_reserve_;  // of these, those that begin there
   mutable std::map<View, Regeneration> regenerations_;
 
   PagedLog payloads_;

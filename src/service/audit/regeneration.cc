@@ -86,6 +86,7 @@ Regenerated Regeneration::report() const {
   out.set_upto(upto_);
   if (!complete()) return out;
   out.set_digest(digest_->str());
+  out.set_from_reserve(earlier_ != nullptr);
   out.set_executed(executed_);
   out.set_excluded(excluded_);
   out.set_different(different_);

@@ -6,7 +6,7 @@ namespace steward::audit {
 
 void Reserve::open(const State& base, Node first, const Account& account) {
   give_up();
-  head_.set_owner(Bytes(account.key_of(first)));
+  head_.set_owner(Bytes(client_of(first, account)));
   head_.set_first(first);
   state_ = base.copy();
   state_.mark_all_changed();
@@ -21,10 +21,7 @@ void Reserve::give_up() {
   count_nothing();
 }
 
-void Reserve::count_nothing() {
-  kept_ = of_owner_ = of_others_ = 0;
-  of_users_.clear();
-}
+void Reserve::count_nothing() { kept_ = of_owner_ = of_others_ = 0; }
 
 void Reserve::count(BytesView record, bool comes, const Account& account) {
   const auto change = [comes](std::uint64_t& sum, std::uint64_t by) {
@@ -32,17 +29,15 @@ void Reserve::count(BytesView record, bool comes, const Account& account) {
   };
   const Node update = Executed::decode(record)->update;
   change(kept_, 1);
-  if (account.key_of(update) != owner()) return change(of_others_, record.size());
+  if (client_of(update, account) != owner()) return change(of_others_, record.size());
   change(of_owner_, record.size());
-  change(of_users_[account.graph().at(update).client], record.size());
 }
 
 void Reserve::take(BytesView record, const Account& account) {
   if (!stands()) return;
   const Node update = Executed::decode(record)->update;
-  const bool fits = account.key_of(update) != owner() ||
-                    (of_owner_ + record.size() <= share_ &&
-                     of_users_[account.graph().at(update).client] + record.size() <= share_ / 2);
+  const bool fits = client_of(update, account) != owner() ||
+                    of_owner_ + record.size() <= share_ - room_of_others();
   if (fits && payloads_.append(record)) return count(record, true, account);
   if (!has_gap()) head_.set_gap(update);
   head_.set_omitted(head_.omitted() + 1);
@@ -97,11 +92,11 @@ State Reserve::into_base(View view, const Account& account) {
 }
 
 void Reserve::save(Head& head) const {
-  if (stands()) *head.mutable_reserve() = head_;
+  if (stands()) *(of_ == kKey ? head.mutable_key_reserve() : head.mutable_user_reserve()) = head_;
 }
 
 bool Reserve::load(const Head& head, const Account& account) {
-  head_ = head.reserve();
+  head_ = of_ == kKey ? head.key_reserve() : head.user_reserve();
   count_nothing();
   PagedLog::Place place = place_ = payloads_.begin();
   while (const auto record = payloads_.next(place)) {

@@ -5,10 +5,12 @@
 //
 // Whatever the owner writes therefore takes no more room. When the updates of others have filled
 // theirs, the state follows as the base does; at the gap it cannot, and the reserve is given up.
+//
+// There is one for a key and one for a user. The first is of no use to the users of a busy gateway,
+// whose honest updates it omits; the second is lost to who floods under another name.
+//
 // State and updates are pages. Not thread-safe. Deterministic.
 #pragma once
-
-#include <map>
 
 #include "service/audit/regeneration.h"
 
@@ -18,22 +20,29 @@ class Reserve {
  public:
   static constexpr PageKey kMaxPages = 1 << 19;  // of payloads
 
-  // `share`: bytes of updates for the owner, half of it for one of its users; and as many for all
-  // other clients together.
-  Reserve(std::unique_ptr<TraceableService> fresh, std::uint64_t share)
-      : share_(share), fresh_{std::move(fresh), {}}, state_(fresh_.copy()) {}
+  enum Of : unsigned { kKey, kUser };
+
+  // `share`: bytes of updates, a third of them for the owner.
+  Reserve(Of of, std::unique_ptr<TraceableService> fresh, std::uint64_t share)
+      : of_(of), share_(share), fresh_{std::move(fresh), {}}, state_(fresh_.copy()) {}
+
+  Of of() const { return of_; }
+  BytesView client_of(Node update, const Account& account) const {
+    return of_ == kKey ? account.key_of(update) : account.user_of(update);
+  }
+  std::uint64_t room_of_others() const { return share_ / 3 * 2; }
 
   bool stands() const { return !head_.owner().empty(); }
   const Bytes& owner() const { return head_.owner(); }
   Node first() const { return head_.first(); }  // the state is the one before this update
   bool has_gap() const { return head_.omitted() > 0; }
-  std::uint64_t updates() const { return kept_ + head_.omitted(); }
+  std::uint64_t kept() const { return kept_; }
 
   // In place of the one that stands. `base` is about to pass `first`.
   void open(const State& base, Node first, const Account& account);
   void give_up();
   void take(BytesView record, const Account& account);  // each that the base executes
-  bool is_full() const { return of_others_ > share_; }
+  bool is_full() const { return of_others_ > room_of_others(); }
   // Moves on by one update, or gives up; how many bytes that was.
   std::size_t pass_one(const Account& account);
 
@@ -55,6 +64,7 @@ class Reserve {
   void count(BytesView record, bool comes, const Account& account);
   void count_nothing();
 
+  const Of of_;
   const std::uint64_t share_;
   const State fresh_;
   ReserveHead head_;
@@ -66,7 +76,6 @@ class Reserve {
   std::uint64_t kept_ = 0;
   std::uint64_t of_owner_ = 0;
   std::uint64_t of_others_ = 0;
-  std::map<Client, std::uint64_t> of_users_;  // of the owner
 };
 
 }  // namespace steward::audit

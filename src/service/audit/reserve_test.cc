@@ -85,7 +85,7 @@ TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
   const Node first = intrude();
   EXPECT_GT(service_->base(), first);
   EXPECT_EQ(service_->account()->clients_out_of_history, 1U);
-  EXPECT_EQ(service_->account()->updates_before_history, 201U);
+  EXPECT_EQ(service_->account()->updates_before_history, service_->base());
   AllPages pages;
   save(*service_, pages);
   std::size_t bytes = 0;
@@ -99,6 +99,34 @@ TEST_F(SharesTest, NorThatOfOneUserOfAGateway) {
   eve_ = {ann_.key, {}, "eve"};
   mark_client(eve_.key + "eve", intrude());
   expect_repair();
+}
+
+TEST_F(SharesTest, NorOfAUserOfTheOnlyBusyGateway) {
+  for (const auto& [honest, intruder] : {std::pair("", "eve"), {"app", "eve"}, {"app", ""}}) {
+    service_ = make(3);
+    saved_.clear();
+    ann_ = bob_ = {ann_.key, {}, honest};
+    eve_ = {ann_.key, {}, intruder};
+    run(eve_, {"SET", "long ago", "1"});
+    flood(ann_);
+    EXPECT_EQ(mark(MARK_CORRUPT_UPDATE, intrude()).answer().overview().no_clean_state(), "");
+    ASSERT_EQ(regenerate(VIEW_CLEAN).error(), "");
+    restart();
+    EXPECT_TRUE(regenerated().from_reserve());
+    expect_repair();
+    EXPECT_EQ(read(ann_, "large").size(), 10'000U);
+    regenerate(VIEW_CLEAN);
+    EXPECT_FALSE(regenerated().from_reserve());
+  }
+}
+
+TEST_F(SharesTest, NobodyIsAdvisedToDropWhatWasHonestBefore) {
+  flood(eve_);
+  const Node first = intrude();
+  const Bytes said = mark_client(eve_.key, first).answer().overview().no_clean_state();
+  EXPECT_NE(said.find("would have to be left out"), Bytes::npos);
+  EXPECT_EQ(said.find("corrupt:"), Bytes::npos);
+  EXPECT_GT(service_->account()->updates_before_history, first);
 }
 
 TEST_F(SharesTest, NorOfManyNamesAndSmallUpdates) {
@@ -123,7 +151,7 @@ TEST_F(SharesTest, OlderRulesHaveNoReserve) {
 TEST_F(SharesTest, WhatIsNotKeptIsNeverLostInSilence) {
   const Node first = intrude();
   const Bytes said = mark(MARK_HONEST_BAD, first).answer().overview().no_clean_state();
-  EXPECT_NE(said.find("share of the history"), Bytes::npos);
+  EXPECT_NE(said.find("drop all its 998 updates"), Bytes::npos) << said;
   EXPECT_EQ(regenerate(VIEW_CLEAN).error(), "ERR " + said);
   flood(ann_);  // others do push it out
   EXPECT_NE(mark_client(eve_.key, first).answer().overview().no_clean_state(), "");
@@ -146,8 +174,9 @@ TEST_F(SharesTest, PagesFollowFromTheOrderAlone) {
   for (int round = 0; round < 60; ++round) {
     const Bytes heavy(32, static_cast<char>('A' + round / 10));
     Request request;
+    request.set_user(std::to_string(round / 3));
     for (int i = 0; i < 500; ++i) {
-      const bool own = random() % (round < 20 ? 6 : 100) != 0;
+      const bool own = random() % (round < 20 ? 8 : 100) != 0;
       const Bytes key = (own ? heavy : ann_.key) + std::to_string(random() % 9);
       request.set_service(kv_request({{"SET", key, Bytes(random() % 900, 'x')}}));
       both(own ? heavy : ann_.key, request);
