@@ -1,6 +1,7 @@
 """A cluster that began with the rules of the first release, and goes on by newer ones."""
 
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster_case import ClusterError, LoadedCase, wait_for
 
@@ -21,6 +22,11 @@ class Rules(LoadedCase):
         self.assertEqual(len(formats), 1)
         return formats.pop()
 
+    def write_as(self, user):
+        with self.redis() as client:
+            client.command("CLIENT", "SETNAME", f"user{user}")
+            client.command("DEL", "nothing")
+
     def followed(self):
         return {one.rules for one in self.cluster.status().values()}
 
@@ -33,10 +39,8 @@ class Rules(LoadedCase):
         cluster.graph("mark", "client:gateway-amsterdam/nobody")
         with self.assertRaisesRegex(ClusterError, "not told apart"):
             cluster.graph("mark", "client:gateway-amsterdam/no name")
-        with self.redis() as client:
-            for i in range(1001):
-                client.command("CLIENT", "SETNAME", f"user{i}")
-                client.command("DEL", "nothing")
+        with ThreadPoolExecutor(50) as pool:
+            list(pool.map(self.write_as, range(1000)))
         with self.assertRaisesRegex(ClusterError, "names are used up"):
             cluster.graph("mark", "client:gateway-amsterdam/user1000")
         cluster.stop_server(0, 3)
