@@ -134,10 +134,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   request.refusals.clear();
   request.refuser.reset();
   request.signed_message.reset();
-  if (request.payload.size() > kLightBytes && payload_bytes_ > kLightLoadBytes) {
-    request.patience = static_cast<std::uint32_t>(
-        std::min<std::size_t>(1 + payload_bytes_ / kBytesInT0, kMaxPatience));
-  }
+  weigh(request);
 
   wire::Update update;
   update.set_client(options_.client);
@@ -147,6 +144,13 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_raise_rules(request.raise_rules);
   update.set_origin(options_.origin);
   out.to_sign.push_back({id, update.SerializeAsString()});
+}
+
+// Also by what was sent after it, which shares its links.
+void Client::weigh(Request& request) const {
+  if (request.payload.size() <= kLightBytes || payload_bytes_ <= kLightLoadBytes) return;
+  const auto patience = std::min<std::size_t>(1 + payload_bytes_ / kBytesInT0, kMaxPatience);
+  request.patience = std::max(request.patience, static_cast<std::uint32_t>(patience));
 }
 
 void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out) {
@@ -191,6 +195,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   }
   if (!request.signed_message) return;
   ++request.waits;
+  weigh(request);
   if (is_under_way(request, out)) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});

@@ -160,6 +160,7 @@ class Client {
   std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
   void send_update(RequestId id, Request& request, Output& out);
+  void weigh(Request& request) const;
   void update_is_late(RequestId id, Request& request, Output& out);
   bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);

@@ -13,6 +13,7 @@
 #include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
 #include "runtime/metered_service.h"
+#include "wire/schema.h"
 
 namespace steward::runtime {
 namespace {
@@ -22,6 +23,8 @@ namespace {
 constexpr std::size_t kMaxBytesOfServer = 32 << 20;
 constexpr std::size_t kMaxBytesOfClient = 12 << 20;
 constexpr std::size_t kMaxBytesOfClients = 96 << 20;
+// Of one key: twice what a gateway has under way, which may avoid half of the servers.
+constexpr std::size_t kOpenUpdatesOfSite = 2048;
 
 // A rest ends well before its clients ask again.
 constexpr int kRestPart = 2;
@@ -56,6 +59,12 @@ bool carries_updates(BytesView frame) {
 
 Bytes lane_of_reads(const Bytes& client) { return "reads" + client; }
 
+// Who dresses an update up as something else only has its own reads wait with it.
+Bytes lane_of(const Bytes& client, BytesView frame) {
+  const bool update = wire::first_field(frame) == wire::ClientMessage::kUpdateFieldNumber;
+  return update ? client : lane_of_reads(client);
+}
+
 std::uint64_t draw_nonce() {
   const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
   return read_u64(drawn.view(), 0);
@@ -73,6 +82,8 @@ ServerHost::ServerHost(ServerHostOptions options)
           kRestPart),
       from_servers_(kMaxBytesOfServer),
       from_clients_(kMaxBytesOfClient, kMaxBytesOfClients),
+      open_updates_(kOpenUpdatesOfSite / options_.config.sites[options_.self.site].servers.size(),
+                    options_.config.timeouts.client_retry),
       loop_([this](replica::TimerId timer) {
         if (timer == kRestTimer) return follow_shares();
         step(replica::TimerFired{timer});
@@ -172,11 +183,12 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
   if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return reject("client frame", "too many bytes waiting");
+  const Bytes lane = lane_of(key, frame);
   auto task = [this, connection, key, ticket = std::move(ticket),
                frame = std::move(frame)]() mutable {
     verify_client_frame(connection, key, std::move(frame), std::move(ticket));
   };
-  verifying_clients_.post(std::move(task), key);
+  verifying_clients_.post(std::move(task), lane);
 }
 
 void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
@@ -209,6 +221,12 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
   if (!message) {
     reject("client frame", message.error().message);
     return links_->close_client(connection);
+  }
+  if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
+    const auto now = Lanes::Clock::now();
+    const std::lock_guard lock(mutex_);
+    const auto next = open_updates_.open({key, update->session, update->timestamp}, now);
+    if (next > now) verifying_clients_.pause(lane_of(key, frame), next);
   }
   loop_.post_for_client(
       ours.has_query() ? lane_of_reads(key) : key,
@@ -404,8 +422,13 @@ void ServerHost::transmit(std::vector<replica::Outgoing> sends) {
 void ServerHost::answer(replica::ToClient answer) {
   if (answer.message.has_status_reply()) add_runtime_status(*answer.message.mutable_status_reply());
   const Bytes frame = answer.message.SerializeAsString();
-  if (answer.connection != 0) return links_->send_client(answer.connection, frame);
   const std::lock_guard lock(mutex_);
+  const wire::Reply& reply = answer.message.reply();
+  if (answer.message.has_reply() &&
+      open_updates_.close({reply.client(), reply.session(), reply.timestamp()})) {
+    verifying_clients_.pause(reply.client(), {});
+  }
+  if (answer.connection != 0) return links_->send_client(answer.connection, frame);
   const auto connections = connections_.find(answer.client);
   if (connections == connections_.end()) return;
   for (const auto connection : connections->second) links_->send_client(connection, frame);

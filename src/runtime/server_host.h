@@ -24,6 +24,7 @@
 #include "runtime/chronicle.h"
 #include "runtime/intake.h"
 #include "runtime/latency.h"
+#include "runtime/open_updates.h"
 #include "runtime/protocol_loop.h"
 #include "runtime/standstill.h"
 #include "runtime/time_shares.h"
@@ -111,6 +112,7 @@ class ServerHost {
   std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
   std::map<net::ClientConnectionId, Bytes> client_keys_;
   std::map<std::string, std::uint64_t> rejections_;
+  OpenUpdates open_updates_;
 
   // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
   std::unique_ptr<net::Links> links_;

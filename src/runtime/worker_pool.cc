@@ -19,6 +19,14 @@ void WorkerPool::post(Task task, const Bytes& lane) {
   wake_.notify_one();
 }
 
+void WorkerPool::pause(const Bytes& lane, Lanes::Clock::time_point until) {
+  {
+    const std::lock_guard lock(mutex_);
+    tasks_.pause(lane, until);
+  }
+  wake_.notify_all();
+}
+
 void WorkerPool::stop() {
   {
     const std::lock_guard lock(mutex_);
@@ -37,6 +45,10 @@ void WorkerPool::run() {
     wake_.wait(lock, [this] { return stopping_ || !tasks_.empty(); });
     if (stopping_) return;
     const auto begun = Lanes::Clock::now();
+    if (const auto due = tasks_.due(); due > begun) {
+      wake_.wait_until(lock, due);
+      continue;
+    }
     Lanes::Turn turn = tasks_.take(begun);
     lock.unlock();
     std::exchange(turn.task, nullptr)();

@@ -24,6 +24,7 @@ class WorkerPool {
 
   // Any thread. Dropped after stop().
   void post(Task task, const Bytes& lane = {});
+  void pause(const Bytes& lane, Lanes::Clock::time_point until);
 
   // Tasks not yet begun are dropped; waits for those that run.
   void stop();
