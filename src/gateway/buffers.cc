@@ -11,6 +11,8 @@ constexpr std::size_t kInputForAll = 32 << 20;
 constexpr std::size_t kInputForMany = Buffers::kSharedBytes / 2;
 constexpr std::size_t kMany = 512;
 constexpr std::size_t kFew = 8;
+// Only a very long password needs shared room. So few of them make nobody wait.
+constexpr std::size_t kMostStrangers = 64;
 
 constexpr std::size_t kGulp = 16 << 10;
 constexpr std::size_t kSip = 1 << 10;  // short commands take many times their bytes
@@ -27,6 +29,8 @@ void Buffers::note(Id id, const Holding& holding) {
     found->second.place = next_place_++;
     line_.emplace(found->second.place, id);
   }
+  strangers_.erase(found->second.place);
+  if (holding.stranger) strangers_.emplace(found->second.place, id);
   Holding& held = found->second.holding;
   input_ -= held.input;
   total_ -= held.input + held.replies;
@@ -46,6 +50,7 @@ void Buffers::forget(Id id) {
   total_ -= held.input + held.replies;
   line_.erase(place);
   waiting_.erase(place);
+  strangers_.erase(place);
   holders_.erase(found);
 }
 
@@ -71,6 +76,7 @@ std::optional<Buffers::Id> Buffers::next_to_read() {
 
 // Who has stalled for longest; if nobody has, who holds most.
 std::optional<Buffers::Id> Buffers::one_too_many() const {
+  if (strangers_.size() > kMostStrangers) return strangers_.begin()->second;
   if (total_ <= kSharedBytes) return std::nullopt;
   const auto merit = [this](const auto& holder) {
     const Holding& held = holder.second.holding;

@@ -28,6 +28,7 @@ class Buffers {
     bool half_sent = false;   // the rest of a command is waited for
     // If it is the client's move: since when it has sent or read next to nothing.
     std::optional<Duration> stalled = std::nullopt;
+    bool stranger = false;  // it has yet to say its password
   };
 
   void note(Id id, const Holding& holding);
@@ -56,8 +57,9 @@ class Buffers {
   bool among_first(std::size_t count, std::uint64_t place) const;
 
   std::map<Id, Holder> holders_;
-  std::map<std::uint64_t, Id> line_;     // the holders, by place
-  std::map<std::uint64_t, Id> waiting_;  // some of them
+  std::map<std::uint64_t, Id> line_;       // the holders, by place
+  std::map<std::uint64_t, Id> waiting_;    // some of them
+  std::map<std::uint64_t, Id> strangers_;  // likewise
   std::uint64_t next_place_ = 0;
   std::size_t input_ = 0;
   std::size_t total_ = 0;

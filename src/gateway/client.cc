@@ -31,7 +31,10 @@ Duration Common::now() const {
 
 void Common::settle() {
   while (const auto number = buffers.one_too_many()) {
-    clients.at(*number)->evict("the gateway's buffers are full: read replies as they come");
+    clients.at(*number)->evict(
+        strangers.contains(*number)
+            ? "too many send long commands before AUTH: say the password first"
+            : "the gateway's buffers are full: read replies as they come");
   }
   if (const auto number = buffers.next_to_read()) clients.at(*number)->resume();
   const Duration time = now();
@@ -224,6 +227,7 @@ void Client::wait_readable() {
 
 void Client::wait_writable() {
   wait_ = Wait::kOutput;
+  undelivered_ = stream_.undelivered();
   waits_since_ = common_.now();
   stream_.wait_output([self = shared_from_this()](const ErrorOf& error) {
     if (!self->connection_) return;
@@ -349,12 +353,24 @@ void Client::note_moved(std::size_t bytes) {
   stall_ = {};
 }
 
+bool Client::has_read_on() {
+  if (wait_ != Wait::kOutput) return false;
+  const std::size_t left = stream_.undelivered();
+  if (left + kProgressBytes > undelivered_) return false;
+  undelivered_ = left;
+  waits_since_ = common_.now();
+  stall_ = {};
+  note_holding();
+  return true;
+}
+
 void Client::note_holding() {
   Buffers::Holding holding{connection_->held_input(),
                            connection_->held_replies() + outgoing_.size(),
                            wait_ == Wait::kInput && connection_->within_command()};
   if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
+  holding.stranger = !connection_->authenticated();
   common_.buffers.note(number_, holding);
 }
 

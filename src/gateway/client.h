@@ -72,6 +72,8 @@ class Client : public std::enable_shared_from_this<Client> {
   void evict(const std::string& reason);
   // Whether it has been silent for so long that a new client may have its place.
   bool dispensable(Duration now) const;
+  // Whether it only seems stalled: a socket is writable again only after a megabyte or so.
+  bool has_read_on();
 
   // Goes on when its turn has come, after it has waited for room in the buffers.
   void resume();
@@ -124,8 +126,9 @@ class Client : public std::enable_shared_from_this<Client> {
   Phase phase_ = Phase::kServing;
   std::optional<boost::asio::steady_timer> deadline_;  // of the handshake
   Bytes outgoing_;
-  std::size_t sent_ = 0;  // of outgoing_
-  bool listed_ = false;   // among the strangers
+  std::size_t sent_ = 0;         // of outgoing_
+  std::size_t undelivered_ = 0;  // in the socket, at waits_since_
+  bool listed_ = false;          // among the strangers
   Wait wait_ = Wait::kInput;
   Duration waits_since_{};
   Duration stall_{};       // how long the client was waited for, since it last moved much

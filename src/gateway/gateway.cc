@@ -144,7 +144,9 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
 
   void end_stalled() {
     for (const std::uint64_t number : common_->buffers.overdue(common_->now())) {
-      common_->clients.at(number)->evict(
+      Client& client = *common_->clients.at(number);
+      if (client.has_read_on()) continue;
+      client.evict(
           "it kept memory without going on: send commands whole, and read replies as they come");
     }
     common_->settle();

@@ -30,12 +30,13 @@ Duration median_of(std::vector<Duration> times) {
 }  // namespace
 
 void Pacer::light_left(bool update, Duration now) {
-  ++light_;
-  light_overdue_ = now + kTimesForOverdue * (alone_[update ? 1 : 0].median + kJitter);
+  UnderWay& light = light_[update ? 1 : 0];
+  ++light.count;
+  light.overdue = now + kTimesForOverdue * (alone_[update ? 1 : 0].median + kJitter);
 }
 
 void Pacer::light_answered(bool update, Duration left, Duration now) {
-  --light_;
+  --light_[update ? 1 : 0].count;
   light_ended_ = now;
   Alone& alone = alone_[update ? 1 : 0];
   const bool stale = now - alone.noted > kTimesHoldFor;
@@ -76,7 +77,10 @@ void Pacer::heavy_ended(Duration left, Duration now) {
   --heavy_;
   heavy_ended_ = now;
   burst_ = now - left;
-  if (light_ > 0 && now > light_overdue_) {  // its answer may not come before there is a pause
+  const auto late = [now](const UnderWay& light) {
+    return light.count > 0 && now > light.overdue && now < light.overdue + kStuckAfter;
+  };
+  if (std::ranges::any_of(light_, late)) {  // its answer may not come before there is a pause
     owed_ = std::max(owed_, 1);
     harmed_ = now;
   }
@@ -84,7 +88,11 @@ void Pacer::heavy_ended(Duration left, Duration now) {
 }
 
 Duration Pacer::light_expected_until() const {
-  return light_ > 0 ? light_overdue_ + kStuckAfter : light_ended_ + kAnticipation;
+  Duration until = light_ended_ + kAnticipation;
+  for (const UnderWay& light : light_) {
+    if (light.count > 0) until = std::max(until, light.overdue + kStuckAfter);
+  }
+  return until;
 }
 
 Duration Pacer::holds_until(Duration now) const {

@@ -24,7 +24,7 @@ class Pacer {
 
   void light_left(bool update, Duration now);
   void light_answered(bool update, Duration left, Duration now);
-  void light_failed() { --light_; }
+  void light_failed(bool update) { --light_[update ? 1 : 0].count; }
   void heavy_left(Duration now);
   void heavy_ended(Duration left, Duration now);
 
@@ -42,13 +42,17 @@ class Pacer {
     Duration noted = kLongAgo;
   };
 
+  struct UnderWay {
+    std::size_t count = 0;
+    Duration overdue{};  // the last that left, from then on: too late for chance
+  };
+
   void judge(const Alone& alone, Duration took, bool quiet, Duration now);
   Duration light_expected_until() const;
 
-  std::array<Alone, 2> alone_;  // queries, updates
-  std::size_t light_ = 0;       // under way
+  std::array<Alone, 2> alone_;     // queries, updates
+  std::array<UnderWay, 2> light_;  // likewise: only updates cross the wide area
   std::size_t heavy_ = 0;
-  Duration light_overdue_{};  // the last that left, from then on: too late for chance
   Duration light_ended_ = kLongAgo;
   Duration heavy_left_ = kLongAgo;
   Duration heavy_ended_ = kLongAgo;

@@ -39,6 +39,7 @@ void Scheduler::add(Id id, bool update, const Load& load, Duration now) {
   User& user = users_[id];
   user.load = load;
   user.steady = now - user.answered <= Pacer::kAnticipation &&
+                now - user.was_heavy > Pacer::kAnticipation &&
                 user.used <= cost_of(kLightBytes, kLightCommands);
   enqueue(id, user, update);
 }
@@ -122,6 +123,9 @@ void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
   if (found == users_.end()) return;
   User& user = found->second;
   user.answered = now;
+  if (flight.load.commands > kLightCommands || flight.load.bytes + bytes > kLightBytes) {
+    user.was_heavy = now;
+  }
   user.used = std::max(cost_of(flight.load.bytes + bytes, flight.load.commands), user.used / 4 * 3);
   if (flight.load.values == 0) return;
   std::size_t each = bytes / flight.load.values;
@@ -135,7 +139,7 @@ void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
 
 std::vector<Scheduler::Id> Scheduler::failed(Id id, Duration now) {
   const Flight flight = land(id, now);
-  if (flight.steady) pacer_.light_failed();
+  if (flight.steady) pacer_.light_failed(flight.room->update);
   const bool update = flight.room->update;
   std::vector<Id> in_vain;
   if (now - std::max(flight.left, progress_[update ? 1 : 0]) < kDownAfter) return in_vain;

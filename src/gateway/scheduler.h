@@ -60,7 +60,8 @@ class Scheduler {
     std::optional<std::size_t> value_bytes;  // of what it has read lately
     std::size_t used = 0;                    // the cost of its last requests
     Duration answered = Pacer::kLongAgo;
-    bool steady = false;  // light, and soon back for more
+    Duration was_heavy = Pacer::kLongAgo;  // who mixes both would pause for itself
+    bool steady = false;                   // light, and soon back for more
     Load load;
     Room* waits_in = nullptr;
     Queue::iterator place;

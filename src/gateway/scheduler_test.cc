@@ -77,6 +77,36 @@ TEST(Scheduler, HeavyOnesPauseForALightOneThatIsOverdueButNotForEver) {
   EXPECT_EQ(let_leave(scheduler, 6s), 4U);
 }
 
+// One request that has to leave at once.
+void ask_alone(Scheduler& scheduler, Scheduler::Id id, const Load& load, Duration takes,
+               Duration& now) {
+  scheduler.add(id, false, load, now);
+  ASSERT_EQ(scheduler.next(now), id);
+  scheduler.answered(id, 5, now += takes);
+}
+
+TEST(Scheduler, ADistantWriteIsNotOverdueByTheTimeThatReadsTake) {
+  Scheduler scheduler;
+  Duration now = 1s;
+  for (int i = 0; i < 9; ++i) ask_alone(scheduler, 0, kOneRead, 1ms, now);
+  ask_alone(scheduler, 1, kOneRead, 1ms, now);
+  scheduler.add(1, true, kSmall, now);
+  ASSERT_EQ(scheduler.next(now), 1U);
+  ask_alone(scheduler, 0, kOneRead, 1ms, now);
+  for (int i = 0; i < 2; ++i) ask_alone(scheduler, 2, kPipeline, 20ms, now);
+}
+
+TEST(Scheduler, NobodyPausesForItself) {
+  Scheduler scheduler;
+  Duration now = 1s;
+  for (int i = 0; i < 9; ++i) ask_alone(scheduler, 0, kOneRead, 1ms, now);
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_NO_FATAL_FAILURE(ask_alone(scheduler, 0, {300, 10, 10}, 5ms, now));
+    ask_alone(scheduler, 0, kOneRead, 2ms, now);
+    ask_alone(scheduler, 0, kOneRead, 2ms, now);
+  }
+}
+
 // Clients that ask again and again, of a distant cluster that works on one request at a time.
 class Model {
  public:

@@ -145,9 +145,13 @@ void Stream::write_plainly(std::string_view text) {
 bool Stream::delivered() {
   Error gone;
   socket_.remote_endpoint(gone);
-  int unacknowledged = 0;
-  return gone || ::ioctl(socket_.native_handle(), TIOCOUTQ, &unacknowledged) != 0 ||
-         unacknowledged == 0;
+  return gone || undelivered() == 0;
+}
+
+std::size_t Stream::undelivered() {
+  int bytes = 0;
+  if (::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) != 0) return 0;
+  return static_cast<std::size_t>(bytes);
 }
 
 void Stream::close() {

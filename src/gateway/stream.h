@@ -44,6 +44,8 @@ class Stream {
   void write_plainly(std::string_view text);
   // Whether closing loses nothing that was written: with input unread it is a reset.
   bool delivered();
+  // Bytes written that the other side has yet to acknowledge.
+  std::size_t undelivered();
   void close();
 
  private:

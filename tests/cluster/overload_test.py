@@ -5,7 +5,9 @@ import contextlib
 import resource
 import socket
 import subprocess
+import tempfile
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -24,7 +26,7 @@ class Overload(ClusterCase):
     sites = 1
     clients = ("crowd",)
 
-    def start_gateway(self, files=None, host="127.0.0.1"):
+    def start_gateway(self, files=None, host="127.0.0.1", password=None):
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
@@ -32,15 +34,22 @@ class Overload(ClusterCase):
             die_with_parent()
             resource.setrlimit(resource.RLIMIT_NOFILE, (files or most, files or most))
 
+        flags = []
+        if password:
+            file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+            print(password, file=file, flush=True)
+            flags = ["--password-file", file.name]
         self.port = free_ports(1)[0]
         self.gateway = subprocess.Popen(
             [self.cluster.steward, "gateway", "--cluster", self.cluster.file, "--keys",
              self.cluster.folder("client-crowd"), "--site", "0", "--client", "crowd", "--host", host,
-             "--port", str(self.port)], stderr=subprocess.DEVNULL, preexec_fn=prepare)
+             "--port", str(self.port), *flags], stderr=subprocess.DEVNULL, preexec_fn=prepare)
         self.addCleanup(self.gateway.wait)
         self.addCleanup(self.gateway.kill)
         wait_for("the gateway listens", lambda: self.listens(self.port))
         self.other = self.connect()
+        if password:
+            self.other.command("AUTH", password)
         self.other.command("FLUSHALL")
 
     def connect(self, host="127.0.0.1"):
@@ -99,6 +108,39 @@ class Overload(ClusterCase):
         self.assertEqual(self.other.command("SET", "a", VALUE), b"OK")
         wait_for("some are closed", lambda: self.info("evicted_clients"))
         self.assert_bounded()
+
+    def test_strangers_do_not_take_the_shared_memory(self):
+        self.start_gateway(password="the password of this test")
+        for _ in range(300):
+            self.raw().sendall(b"*3\r\n" + (b"$16000\r\n" + VALUE[:16_000] + b"\r\n") * 2)
+        wait_for("64 are left", lambda: self.info("evicted_clients") == 300 - 64)
+        self.assertLess(self.info("steward_buffered_bytes"), 4 << 20)
+        self.assertEqual(self.other.command("SET", "a", VALUE), b"OK")
+
+    def test_a_slow_reader_stays_while_others_wait_for_room(self):
+        self.start_gateway()
+        self.other.command("SET", "a", VALUE)
+        slow, deaf = self.raw(), self.raw()
+        for one in slow, deaf:
+            one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 64 << 10)
+            one.sendall(b"MGET" + b" a" * 15 + b"\r\nQUIT\r\n")
+            one.recv(1)
+        began, received = time.monotonic(), bytearray()
+
+        def read_slowly():
+            while len(received) < (time.monotonic() - began) * 200_000:
+                received.extend(slow.recv(10_000) or self.fail("the slow reader was closed"))
+            return self.info("evicted_clients")
+
+        with self.servers_paused():
+            for _ in range(150):
+                self.connect().send([("SET", "b", VALUE)])
+                read_slowly()
+            wait_for("who reads nothing is closed", read_slowly)
+            while more := slow.recv(1 << 20):
+                received.extend(more)
+            self.gateway.kill()
+        self.assertEqual(received.count(VALUE), 15)
 
     def test_readers_who_never_read(self):
         self.start_gateway()
