@@ -63,8 +63,9 @@ bool Transit::departs(ServerId to, const crypto::Digest& what, std::size_t bytes
 
 void Transit::committed(const wire::Batch& batch) {
   if (batch.encoded.size() < wire::kBulkBytes) return;
-  for (const ServerId to : {box_.self(), kElsewhere})
-    departs(to, batch.digest, batch.encoded.size());
+  departs(box_.self(), batch.digest, batch.encoded.size());
+  // Far away the question, too, may have stood behind bulk.
+  departs(kElsewhere, batch.digest, std::max(batch.encoded.size(), expected_bytes()));
 }
 
 bool Transit::is_on_its_way(const wire::Batch& batch, SiteId to) const {

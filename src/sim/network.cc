@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/bulk.h"
+
 namespace steward::sim {
 namespace {
 
@@ -28,7 +30,7 @@ Network::Link& Network::link_between(ServerId from, ServerId to) {
   if (found == links_.end()) {
     const LinkConfig& link = config_.topology.between(from.site, to.site);
     net::Shaper shaper(link, net::Shaper::Loss::kDrop, random_.next());
-    found = links_.emplace(key, Link{std::move(shaper), link.latency, 0, {}}).first;
+    found = links_.emplace(key, Link{shaper, shaper, link.latency, 0, {}}).first;
   }
   return found->second;
 }
@@ -80,6 +82,7 @@ void Network::change_pace() {
   for (auto& [ends, link] : links_) {
     if (link.waiting.empty()) continue;
     link.shaper.set_cut(false);
+    link.with_bulk.set_cut(false);
     for (auto next = link.waiting.begin(); next != link.waiting.end();) {
       const auto one = next++;
       const Carried& carried = one->second.carried;
@@ -136,7 +139,8 @@ void Network::heal() {
 std::optional<Duration> Network::pass(Link& link, ServerId from, ServerId to, std::size_t bytes) {
   const bool slow = !slow_.empty() && !spares(from, to);
   const std::size_t times = slow ? std::max(times_slower(from), times_slower(to)) : 1;
-  return link.shaper.pass(events_.now(), bytes * times);
+  const auto behind_all = link.with_bulk.pass(events_.now(), bytes * times);
+  return bytes >= wire::kBulkBytes ? behind_all : link.shaper.pass(events_.now(), bytes * times);
 }
 
 void Network::send(ServerId from, ServerId to, const Frame& frame) {

@@ -81,6 +81,7 @@ class Network {
   // Between two sites one link in each direction; inside a site one for each pair of servers.
   struct Link {
     net::Shaper shaper;
+    net::Shaper with_bulk;  // which waits for all; the rest overtakes it, as in net/pieces.h
     Duration latency{0};
     std::size_t backlog_bytes = 0;
     std::map<std::uint64_t, Waiting> waiting;  // in order; where there are slow links
