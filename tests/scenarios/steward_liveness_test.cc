@@ -294,7 +294,13 @@ TEST_F(StewardLiveness, WhoSaysToSomeThatItWaitsHasNobodyReplaced) {
 
 // One server of each site takes an update that reaches nobody else before its session expires.
 TEST_F(StewardLiveness, WhatHasExpiredIsWaitedForByNobody) {
-  WorldCase::make(steward_cluster(), 1, 50ms, 1);
+  WorldOptions options;
+  options.rules = 2;  // by which two updates expire sessions, and it does not take thousands
+  options.workload = {.users = 1, .think = 50ms};
+  options.bad_clients = 1;
+  config_ = steward_cluster();
+  world_ = *World::make(config_, options);
+  world_->start_clients();
   world_->bad_clients()[0]->stop();
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 1)->bad_clients[0];
   const wire::Domain domain = world_->seal_of(0).domain;
