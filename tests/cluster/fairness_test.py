@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cluster_case import PATIENCE_S, ClusterCase, Redis, ReplyError, wait_for
 
 # Of each measurement; more for figures that are to be quoted.
-SECONDS = float(os.environ.get("FAIRNESS_SECONDS", "1.5"))
+SECONDS = float(os.environ.get("FAIRNESS_SECONDS", "2"))
 HALF_A_MEGABYTE = b"v" * 500_000
 PROCESSES = multiprocessing.get_context("fork")
 
@@ -163,7 +163,7 @@ class ThreeSites(FairnessCase):
     """50 ms and 10 Mbit/s apart: a megabyte takes 0.8 s."""
 
     shaped = True
-    seconds = 4 * SECONDS
+    seconds = max(SECONDS, 6)
 
     def crossed(self):
         return sum(peer["bytes_out"] for (site, _), one in self.cluster.status().items()

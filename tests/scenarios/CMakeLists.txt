@@ -1,6 +1,6 @@
 # Whole-system runs in the simulator.
 steward_test(scenarios
-  SOURCES accountability_test.cc amnesia_test.cc bad_client_test.cc byzantine_test.cc
+  SOURCES accountability_test.cc amnesia_test.cc bad_client_test.cc bulk_test.cc byzantine_test.cc
     determinism_test.cc edge_test.cc evidence_test.cc failover_test.cc fairness_test.cc
     faults_test.cc latency_test.cc links_test.cc load_test.cc merges_test.cc partitions_test.cc
     redteam/campaigns_test.cc refresh_test.cc stalls_test.cc steward_liveness_test.cc steward_test.cc
@@ -10,4 +10,3 @@ steward_test(scenarios
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.
 steward_cold(scenarios_test)
-steward_test(bulk SOURCES bulk_test.cc DEPS steward_sim HEADERS wire)
