@@ -21,11 +21,11 @@ class TimeSharesTest : public testing::Test {
       shares_.executed("modest", 100, 0us, now_);
       shares_.answered(key, now_);
     }
-    return ran / 5.0s;
+    return std::chrono::duration<double>(ran) / 5s;
   }
 
   TimeShares shares_{1s};
-  TimeShares::Time now_{1h};
+  TimeShares::Time now_{3600s};
   std::uint64_t timestamp_ = 0;
 };
 
