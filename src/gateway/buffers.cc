@@ -19,6 +19,8 @@ constexpr std::size_t kSip = 1 << 10;  // short commands take many times their b
 
 constexpr Duration kStallWhileOthersWait = 2s;
 constexpr Duration kStallInCommand = 60s;
+// However much it sends: a transaction can be kept open with blank lines.
+constexpr Duration kLongestInTheWay = 10s;
 
 }  // namespace
 
@@ -45,7 +47,8 @@ void Buffers::note(Id id, const Holding& holding) {
 void Buffers::forget(Id id) {
   const auto found = holders_.find(id);
   if (found == holders_.end()) return;
-  const auto& [held, place] = found->second;
+  const Holding& held = found->second.holding;
+  const std::uint64_t place = found->second.place;
   input_ -= held.input;
   total_ -= held.input + held.replies;
   line_.erase(place);
@@ -85,11 +88,17 @@ std::optional<Buffers::Id> Buffers::one_too_many() const {
   return std::ranges::min_element(holders_, {}, merit)->first;
 }
 
-std::vector<Buffers::Id> Buffers::overdue(Duration now) const {
+std::vector<Buffers::Id> Buffers::overdue(Duration now) {
   std::vector<Id> ids;
-  for (const auto& [id, holder] : holders_) {
+  for (auto& [id, holder] : holders_) {
+    if (waiting_.empty()) holder.in_the_way.reset();
+    const bool sends = holder.holding.stalled && holder.holding.replies == 0;
+    if (!holder.in_the_way && sends && !waiting_.empty() && among_first(kFew, holder.place)) {
+      holder.in_the_way = now;
+    }
     const Duration stall = now - holder.holding.stalled.value_or(now);
     if ((!waiting_.empty() && stall >= kStallWhileOthersWait) ||
+        (sends && now - holder.in_the_way.value_or(now) >= kLongestInTheWay) ||
         (holder.holding.half_sent && stall >= kStallInCommand)) {
       ids.push_back(id);
     }

@@ -44,7 +44,7 @@ class Buffers {
   // Who has to go at once, since more is held than may be.
   std::optional<Id> one_too_many() const;
   // Who has to go for keeping shared room without using it: soon if others wait for it.
-  std::vector<Id> overdue(Duration now) const;
+  std::vector<Id> overdue(Duration now);
 
   std::size_t shared_bytes() const { return total_; }
 
@@ -52,6 +52,7 @@ class Buffers {
   struct Holder {
     Holding holding;  // beyond its own room
     std::uint64_t place = 0;
+    std::optional<Duration> in_the_way;  // since when it is among the first, and others wait
   };
 
   bool among_first(std::size_t count, std::uint64_t place) const;

@@ -57,5 +57,20 @@ TEST(Buffers, UnreadRepliesCostWhoHasNotReadForLongest) {
   EXPECT_FALSE(buffers.one_too_many());
 }
 
+TEST(BuffersInTheWay, WhoKeepsSendingAndNeverFinishesGoes) {
+  Buffers buffers;
+  const auto send = [&buffers](Duration now) {
+    for (Buffers::Id id = 0; id < 66; ++id) buffers.note(id, {2 << 20, 0, false, now});
+  };
+  send(0s);
+  buffers.note(99, {20 << 10});
+  buffers.wait(99);
+  EXPECT_TRUE(buffers.overdue(0s).empty());
+  EXPECT_FALSE(buffers.next_to_read());
+  send(10s);
+  for (const Buffers::Id id : buffers.overdue(10s)) buffers.forget(id);
+  EXPECT_EQ(buffers.next_to_read(), 99U);
+}
+
 }  // namespace
 }  // namespace steward::gateway
