@@ -21,7 +21,7 @@ std::size_t let_leave(Scheduler& scheduler, Duration now) {
 
 TEST(Scheduler, WhatIsUnderWayIsBoundedAndOthersHaveRoom) {
   for (const auto& [load, most] :
-       {std::pair{kMegabyte, 4U}, {kPipeline, 65U}, {{99, 9, 0}, 904U}}) {
+       {std::pair{kMegabyte, 3U}, {kPipeline, 65U}, {{99, 9, 0}, 904U}}) {
     Scheduler scheduler;
     for (Scheduler::Id id = 0; id < 3000; ++id) scheduler.add(id, true, load, 0s);
     EXPECT_EQ(let_leave(scheduler, 0s), most);
@@ -39,11 +39,11 @@ TEST(Scheduler, WhatIsUnderWayIsBoundedAndOthersHaveRoom) {
 }
 
 TEST(Scheduler, AnswersAreExpectedToBeLikeTheLast) {
-  for (const auto& [bytes, then] : {std::pair{500'000U, 8U}, {10U, 128U}}) {
+  for (const auto& [bytes, then] : {std::pair{500'000U, 6U}, {10U, 128U}}) {
     Scheduler scheduler;
     for (Scheduler::Id id = 0; id < 1000; ++id) scheduler.add(id, false, kOneRead, 0s);
-    ASSERT_EQ(let_leave(scheduler, 0s), 15U);
-    for (Scheduler::Id id = 0; id < 15; ++id) scheduler.answered(id, bytes, 1ms);
+    ASSERT_EQ(let_leave(scheduler, 0s), 11U);
+    for (Scheduler::Id id = 0; id < 11; ++id) scheduler.answered(id, bytes, 1ms);
     EXPECT_EQ(let_leave(scheduler, 1ms), then);
     EXPECT_EQ(scheduler.values_at_once(0) == 2, bytes > 10);
   }
@@ -57,8 +57,8 @@ TEST(Scheduler, WhoWaitsFailsOnlyWhenNobodyIsAnswered) {
   scheduler.answered(0, 5, 59s);
   EXPECT_TRUE(scheduler.failed(1, 60s).empty());
   scheduler.answered(10, 5, 99s);
-  EXPECT_EQ(scheduler.failed(2, 100s).size(), 6U);
-  EXPECT_EQ(scheduler.waiting(), 1U) << "reads go on";
+  EXPECT_EQ(scheduler.failed(2, 100s).size(), 7U);
+  EXPECT_EQ(scheduler.waiting(), 2U) << "reads go on";
 }
 
 TEST(Scheduler, HeavyOnesPauseForALightOneThatIsOverdueButNotForEver) {
@@ -68,13 +68,13 @@ TEST(Scheduler, HeavyOnesPauseForALightOneThatIsOverdueButNotForEver) {
   scheduler.answered(0, 5, 1ms);
   scheduler.add(0, true, kSmall, 2ms);
   for (Scheduler::Id id = 1; id < 20; ++id) scheduler.add(id, false, kMegabyte, 2ms);
-  ASSERT_EQ(let_leave(scheduler, 2ms), 5U);
-  for (Scheduler::Id id = 1; id <= 4; ++id) scheduler.answered(id, 5, 1s);
+  ASSERT_EQ(let_leave(scheduler, 2ms), 4U);
+  for (Scheduler::Id id = 1; id <= 3; ++id) scheduler.answered(id, 5, 1s);
   EXPECT_EQ(let_leave(scheduler, 1s), 0U);
   EXPECT_EQ(scheduler.wake_at(1s), 3s);
   EXPECT_EQ(let_leave(scheduler, 3s), 1U);
-  scheduler.answered(5, 5, 6s);
-  EXPECT_EQ(let_leave(scheduler, 6s), 4U);
+  scheduler.answered(4, 5, 6s);
+  EXPECT_EQ(let_leave(scheduler, 6s), 3U);
 }
 
 // One request that has to leave at once.

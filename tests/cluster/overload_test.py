@@ -193,15 +193,15 @@ class Overload(ClusterCase):
                 one.send([("INCR", "n")])
             for one in heavy:
                 one.send([("SET", "a", VALUE)])
-            wait_for("all is read", lambda: self.info("steward_requests_waiting") == 2
-                     and self.info("steward_requests_under_way") == 28)
+            wait_for("all is read", lambda: self.info("steward_requests_waiting") == 4
+                     and self.info("steward_requests_under_way") == 26)
             light[0].send([("INCR", "n")])  # stays unread
             self.gateway.terminate()
             wait_for("nobody is let in", lambda: not self.listens(self.port))
         self.assertEqual(self.gateway.wait(PATIENCE_S), 0)
         self.assertEqual({one.receive(1)[0] for one in light}, set(range(1, 21)))
         self.assertEqual(sorted(str(one.receive(1)[0]).split()[0] for one in heavy),
-                         ["CLUSTERDOWN"] * 2 + ["b'OK'"] * 8)
+                         ["CLUSTERDOWN"] * 4 + ["b'OK'"] * 6)
         with self.redis() as redis:
             self.assertEqual(redis.command("INCR", "n"), 21)
 
