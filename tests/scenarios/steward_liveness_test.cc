@@ -114,6 +114,8 @@ TEST_F(StewardLiveness, ServersThatRestartAndASiteThatWasCutOffKeepTheOthersComp
 TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon) {
   ClusterConfig config = steward_cluster();
   config.timeouts.view_change = 1s;
+  // With fewer, history and snapshots are forgotten in the time that it takes to ask for them.
+  config.ordering.checkpoint_interval = 32;
   WorldCase::make(config, 36);
   world_->run_for(2s);
   world_->inject(Crash{{1, 0}});
