@@ -1,5 +1,5 @@
 steward_library(runtime
-  SOURCES agreed_settings.cc chronicle.cc intake.cc latency.cc protocol_loop.cc server_host.cc
+  SOURCES agreed_settings.cc chronicle.cc intake.cc latency.cc open_updates.cc protocol_loop.cc server_host.cc
     lanes.cc standstill.cc store_claim.cc time_shares.cc worker_pool.cc
   DEPS steward_replica steward_storage steward_net steward_crypto steward_common Threads::Threads HEADERS net JOINED)
 steward_test(runtime SOURCES chronicle_test.cc intake_test.cc lanes_test.cc standstill_test.cc

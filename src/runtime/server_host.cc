@@ -25,6 +25,7 @@ constexpr std::size_t kMaxBytesOfClient = 12 << 20;
 constexpr std::size_t kMaxBytesOfClients = 96 << 20;
 // Of one key: twice what a gateway has under way, which may avoid half of the servers.
 constexpr std::size_t kOpenUpdatesOfSite = 2048;
+constexpr std::size_t kOpenBytes = 8 << 20;
 
 // A rest ends well before its clients ask again.
 constexpr int kRestPart = 2;
@@ -82,7 +83,8 @@ ServerHost::ServerHost(ServerHostOptions options)
           kRestPart),
       from_servers_(kMaxBytesOfServer),
       from_clients_(kMaxBytesOfClient, kMaxBytesOfClients),
-      open_updates_(kOpenUpdatesOfSite / options_.config.sites[options_.self.site].servers.size(),
+      open_updates_({kOpenUpdatesOfSite / options_.config.sites[options_.self.site].servers.size(),
+                     kOpenBytes},
                     options_.config.timeouts.client_retry),
       loop_([this](replica::TimerId timer) {
         if (timer == kRestTimer) return follow_shares();
@@ -164,7 +166,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   const bool of_clients = carries_updates(frame);
   auto ticket = (of_clients ? from_clients_ : from_servers_).admit(source, frame.size());
   if (!ticket)
-    return reject(of_clients ? "client frame" : "server frame", "too many bytes waiting");
+    return reject(of_clients ? "forwarded frame" : "server frame", "too many bytes waiting");
   auto task = [=, this, frame = std::move(frame)] {
     replica::Work work;
     auto message = verifier_.from_server(from, frame, work);
@@ -225,7 +227,8 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
   if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
     const auto now = Lanes::Clock::now();
     const std::lock_guard lock(mutex_);
-    const auto next = open_updates_.open({key, update->session, update->timestamp}, now);
+    const auto next =
+        open_updates_.open({key, update->session, update->timestamp}, frame.size(), now);
     if (next > now) verifying_clients_.pause(lane_of(key, frame), next);
   }
   loop_.post_for_client(

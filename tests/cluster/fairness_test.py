@@ -47,7 +47,7 @@ class FairnessCase(ClusterCase):
     """The greedy one is at the gateway of site 0; the other beside it, and then at another one."""
 
     local = "pbft"
-    clients = ("other", "flood")
+    clients = ("other", "flood", "repeats")
     seconds = SECONDS
 
     @classmethod
@@ -102,6 +102,18 @@ class FairnessCase(ClusterCase):
         self.assertEqual(seen, set(errors))
         return rounds
 
+    def measure_beside_a_flood(self, name, copies):
+        with subprocess.Popen([os.environ["FLOODING_CLIENT"], self.cluster.file,
+                               self.cluster.folder(f"client-{name}"), name, str(copies)]) as flood:
+            try:
+                wait_for("the flood is executed", lambda: self.counter("flood") > 1000 / copies)
+                self.measure()
+                self.assertIsNone(flood.poll())
+            finally:
+                flood.kill()
+        print(f"\n  the greedy one: {self.counter('flood')} updates", end=" ")
+        wait_for("the flood has ebbed", lambda: self.counter("flood") == self.counter("flood"))
+
     def counter(self, key):
         return self.asker.command("INCRBY", key, 0)
 
@@ -111,7 +123,8 @@ class FairnessCase(ClusterCase):
         print(f"\n  the largest server: {max(one.resident_bytes for one in servers) >> 20} MiB",
               end=" ", flush=True)
         for one in servers:
-            self.assertEqual([name for name in one.counters if "server frame" in name], [])
+            self.assertEqual([name for name in one.counters
+                              if "server frame" in name or "forwarded frame" in name], [])
 
 
 class OneSite(FairnessCase):
@@ -129,9 +142,13 @@ class OneSite(FairnessCase):
     def test_readers_who_never_read(self):
         self.asker.command("SET", "large", HALF_A_MEGABYTE)
         with contextlib.ExitStack() as readers:
-            for _ in range(20):
-                readers.enter_context(self.redis()).send([("GET", "large"), ("INCR", "read")] * 100)
+            for number in range(20):
+                reader = readers.enter_context(self.redis())
+                reader.send([("GET", "large"), ("INCR", f"read{number}")] * 100)
             self.measure()
+            # One that reads after all has lost nothing.
+            for count in range(1, 101):
+                self.assertEqual(reader.receive(2), [HALF_A_MEGABYTE, count])
 
     def test_slow_commands(self):
         self.asker.pipeline([("SET", f"{'a' * 200}{i}", "") for i in range(10_000)])
@@ -147,16 +164,18 @@ class OneSite(FairnessCase):
         self.assertEqual(len(self.asker.command("KEYS", "k*")), 8)
 
     def test_one_key_at_full_speed(self):
-        with subprocess.Popen([os.environ["FLOODING_CLIENT"], self.cluster.file,
-                               self.cluster.folder("client-flood"), "flood"]) as flood:
-            try:
-                wait_for("the flood is executed", lambda: self.counter("flood") > 1000)
-                self.measure()
-                self.assertIsNone(flood.poll())
-            finally:
-                flood.kill()
-        print(f"\n  the greedy one: {self.counter('flood')} updates", end=" ")
-        wait_for("the flood has ebbed", lambda: self.counter("flood") == self.counter("flood"))
+        self.measure_beside_a_flood("flood", copies=1)
+
+    def test_one_key_that_repeats_itself(self):
+        self.measure_beside_a_flood("repeats", copies=50)
+
+
+class Integrated(FairnessCase):
+    wide = "steward"
+    sites = 1
+
+    test_large_values = OneSite.test_large_values
+    test_one_key_at_full_speed = OneSite.test_one_key_at_full_speed
 
 
 class ThreeSites(FairnessCase):

@@ -1,5 +1,5 @@
 // A client with a good key that waits for nobody: it sends 10,000 signed updates a second to the
-// servers of site 0, until it is ended. Only for tests.
+// servers of site 0, until it is ended. Each server gets its update COPIES times. Only for tests.
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
 #include <memory>
@@ -29,7 +29,7 @@ Bytes increment(const Bytes& client, std::uint64_t session) {
   return update.SerializeAsString();
 }
 
-Error flood(const std::string& file, const std::string& keys, const std::string& name) {
+Error flood(const std::string& file, const std::string& keys, const std::string& name, int copies) {
   const auto config = load_cluster_config(file);
   if (!config) return config.error();
   const auto own = cli::load_client_of(*config, keys, name, {});
@@ -55,12 +55,13 @@ Error flood(const std::string& file, const std::string& keys, const std::string&
   const crypto::Signer& signer = *own->key.signer;
   for (std::uint64_t session = 1;;) {
     const auto next = std::chrono::steady_clock::now() + kInterval;
-    for (int i = 0; i < kUpdatesAtOnce; ++i, ++session) {
+    for (int i = 0; i < kUpdatesAtOnce; i += copies, ++session) {
       wire::ClientMessage message;
       *message.mutable_update() =
           client::sign_update(domain, signer, increment(signer.public_key(), session));
-      (void)channels[session % channels.size()]->send(
-          std::make_shared<const Bytes>(message.SerializeAsString()));
+      const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
+      for (int copy = 0; copy < copies; ++copy)
+        (void)channels[session % channels.size()]->send(frame);
     }
     context.poll();
     context.run_until(next);
@@ -71,8 +72,9 @@ Error flood(const std::string& file, const std::string& keys, const std::string&
 }  // namespace steward
 
 int main(int argc, char** argv) {
-  const std::string why = argc == 4 ? steward::flood(argv[1], argv[2], argv[3]).message
-                                    : "usage: flooding_client CLUSTER_FILE KEYS CLIENT";
+  const std::string why =
+      argc == 5 ? steward::flood(argv[1], argv[2], argv[3], std::stoi(argv[4])).message
+                : "usage: flooding_client CLUSTER_FILE KEYS CLIENT COPIES";
   std::fprintf(stderr, "%s\n", why.c_str());
   return 1;
 }
