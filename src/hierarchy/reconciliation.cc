@@ -14,6 +14,11 @@ constexpr std::size_t kOrderedBytes = 1 << 20;
 constexpr std::uint32_t kAnswers = 8;
 // So many checkpoint intervals stay below the stable checkpoint, for those that lag.
 constexpr Sequence kRetainedIntervals = 2;
+// Short ones go by before another site has asked, so at least so many windows stay; and so many
+// sequences for a while after somebody was sent for a snapshot, which has to cross first.
+constexpr Sequence kRetainedWindows = 4;
+constexpr Sequence kRetainedForFetch = 256;
+constexpr std::uint32_t kFetchTicks = 30;
 // While something is unfinished, another site is asked once in so many ticks.
 constexpr std::uint32_t kElsewherePart = 5;
 
@@ -70,6 +75,7 @@ void Reconciliation::tick(bool unfinished) {
   const bool stands_still = context_.history.aru() == asked_at_;
   asked_at_ = context_.history.aru();
   context_.send(context_.others(), standing());
+  if (fetch_ticks_ > 0) --fetch_ticks_;
   asked_.clear();
   answered_.clear();
   context_.given.clear();
@@ -127,6 +133,7 @@ void Reconciliation::give_ordered(ServerId to, const proto::Standing& standing) 
   if (first == 0 || first > context_.history.aru()) return;
   if (first <= context_.history.horizon()) {
     if (stable_) context_.send_word({to}, stable_);
+    fetch_ticks_ = kFetchTicks;
     return;
   }
   std::size_t bytes = 0;
@@ -251,8 +258,10 @@ void Reconciliation::on_checkpoint_taken(Sequence sequence, const crypto::Digest
 void Reconciliation::keep_stable(const SiteWordPtr& word) {
   stable_ = word;
   context_.out->appends.push_back({{0, kStableRecord, word->certificate}, false});
-  const Sequence retained = kRetainedIntervals * context_.options.checkpoint_interval;
-  if (stable() <= retained) return;
+  const Sequence retained = std::max({kRetainedIntervals * context_.options.checkpoint_interval,
+                                      kRetainedWindows * context_.options.global_window,
+                                      fetch_ticks_ > 0 ? kRetainedForFetch : 0});
+  if (stable() <= context_.history.horizon() + retained) return;
   context_.history.forget(stable() - retained);
   context_.out->truncate = stable() - retained;
 }

@@ -70,8 +70,9 @@ class Reconciliation {
   Sequence asked_elsewhere_at_ = 0;    // … and another one
   std::uint64_t asked_elsewhere_ = 0;  // so many times: sites in turn, and their servers
   std::uint32_t ticks_ = 0;
-  std::map<Sequence, std::uint32_t> gone_;               // checkpoints, and the ticks left
-  std::map<ServerId, std::uint32_t> answered_;           // since the last tick
+  std::uint32_t fetch_ticks_ = 0;               // left to whoever was last sent for a snapshot
+  std::map<Sequence, std::uint32_t> gone_;      // checkpoints, and the ticks left
+  std::map<ServerId, std::uint32_t> answered_;  // since the last tick
   std::set<std::pair<Sequence, crypto::Digest>> asked_;  // of the wanted payloads
 };
 

@@ -29,7 +29,11 @@ StateFetch::StateFetch(ServerIndex self, std::uint32_t servers, std::uint32_t fa
 void StateFetch::begin(const wire::StableCheckpoint& certificate, ServerIndex from,
                        Actions& actions) {
   if (certificate.sequence() <= newest()) return;
-  if (target_) {
+  if (const auto behind = behind_site_that_lacks(); behind && !list_) {
+    // Asking all others in turn would take until this one is forgotten, too.
+    first_ = *behind;
+    start(certificate);
+  } else if (target_) {
     next_ = certificate;
     move_on();
   } else {
@@ -58,6 +62,9 @@ void StateFetch::clear() {
   free_pages_.clear();
   differing_ = 0;
   for (Source& source : sources_) {
+    // Or each target would wait for a dead one anew, and be forgotten meanwhile.
+    const bool silent = source.asked && source.asked->age >= kLate;
+    if (silent) source.patience = std::max(source.patience, kLate);
     source.asked.reset();
     source.lacks = false;
   }
@@ -72,6 +79,17 @@ bool StateFetch::correct_one_may_have_it() const {
     if (left > site.faults) return true;
   }
   return false;
+}
+
+// The first server after another site of which a correct one has said that it has no such snapshot.
+std::optional<ServerIndex> StateFetch::behind_site_that_lacks() const {
+  for (std::size_t site = 1; site < sites_.size(); ++site) {
+    const auto lacking =
+        std::count_if(sources_.begin() + sites_[site - 1].end, sources_.begin() + sites_[site].end,
+                      [](const Source& one) { return one.lacks; });
+    if (lacking > sites_[site].faults) return sites_[site].end;
+  }
+  return std::nullopt;
 }
 
 void StateFetch::move_on() {
@@ -289,8 +307,7 @@ void StateFetch::on_tick(Actions& actions) {
       source.times_late = std::min(source.times_late + 1, kMaxTimesLate);
       source.probes_due = 1U << source.times_late;
     }
-    const std::uint32_t patience =
-        source.patience == 0 ? kFirstPatience : std::min(2 * source.patience, kMaxPatience);
+    const std::uint32_t patience = std::clamp(2 * source.patience, kFirstPatience, kMaxPatience);
     if (source.asked->age < patience) continue;
     source.patience = patience;
     source.asked.reset();

@@ -116,6 +116,7 @@ class StateFetch {
   bool may_have(ServerIndex server) const;
   std::size_t usable_sources() const;
   bool correct_one_may_have_it() const;
+  std::optional<ServerIndex> behind_site_that_lacks() const;
   bool doubtful(ServerIndex server) const;
   std::vector<ServerIndex> in_order() const;
   void start(wire::StableCheckpoint target);

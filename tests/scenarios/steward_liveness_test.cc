@@ -114,8 +114,6 @@ TEST_F(StewardLiveness, ServersThatRestartAndASiteThatWasCutOffKeepTheOthersComp
 TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon) {
   ClusterConfig config = steward_cluster();
   config.timeouts.view_change = 1s;
-  // With fewer, history and snapshots are forgotten in the time that it takes to ask for them.
-  config.ordering.checkpoint_interval = 32;
   WorldCase::make(config, 36);
   world_->run_for(2s);
   world_->inject(Crash{{1, 0}});
@@ -128,6 +126,22 @@ TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsL
     }
   }
   world_->inject(Restart{{1, 0}});
+  finish();
+}
+
+// Snapshots are forgotten in less time than a dead server is waited for.
+TEST_F(StewardLiveness, ASiteWithADeadServerGetsASnapshotWhileCheckpointsRace) {
+  WorldCase::make(steward_cluster(), 36);
+  world_->run_for(1s);
+  world_->inject(Crash{{1, 3}});
+  world_->inject(CutSite{1, true});
+  world_->run_for(2s);
+  const Sequence missed = status({2, 1}).sequence();
+  world_->inject(CutSite{1, false});
+  world_->run_for(6s);
+  for (const ServerIndex server : {0U, 1U, 2U}) {
+    EXPECT_GT(status({1, server}).sequence(), missed) << where_they_are();
+  }
   finish();
 }
 
