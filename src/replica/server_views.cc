@@ -46,7 +46,7 @@ void ComposedServer::follow_view() {
   watched_.clear();
   proposed_ = 0;
   queue_.forget_drawn();
-  window_.forget_if([](const site::UpdateKey&) { return true; });
+  window_.new_leader();
   for (const auto& [site, link] : machine_.links()) {
     queue_.forget_site_data(site, link.next_in(), link.last_ack_number());
   }

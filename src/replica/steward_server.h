@@ -87,6 +87,7 @@ class StewardServer final : public CommonServer {
 
   // --- updates (steward_updates.cc)
   void take(const CheckedUpdate& update, SiteId from, bool pass_on);
+  void hurry(const CheckedUpdate& update, ServerIndex by);
   void forget(const wire::Batch& batch);
   void forget_settled();  // whoever it was that had them executed, or expired
   void forward(Bytes update);

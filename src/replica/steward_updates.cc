@@ -27,6 +27,10 @@ void StewardServer::on(ConnectionId connection, const CheckedUpdate& in) {
 
 void StewardServer::on(ServerId from, const ForwardedUpdates& in) {
   const hierarchy::Progress now = core_->progress();
+  if (in.overdue && from.site == self_.site && now.leader == self_) {
+    for (const CheckedUpdate& update : in.updates) hurry(update, from.server);
+    return;
+  }
   // Whoever forwards within a site tells all of it, and the representative.
   const bool pass_on = from.site != self_.site && now.leader_site == self_.site;
   for (const CheckedUpdate& update : in.updates) take(update, from.site, pass_on);
@@ -42,6 +46,13 @@ void StewardServer::take(const CheckedUpdate& update, SiteId from, bool pass_on)
     return reject("update: too many waiting");
   }
   if (pass_on && core_->progress().leader != self_) forward(update.encoded);
+}
+
+void StewardServer::hurry(const CheckedUpdate& update, ServerIndex by) {
+  const site::UpdateKey key{update.client, update.session, update.timestamp};
+  if (execution_.settled(key)) return;
+  transit_.saw(update.encoded.size());
+  if (!pending_.hurry(key, update.encoded, by)) reject("forward: too many are overdue");
 }
 
 void StewardServer::forget(const wire::Batch& batch) {
@@ -86,7 +97,7 @@ void StewardServer::follow_leader() {
   together_.change_views();
   for (const auto& [key, update] : std::exchange(proposed_, {})) pending_.put_back(key, update);
   pending_.new_leader();
-  window_.forget_if([](const site::UpdateKey&) { return true; });
+  window_.new_leader();
   if (now.leader != self_) send_updates({now.leader}, pending_.waiting());
 }
 
@@ -143,7 +154,9 @@ void StewardServer::watch_updates() {
     send_updates(to, waited.to_leader);
   }
   const hierarchy::Progress now = core_->progress();
-  if (!waited.starved || now.leader_site != self_.site || now.leader == self_) return;
+  if (now.leader_site != self_.site || now.leader == self_) return;
+  send_updates({now.leader}, waited.overdue, true);
+  if (!waited.starved) return;
   reject("representative: passes over a client");
   step_core(hierarchy::SuspectRepresentative{});
 }

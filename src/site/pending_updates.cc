@@ -12,6 +12,8 @@ namespace {
 // Told to others and not executed yet. Others take more, since they learn later what is executed.
 constexpr PendingUpdates::Load kMostTold{64, 1 << 20};
 
+constexpr PendingUpdates::Load kOldestOfClient{64, 1 << 20};
+
 constexpr std::size_t kMaxToLeader = 64;  // at one tick
 constexpr std::uint32_t kTicksBetween = 4;
 constexpr std::uint32_t kFirstDue = 2;  // tick
@@ -55,6 +57,10 @@ void PendingUpdates::insert(Place place, const UpdateKey& key, Waiting one) {
   Line& line = by_client_[key.client];
   line.places.insert(place);
   line.bytes += one.update.size();
+  if (one.hurried_by) {
+    ++line.hurried[*one.hurried_by].updates;
+    line.hurried[*one.hurried_by].bytes += one.update.size();
+  }
   one.key = key;
   waiting_.emplace(place, std::move(one));
 }
@@ -75,6 +81,7 @@ PendingUpdates::Waiting PendingUpdates::remove(std::map<Place, Waiting>::iterato
   take_off(site->second);
   if (site->second.updates == 0) by_site_.erase(site);
   if (one.told) take_off(told_);
+  if (one.hurried_by) take_off(line.hurried.at(*one.hurried_by));
   return one;
 }
 
@@ -92,6 +99,15 @@ PendingUpdates::Added PendingUpdates::add(const UpdateKey& key, Bytes update, Si
   if (!fits(one)) return Added::kFull;
   insert({!late, next_++}, key, std::move(one));
   return Added::kNew;
+}
+
+bool PendingUpdates::hurry(const UpdateKey& key, Bytes update, ServerIndex by) {
+  const auto known = known_.find(key);
+  if (known != known_.end() && (!known->second || !known->second->first)) return true;
+  if (!has_room(by_client_[key.client].hurried[by], update.size(), kOldestOfClient)) return false;
+  forget(key);
+  insert({false, next_++}, key, {.update = std::move(update), .from = self_, .hurried_by = by});
+  return true;
 }
 
 void PendingUpdates::put_back(const UpdateKey& key, const Bytes& update) {
@@ -174,16 +190,32 @@ void PendingUpdates::tell_again() {
   told_ = {};
 }
 
+std::vector<Bytes> PendingUpdates::tick_oldest() {
+  std::vector<Bytes> overdue;
+  for (const auto& [client, line] : by_client_) {
+    Load oldest;
+    for (const Place& place : line.places) {
+      Waiting& one = waiting_.at(place);
+      if (!has_room(oldest, one.update.size(), kOldestOfClient)) break;
+      oldest = {oldest.updates + 1, oldest.bytes + one.update.size()};
+      if (++one.among_oldest % kFirstDue == 0) overdue.push_back(one.update);
+    }
+  }
+  return overdue;
+}
+
 PendingUpdates::Tick PendingUpdates::tick(Sequence committed, std::uint32_t patience,
                                           std::uint32_t for_bulk) {
   Tick tick;
+  if (limits_.client) tick.overdue = tick_oldest();
   for (auto& [place, one] : waiting_) {
     if (one.update.size() >= wire::kBulkBytes && one.travelled++ < for_bulk) continue;
     // Where nothing is executed at all, the leader site serves nobody else either.
     const bool others_served = one.age > 0 && committed > std::exchange(one.since, committed);
     if (one.age == 0) one.since = committed;
     one.age = others_served || one.age < kTicksBetween ? one.age + 1 : 1;
-    tick.starved = tick.starved || (others_served && one.age >= patience);
+    const bool owed = !limits_.client || one.among_oldest >= patience;
+    tick.starved = tick.starved || (owed && others_served && one.age >= patience);
     const bool due = one.age % kTicksBetween == kFirstDue && tick.to_leader.size() < kMaxToLeader;
     if (due) tick.to_leader.push_back(one.update);
   }

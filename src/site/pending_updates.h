@@ -42,6 +42,9 @@ class PendingUpdates {
 
   // `late`: the site that it comes `from` has waited for it already.
   Added add(const UpdateKey& key, Bytes update, SiteId from, bool late);
+  // Server `by` of this site has it among the oldest of its client (Tick::overdue). It comes first,
+  // and has room whatever else that client has sent here. False: there cannot be so many.
+  bool hurry(const UpdateKey& key, Bytes update, ServerIndex by);
   // If this site took it to propose it: perhaps nobody does any more, so it waits again.
   void put_back(const UpdateKey& key, const Bytes& update);
   void forget(const UpdateKey& key);  // it is executed
@@ -61,6 +64,9 @@ class PendingUpdates {
   // then each fourth, is for the leader site, whoever told of it.
   struct Tick {
     std::vector<Bytes> to_leader;
+    // Where clients have limits, the leader may lack room for what waits here. Then it is only held
+    // to the oldest of each, and is told of them.
+    std::vector<Bytes> overdue;
     bool starved = false;  // something has waited for `patience` ticks while others were executed
   };
   // Bulk begins to wait `for_bulk` ticks later; that is not kept in pages.
@@ -89,17 +95,21 @@ class PendingUpdates {
     std::uint32_t age = 0;  // ticks, from 1 again where one of them saw nothing executed
     Sequence since = 0;     // committed at the last tick
     UpdateKey key = {};
-    std::uint32_t travelled = 0;  // ticks
+    std::uint32_t travelled = 0;     // ticks
+    std::uint32_t among_oldest = 0;  // ticks
+    std::optional<ServerIndex> hurried_by = {};
   };
   struct Line {
     std::set<Place> places;
     std::size_t bytes = 0;
+    std::map<ServerIndex, Load> hurried;
   };
 
   void insert(Place place, const UpdateKey& key, Waiting one);
   Waiting remove(std::map<Place, Waiting>::iterator at);
   bool fits(const Waiting& one) const;
   std::set<Place> heads_of_lines() const;
+  std::vector<Bytes> tick_oldest();
 
   SiteId self_;
   Limits limits_;

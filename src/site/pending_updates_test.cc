@@ -134,5 +134,26 @@ TEST(PendingUpdates, LeadersThatChangeAtEachTickDoNotHideIt) {
   EXPECT_GE(passed_on, 3);
 }
 
+TEST(PendingUpdates, TheOldestOfAClientHaveRoomAtTheLeaderAndOnlyTheyAreOwed) {
+  PendingUpdates leader(kSelf, {.client = PendingUpdates::Load{1, 1 << 20}});
+  PendingUpdates follower(kSelf, {.client = PendingUpdates::Load{100, 1 << 20}});
+  EXPECT_EQ(add(leader, 1000, kSelf, false), Added::kNew);
+  for (std::uint64_t session = 1; session <= 65; ++session) {
+    EXPECT_EQ(add(follower, session, kSelf, false), Added::kNew);
+    EXPECT_EQ(add(leader, session, kSelf, false), Added::kFull);
+  }
+  EXPECT_TRUE(follower.tick(1, 3).overdue.empty());
+  for (const Bytes& one : follower.tick(2, 3).overdue) {
+    EXPECT_TRUE(leader.hurry(*update_key(one), one, 1));
+  }
+  EXPECT_FALSE(leader.hurry(key(65), update(65), 1));
+  for (const Bytes& one : leader.take(64, 1 << 20)) follower.forget(*update_key(one));
+  EXPECT_EQ(follower.waiting(), std::vector<Bytes>{update(65)});
+  EXPECT_TRUE(leader.hurry(key(65), update(65), 1));
+  EXPECT_FALSE(follower.tick(3, 3).starved);
+  EXPECT_FALSE(follower.tick(4, 3).starved);
+  EXPECT_TRUE(follower.tick(5, 3).starved);
+}
+
 }  // namespace
 }  // namespace steward::site

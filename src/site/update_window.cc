@@ -36,4 +36,9 @@ void UpdateWindow::forget_if(const std::function<bool(const UpdateKey&)>& gone) 
   for (const UpdateKey& key : keys) forget(key);
 }
 
+void UpdateWindow::new_leader() {
+  held_since_.clear();
+  forget_if([](const UpdateKey&) { return true; });
+}
+
 }  // namespace steward::site

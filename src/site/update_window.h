@@ -29,6 +29,7 @@ class UpdateWindow {
   bool take(const UpdateKey& key, std::size_t bytes);
   void forget(const UpdateKey& key);
   void forget_if(const std::function<bool(const UpdateKey&)>& gone);
+  void new_leader();  // nothing is under way, and nothing has been held back
   void pass(Duration time) { now_ += time; }
 
   // These clients have no room at all, until others are named.

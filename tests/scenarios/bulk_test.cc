@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "client/client.h"
 #include "service/kv/kv.pb.h"
 #include "sim/testing/world_case.h"
 
@@ -106,6 +107,34 @@ TEST_P(Bulk, ALeaderThatDiesUnderItIsReplaced) {
   write({1, 4, 1, 4});
   world_->inject(Crash{{0, 0}});
   EXPECT_LE(write({1, 8, 1, 4}) / 1s, 30);
+}
+
+// A client keeps its room at the leader full, and gives the others an update that does not fit in.
+TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeader) {
+  config_.timeouts.client_retry = 500ms;
+  config_.timeouts.fair = 4s;
+  make(config_, 1, 100ms);
+  const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];
+  const auto give = [&](ServerIndex to, std::uint64_t session, std::size_t bytes) {
+    wire::Update update;
+    update.set_client(key->public_key());
+    update.set_session((1ULL << 50) + session);
+    update.set_timestamp(1);
+    update.set_payload(Bytes(bytes, 'x'));
+    wire::ClientMessage message;
+    *message.mutable_update() =
+        client::sign_update(world_->seal_of(0).domain, *key, update.SerializeAsString());
+    world_->machine({0, to}).receive_from_client(
+        999, key->public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
+  };
+  for (std::uint64_t session = 2; world_->now() < 9s; ++session) {
+    give(0, session, 30'000);
+    for (ServerIndex to = 1; session == 300 && to < config_.sites[0].servers.size(); ++to) {
+      give(to, 1, 60'000);
+    }
+    world_->run_for(4ms);
+  }
+  expect_the_first_leaders();
 }
 
 INSTANTIATE_TEST_SUITE_P(
