@@ -90,20 +90,40 @@ std::optional<Buffers::Id> Buffers::one_too_many() const {
 
 std::vector<Buffers::Id> Buffers::overdue(Duration now) {
   std::vector<Id> ids;
+  bool blocked = false;
   for (auto& [id, holder] : holders_) {
     if (waiting_.empty()) holder.in_the_way.reset();
-    const bool sends = holder.holding.stalled && holder.holding.replies == 0;
+    const bool sends =
+        (holder.holding.stalled || holder.holding.busy) && holder.holding.replies == 0;
     if (!holder.in_the_way && sends && !waiting_.empty() && among_first(kFew, holder.place)) {
       holder.in_the_way = now;
     }
     const Duration stall = now - holder.holding.stalled.value_or(now);
-    if ((!waiting_.empty() && stall >= kStallWhileOthersWait) ||
-        (sends && now - holder.in_the_way.value_or(now) >= kLongestInTheWay) ||
+    const bool blocks = sends && now - holder.in_the_way.value_or(now) >= kLongestInTheWay;
+    blocked = blocked || blocks;
+    if (blocks || (!waiting_.empty() && stall >= kStallWhileOthersWait) ||
         (holder.holding.half_sent && stall >= kStallInCommand)) {
       ids.push_back(id);
     }
   }
+  if (blocked) add_largest_waiting(ids);
   return ids;
+}
+
+// Until many may read again: or small ones could block, a few after the other, for as long as large
+// ones wait behind them.
+void Buffers::add_largest_waiting(std::vector<Id>& going) const {
+  const auto input_of = [this](Id id) { return holders_.at(id).holding.input; };
+  std::size_t left = input_;
+  for (const Id id : going) left -= input_of(id);
+  std::vector<Id> others;
+  for (const auto& [place, id] : waiting_) {
+    if (!std::ranges::binary_search(going, id)) others.push_back(id);
+  }
+  std::ranges::stable_sort(others, std::greater(), input_of);
+  for (auto id = others.begin(); id != others.end() && left >= kInputForMany; ++id) {
+    left -= input_of(going.emplace_back(*id));
+  }
 }
 
 }  // namespace steward::gateway

@@ -29,6 +29,7 @@ class Buffers {
     // If it is the client's move: since when it has sent or read next to nothing.
     std::optional<Duration> stalled = std::nullopt;
     bool stranger = false;  // it has yet to say its password
+    bool busy = false;      // it sends faster than its turns come
   };
 
   void note(Id id, const Holding& holding);
@@ -56,6 +57,7 @@ class Buffers {
   };
 
   bool among_first(std::size_t count, std::uint64_t place) const;
+  void add_largest_waiting(std::vector<Id>& going) const;
 
   std::map<Id, Holder> holders_;
   std::map<std::uint64_t, Id> line_;       // the holders, by place

@@ -72,5 +72,18 @@ TEST(BuffersInTheWay, WhoKeepsSendingAndNeverFinishesGoes) {
   EXPECT_EQ(buffers.next_to_read(), 99U);
 }
 
+TEST(BuffersInTheWay, SmallOnesDoNotBlockOneAfterTheOtherForLargeOnesBehindThem) {
+  Buffers buffers;
+  for (Buffers::Id id = 0; id < 166; ++id) {
+    buffers.note(id, {.input = id < 100 ? 17U << 10 : 2U << 20, .busy = id < 8});
+    if (id >= 8) buffers.wait(id);
+  }
+  buffers.note(999, {20 << 10});
+  EXPECT_TRUE(buffers.overdue(0s).empty());
+  EXPECT_EQ(buffers.may_read(999, false), 0U);
+  for (const Buffers::Id id : buffers.overdue(10s)) buffers.forget(id);
+  EXPECT_GT(buffers.may_read(999, false), 0U);
+}
+
 }  // namespace
 }  // namespace steward::gateway

@@ -370,6 +370,7 @@ void Client::note_holding() {
                            wait_ == Wait::kInput && connection_->within_command()};
   if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
+  holding.busy = wait_ == Wait::kTurn;
   holding.stranger = !connection_->authenticated();
   common_.buffers.note(number_, holding);
 }
