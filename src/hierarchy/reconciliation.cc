@@ -19,6 +19,7 @@ constexpr Sequence kRetainedIntervals = 2;
 constexpr Sequence kRetainedWindows = 4;
 constexpr Sequence kRetainedForFetch = 256;
 constexpr std::uint32_t kFetchTicks = 30;
+constexpr std::size_t kRetainedBytes = 32 << 20;  // for these two reasons
 // While something is unfinished, another site is asked once in so many ticks.
 constexpr std::uint32_t kElsewherePart = 5;
 
@@ -258,12 +259,23 @@ void Reconciliation::on_checkpoint_taken(Sequence sequence, const crypto::Digest
 void Reconciliation::keep_stable(const SiteWordPtr& word) {
   stable_ = word;
   context_.out->appends.push_back({{0, kStableRecord, word->certificate}, false});
-  const Sequence retained = std::max({kRetainedIntervals * context_.options.checkpoint_interval,
-                                      kRetainedWindows * context_.options.global_window,
-                                      fetch_ticks_ > 0 ? kRetainedForFetch : 0});
-  if (stable() <= context_.history.horizon() + retained) return;
-  context_.history.forget(stable() - retained);
-  context_.out->truncate = stable() - retained;
+  const Sequence horizon = next_horizon();
+  if (horizon <= context_.history.horizon()) return;
+  context_.history.forget(horizon);
+  context_.out->truncate = horizon;
+}
+
+Sequence Reconciliation::next_horizon() const {
+  const auto below = [this](Sequence retained) { return stable() - std::min(stable(), retained); };
+  const Sequence wished = below(std::max(kRetainedWindows * context_.options.global_window,
+                                         fetch_ticks_ > 0 ? kRetainedForFetch : 0));
+  Sequence horizon = below(kRetainedIntervals * context_.options.checkpoint_interval);
+  for (std::size_t bytes = 0; horizon > wished && bytes < kRetainedBytes; --horizon) {
+    const History::Slot* slot = context_.history.find(horizon);
+    if (slot == nullptr) break;
+    for (const auto& [number, batch] : slot->batches) bytes += batch->encoded.size();
+  }
+  return horizon;
 }
 
 void Reconciliation::on_site_checkpoint(ServerId from, const SiteWordPtr& word) {

@@ -60,6 +60,7 @@ class Reconciliation {
   bool answers(ServerId to, const proto::Standing& standing) const;
   void fetch_payload(Sequence n, const crypto::Digest& digest);
   void keep_stable(const SiteWordPtr& word);
+  Sequence next_horizon() const;
 
   Context& context_;
   const ConstructLocalConstraint& constraint_;

@@ -96,7 +96,10 @@ class CommonServer : public Server, protected Outbox {
   void handle(FromClient input) { hear(std::move(input)); }
   void handle(TimerFired input);
   void handle(SigningDone input) { signing_done(input.result); }
-  void handle(Resting input) { window_.rest(std::move(input.clients)); }
+  void handle(Resting input) {
+    window_.rest(std::move(input.clients));
+    answers_.rest(std::move(input.readers));
+  }
   Output finish();
 
   const bool integrated_;

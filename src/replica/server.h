@@ -49,6 +49,8 @@ struct SigningDone {
 // has a clock, finds that they slow others down.
 struct Resting {
   std::set<Bytes> clients;
+  std::set<Bytes> readers =
+      {};  // the same of reads that have waited for a newer state, at any server
 };
 using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting>;
 

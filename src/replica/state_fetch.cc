@@ -29,9 +29,9 @@ StateFetch::StateFetch(ServerIndex self, std::uint32_t servers, std::uint32_t fa
 void StateFetch::begin(const wire::StableCheckpoint& certificate, ServerIndex from,
                        Actions& actions) {
   if (certificate.sequence() <= newest()) return;
-  if (const auto behind = behind_site_that_lacks(); behind && !list_) {
+  if (const auto site = site_that_lacks(); site && !list_) {
     // Asking all others in turn would take until this one is forgotten, too.
-    first_ = *behind;
+    sites_[*site].lacked = certificate.sequence();
     start(certificate);
   } else if (target_) {
     next_ = certificate;
@@ -81,13 +81,13 @@ bool StateFetch::correct_one_may_have_it() const {
   return false;
 }
 
-// The first server after another site of which a correct one has said that it has no such snapshot.
-std::optional<ServerIndex> StateFetch::behind_site_that_lacks() const {
+// Another site of which a correct one has said that it has no such snapshot.
+std::optional<std::size_t> StateFetch::site_that_lacks() const {
   for (std::size_t site = 1; site < sites_.size(); ++site) {
     const auto lacking =
         std::count_if(sources_.begin() + sites_[site - 1].end, sources_.begin() + sites_[site].end,
                       [](const Source& one) { return one.lacks; });
-    if (lacking > sites_[site].faults) return sites_[site].end;
+    if (lacking > sites_[site].faults) return site;
   }
   return std::nullopt;
 }
@@ -150,13 +150,16 @@ std::vector<ServerIndex> StateFetch::in_order() const {
     all.push_back(static_cast<ServerIndex>((first_ + i) % sources_.size()));
   }
   std::vector<std::ptrdiff_t> late;  // by server: how many of its site are
+  std::vector<Sequence> lacked;
   for (const Site& site : sites_) {
     const auto owes = [](const Source& one) { return one.probes_due > 0; };
     const auto first = sources_.begin() + std::ssize(late);
     late.resize(site.end, std::count_if(first, sources_.begin() + site.end, owes));
+    lacked.resize(site.end, site.lacked);
   }
   const auto rank = [&](ServerIndex server) {
-    return std::tuple((server >= near_) != far_next_, sources_[server].patience, late[server]);
+    return std::tuple((server >= near_) != far_next_, sources_[server].patience, lacked[server],
+                      late[server]);
   };
   std::stable_sort(all.begin(), all.end(),
                    [&](ServerIndex a, ServerIndex b) { return rank(a) < rank(b); });
@@ -295,6 +298,7 @@ void StateFetch::on_tick(Actions& actions) {
   if (++ticks_in_vain_ == std::max(kInVain, 2 * kLate * near_) || forgotten) {
     if (!next_) {
       actions.gone = newest();
+      for (Site& site : sites_) site.lacked = 0;
       return clear();
     }
     start(*std::exchange(next_, std::nullopt));
@@ -391,6 +395,7 @@ std::optional<StateFetch::Snapshot> StateFetch::take_complete() {
 void StateFetch::abandon() {
   clear();
   fetched_.clear();
+  for (Site& site : sites_) site.lacked = 0;
   for (Source& source : sources_) source.lies = false;  // who is slow stays known
 }
 

@@ -116,7 +116,7 @@ class StateFetch {
   bool may_have(ServerIndex server) const;
   std::size_t usable_sources() const;
   bool correct_one_may_have_it() const;
-  std::optional<ServerIndex> behind_site_that_lacks() const;
+  std::optional<std::size_t> site_that_lacks() const;
   bool doubtful(ServerIndex server) const;
   std::vector<ServerIndex> in_order() const;
   void start(wire::StableCheckpoint target);
@@ -138,6 +138,7 @@ class StateFetch {
   struct Site {
     ServerIndex end;  // behind its last server
     std::uint32_t faults;
+    Sequence lacked = 0;  // the last target that was begun because it lacked the one before
   };
   std::vector<Site> sites_;
   std::vector<Source> sources_;

@@ -310,12 +310,13 @@ void ServerHost::time_answers(const replica::Output& output) {
 void ServerHost::follow_shares() {
   const auto now = TimeShares::Clock::now();
   const std::set<Bytes>& resting = shares_.resting(now);
-  if (!resting.empty()) {
-    loop_.set_timer(kRestTimer, std::chrono::ceil<Duration>(shares_.rest_ends() - now));
+  const std::set<Bytes>& readers = shares_.resting_readers(now);
+  if (const auto next = shares_.next_change()) {
+    loop_.set_timer(kRestTimer, std::chrono::ceil<Duration>(*next - now));
   }
-  if (resting == resting_) return;
-  resting_ = resting;
-  step(replica::Resting{resting_});
+  if (resting == resting_.clients && readers == resting_.readers) return;
+  resting_ = {resting, readers};
+  step(resting_);
 }
 
 // A server has something to do at least as often as it compares notes with its peers.

@@ -101,7 +101,7 @@ class ServerHost {
   std::chrono::steady_clock::time_point last_look_;
   Standstill standstill_{std::chrono::steady_clock::now()};
   TimeShares shares_;
-  std::set<Bytes> resting_;  // as the server was told
+  replica::Resting resting_;  // as the server was told
   Intake from_servers_;
   Intake from_clients_;
   std::atomic<std::uint32_t> ready_ = 0;  // for these rules: so much the store requires

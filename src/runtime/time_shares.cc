@@ -57,6 +57,7 @@ TimeShares::Time TimeShares::read(const Bytes& client, std::size_t bytes, Durati
     return now - work - entry.second.served < kStillThere && yields(one, entry.second, now);
   });
   one.next_read = in_the_way ? std::min(one.next_read, now + longest_rest_) : now;
+  if (in_the_way) resting_readers_.insert(client);
   return one.next_read;
 }
 
@@ -97,7 +98,23 @@ void TimeShares::answered(const site::UpdateKey& key, Time now) {
 
 TimeShares::Time TimeShares::rest_ends() const {
   const Clock::duration earned = (ran_until_ - running_since_) * 3 / 2;
-  return std::min(ran_until_ + earned, resting_since_ + longest_rest_);
+  // On a slow link what was under way may itself take as long as a rest.
+  return std::min(
+      {ran_until_ + earned, ran_until_ + longest_rest_, resting_since_ + 2 * longest_rest_});
+}
+
+const std::set<Bytes>& TimeShares::resting_readers(Time now) {
+  std::erase_if(resting_readers_,
+                [&](const Bytes& client) { return clients_.at(client).next_read <= now; });
+  return resting_readers_;
+}
+
+std::optional<TimeShares::Time> TimeShares::next_change() const {
+  std::optional<Time> next = resting_.empty() ? std::nullopt : std::optional(rest_ends());
+  for (const Bytes& client : resting_readers_) {
+    next = std::min(next.value_or(Time::max()), clients_.at(client).next_read);
+  }
+  return next;
 }
 
 const std::set<Bytes>& TimeShares::resting(Time now) {

@@ -33,9 +33,11 @@ class TimeShares {
   // The same of a read. Says when the next one of this client is due.
   Time read(const Bytes& client, std::size_t bytes, Duration work, Time now);
 
-  // Whose updates are not to be proposed now, and until when that holds unless something happens.
+  // Whose updates are not to be proposed now, whose reads are not due, and until when both hold
+  // unless something happens.
   const std::set<Bytes>& resting(Time now);
-  Time rest_ends() const;
+  const std::set<Bytes>& resting_readers(Time now);
+  std::optional<Time> next_change() const;
 
   std::uint64_t rests() const { return rests_; }
 
@@ -56,11 +58,13 @@ class TimeShares {
   static double usage(const Client& client, Time now);
   static bool yields(const Client& greedy, const Client& modest, Time now);
   static bool was_slow(Client& client, Time now);
+  Time rest_ends() const;
   Client& charge(const Bytes& client, Duration cost, Time now);
 
   const Duration longest_rest_;
   std::map<Bytes, Client> clients_;
   std::set<Bytes> resting_;
+  std::set<Bytes> resting_readers_;
   Time running_since_;  // the end of the last rest
   Time resting_since_;
   Time ran_until_;  // what was under way when the rest began runs on

@@ -53,6 +53,9 @@ TEST_F(TimeSharesTest, SlowReadsPauseOnlyWhileOthersAreThere) {
   EXPECT_EQ(shares_.read("modest", 100, 5us, now_), now_);
   now_ += 50ms;
   EXPECT_EQ(shares_.read("greedy", 100, 50ms, now_), now_ + 150ms);
+  EXPECT_EQ(shares_.resting_readers(now_), std::set<Bytes>{"greedy"});
+  EXPECT_EQ(shares_.next_change(), now_ + 150ms);
+  EXPECT_TRUE(shares_.resting_readers(now_ + 150ms).empty());
 }
 
 }  // namespace

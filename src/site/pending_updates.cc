@@ -13,6 +13,8 @@ namespace {
 constexpr PendingUpdates::Load kMostTold{64, 1 << 20};
 
 constexpr PendingUpdates::Load kOldestOfClient{64, 1 << 20};
+constexpr SiteId kHurried =
+    ~SiteId{0};  // where those count as coming from: they take nobody's room
 
 constexpr std::size_t kMaxToLeader = 64;  // at one tick
 constexpr std::uint32_t kTicksBetween = 4;
@@ -26,7 +28,10 @@ bool has_room(const PendingUpdates::Load& load, std::size_t bytes,
 }  // namespace
 
 bool PendingUpdates::fits(const Waiting& one) const {
-  if (!has_room({waiting_.size(), bytes_}, one.update.size(), limits_.all)) return false;
+  const Load hurried = by_site_.contains(kHurried) ? by_site_.at(kHurried) : Load();
+  if (!has_room({waiting_.size() - hurried.updates, bytes_ - hurried.bytes}, one.update.size(),
+                limits_.all))
+    return false;
   const auto site = by_site_.find(one.from);
   Load load = site == by_site_.end() ? Load{} : site->second;
   const auto line = by_client_.find(one.key.client);
@@ -106,7 +111,7 @@ bool PendingUpdates::hurry(const UpdateKey& key, Bytes update, ServerIndex by) {
   if (known != known_.end() && (!known->second || !known->second->first)) return true;
   if (!has_room(by_client_[key.client].hurried[by], update.size(), kOldestOfClient)) return false;
   forget(key);
-  insert({false, next_++}, key, {.update = std::move(update), .from = self_, .hurried_by = by});
+  insert({false, next_++}, key, {.update = std::move(update), .from = kHurried, .hurried_by = by});
   return true;
 }
 
@@ -165,7 +170,9 @@ std::vector<Bytes> PendingUpdates::take(std::size_t max_items, std::size_t max_b
 std::set<PendingUpdates::Place> PendingUpdates::heads_of_lines() const {
   std::set<Place> heads;
   for (const auto& [client, line] : by_client_) {
-    std::copy_n(line.places.begin(), std::min(line.places.size(), UpdateWindow::kLookAhead),
+    std::size_t most = UpdateWindow::kLookAhead;
+    for (const auto& [server, hurried] : line.hurried) most += hurried.updates;
+    std::copy_n(line.places.begin(), std::min(line.places.size(), most),
                 std::inserter(heads, heads.end()));
   }
   return heads;

@@ -113,6 +113,7 @@ TEST_P(Bulk, ALeaderThatDiesUnderItIsReplaced) {
 TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeader) {
   config_.timeouts.client_retry = 500ms;
   config_.timeouts.fair = 4s;
+  config_.topology.wide.rate_bits_per_s = 30'000'000;
   make(config_, 1, 100ms);
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];
   const auto give = [&](ServerIndex to, std::uint64_t session, std::size_t bytes) {
@@ -127,12 +128,12 @@ TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeader) {
     world_->machine({0, to}).receive_from_client(
         999, key->public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
   };
-  for (std::uint64_t session = 2; world_->now() < 9s; ++session) {
-    give(0, session, 30'000);
+  for (std::uint64_t session = 2; world_->now() < 12s; ++session) {
+    give(0, session, 60'000);
     for (ServerIndex to = 1; session == 300 && to < config_.sites[0].servers.size(); ++to) {
-      give(to, 1, 60'000);
+      give(to, 1, 1'000'000);
     }
-    world_->run_for(4ms);
+    world_->run_for(10ms);
   }
   expect_the_first_leaders();
 }
