@@ -44,7 +44,9 @@ void TimeOuts::follow(bool installing) {
   if (progressed) progressed_in_ = views.now.global;
   // What had to be asked for is no merit of the representative.
   const bool served = context_.leads() || context_.brought >= context_.history.aru();
-  set(kLocal, local_, waits, context_.leads() ? t2() : t1(),
+  // Nor is the moment without work that follows it.
+  const bool runs = waits || (!served && local_ == State::kRuns);
+  set(kLocal, local_, runs, context_.leads() ? t2() : t1(),
       (progressed && served) || new_global || new_local);
   set(kGlobal, global_, waits && views.global_installed, t3(), progressed || new_global);
 }
