@@ -102,6 +102,7 @@ std::size_t Disk::bytes() const {
 }
 
 void Disk::apply(const storage::WriteBatch& batch) {
+  storage::MemoryTape::keep(batch, durable_);
   for (const auto& [first, last] : batch.erase_ranges) {
     durable_.erase(durable_.lower_bound(first), durable_.lower_bound(last));
   }

@@ -11,7 +11,7 @@
 
 #include "sim/event_queue.h"
 #include "sim/random.h"
-#include "storage/store.h"
+#include "storage/memory_tape.h"
 
 namespace steward::sim {
 
@@ -53,6 +53,9 @@ class Disk final : public storage::Store {
 
   Status write(const storage::WriteBatch& batch, bool sync) override;
   Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override;
+  Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override {
+    return storage::MemoryTape::open(*this, span);
+  }
 
  private:
   struct Entry {

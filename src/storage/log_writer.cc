@@ -25,6 +25,9 @@ void merge(WriteBatch& into, WriteBatch next) {
   std::move(next.erase_ranges.begin(), next.erase_ranges.end(),
             std::back_inserter(into.erase_ranges));
   std::move(next.puts.begin(), next.puts.end(), std::back_inserter(into.puts));
+  if (!next.tape) return;
+  into.tape = std::move(next.tape);
+  into.span = next.span;
 }
 
 LogWriter::LogWriter(Store& store, std::size_t max_queued_bytes)

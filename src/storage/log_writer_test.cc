@@ -12,6 +12,7 @@ namespace {
 // In memory; can be held up in a write, and made to fail.
 class FakeStore final : public Store {
  public:
+  Result<std::shared_ptr<Tape>> open_tape(TapeSpan) const override { return bad_input("none"); }
   Status write(const WriteBatch& batch, bool sync) override {
     std::unique_lock lock(mutex_);
     ++writes_started_;

@@ -17,6 +17,8 @@
 #include <system_error>
 
 #include "storage/content_sum.h"
+#include "storage/file_tape.h"
+#include "storage/files.h"
 #include "storage/prose.h"
 #include "storage/seal.h"
 #include "storage/store_marker.h"
@@ -29,31 +31,6 @@ constexpr char kData = 'd';
 
 // The marker of a store that is being made, of which nothing was said yet.
 const std::string kNewMarker = std::string(StoreMarker::kName) + ".new";
-
-// A file descriptor that closes itself; -1 is none.
-class Fd {
- public:
-  explicit Fd(int fd) : fd_(fd) {}
-  Fd(Fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Fd& operator=(Fd&&) = delete;
-  ~Fd() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
-
-Error system_error(const std::string& what, int error) {
-  const auto code = error == EACCES || error == EPERM ? ErrorCode::kPermission : ErrorCode::kIo;
-  return {code, what + ": " + std::generic_category().message(error)};
-}
-
-Error damaged(const std::string& path, const std::string& what) {
-  return {ErrorCode::kCorrupt,
-          "the stored data in " + path + " is damaged and must not be trusted (" + what + ")"};
-}
 
 // Somebody's photographs: neither damaged nor ours to repair.
 Error not_ours(const std::string& path, const std::string& file) {
@@ -69,10 +46,7 @@ Error other_format(const std::string& path, const std::string& what) {
 
 Error to_error(const rocksdb::Status& status, const std::string& path) {
   if (status.IsCorruption()) return damaged(path, status.ToString());
-  if (status.IsNoSpace()) {
-    return {ErrorCode::kIo,
-            "the disk that holds " + path + " is full; make room, then start again"};
-  }
+  if (status.IsNoSpace()) return disk_is_full(path);
   return {ErrorCode::kIo,
           "cannot read or write the data in " + path + " (" + status.ToString() + ")"};
 }
@@ -93,14 +67,6 @@ Result<std::filesystem::path> absolute(const std::string& path) {
   const auto directory = std::filesystem::absolute(path, failed).lexically_normal();
   if (failed) return system_error("cannot find the directory " + path, failed.value());
   return directory.has_filename() ? directory : directory.parent_path();
-}
-
-Status sync_directory(const std::string& path) {
-  const Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.get() < 0 || ::fsync(directory.get()) != 0) {
-    return system_error("cannot make the directory " + path + " durable", errno);
-  }
-  return {};
 }
 
 // Makes the directory durable too: a power failure that took it away whole would let a server
@@ -141,6 +107,7 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
   options.write_buffer_size = 8 << 20;
   options.max_write_buffer_number = 2;
   options.max_background_jobs = 2;
+  options.bytes_per_sync = 1 << 20;  // or the sync of a table stands before those of the log
   options.max_open_files = 128;
   options.compression = rocksdb::kNoCompression;  // signatures and digests do not compress
   options.paranoid_checks = true;
@@ -446,10 +413,20 @@ Result<std::string> RocksStore::set_aside(const std::string& path) {
 }
 
 Status RocksStore::write(const WriteBatch& batch, bool sync) {
-  return impl_->guarded([&] {
+  if (Status before = batch.tape ? batch.tape->sync(batch.span.end) : Status(); !before) {
+    const std::lock_guard guard(impl_->mutex);
+    impl_->failed = impl_->failed.value_or(before.error());
+  }
+  const Status written = impl_->guarded([&] {
     const auto status = impl_->write(batch, sync);
     return status.ok() && sync ? impl_->marker.advance(impl_->seal.of.writes) : status;
   });
+  if (written && sync && batch.tape) batch.tape->drop_before(batch.span.first);
+  return written;
+}
+
+Result<std::shared_ptr<Tape>> RocksStore::open_tape(TapeSpan span) const {
+  return FileTape::open(impl_->path, span);
 }
 
 std::uint32_t RocksStore::required_rules() const { return impl_->marker.rules(); }

@@ -53,6 +53,7 @@ class RocksStore final : public Store {
   std::uint32_t required_rules() const override;
 
   Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override;
+  Result<std::shared_ptr<Tape>> open_tape(TapeSpan span) const override;
 
  private:
   struct Impl;

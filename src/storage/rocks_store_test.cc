@@ -14,6 +14,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "storage/file_tape.h"
+
 namespace steward::storage {
 namespace {
 
@@ -299,6 +301,41 @@ TEST_F(RocksStoreTest, AFailedWriteEndsWriting) {
   ASSERT_FALSE(found.empty());
   EXPECT_EQ(found.front().first, "before");
   EXPECT_GT(found.size(), 10U);
+}
+
+TEST_F(RocksStoreTest, ItsTapeGoesOnWhereABatchLeftItAndUsesItsFilesAgain) {
+  constexpr std::uint64_t kFile = FileTape::kFileBytes;
+  const auto store = open();
+  const auto read = [](Tape& tape, std::uint64_t address) {
+    Bytes bytes(4, '?');
+    return tape.read(address, bytes) ? bytes : "lost";
+  };
+  auto tape = *store->open_tape({kFile - 2, kFile - 2});
+  tape->append("abcd");
+  ASSERT_TRUE(store->write({{}, {}, tape, {kFile - 2, kFile + 2}}, true).ok());
+  tape->append("never durable");
+  tape = *store->open_tape({kFile - 2, kFile + 2});
+  tape->append("ef");
+  ASSERT_TRUE(store->write({{}, {}, tape, {kFile, kFile + 4}}, false).ok());
+  tape->append(Bytes(kFile, 'x'));
+  EXPECT_EQ(read(*tape, kFile - 2), "abcd") << "that batch may be lost yet";
+  EXPECT_EQ(read(*tape, kFile), "cdef");
+  ASSERT_TRUE(store->write({{}, {}, tape, {kFile, 2 * kFile}}, true).ok());
+  tape->append(Bytes(kFile, 'y'));
+  EXPECT_EQ(read(*tape, 3 * kFile - 2), "yyyy");
+  EXPECT_EQ(store->open_tape({kFile - 2, 2 * kFile}).error().code, ErrorCode::kCorrupt);
+  fs::resize_file(path() + "/1.records", kFile - 1);
+  EXPECT_EQ(store->open_tape({kFile, 3 * kFile}).error().code, ErrorCode::kCorrupt);
+}
+
+TEST_F(RocksStoreTest, ABatchIsNotWrittenWhereItsTapeHasFailed) {
+  const auto store = open();
+  fs::create_directory(path() + "/0.records");
+  const auto tape = *store->open_tape({});
+  tape->append("abcd");
+  EXPECT_FALSE(store->write({{{"root", "at 0"}}, {}, tape, {0, 4}}, true).ok());
+  EXPECT_FALSE(store->write({{{"later", ""}}, {}}, true).ok());
+  EXPECT_EQ(all(*store), Pairs{});
 }
 
 }  // namespace

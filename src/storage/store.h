@@ -10,12 +10,17 @@
 
 #include "common/bytes.h"
 #include "common/result.h"
+#include "storage/tape.h"
 
 namespace steward::storage {
 
 struct WriteBatch {
   std::vector<std::pair<Bytes, std::optional<Bytes>>> puts;  // nullopt erases the key
   std::vector<std::pair<Bytes, Bytes>> erase_ranges;         // [first, last), applied before puts
+  // The store's tape, if the puts speak of it: this much of it is durable before they are, and what
+  // lies before that is dropped afterwards.
+  std::shared_ptr<Tape> tape = {};
+  TapeSpan span = {};
 
   bool empty() const { return puts.empty() && erase_ranges.empty(); }
 };
@@ -36,6 +41,10 @@ class Store {
   // All pairs whose key starts with `prefix`, in key order. Fails with kCorrupt where stored bytes
   // do not match their checksums.
   virtual Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const = 0;
+
+  // The tape with the span of the last batch that had one; it goes on at its end. Fails with
+  // kCorrupt where some of that is lost.
+  virtual Result<std::shared_ptr<Tape>> open_tape(TapeSpan span) const = 0;
 };
 
 }  // namespace steward::storage

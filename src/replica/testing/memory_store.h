@@ -4,36 +4,11 @@
 #include <map>
 
 #include "steward/state_machine.h"
-#include "storage/store.h"
+#include "storage/testing/memory_store.h"
 
 namespace steward::replica::testing {
 
-class MemoryStore : public storage::Store {
- public:
-  Status write(const storage::WriteBatch& batch, bool /*sync*/) override {
-    for (const auto& [first, last] : batch.erase_ranges) {
-      pairs.erase(pairs.lower_bound(first), pairs.lower_bound(last));
-    }
-    for (const auto& [key, value] : batch.puts) {
-      if (value) {
-        pairs[key] = *value;
-      } else {
-        pairs.erase(key);
-      }
-    }
-    return {};
-  }
-  Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override {
-    std::vector<std::pair<Bytes, Bytes>> found;
-    for (auto it = pairs.lower_bound(Bytes(prefix)); it != pairs.end(); ++it) {
-      if (it->first.substr(0, prefix.size()) != prefix) break;
-      found.push_back(*it);
-    }
-    return found;
-  }
-
-  std::map<Bytes, Bytes> pairs;
-};
+using storage::testing::MemoryStore;
 
 // Appends each payload to the page that its first letter names; answers with the page.
 class Notebook : public StateMachine {

@@ -1,0 +1,64 @@
+// The tape of stores that are a map in memory: the simulator's, and those of tests. What is durable
+// of it stands among their pairs, so that it is copied, lost and damaged with them. One thread.
+#pragma once
+
+#include "common/check.h"
+#include "storage/store.h"
+
+namespace steward::storage {
+
+class MemoryTape final : public Tape {
+ public:
+  // As Store::open_tape.
+  static Result<std::shared_ptr<Tape>> open(const Store& store, TapeSpan span) {
+    const auto pieces = store.scan(kPrefix);
+    if (!pieces) return pieces.error();
+    auto tape = std::make_shared<MemoryTape>();
+    for (const auto& [key, piece] : *pieces) tape->bytes_ += piece;
+    if (tape->bytes_.size() < span.end - span.first) return lost();
+    tape->first_ = span.end - tape->bytes_.size();
+    return std::shared_ptr<Tape>(std::move(tape));
+  }
+
+  // For when `batch` becomes durable in `pairs`.
+  template <class Pairs>
+  static void keep(const WriteBatch& batch, Pairs& pairs) {
+    if (!batch.tape) return;
+    auto& tape = static_cast<MemoryTape&>(*batch.tape);
+    const auto [first, end] = batch.span;
+    pairs.erase(pairs.lower_bound(key_of(0)), pairs.upper_bound(key_of(first)));
+    std::uint64_t kept = first;
+    const auto behind = pairs.upper_bound(key_of(end));
+    if (behind != pairs.lower_bound(key_of(0))) kept = read_u64(std::prev(behind)->first, 1);
+    if (kept < end) pairs[key_of(end)] = tape.bytes_.substr(kept - tape.first_, end - kept);
+    tape.drop_before(first);
+  }
+
+  void append(BytesView bytes) override { bytes_ += bytes; }
+  Status read(std::uint64_t address, Bytes& into) override {
+    const std::uint64_t offset = address - first_;
+    if (offset > bytes_.size() || bytes_.copy(into.data(), into.size(), offset) < into.size())
+      return lost();
+    return {};
+  }
+  Status sync(std::uint64_t /*end*/) override { return {}; }
+  void drop_before(std::uint64_t first) override {
+    STEWARD_CHECK(first >= first_);
+    bytes_.erase(0, first - std::exchange(first_, first));
+  }
+
+ private:
+  static constexpr BytesView kPrefix = "T";
+
+  static Bytes key_of(std::uint64_t end_of_piece) {
+    Bytes key(kPrefix);
+    append_u64(key, end_of_piece);
+    return key;
+  }
+  static Error lost() { return {ErrorCode::kCorrupt, "stored records are lost"}; }
+
+  std::uint64_t first_ = 0;
+  Bytes bytes_;
+};
+
+}  // namespace steward::storage
