@@ -1,0 +1,67 @@
+#include "records/leaf.h"
+
+#include <utility>
+
+#include "common/check.h"
+
+namespace steward::records {
+namespace {
+
+// A leaf has the digest of one that a correct server made.
+BytesView take_bytes(BytesView& in, std::size_t bytes) {
+  STEWARD_CHECK(bytes <= in.size());
+  const BytesView taken = in.substr(0, bytes);
+  in.remove_prefix(bytes);
+  return taken;
+}
+
+}  // namespace
+
+void LeafCursor::next() {
+  offset_ += encoded_.size();
+  link_ += std::exchange(links_, 0);
+  BytesView in = encoded_ = BytesView(leaf_.data).substr(offset_);
+  if (in.empty()) return;
+  key_.position = read_u64(take_bytes(in, sizeof key_.position), 0);
+  key_.name = take_bytes(in, take_number(in));
+  length_ = take_number(in);
+  if (length_ > kMaxInlineBytes) links_ = (length_ + kChunkBytes - 1) / kChunkBytes;
+  STEWARD_CHECK(link_ + links_ <= leaf_.links.size());
+  value_ = take_bytes(in, links_ == 0 ? length_ : 0);
+  encoded_.remove_suffix(in.size());
+}
+
+bool LeafCursor::seek(RecordKey key) {
+  while (!at_end() && key_ < key) next();
+  return !at_end() && key_ == key;
+}
+
+void LeafCursor::copy_to(Node& other) const {
+  other.data += encoded_;
+  for (const Link& chunk : chunks()) other.links.push_back(chunk);
+}
+
+void LeafCursor::erase(Node& leaf) {
+  leaf.data.erase(offset_, std::exchange(encoded_, {}).size());
+  const auto first = leaf.links.begin() + static_cast<std::ptrdiff_t>(link_);
+  leaf.links.erase(first, first + static_cast<std::ptrdiff_t>(std::exchange(links_, 0)));
+}
+
+void LeafCursor::insert(Node& leaf, RecordKey key, std::vector<Link> chunks, BytesView rest) const {
+  const std::size_t length = chunks.size() * kChunkBytes + rest.size();
+  STEWARD_CHECK(key.name.size() + length <= Records::kMaxBytes);
+  Bytes record;
+  append_u64(record, key.position);
+  append_number(record, key.name.size());
+  record += key.name;
+  append_number(record, length);
+  if (length <= kMaxInlineBytes) record += std::exchange(rest, {});
+  for (std::size_t at = 0; at < rest.size(); at += kChunkBytes) {
+    chunks.push_back(link_to({Node::Kind::kChunk, {}, Bytes(rest.substr(at, kChunkBytes))}));
+  }
+  leaf.data.insert(offset_, record);
+  leaf.links.insert(leaf.links.begin() + static_cast<std::ptrdiff_t>(link_), chunks.begin(),
+                    chunks.end());
+}
+
+}  // namespace steward::records

@@ -1,0 +1,57 @@
+// The records of a leaf. Its data holds them in order, each as
+//   <position:8> <bytes of name> <name> <bytes of value> <value>
+// but that a large value is cut into chunks, to which the leaf has links, in the same order.
+// All sizes here are part of rules 4.
+#pragma once
+
+#include <span>
+
+#include "records/node.h"
+#include "steward/records.h"
+
+namespace steward::records {
+
+inline constexpr std::size_t kMaxInlineBytes = 1 << 10;
+inline constexpr std::size_t kChunkBytes = 8 << 10;
+// A range with more than one record that weighs more is a branch. So a large value has its leaf to
+// itself, and does not travel when a neighbour has changed.
+inline constexpr std::size_t kMaxLeafWeight = 1 << 10;
+
+inline std::size_t weight(const Node& leaf) {
+  return leaf.data.size() + leaf.links.size() * kChunkBytes;
+}
+
+// Stands at one record of a leaf after the other. Valid until that is changed.
+class LeafCursor {
+ public:
+  explicit LeafCursor(const Node& leaf) : leaf_(leaf) { next(); }
+
+  bool at_end() const { return encoded_.empty(); }
+  bool at_last() const { return offset_ + encoded_.size() == leaf_.data.size(); }
+  void next();
+  // To this record, or to the one that it would stand before; whether it is there.
+  bool seek(RecordKey key);
+
+  RecordKey key() const { return key_; }
+  std::size_t length() const { return length_; }
+  BytesView inline_value() const { return value_; }
+  std::span<const Link> chunks() const { return {leaf_.links.data() + link_, links_}; }
+  void copy_to(Node& other) const;
+
+  // `leaf` is the one that is read. The cursor then stands between two records, for insert.
+  void erase(Node& leaf);
+  // The value is these full chunks, and then `rest`.
+  void insert(Node& leaf, RecordKey key, std::vector<Link> chunks, BytesView rest) const;
+
+ private:
+  const Node& leaf_;
+  std::size_t offset_ = 0;
+  BytesView encoded_;
+  std::size_t link_ = 0;
+  std::size_t links_ = 0;
+  RecordKey key_;
+  std::size_t length_ = 0;
+  BytesView value_;
+};
+
+}  // namespace steward::records
