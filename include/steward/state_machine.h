@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "steward/records.h"
 
 namespace steward {
 
@@ -86,6 +87,21 @@ class StateMachine {
 
   // If the last update was an operator's order: what it did, in a few words for the server's log.
   virtual std::optional<Bytes> take_order() { return std::nullopt; }
+
+  // --- A service may keep some of its state, or all, in Records instead of pages.
+
+  // Called once, as soon as the cluster follows rules 4: in a new one before any update. The
+  // service keeps as many copies of `empty` as it needs.
+  virtual void use_records(const Records& /*empty*/) {}
+
+  // From then on: those that are part of its state, always in the same order; 256 at most. When the
+  // server takes another state it changes them itself, and then loads the pages, if any differ.
+  virtual std::vector<Records*> records_of_state() { return {}; }
+
+  // For a service that had pages before: how much it has yet to move from these. While that is more
+  // than 0 it is told, after each batch of updates, to move about so many bytes.
+  virtual std::uint64_t unmoved_bytes() const { return 0; }
+  virtual void move_to_records(std::uint64_t /*bytes*/) {}
 };
 
 // Which records a request touches, each named by a number that no two records are likely to share.

@@ -2,7 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
+#include <thread>
 
 #include "cli/commands.h"
 #include "cli/exit_code.h"
@@ -64,12 +67,51 @@ Status make_all_ready(const OperatorOptions& connection, const ClusterConfig& co
   return {};
 }
 
-int show(const OperatorOptions& connection, const ClusterConfig& config) {
+auto ask_status(const OperatorOptions& connection, const ClusterConfig& config) {
   wire::ClientMessage request;
   request.mutable_status_request()->set_id(1);
-  const auto heard =
-      ask_servers(connection, config, all_servers(config), request,
-                  [](const wire::ClientMessage& message) { return message.has_status_reply(); });
+  return ask_servers(connection, config, all_servers(config), request,
+                     [](const wire::ClientMessage& message) { return message.has_status_reply(); });
+}
+
+// The middle one of what the servers of the site say, since some may lag or lie.
+Result<std::uint64_t> ask_unmoved(const SiteClientOptions& options, const ClusterConfig& config) {
+  constexpr int kTries = 50;
+  for (int i = 0; i < kTries; ++i, std::this_thread::sleep_for(100ms)) {
+    const auto heard = ask_status(options.connection, config);
+    if (!heard) return heard.error();
+    std::vector<std::uint64_t> said;
+    for (const auto& [id, answer] : heard->answers) {
+      const wire::StatusReply& status = answer.status_reply();
+      if (id.site == options.site && status.rules() >= kNewestRules)
+        said.push_back(status.unmoved_bytes());
+    }
+    std::ranges::sort(said);
+    const std::size_t middle = (config.sites[options.site].servers.size() - 1) / 2;
+    if (middle < said.size()) return said[middle];
+  }
+  return Error{ErrorCode::kUnavailable,
+               "too few servers say how far their state has moved to disk: see `steward status`"};
+}
+
+// Some of the state moves with each batch, so a quiet cluster is given empty updates.
+Status finish_move(SiteClient& client, const SiteClientOptions& options,
+                   const ClusterConfig& config) {
+  for (;;) {
+    const auto left = ask_unmoved(options, config);
+    if (!left) return left.error();
+    if (*left == 0) return {};
+    fmt::print(stderr, "moving the state to disk: {:.1f} MB to go\n",
+               static_cast<double>(*left) / 1e6);
+    for (const auto next = std::chrono::steady_clock::now() + 1s;
+         std::chrono::steady_clock::now() < next;) {
+      if (const auto done = client.submit({}); !done) return done.error();
+    }
+  }
+}
+
+int show(const OperatorOptions& connection, const ClusterConfig& config) {
+  const auto heard = ask_status(connection, config);
   if (!heard) return report(heard.error());
   if (heard->answers.empty()) return report({ErrorCode::kUnavailable, "no server answers"});
   std::map<std::uint32_t, std::size_t> servers;
@@ -94,7 +136,8 @@ int run(const RulesFlags& flags) {
   const auto rules = (*client)->raise_rules(kNewestRules);
   if (!rules) return report(rules.error());
   fmt::print("the cluster follows rules {}\n", presentable(*rules));
-  return kExitOk;
+  const Status moved = finish_move(**client, flags.client, *config);
+  return moved ? kExitOk : report(moved.error());
 }
 
 }  // namespace

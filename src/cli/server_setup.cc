@@ -11,11 +11,13 @@
 #include "cli/exit_code.h"
 #include "cli/store_kind.h"
 #include "common/log.h"
+#include "config/units.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
 #include "service/audit/audited_service.h"
 #include "service/kv/kv_store.h"
 #include "steward/cluster_config.h"
+#include "storage/file_tape.h"
 #include "storage/rocks_store.h"
 #include "storage/store_marker.h"
 
@@ -63,6 +65,9 @@ Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path)
 
 Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const WrapStateMachine& wrap) {
   runtime::ServerHostOptions options;
+  const auto cache = config::parse_size(flags.cache);
+  if (!cache) return bad_input("--cache " + flags.cache + " is no size: write 256MiB, or 2GiB");
+  options.cache_bytes = *cache;
   auto config = load_cluster_config(flags.cluster);
   if (!config) return config.error();
   const auto id = check_id(*config, flags);
@@ -95,7 +100,8 @@ Error with_advice(Error error, std::size_t servers) {
   return error;
 }
 
-// All of it is read and checked before the server says anything else, which may take a while.
+// All but the records is read and checked before the server says anything else, which may take a
+// while.
 void announce_reading(const std::string& data) {
   constexpr std::uintmax_t kMuch = 256 << 20;
   std::error_code none;
@@ -104,6 +110,7 @@ void announce_reading(const std::string& data) {
   std::error_code failed;
   std::filesystem::directory_iterator file(data, failed);
   for (; !failed && file != std::filesystem::directory_iterator(); file.increment(failed)) {
+    if (file->path().extension() == storage::FileTape::kSuffix) continue;
     std::error_code gone;
     if (const auto size = file->file_size(gone); !gone) bytes += size;
   }
@@ -157,6 +164,8 @@ void add_server_options(Verb verb, ServerFlags& flags) {
       .required();
   verb.add_flag("--repair", flags.repair,
                 "Move damaged data aside and fetch all from the site's other servers");
+  verb.add_option("--cache", flags.cache, "Memory for keys and values; all of them are on disk")
+      .show_default();
   verb.add_option("--threads", flags.threads, "Threads that check and make signatures")
       .between(1, 64)
       .show_default();

@@ -23,6 +23,7 @@ struct ServerFlags {
   std::uint32_t site = 0;
   std::uint32_t server = 0;
   std::uint32_t threads = 1;
+  std::string cache = "64MiB";
   bool repair = false;
 };
 

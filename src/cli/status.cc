@@ -68,6 +68,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"standstill_s", seconds(status.standstill_us())},
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
+  out["unmoved_bytes"] = status.unmoved_bytes();
   const wire::TransferStatus& transfer = status.transfer();
   out["transfer"] = {{"sequence", transfer.sequence()},
                      {"pages", transfer.pages()},
@@ -199,6 +200,12 @@ void print_transfer(ServerId id, const wire::TransferStatus& transfer) {
              static_cast<double>(transfer.fetched_bytes()) / 1e6);
 }
 
+void print_move(ServerId id, std::uint64_t unmoved_bytes) {
+  if (unmoved_bytes == 0) return;
+  fmt::print("server {} is moving its state to disk: {:.1f} MB to go\n", to_string(id),
+             static_cast<double>(unmoved_bytes) / 1e6);
+}
+
 // The graph as most servers see it, or else the furthest that a correct one has kept up with; and
 // how many at the same sequence agree.
 void print_graph(const ClusterConfig& config, const Statuses& statuses) {
@@ -261,6 +268,7 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   fmt::print("\n{}", leader_site_line(config, statuses));
   print_graph(config, statuses);
   for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
+  for (const auto& [id, status] : statuses) print_move(id, status.unmoved_bytes());
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));

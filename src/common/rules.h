@@ -19,9 +19,10 @@ namespace steward {
 //        servers were done
 //   3  - a request has a budget of work; what clients store has a limit that operators set
 //      - a session belongs to the process that opened it, and outlives its large result
-//      - a client's traffic does not push its past out of the account
+//      - the account keeps a reserve against a client that floods its history
 //      - only users who are told apart are marked; operators' last orders are part of the state
 //      - a site repeats no bulk that is on a link, and goes to a checkpoint when its log is large
-inline constexpr std::uint32_t kNewestRules = 3;
+//   4  - keys, values and their last writers are records on disk, and move there batch by batch
+inline constexpr std::uint32_t kNewestRules = 4;
 
 }  // namespace steward

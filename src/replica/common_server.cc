@@ -21,6 +21,14 @@ std::size_t window_bytes(const ClusterConfig& config) {
   return std::clamp<std::size_t>(bits_per_s / 8000 * way_ms, kLeast, wire::BulkTimes::kMostBytes);
 }
 
+Output stop_for(const records::Unreadable& failure) {
+  Output output;
+  output.write = failure.note;
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
+}
+
 }  // namespace
 
 CommonServer::CommonServer(Options& options, const Kind& kind)
@@ -30,7 +38,7 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       keys_(std::move(options.keys)),
       domain_{keys_->cluster_id().str(), config_.epoch},
       nonce_(options.nonce),
-      snapshots_(config_, self_, nonce_, *this),
+      snapshots_(config_, self_, nonce_, options.cache_bytes, *this),
       execution_(std::move(options.state_machine), snapshots_.pages(), keys_),
       answers_(execution_, *this),
       signing_({self_.server, static_cast<std::uint32_t>(site_.servers.size()),
@@ -42,7 +50,8 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       awaited_(kind.awaited),
       integrated_(kind.integrated) {}
 
-Status CommonServer::open(const storage::Store& store) {
+Status CommonServer::open(const storage::Store& store) try {
+  if (Status opened = snapshots_.forest().open(store); !opened) return opened;
   auto stored = layout::load(store);
   if (!stored) return stored.error();
   evidence_.load(std::move(stored->evidence));
@@ -56,9 +65,11 @@ Status CommonServer::open(const storage::Store& store) {
                                             config_.timeouts.view_change},
                        Readmission::Stored{stored->own_life, stored->lives, stored->said, blank});
   return open_core(stored->records);
+} catch (const records::Unreadable& failure) {
+  return failure.error;
 }
 
-Output CommonServer::start() {
+Output CommonServer::start() try {
   (void)execution_.take_orders();  // those of its own snapshot were told in an earlier run
   replaying_ = true;
   replay();
@@ -73,11 +84,15 @@ Output CommonServer::start() {
   Output output = finish();
   for (std::string& line : output.orders) line += " (replayed at the start)";
   return output;
+} catch (const records::Unreadable& failure) {
+  return stop_for(failure);
 }
 
-Output CommonServer::step(Input input) {
+Output CommonServer::step(Input input) try {
   std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(input));
   return finish();
+} catch (const records::Unreadable& failure) {
+  return stop_for(failure);
 }
 
 Output CommonServer::finish() {
@@ -184,6 +199,14 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
   execution_.add_status(reply);
   add_counters("server.", rejections_, reply);
   add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
+  const records::Forest::Figures records = snapshots_.forest().figures();
+  add_counters("bytes.records_",
+               {{"on_disk", records.on_tape},
+                {"cached", records.cached},
+                {"written", records.written},
+                {"compacted", records.compacted}},
+               reply);
+  reply.set_unmoved_bytes(execution_.unmoved_bytes());
   evidence_.add_status(reply);
   snapshots_.add_status(reply);
   reply.set_silent(to_string(readmission_->state()));

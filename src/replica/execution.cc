@@ -2,12 +2,16 @@
 
 #include "common/check.h"
 #include "common/rules.h"
+#include "records/tree.h"
 #include "wire/limits.h"
 #include "wire/sessions.h"
 #include "wire/state.pb.h"
 
 namespace steward::replica {
 namespace {
+
+constexpr std::uint32_t kRulesOfRecords = 4;
+constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // part of them
 
 wire::Reply reply_to(const site::UpdateKey& key) {
   wire::Reply reply;
@@ -29,14 +33,22 @@ Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
 // that it does not know.
 void Execution::set_rules(std::uint32_t rules) {
   STEWARD_CHECK(rules <= kNewestRules);
-  rules_ = rules;
   service_->set_rules(rules);
+  if (std::exchange(rules_, rules) < kRulesOfRecords && rules >= kRulesOfRecords) {
+    service_->use_records(Records(records::Tree(pages_.forest())));
+  }
+}
+
+std::uint64_t Execution::unmoved_bytes() const {
+  return rules_ < kRulesOfRecords ? 0 : service_->unmoved_bytes();
 }
 
 void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   STEWARD_CHECK(sequence == executed_ + 1);
   executed_ = sequence;
   for (const Bytes& update : batch->items) execute_update(sequence, update);
+  if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
+  pages_.forest()->compact();
   done_.push_back({sequence, batch});
 }
 
@@ -175,6 +187,33 @@ void Execution::flush() {
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
   pages_.apply(orders_.collect(), kOrdersPage);
+  flush_records();
+}
+
+std::vector<Records*> Execution::service_records() {
+  if (rules_ < kRulesOfRecords) return {};
+  std::vector<Records*> all = service_->records_of_state();
+  STEWARD_CHECK(all.size() <= 1U << kGroupBits);
+  return all;
+}
+
+void Execution::flush_records() {
+  PageKey key = kRecordsPages;
+  for (Records* one : service_records()) {
+    const records::Pin held =
+        one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
+    pages_.apply({{key++, held ? std::optional(held->root.summary()) : std::nullopt}}, 0);
+  }
+}
+
+bool Execution::load_records() {
+  PageKey key = kRecordsPages;
+  for (Records* one : service_records()) {
+    const StoredPage* page = find_page(pages_.pages(), key++);
+    if (page != nullptr && !page->records) return false;
+    one->tree().become(page == nullptr ? records::Root() : page->records->root);
+  }
+  return true;
 }
 
 bool Execution::load(const Pages* before) {
@@ -189,7 +228,8 @@ bool Execution::load(const Pages* before) {
     set_rules(page.rules());
     before = nullptr;  // that is not what the service holds any more
   }
-  if (!table_.load(pages_.range(kTablePages, kOrdersPage), executed_)) return false;
+  if (!table_.load(pages_.range(kTablePages, kRecordsPages), executed_)) return false;
+  if (!load_records()) return false;
   if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
   const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {

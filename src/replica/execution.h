@@ -51,6 +51,7 @@ class Execution : public site::Application {
   std::uint32_t rules() const override { return rules_; }
   const ClientTable& table() const { return table_; }
   std::uint64_t records() const { return service_->size(); }
+  std::uint64_t unmoved_bytes() const;  // of the service, on their way from pages to records
   void add_status(wire::StatusReply& reply);
 
   // `client`: the public key of who asks.
@@ -81,6 +82,9 @@ class Execution : public site::Application {
   void execute_update(Sequence sequence, BytesView signed_update);
   Bytes apply(const wire::Update& update, BytesView signed_part);
   void set_rules(std::uint32_t rules);
+  std::vector<Records*> service_records();
+  void flush_records();
+  bool load_records();
 
   std::shared_ptr<const crypto::KeyDirectory> keys_;
   std::unique_ptr<StateMachine> service_;
@@ -99,7 +103,7 @@ class Execution : public site::Application {
 
 // Page keys of a server's whole state. Below kExecutionPage: the logical machine's own.
 inline constexpr PageKey kExecutionPage = 0x3fffffff;
-inline constexpr PageKey kTablePages = 0x40000000;
+inline constexpr PageKey kTablePages = 0x40000000;  // up to kRecordsPages
 inline constexpr PageKey kOrdersPage = 0x7fffffff;
 inline constexpr PageKey kServicePages = 0x80000000;
 

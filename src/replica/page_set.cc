@@ -49,6 +49,11 @@ const StoredPage* find_page(const Pages& pages, PageKey key) {
   return page == group->second->pages.end() ? nullptr : &page->second;
 }
 
+records::Pin find_records(const Pages& pages, std::uint8_t number) {
+  const StoredPage* page = find_page(pages, kRecordsPages + number);
+  return page == nullptr ? nullptr : page->records;
+}
+
 crypto::Digest pages_root(const Pages& pages, PageKey first) {
   std::vector<crypto::Digest> leaves;
   leaves.reserve(pages.size());
@@ -164,6 +169,13 @@ PageMap& PageSet::open(GroupKey group) {
   return at->second;
 }
 
+StoredPage PageSet::make_page(PageKey key, Bytes content) const {
+  StoredPage page{nullptr, page_digest(content)};
+  if (group_of(key) == kRecordsGroup) page.records = forest_->find(content);
+  page.content = std::make_shared<const Bytes>(std::move(content));
+  return page;
+}
+
 void PageSet::apply(const PageChanges& changes, PageKey base) {
   for (const auto& [relative, content] : changes) {
     const PageKey key = base + relative;
@@ -171,7 +183,7 @@ void PageSet::apply(const PageChanges& changes, PageKey base) {
     if (content ? page != nullptr && *page->content == *content : page == nullptr) continue;
     unsaved_.insert(key);
     if (content) {
-      open(group_of(key))[key] = {std::make_shared<const Bytes>(*content), page_digest(*content)};
+      open(group_of(key))[key] = make_page(key, *content);
     } else {
       open(group_of(key)).erase(key);
     }
@@ -243,8 +255,7 @@ void PageSet::load(std::map<PageKey, Bytes> contents) {
   open_.clear();
   unsaved_.clear();
   for (auto& [key, content] : contents) {
-    const crypto::Digest digest = page_digest(content);
-    open_[group_of(key)][key] = {std::make_shared<const Bytes>(std::move(content)), digest};
+    open_[group_of(key)][key] = make_page(key, std::move(content));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "crypto/sha256.h"
+#include "records/forest.h"
 #include "steward/state_machine.h"
 #include "storage/store.h"
 
@@ -22,12 +23,18 @@ namespace steward::replica {
 struct StoredPage {
   std::shared_ptr<const Bytes> content;
   crypto::Digest digest;
+  records::Pin records = {};  // of a page in kRecordsGroup
 };
 using PageMap = std::map<PageKey, StoredPage>;
 
 using GroupKey = std::uint32_t;
 constexpr unsigned kGroupBits = 8;
 constexpr GroupKey group_of(PageKey key) { return key >> kGroupBits; }
+
+// The pages of this group are summaries of the service's records, and hold the snapshots that they
+// speak of: whoever keeps a copy of the pages has those, too.
+inline constexpr PageKey kRecordsPages = 0x7f000000;
+inline constexpr GroupKey kRecordsGroup = group_of(kRecordsPages);
 
 struct PageGroup {
   PageMap pages;  // at least one
@@ -37,7 +44,8 @@ using Pages = std::map<GroupKey, std::shared_ptr<const PageGroup>>;
 
 crypto::Digest page_digest(BytesView content);
 std::shared_ptr<const PageGroup> make_group(GroupKey group, PageMap pages);
-const StoredPage* find_page(const Pages& pages, PageKey key);  // nullptr: there is none
+const StoredPage* find_page(const Pages& pages, PageKey key);        // nullptr: there is none
+records::Pin find_records(const Pages& pages, std::uint8_t number);  // likewise
 
 // The Merkle root over (group, digest) of all pages from `first` on.
 crypto::Digest pages_root(const Pages& pages, PageKey first = 0);
@@ -62,6 +70,10 @@ bool visit_differences(const Pages& from, const Pages& to, PageKey first,
 
 class PageSet {
  public:
+  explicit PageSet(std::shared_ptr<records::Forest> forest = std::make_shared<records::Forest>())
+      : forest_(std::move(forest)) {}
+  const std::shared_ptr<records::Forest>& forest() const { return forest_; }
+
   // Page keys of `changes` are relative to `base`. Unchanged contents are noticed and left alone.
   void apply(const PageChanges& changes, PageKey base);
 
@@ -86,7 +98,9 @@ class PageSet {
  private:
   const StoredPage* find(PageKey key) const;
   PageMap& open(GroupKey group);
+  StoredPage make_page(PageKey key, Bytes content) const;
 
+  std::shared_ptr<records::Forest> forest_;
   Pages sealed_;                      // but for the groups in open_
   std::map<GroupKey, PageMap> open_;  // changed since pages() was called
   std::set<PageKey> unsaved_;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "crypto/key_directory.h"
+#include "records/forest.h"
 #include "replica/inbound.h"
 #include "site/jobs.h"
 #include "steward/cluster_config.h"
@@ -112,6 +113,8 @@ struct Output {
   std::vector<Executed> executed;
   std::vector<Ordered> ordered;
   std::vector<std::string> orders;  // of operators, as lines for the log (order_trace.h)
+  // Records could not be read. There is only `write` then, and the server is not called again.
+  std::optional<Error> failure;
 };
 
 class Server {
@@ -124,6 +127,7 @@ class Server {
     std::unique_ptr<StateMachine> state_machine;  // fresh
     // Drawn anew for each run, so that two runs on copies of one disk differ.
     std::uint64_t nonce = 0;
+    std::size_t cache_bytes = records::kDefaultCacheBytes;
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds

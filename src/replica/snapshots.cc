@@ -7,6 +7,7 @@ namespace steward::replica {
 namespace {
 
 constexpr Duration kMoveInterval = 100ms;
+constexpr std::uint64_t kDraftBytes = 256 << 10;  // of fetched records, that a restart may lose
 
 // The servers of this site, then those of so many others.
 Transfer::Options options_for(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
@@ -47,10 +48,12 @@ Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::
 
 }  // namespace
 
-Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce, Outbox& box)
+Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
+                     std::size_t cache_bytes, Outbox& box)
     : box_(box),
-      own_(own_options(config, self, nonce), box),
-      wide_(wide_options(config, self, nonce), box) {}
+      pages_(std::make_shared<records::Forest>(cache_bytes)),
+      own_(own_options(config, self, nonce), pages_.forest(), box),
+      wide_(wide_options(config, self, nonce), pages_.forest(), box) {}
 
 bool Snapshots::open(layout::Stored& stored) {
   PageMap fetched = staging_.open(stored);
@@ -58,7 +61,7 @@ bool Snapshots::open(layout::Stored& stored) {
   own_.resume(std::move(fetched));
   if (stored.snapshot == 0) return true;
   pages_.load(std::move(stored.pages));
-  if (auto state = stored_wide_.open(stored, pages_.pages())) {
+  if (auto state = stored_wide_.open(stored, pages_)) {
     wide_.keep(stored_wide_.sequence(), std::move(*state));
   }
   return pages_.root() == stored.snapshot_digest;
@@ -87,8 +90,13 @@ void Snapshots::keep(Sequence sequence, const crypto::Digest& digest, bool repla
   layout::put_marker(sequence, digest, staging_.overlay(), out.write);
   out.sync = true;
   own_.keep(sequence, pages_.pages());
+  if (forest().is_overfull()) {
+    own_.forget_old();
+    wide_.forget_old();
+  }
   // It has come so far by itself: nothing is to be fetched, now or after the restart before.
   if (!replaying && sequence >= own_.newest()) forget_fetched();
+  forest().save_checkpoint(out.write);
 }
 
 void Snapshots::store_wide(Sequence sequence) {
@@ -101,6 +109,7 @@ void Snapshots::forget_fetched() {
   own_.abandon();
   if (wants_wide_) return;
   wide_.abandon();
+  forest().drafts().clear();
   staging_.discard(box_.output().write);
 }
 
@@ -135,6 +144,8 @@ Snapshots::Outcome Snapshots::on_fetch_timer(bool wide) {
 
 Snapshots::Outcome Snapshots::follow(bool wide, Transfer::Outcome outcome) {
   staging_.stage(outcome.fetched, box_.output().write);
+  const bool much = transfer(wide).fetching() && forest().unsaved_bytes() >= kDraftBytes;
+  if (much || outcome.snapshot) forest().save(box_.output().write);
   return {wide, outcome.gone, std::move(outcome.snapshot)};
 }
 
@@ -158,12 +169,15 @@ Pages Snapshots::replace(Pages pages) {
 void Snapshots::installed(Sequence sequence, const crypto::Digest& digest) {
   store_installed(sequence, digest);
   own_.forget_all();
+  if (forest().is_overfull()) wide_.forget_all();  // it may not execute the next ones either
   own_.keep(sequence, pages_.pages());
 }
 
 void Snapshots::store_installed(Sequence sequence, const crypto::Digest& digest) {
   Output& out = box_.output();
   staging_.install(pages_, out.write);
+  forest().drafts().clear();
+  forest().save_checkpoint(out.write);
   layout::put_marker(sequence, digest, staging_.overlay(), out.write);
   out.sync = true;
   set_move_timer();

@@ -20,9 +20,11 @@ namespace steward::replica {
 class Snapshots {
  public:
   // `box` outlives it. `nonce`: drawn for this run.
-  Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce, Outbox& box);
+  Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
+            std::size_t cache_bytes, Outbox& box);
 
   PageSet& pages() { return pages_; }
+  records::Forest& forest() { return *pages_.forest(); }  // is opened first
 
   // Takes over what the store holds: the pages of a snapshot, and those of a fetch that a restart
   // cut short. False: they do not match their digest. `loaded` follows when the server has read

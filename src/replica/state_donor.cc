@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "records/ranges.h"
 #include "wire/limits.h"
 
 namespace steward::replica {
@@ -66,6 +67,9 @@ wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages&
     add_groups(request, snapshot, answer);
   } else if (request.pages_size() > 0) {
     add_pages(request, snapshot, max_bytes, answer);
+  } else if (!request.ranges().empty()) {
+    const auto tree = [&snapshot](std::uint8_t number) { return find_records(snapshot, number); };
+    answer.set_ranges(records::give_ranges(request.ranges(), tree, max_bytes));
   } else {
     answer.set_list(encode_groups(snapshot));
   }
@@ -82,6 +86,11 @@ StateDonor::StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std
 
 void StateDonor::keep(Sequence sequence, Pages pages) {
   snapshots_[sequence] = std::move(pages);
+  forget_old();
+}
+
+void StateDonor::unpin() {
+  pins_.clear();
   forget_old();
 }
 

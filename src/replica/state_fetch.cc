@@ -16,12 +16,18 @@ constexpr std::uint32_t kMaxPatience = 128;
 constexpr std::uint32_t kMaxTimesLate = 16;
 constexpr std::uint32_t kInVain = 16;  // ticks, at least, without any answer of use: nobody has it
 constexpr std::uint32_t kWishAgain = 8;
+constexpr std::uint64_t kShownAsPage = 1 << 10;
 
 }  // namespace
 
 StateFetch::StateFetch(ServerIndex self, std::uint32_t servers, std::uint32_t faults,
-                       std::uint64_t first_number, const std::vector<Quorums>& far)
-    : self_(self), near_(servers), sites_{{servers, faults}}, number_(first_number) {
+                       std::uint64_t first_number, const std::vector<Quorums>& far,
+                       std::shared_ptr<records::Forest> forest)
+    : forest_(std::move(forest)),
+      self_(self),
+      near_(servers),
+      sites_{{servers, faults}},
+      number_(first_number) {
   for (const Quorums& site : far) sites_.push_back({sites_.back().end + site.peers, site.faults});
   sources_.resize(sites_.back().end);
 }
@@ -60,6 +66,7 @@ void StateFetch::clear() {
   missing_.clear();
   free_groups_.clear();
   free_pages_.clear();
+  ranges_.reset();
   differing_ = 0;
   for (Source& source : sources_) {
     // Or each target would wait for a dead one anew, and be forgotten meanwhile.
@@ -192,6 +199,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
     ticks_in_vain_ = 0;
   }
   if (part.age < kLate) give_back(part);
+  want_records(own);
   move_on();
   schedule(actions);
 }
@@ -205,6 +213,8 @@ bool StateFetch::take(const Part& part, const wire::StateAnswer& answer, const P
       return take_groups(part, answer, own);
     case Step::kPages:
       return take_pages(part, answer, actions);
+    case Step::kRanges:
+      return take_ranges(part, answer);
   }
   return false;
 }
@@ -278,8 +288,25 @@ bool StateFetch::take_pages(const Part& part, const wire::StateAnswer& answer, A
   return !seen.empty();
 }
 
+void StateFetch::want_records(const Pages& own) {
+  if (ranges_ || !list_ || !unknown_.empty() || !missing_.empty()) return;
+  ranges_.emplace(forest_);
+  if (!building_.contains(kRecordsGroup)) return;
+  for (const auto& [key, page] : building_.at(kRecordsGroup)) {
+    const auto number = static_cast<std::uint8_t>(key);
+    ranges_->want(number, *page.content, find_records(own, number));
+  }
+}
+
+bool StateFetch::take_ranges(const Part& part, const wire::StateAnswer& answer) {
+  const auto bytes = ranges_->take(answer.ranges(), part.places);
+  bytes_ += bytes.value_or(0);
+  return bytes.has_value();
+}
+
 void StateFetch::give_back(const Part& part) {
   if (part.probe) return;
+  if (part.step == Step::kRanges) ranges_->give_back(part.places);
   for (const std::uint32_t key : part.keys) {
     if (part.step == Step::kGroups && unknown_.contains(key)) free_groups_.insert(key);
     if (part.step == Step::kPages && missing_.contains(key)) free_pages_.insert(key);
@@ -350,6 +377,7 @@ void StateFetch::schedule(Actions& actions) {
     for (const std::uint32_t key : part->keys) {
       part->step == Step::kGroups ? request.add_groups(key) : request.add_pages(key);
     }
+    if (part->step == Step::kRanges) request.set_ranges(ranges_->request(part->places));
     actions.requests.emplace_back(server, std::move(request));
     source.asked = std::move(part);
   }
@@ -365,6 +393,17 @@ std::optional<StateFetch::Part> StateFetch::next_part(ServerIndex server) {
     if (std::any_of(sources_.begin(), sources_.end(), asks)) return std::nullopt;
     return part;
   }
+  const auto share_of = [this](std::size_t free) {
+    return (free + usable_sources() - 1) / usable_sources();
+  };
+  if (ranges_) {
+    if (ranges_->free() == 0) return std::nullopt;
+    part.step = Step::kRanges;
+    part.places = ranges_->draw(
+        std::min(share_of(ranges_->free()), part.probe ? 1 : limits::kMaxRangesPerMessage));
+    if (part.probe) ranges_->give_back(part.places);
+    return part;
+  }
   part.step = free_groups_.empty() ? Step::kPages : Step::kGroups;
   const bool groups = part.step == Step::kGroups;
   std::set<std::uint32_t>& free = groups ? free_groups_ : free_pages_;
@@ -373,7 +412,7 @@ std::optional<StateFetch::Part> StateFetch::next_part(ServerIndex server) {
     part.keys.insert(*free.begin());
     return part;
   }
-  const std::size_t share = (free.size() + usable_sources() - 1) / usable_sources();
+  const std::size_t share = share_of(free.size());
   const std::size_t most =
       std::min(share, groups ? limits::kMaxGroupsPerMessage : limits::kMaxPagesPerMessage);
   while (part.keys.size() < most) part.keys.insert(free.extract(free.begin()));
@@ -381,9 +420,14 @@ std::optional<StateFetch::Part> StateFetch::next_part(ServerIndex server) {
 }
 
 std::optional<StateFetch::Snapshot> StateFetch::take_complete() {
-  if (!target_ || !list_ || !unknown_.empty() || !missing_.empty()) return std::nullopt;
+  if (!ranges_ || !ranges_->complete()) return std::nullopt;
   Snapshot snapshot{std::move(*target_), std::move(done_), std::move(next_)};
   for (auto& [group, pages] : building_) {
+    for (auto& [key, page] : pages) {
+      if (group != kRecordsGroup) break;
+      page.records = ranges_->pin(static_cast<std::uint8_t>(key));
+      STEWARD_CHECK(page.records->root.summary() == *page.content);
+    }
     const auto whole = make_group(group, std::move(pages));
     STEWARD_CHECK(whole->digest == list_->at(group));
     snapshot.pages[group] = whole;
@@ -411,7 +455,10 @@ StateFetch::Progress StateFetch::progress() const {
   progress.sequence = target_->sequence();
   progress.pages = differing_;
   progress.missing = missing_.size();
-  progress.all_known = list_.has_value() && unknown_.empty();
+  progress.all_known = list_ && unknown_.empty() && (ranges_ || !building_.contains(kRecordsGroup));
+  if (!ranges_) return progress;
+  progress.pages += (ranges_->bytes() + kShownAsPage - 1) / kShownAsPage;
+  progress.missing += (ranges_->missing_bytes() + kShownAsPage - 1) / kShownAsPage;
   return progress;
 }
 

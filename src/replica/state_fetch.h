@@ -1,7 +1,8 @@
-// Fetching a certified snapshot from the other servers of the site (SPEC 2.7), in three steps, each
+// Fetching a certified snapshot from the other servers of the site (SPEC 2.7), in four steps, each
 // checked against the one before, so that no source need be trusted: the list of groups against the
 // certificate's digest, the digests of the pages of a group against the list, contents against
-// those. Groups and pages that this server has already are not fetched.
+// those, ranges of records against the pages that sum them up. What this server has already is not
+// fetched.
 //
 // Sources. Each other server has one request outstanding, for a part of its own. One whose content
 // does not match a digest is not asked again during this fetch, unless all have been found so. One
@@ -32,6 +33,7 @@
 #include "common/ids.h"
 #include "common/quorum.h"
 #include "common/time.h"
+#include "records/range_fetch.h"
 #include "replica/page_set.h"
 #include "wire/agreement.pb.h"
 #include "wire/state.pb.h"
@@ -50,7 +52,8 @@ class StateFetch {
   // `faults`: how many of the near servers may fail. `first_number`: of the first request,
   // different in each run. `far`: other sites, whose servers are numbered after them.
   StateFetch(ServerIndex self, std::uint32_t servers, std::uint32_t faults,
-             std::uint64_t first_number, const std::vector<Quorums>& far = {});
+             std::uint64_t first_number, const std::vector<Quorums>& far = {},
+             std::shared_ptr<records::Forest> forest = std::make_shared<records::Forest>());
 
   bool active() const { return target_.has_value(); }
 
@@ -86,7 +89,7 @@ class StateFetch {
 
   struct Progress {
     Sequence sequence = 0;
-    std::size_t pages = 0;    // known to differ from what this server had
+    std::size_t pages = 0;    // known to differ from what this server had; a KiB of records is one
     std::size_t missing = 0;  // of them
     bool all_known = false;   // no more of them will turn up
     std::uint64_t bytes = 0;  // of contents fetched in this run, for all targets
@@ -94,13 +97,14 @@ class StateFetch {
   Progress progress() const;
 
  private:
-  enum class Step { kList, kGroups, kPages };
+  enum class Step { kList, kGroups, kPages, kRanges };
   struct Part {
     std::uint64_t number = 0;
     Step step = Step::kList;
     std::set<std::uint32_t> keys;  // of groups or pages
-    std::uint32_t age = 0;         // in ticks
-    bool probe = false;            // others may be asked for the same at once
+    std::set<records::Place> places;
+    std::uint32_t age = 0;  // in ticks
+    bool probe = false;     // others may be asked for the same at once
   };
   struct Source {
     bool lies = false;
@@ -132,7 +136,10 @@ class StateFetch {
   bool take_groups(const Part& part, const wire::StateAnswer& answer, const Pages& own);
   bool take_pages(const Part& part, const wire::StateAnswer& answer, Actions& actions);
   void take_group(GroupKey group, const PageDigests& digests, const Pages& own);
+  void want_records(const Pages& own);
+  bool take_ranges(const Part& part, const wire::StateAnswer& answer);
 
+  const std::shared_ptr<records::Forest> forest_;
   const ServerIndex self_;
   const std::uint32_t near_;
   struct Site {
@@ -158,8 +165,9 @@ class StateFetch {
   PageDigests missing_;                   // pages to come
   std::set<std::uint32_t> free_groups_;   // unknown, and not part of what is outstanding
   std::set<std::uint32_t> free_pages_;
-  std::size_t differing_ = 0;  // pages that were missing at first
-  PageMap fetched_;            // for this target and earlier ones
+  std::optional<records::RangeFetch> ranges_;  // once all pages are here
+  std::size_t differing_ = 0;                  // pages that were missing at first
+  PageMap fetched_;                            // for this target and earlier ones
 };
 
 }  // namespace steward::replica

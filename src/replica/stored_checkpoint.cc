@@ -6,11 +6,11 @@
 
 namespace steward::replica {
 
-std::optional<Pages> StoredCheckpoint::open(const layout::Stored& stored, const Pages& snapshot) {
+std::optional<Pages> StoredCheckpoint::open(const layout::Stored& stored, PageSet& snapshot) {
   sequence_ = stored.wide.sequence();
   if (sequence_ == 0) return std::nullopt;
-  PageSet state;
-  state.replace({snapshot.lower_bound(group_of(kExecutionPage)), snapshot.end()});
+  PageSet state(snapshot.forest());
+  state.replace({snapshot.pages().lower_bound(group_of(kExecutionPage)), snapshot.pages().end()});
   state.apply(stored.wide_pages, 0);
   if (state.root().view() != stored.wide.digest()) return std::nullopt;
   for (const auto& [key, content] : stored.wide_pages) saved_.insert(key);

@@ -14,7 +14,7 @@ namespace steward::replica {
 class StoredCheckpoint {
  public:
   // The state at sequence(); nullopt where the store holds none that goes with this snapshot.
-  std::optional<Pages> open(const layout::Stored& stored, const Pages& snapshot);
+  std::optional<Pages> open(const layout::Stored& stored, PageSet& snapshot);
   Sequence sequence() const { return sequence_; }
 
   // `snapshot` goes to the store in the same batch.

@@ -6,11 +6,12 @@
 
 namespace steward::replica {
 
-Transfer::Transfer(Options options, Outbox& box)
+Transfer::Transfer(Options options, std::shared_ptr<records::Forest> forest, Outbox& box)
     : wide_(options.wide),
       peers_(std::move(options.peers)),
       box_(box),
-      fetch_(index_of(box.self()), options.near, options.faults, options.first_number, options.far),
+      fetch_(index_of(box.self()), options.near, options.faults, options.first_number, options.far,
+             std::move(forest)),
       donor_(options.liars, options.rate_bytes_per_s, options.near, options.far) {}
 
 ServerIndex Transfer::index_of(ServerId server) const {

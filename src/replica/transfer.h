@@ -23,13 +23,14 @@ class Transfer {
     std::uint64_t first_number = 0;  // of the first request
   };
   // `box` outlives it.
-  Transfer(Options options, Outbox& box);
+  Transfer(Options options, std::shared_ptr<records::Forest> forest, Outbox& box);
 
   // Is this one of the servers that give each other these snapshots?
   bool knows(ServerId server) const;
 
   // --- given
   void keep(Sequence sequence, Pages pages) { donor_.keep(sequence, std::move(pages)); }
+  void forget_old() { donor_.unpin(); }
   void forget_all() { donor_.forget_all(); }
   const std::map<Sequence, Pages>& kept() const { return donor_.snapshots(); }
   void on(ServerId from, const wire::StateRequest& in);

@@ -108,7 +108,8 @@ Status ServerHost::open() {
                                           options_.directory,
                                           options_.site_key_share,
                                           metered(std::move(options_.state_machine)),
-                                          draw_nonce()};
+                                          draw_nonce(),
+                                          options_.cache_bytes};
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
   auto server = replica::Server::open(std::move(server_options), *options_.store);
   if (!server) return server.error();
@@ -256,6 +257,7 @@ void ServerHost::step(replica::Input input) {
   replica::Output output = server_->step(std::move(input));
   time_answers(output);
   perform(std::move(output));
+  if (failed_) return;
   follow_shares();
   tell_changes();
 }
@@ -395,6 +397,7 @@ void ServerHost::perform(replica::Output output) {
                     });
   }
   for (replica::ToClient& one : output.to_clients) answer(std::move(one));
+  if (output.failure) fail(*output.failure);
 }
 
 void ServerHost::run_job(site::SigningJob job) {

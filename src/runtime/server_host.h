@@ -47,6 +47,7 @@ struct ServerHostOptions {
   std::function<Status(const crypto::SecretBytes&)> replace_share;
   std::unique_ptr<StateMachine> state_machine;
   std::unique_ptr<storage::Store> store;
+  std::size_t cache_bytes = records::kDefaultCacheBytes;
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
   // Called once, from any thread, when the server cannot go on (its disk failed).

@@ -72,8 +72,10 @@ class LieInTransfer final : public Strategy {
     if (choice == 6) answer.set_lacking(true);
     if (choice == 0) answer.set_sequence(answer.sequence() + 1);
     if (choice == 1) answer.set_number(answer.number() - 1);
+    if (choice == 2) answer.clear_ranges();
     if (choice == 2) return answer.clear_pages(), answer.clear_groups(), answer.clear_list();
     if (choice < 2) return;
+    if (!answer.ranges().empty()) flip(*answer.mutable_ranges(), scene.random);
     if (!answer.list().empty()) flip(*answer.mutable_list(), scene.random);
     alter_piece(scene, choice, *answer.mutable_groups(),
                 [](wire::PageGroup& group) { return group.mutable_pages(); });

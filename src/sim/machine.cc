@@ -46,6 +46,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.share = env_.keys.load_share(self_, share_);
   options.state_machine = env_.new_state_machine();
   options.nonce = ++runs_;
+  if (self_.server % 2 == 1) options.cache_bytes = 0;  // so that records are read from the disk
   return replica::Server::open(std::move(options), disk_);
 }
 
@@ -69,6 +70,7 @@ void Machine::start() {
   }
   server_ = std::move(*opened);
   replica::Output output = server_->start();
+  STEWARD_CHECK(!output.failure);
   observe(output);
   perform(std::move(output));
 }
@@ -132,6 +134,7 @@ void Machine::step(Slot input) {
   const auto output = std::make_shared<replica::Output>();
   const auto work = [this, input, output] {
     *output = server_->step(std::move(**input));
+    STEWARD_CHECK(!output->failure);  // disks are damaged between runs only
     if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
     observe(*output);
     return cost_of(*output);

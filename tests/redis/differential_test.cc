@@ -66,7 +66,11 @@ class Pair {
 
  private:
   RawClient redis_;
-  kv::KvStore store_{kv::HashKey{}};
+  kv::KvStore store_ = [] {
+    kv::KvStore store{kv::HashKey{}};
+    store.use_records(Records::in_memory());
+    return store;
+  }();
   LocalConnection local_{store_};
 };
 

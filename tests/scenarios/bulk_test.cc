@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "client/client.h"
 #include "service/kv/kv.pb.h"
 #include "sim/testing/world_case.h"
 
@@ -116,22 +115,14 @@ TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeader) {
   config_.topology.wide.rate_bits_per_s = 30'000'000;
   make(config_, 1, 100ms);
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];
-  const auto give = [&](ServerIndex to, std::uint64_t session, std::size_t bytes) {
-    wire::Update update;
-    update.set_client(key->public_key());
-    update.set_session((1ULL << 50) + session);
-    update.set_timestamp(1);
-    update.set_payload(Bytes(bytes, 'x'));
-    wire::ClientMessage message;
-    *message.mutable_update() =
-        client::sign_update(world_->seal_of(0).domain, *key, update.SerializeAsString());
-    world_->machine({0, to}).receive_from_client(
-        999, key->public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
-  };
+  wire::Update filler;
+  filler.set_payload(Bytes(60'000, 'x'));
+  wire::Update large;
+  large.set_payload(Bytes(1'000'000, 'x'));
   for (std::uint64_t session = 2; world_->now() < 12s; ++session) {
-    give(0, session, 60'000);
+    give({0, 0}, *key, session, filler);
     for (ServerIndex to = 1; session == 300 && to < config_.sites[0].servers.size(); ++to) {
-      give(to, 1, 1'000'000);
+      give({0, to}, *key, 1, large);
     }
     world_->run_for(10ms);
   }
@@ -183,7 +174,10 @@ TEST_F(BulkAlone, TheLogIsBoundedInBytes) {
   begin(config);
   for (std::size_t updates = 5; updates <= 40; updates += 5) {
     write({0, updates, 4, 1});
-    ASSERT_LE(world_->machine({0, 0}).disk_bytes(), 56U << 20) << "after " << updates;
+    std::size_t bytes = world_->machine({0, 0}).disk_bytes();
+    const auto tape = world_->machine({0, 0}).disk().scan("T");
+    for (const auto& [key, piece] : *tape) bytes -= piece.size();
+    ASSERT_LE(bytes, 56U << 20) << "after " << updates;
   }
 }
 

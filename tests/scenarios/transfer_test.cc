@@ -89,10 +89,12 @@ TEST_F(Transfer, GoesOnAfterACrashInSpiteOfALiarAndASilentServer) {
   world_->run_for(200ms);
   world_->inject(Restart{kAway});
 
-  ASSERT_TRUE(wait(20s, [this] { return transfer().all_known(); }));
+  // Which ranges it has shows when the first of them are compared.
+  ASSERT_TRUE(wait(20s, [this] {
+    return transfer().all_known() && transfer().missing() < transfer().pages() / 2;
+  }));
   const wire::TransferStatus after = transfer();
   EXPECT_GT(after.pages(), 2000U);
-  EXPECT_LT(after.missing(), after.pages() / 2);
   EXPECT_LT(after.fetched_bytes(), before.fetched_bytes() / 2);
   EXPECT_TRUE(wait(30s, [this] { return level(); }));
   EXPECT_LT(transfer().fetched_bytes(), before.fetched_bytes());

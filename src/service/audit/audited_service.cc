@@ -197,6 +197,10 @@ Status AuditedService::follow(const Order& order) {
       history_->forgive();
       return {};
     case Order::kRegenerate:
+      if (live_.writers.uses_records() && unmoved_bytes() > 0) {
+        return bad_input(
+            "the state is still moving to disk: finish that with `steward rules --raise`");
+      }
       return history_->regenerate(order.regenerate(), *account_);
     case Order::kAdopt:
       return adopt(order.adopt());
@@ -284,6 +288,43 @@ void AuditedService::read_regenerated(const Request& request, Response& response
     return set_error(response, "TRYAGAIN", "the state is being regenerated");
   }
   read(request, made->state(), response);
+}
+
+// --- as records
+
+std::array<State*, 4> AuditedService::states() {
+  auto& [of_key, of_user] = history_->reserves();
+  return {&of_key.state(), &of_user.state(), &history_->base_state(), &live_};
+}
+
+// No view stands until all has moved: its digest would depend on when a server began to make it.
+void AuditedService::use_records(const Records& empty) {
+  history_->give_up_views();
+  for (State* state : states()) state->use_records(empty);
+  for (Reserve& reserve : history_->reserves()) reserve.fresh_state().use_records(empty);
+}
+
+std::vector<Records*> AuditedService::records_of_state() {
+  std::vector<Records*> all;
+  for (State* state : states()) {
+    std::ranges::copy(state->service->records_of_state(), std::back_inserter(all));
+    std::ranges::copy(state->writers.records_of_state(), std::back_inserter(all));
+  }
+  return all;
+}
+
+std::uint64_t AuditedService::unmoved_bytes() const {
+  std::uint64_t bytes = live_.unmoved_bytes() + history_->base_state().unmoved_bytes();
+  for (Reserve& reserve : history_->reserves()) bytes += reserve.state().unmoved_bytes();
+  return bytes;
+}
+
+// The live state last: the others must not refuse, for a full bucket, what it has taken.
+void AuditedService::move_to_records(std::uint64_t bytes) {
+  for (State* state : states()) {
+    if (state->service->unmoved_bytes() > 0) return state->service->move_to_records(bytes);
+    if (state->writers.unmoved_bytes() > 0) return state->writers.move_to_records(bytes);
+  }
 }
 
 // --- as pages

@@ -41,6 +41,10 @@ class AuditedService final : public StateMachine {
   std::uint64_t size() const override { return live_.service->size(); }
   std::optional<AccountFigures> account() const override;
   std::optional<Bytes> take_order() override;
+  void use_records(const Records& empty) override;
+  std::vector<Records*> records_of_state() override;
+  std::uint64_t unmoved_bytes() const override;
+  void move_to_records(std::uint64_t bytes) override;
 
   const Account& graph() const { return *account_; }
   Node base() const { return history_->base(); }
@@ -57,6 +61,7 @@ class AuditedService final : public StateMachine {
   void read(const Request& request, const State& state, Response& response) const;
   void name_writers(const Footprint& touched, const State& state, Response& response) const;
   void read_regenerated(const Request& request, Response& response) const;
+  std::array<State*, 4> states();  // the live one last
   bool load_head(const Bytes& encoded);
 
   const AuditOptions options_;

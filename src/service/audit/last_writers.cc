@@ -1,43 +1,63 @@
 #include "service/audit/last_writers.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "common/split_mix.h"
 
 namespace steward::audit {
 namespace {
 
 constexpr std::size_t kEntryBytes = 16;
 constexpr PageKey kOfAllPage = LastWriters::kBuckets;
+constexpr std::uint64_t kSettledForEach = 4;  // deletion
+
+// Mixing is one to one, so it needs no name.
+RecordKey key_of_record(std::uint64_t record) { return {mix(record), {}}; }
 
 }  // namespace
 
+LastWriters::Bucket LastWriters::take_bucket(PageKey page) {
+  in_buckets_ -= buckets_[page].size();
+  if (!buckets_[page].empty()) dirty_.insert(page);
+  return std::exchange(buckets_[page], {});
+}
+
 void LastWriters::note(const Footprint& touched, Node update, const Account& account) {
   if (touched.writes_all) {
-    for (PageKey bucket = 0; bucket < kBuckets; ++bucket) {
-      if (buckets_[bucket].empty()) continue;
-      buckets_[bucket] = {};
-      dirty_.insert(bucket);
-    }
+    for (PageKey page = 0; in_buckets_ > 0; ++page) take_bucket(page);
+    if (uses_records()) std::ranges::for_each(records_of_state(), &Records::clear);
     of_all_ = update;
     dirty_.insert(kOfAllPage);
   }
-  for (const std::uint64_t record : touched.writes) note_one(record, update, account);
+  // A record costs too much to be written twice.
+  std::set<std::uint64_t> done;
+  if (uses_records()) done.insert(touched.deletes.begin(), touched.deletes.end());
+  for (const std::uint64_t record : touched.writes) {
+    if (!uses_records() || done.insert(record).second) note_one(record, update, account);
+  }
+  if (uses_records() && !touched.deletes.empty()) {
+    settle_records(mix(update), kSettledForEach * touched.deletes.size(), account);
+  }
   for (const std::uint64_t record : touched.deletes) note_one(record, update | kDeleted, account);
 }
 
 void LastWriters::note_one(std::uint64_t record, std::uint64_t by, const Account& account) {
+  if (in_records(record)) return put_record({record, by});
   Bucket& bucket = buckets_[bucket_of(record)];
-  const auto find = [&bucket, record] {
+  const auto place = [&bucket, record] {
     return std::lower_bound(
         bucket.begin(), bucket.end(), record,
         [](const Written& one, std::uint64_t sought) { return one.record < sought; });
   };
-  auto at = find();
+  auto at = place();
   if (at != bucket.end() && at->record == record) {
     at->by = by;
   } else {
     const auto over = [&account](const Written& one) { return is_over(one, account); };
-    if (std::erase_if(bucket, over) > 0) at = find();
-    bucket.insert(at, {record, by});
+    in_buckets_ -= std::erase_if(bucket, over);
+    bucket.insert(place(), {record, by});
+    ++in_buckets_;
   }
   dirty_.insert(bucket_of(record));
 }
@@ -49,18 +69,59 @@ bool LastWriters::is_over(const Written& one, const Account& account) {
 void LastWriters::settle(const Account& account) {
   for (PageKey page = 0; page < kBuckets; ++page) {
     const auto over = [&account](const Written& one) { return is_over(one, account); };
-    if (std::erase_if(buckets_[page], over) > 0) dirty_.insert(page);
+    const std::size_t gone = std::erase_if(buckets_[page], over);
+    in_buckets_ -= gone;
+    if (gone > 0) dirty_.insert(page);
+  }
+  if (uses_records()) settle_records(0, deleted_->size(), account);
+}
+
+void LastWriters::put_record(const Written& one) {
+  const bool deletes = (one.by & kDeleted) != 0;
+  Bytes value;
+  append_u64(value, one.by);
+  (deletes ? present_ : deleted_)->erase(key_of_record(one.record));
+  (deletes ? deleted_ : present_)->put(key_of_record(one.record), value);
+}
+
+void LastWriters::settle_records(std::uint64_t from, std::uint64_t most, const Account& account) {
+  std::vector<std::uint64_t> over;
+  deleted_->scan(from, [&](RecordKey key) {
+    if (is_over({0, read_u64(*deleted_->get(key), 0)}, account)) over.push_back(key.position);
+    return --most > 0;
+  });
+  for (const std::uint64_t position : over) deleted_->erase({position, {}});
+}
+
+std::uint64_t LastWriters::unmoved_bytes() const { return in_buckets_ * kEntryBytes; }
+
+// A bucket is spread over all positions, so each entry costs a leaf.
+void LastWriters::move_to_records(std::uint64_t bytes) {
+  constexpr std::uint64_t kCostOfEntry = 128;
+  std::uint64_t cost = 0;
+  for (PageKey page = 0; in_buckets_ > 0 && cost < bytes; ++page) {
+    cost += buckets_[page].size() * kCostOfEntry;
+    for (const Written& one : take_bucket(page)) put_record(one);
   }
 }
 
-std::optional<Node> LastWriters::writer(std::uint64_t record, const Account& account) const {
+std::optional<LastWriters::Written> LastWriters::find(std::uint64_t record) const {
+  if (in_records(record)) {
+    auto value = present_->get(key_of_record(record));
+    if (!value) value = deleted_->get(key_of_record(record));
+    return value ? std::optional(Written{record, read_u64(*value, 0)}) : std::nullopt;
+  }
   const Bucket& bucket = buckets_[bucket_of(record)];
   const auto at = std::lower_bound(
       bucket.begin(), bucket.end(), record,
       [](const Written& one, std::uint64_t sought) { return one.record < sought; });
-  // One that is over may have gone already.
-  if (at != bucket.end() && at->record == record && !is_over(*at, account)) return at->update();
-  return of_all_;
+  return at != bucket.end() && at->record == record ? std::optional(*at) : std::nullopt;
+}
+
+// One that is over may have gone already.
+std::optional<Node> LastWriters::writer(std::uint64_t record, const Account& account) const {
+  const std::optional<Written> one = find(record);
+  return one && !is_over(*one, account) ? one->update() : of_all_;
 }
 
 std::vector<Node> LastWriters::writers(const std::vector<std::uint64_t>& records,
@@ -108,7 +169,9 @@ void LastWriters::mark_all_changed() {
 }
 
 bool LastWriters::load(const std::map<PageKey, Bytes>& pages) {
-  *this = LastWriters();
+  for (PageKey page = 0; in_buckets_ > 0; ++page) take_bucket(page);
+  of_all_.reset();
+  dirty_.clear();
   return std::all_of(pages.begin(), pages.end(),
                      [this](const auto& page) { return load_page(page.first, page.second); });
 }
@@ -119,7 +182,7 @@ bool LastWriters::load_changes(const PageChanges& pages) {
     if (page == kOfAllPage) {
       of_all_.reset();
     } else {
-      buckets_[page] = {};
+      take_bucket(page);
     }
     dirty_.erase(page);
     if (encoded && !load_page(page, *encoded)) return false;
@@ -141,6 +204,7 @@ bool LastWriters::load_page(PageKey page, BytesView encoded) {
     if (bucket_of(one.record) != page) return false;
     if (!bucket.empty() && one.record <= bucket.back().record) return false;
     bucket.push_back(one);
+    ++in_buckets_;
   }
   return true;
 }

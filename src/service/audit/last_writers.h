@@ -1,6 +1,7 @@
-// Which update wrote each record last, deleted ones included: 16 bytes for each. A deleted one
-// goes, when another comes into its bucket, once its deletion is settled (account.h). Records are
-// 64-bit names (steward::Footprint). As pages, since it is replicated state. Not thread-safe.
+// Which update wrote each record last, deleted ones included. A deleted one goes, as others come,
+// once its deletion is settled (account.h). Records are 64-bit names (steward::Footprint).
+// Replicated state: buckets that are pages, and from rules 4 on Records, to which the buckets move
+// as those of kv::Keyspace do. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class LastWriters {
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.
   void settle(const Account& account);
 
-  // Whether no update from `end` on is among them.
+  // Whether no update from `end` on is among those in buckets.
   bool all_before(Node end) const;
 
   // As in steward::StateMachine.
@@ -38,6 +39,11 @@ class LastWriters {
   bool load(const std::map<PageKey, Bytes>& pages);
   bool load_changes(const PageChanges& pages);
   void mark_all_changed();
+  void use_records(const Records& empty) { present_ = deleted_ = empty; }
+  bool uses_records() const { return present_.has_value(); }
+  std::vector<Records*> records_of_state() { return {&*present_, &*deleted_}; }
+  std::uint64_t unmoved_bytes() const;
+  void move_to_records(std::uint64_t bytes);
 
  private:
   struct Written {
@@ -54,8 +60,21 @@ class LastWriters {
   static PageKey bucket_of(std::uint64_t record) { return record % kBuckets; }
   void note_one(std::uint64_t record, std::uint64_t by, const Account& account);
   bool load_page(PageKey page, BytesView encoded);
+  Bucket take_bucket(PageKey page);
+
+  bool in_records(std::uint64_t record) const {
+    return present_ && buckets_[bucket_of(record)].empty();
+  }
+  std::optional<Written> find(std::uint64_t record) const;
+  void put_record(const Written& one);
+  // Looks at so many deletions from this position on.
+  void settle_records(std::uint64_t from, std::uint64_t most, const Account& account);
 
   std::vector<Bucket> buckets_;
+  std::uint64_t in_buckets_ = 0;
+  // Apart, so that settling does not read them all.
+  std::optional<Records> present_;
+  std::optional<Records> deleted_;
   std::optional<Node> of_all_;  // of each record that no bucket has
   std::set<PageKey> dirty_;
 };

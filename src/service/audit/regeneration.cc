@@ -67,6 +67,9 @@ void Regeneration::seal() {
     append_u32(pages, key);
     pages.append(crypto::sha256(*content).view());
   }
+  if (state_.writers.uses_records()) {
+    for (const Records* records : state_.service->records_of_state()) pages += records->digest();
+  }
   digest_ = crypto::sha256_parts({"steward/regenerated", pages});
 }
 

@@ -22,6 +22,11 @@ struct State {
     service->mark_all_changed();
     writers.mark_all_changed();
   }
+  void use_records(const Records& empty) {
+    service->use_records(empty);
+    writers.use_records(empty);
+  }
+  std::uint64_t unmoved_bytes() const { return service->unmoved_bytes() + writers.unmoved_bytes(); }
 };
 
 // What is kept of an update for executing it again: a record of the log of payloads.

@@ -56,6 +56,7 @@ class Reserve {
   // --- as pages
 
   State& state() { return state_; }
+  State& fresh_state() { return fresh_; }
   PagedLog& payloads() { return payloads_; }
   void save(Head& head) const;
   bool load(const Head& head, const Account& account);  // after these two, and the account
@@ -66,7 +67,7 @@ class Reserve {
 
   const Of of_;
   const std::uint64_t share_;
-  const State fresh_;
+  State fresh_;
   ReserveHead head_;
   State state_;
   PagedLog payloads_{kMaxPages};

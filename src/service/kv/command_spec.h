@@ -12,7 +12,7 @@
 
 namespace steward::kv {
 
-class PagedMap;
+class Keyspace;
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without
 // bound stops soon after the budget is passed, or says kReplyTooLarge before it copies anything.
@@ -21,8 +21,8 @@ struct Call {
   std::size_t reply_budget;
   std::uint64_t& work;  // of the request so far; commands that search add theirs
 };
-using ReadHandler = void (*)(const PagedMap&, const Call&, Value& reply);
-using WriteHandler = void (*)(PagedMap&, const Call&, Value& reply);
+using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
+using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
 
 struct CommandSpec {
   std::string_view name = {};        // lower case; "client|id" for a subcommand

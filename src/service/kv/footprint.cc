@@ -46,11 +46,11 @@ Footprint KvStore::footprint(BytesView payload) const {
       touched.makes_or_deletes |= writes;
     }
     for_each_key(spec, command, [&](const Bytes& key) {
-      const std::uint64_t record = map_.hash(key);
+      const std::uint64_t record = map_.buckets().hash(key);
       if (reads) touched.reads.push_back(record);
       if (!writes) return;
       touched.writes.push_back(record);
-      touched.makes_or_deletes |= (map_.find(key) != nullptr) == deletes(spec);
+      touched.makes_or_deletes |= map_.length(key).has_value() == deletes(spec);
       if (deletes(spec)) {
         deleted.insert(record);
       } else if (!deleted.empty()) {

@@ -10,7 +10,8 @@
 
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
-#include "service/kv/paged_map.h"
+#include "service/kv/keyspace.h"
+#include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
 #include "wire/limits.h"
 
@@ -27,14 +28,14 @@ constexpr std::size_t kScanBytes = 256 << 10;
 const std::string& key_of(const Call& call) { return call.command.args(1); }
 
 // On failure the reply says why.
-bool store(PagedMap& map, std::span<const PagedMap::Pair> pairs, Value& reply) {
+bool store(Keyspace& map, std::span<const Keyspace::Pair> pairs, Value& reply) {
   if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;
   if (!map.put(pairs)) return set_error(reply, kPageFull), false;
   return true;
 }
 
-bool store(PagedMap& map, BytesView key, BytesView value, Value& reply) {
-  const PagedMap::Pair pair{key, value};
+bool store(Keyspace& map, BytesView key, BytesView value, Value& reply) {
+  const Keyspace::Pair pair{key, value};
   return store(map, {&pair, 1}, reply);
 }
 
@@ -42,21 +43,27 @@ bool store(PagedMap& map, BytesView key, BytesView value, Value& reply) {
 // these prices, so they follow from sizes alone, whatever the matcher makes of them.
 class Search {
  public:
-  Search(BytesView pattern, std::uint64_t& work)
-      : glob_(pattern), per_byte_(2 + pattern.size() / 64), work_(work) {
+  Search(const Keyspace& map, BytesView pattern, std::uint64_t& work)
+      : glob_(pattern),
+        per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
+        per_byte_(2 + pattern.size() / 64),
+        work_(work) {
     work_ += kPerPatternByte * pattern.size();
   }
 
   bool finds(BytesView key) {
-    work_ += kPerKey + per_byte_ * key.size();
+    work_ += per_key_ + per_byte_ * key.size();
     return glob_.matches(key);
   }
 
  private:
   static constexpr std::uint64_t kPerPatternByte = 256;
   static constexpr std::uint64_t kPerKey = 64;
+  static constexpr std::uint64_t kPerKeyOnDisk = 1024;
+  static constexpr std::uint64_t kLikelyCached = 1 << 16;  // keys
 
   Glob glob_;
+  std::uint64_t per_key_;
   std::uint64_t per_byte_;
   std::uint64_t& work_;
 };
@@ -65,16 +72,19 @@ class Search {
 std::size_t field_bytes(std::size_t content) {
   return 1 + google::protobuf::io::CodedOutputStream::VarintSize64(content) + content;
 }
-std::size_t encoded_bytes(const Bytes* value) {
-  return field_bytes(value == nullptr ? 0 : value->size());
+std::size_t encoded_bytes(const Keyspace& map, BytesView key) {
+  return field_bytes(map.length(key).value_or(0));
 }
 
-void add_bulk(Values& values, const std::string& text) { values.add_values()->set_bulk(text); }
+void set_value(Value& reply, std::optional<Bytes> value) {
+  value ? reply.set_bulk(std::move(*value)) : set_null(reply);
+}
 
 // INCR and its family: adds `change` to the integer at the key.
-void change_integer(PagedMap& map, const Call& call, std::int64_t change, Value& reply) {
-  const Bytes* old_text = map.find(key_of(call));
-  const auto old_value = old_text == nullptr ? 0 : parse_integer(*old_text);
+void change_integer(Keyspace& map, const Call& call, std::int64_t change, Value& reply) {
+  constexpr std::size_t kLongestInteger = 20;
+  if (map.length(key_of(call)) > kLongestInteger) return set_error(reply, kNotAnInteger);
+  const auto old_value = parse_integer(map.get(key_of(call)).value_or("0"));
   if (!old_value) return set_error(reply, kNotAnInteger);
   std::int64_t value = 0;
   if (__builtin_add_overflow(*old_value, change, &value)) {
@@ -149,50 +159,62 @@ std::optional<std::uint64_t> parse_cursor(const std::string& text) {
   return cursor;
 }
 
-}  // namespace
+// A cursor is the number of a bucket; or, counted from behind these, the upper part of a position:
+// few enough bits for clients that hold it in a double.
+constexpr unsigned kCursorShift = 16;
 
-void run_get(const PagedMap& map, const Call& call, Value& reply) {
-  const Bytes* value = map.find(key_of(call));
-  if (encoded_bytes(value) > call.reply_budget) return set_error(reply, kReplyTooLarge);
-  set_bulk_or_null(reply, value);
+std::uint64_t cursor_at(std::uint64_t position) {
+  return PagedMap::kPages + (position >> kCursorShift);
 }
 
-void run_exists(const PagedMap& map, const Call& call, Value& reply) {
+std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t cursor) {
+  if (cursor < PagedMap::kPages) return cursor << Keyspace::kBucketShift;
+  if (!map.uses_records() || cursor > cursor_at(~0ULL)) return std::nullopt;
+  return (cursor - PagedMap::kPages) << kCursorShift;
+}
+
+}  // namespace
+
+void run_get(const Keyspace& map, const Call& call, Value& reply) {
+  if (encoded_bytes(map, key_of(call)) > call.reply_budget) return set_error(reply, kReplyTooLarge);
+  set_value(reply, map.get(key_of(call)));
+}
+
+void run_exists(const Keyspace& map, const Call& call, Value& reply) {
   std::int64_t found = 0;
   for (int i = 1; i < call.command.args_size(); ++i) {
-    if (map.find(call.command.args(i)) != nullptr) ++found;
+    if (map.length(call.command.args(i))) ++found;
   }
   set_integer(reply, found);
 }
 
-void run_mget(const PagedMap& map, const Call& call, Value& reply) {
-  std::vector<const Bytes*> found;
+void run_mget(const Keyspace& map, const Call& call, Value& reply) {
   std::size_t bytes = 0;
   for (int i = 1; i < call.command.args_size(); ++i) {
-    found.push_back(map.find(call.command.args(i)));
-    bytes += field_bytes(encoded_bytes(found.back()));
+    bytes += field_bytes(encoded_bytes(map, call.command.args(i)));
   }
   if (field_bytes(bytes) > call.reply_budget) return set_error(reply, kReplyTooLarge);
   Values& values = *reply.mutable_array();
-  for (const Bytes* value : found) set_bulk_or_null(*values.add_values(), value);
+  for (int i = 1; i < call.command.args_size(); ++i) {
+    set_value(*values.add_values(), map.get(call.command.args(i)));
+  }
 }
 
-void run_strlen(const PagedMap& map, const Call& call, Value& reply) {
-  const Bytes* value = map.find(key_of(call));
-  set_integer(reply, value == nullptr ? 0 : static_cast<std::int64_t>(value->size()));
+void run_strlen(const Keyspace& map, const Call& call, Value& reply) {
+  set_integer(reply, static_cast<std::int64_t>(map.length(key_of(call)).value_or(0)));
 }
 
-void run_type(const PagedMap& map, const Call& call, Value& reply) {
-  reply.set_simple(map.find(key_of(call)) == nullptr ? "none" : "string");
+void run_type(const Keyspace& map, const Call& call, Value& reply) {
+  reply.set_simple(map.length(key_of(call)) ? "string" : "none");
 }
 
-void run_dbsize(const PagedMap& map, const Call& /*call*/, Value& reply) {
+void run_dbsize(const Keyspace& map, const Call& /*call*/, Value& reply) {
   set_integer(reply, static_cast<std::int64_t>(map.size()));
 }
 
-// The cursor is the number of the next bucket. Buckets are returned whole and keys never move
-// between them, so a full iteration sees every key that stays.
-void run_scan(const PagedMap& map, const Call& call, Value& reply) {
+// Keys never change their position, and those of one cursor are returned together, so a full
+// iteration sees every key that stays.
+void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   const auto cursor = parse_cursor(call.command.args(1));
   if (!cursor) return set_error(reply, "ERR invalid cursor");
   ScanOptions options;
@@ -200,53 +222,63 @@ void run_scan(const PagedMap& map, const Call& call, Value& reply) {
   Values& parts = *reply.mutable_array();
   Value& next = *parts.add_values();
   Values& keys = *parts.add_values()->mutable_array();
-  std::uint64_t page = *cursor;
   std::int64_t seen = 0;
   std::size_t bytes = 0;
-  Search search(options.pattern, call.work);
-  for (; page < PagedMap::kPages && seen < options.count && bytes < kScanBytes; ++page) {
-    const auto occupied = map.occupied().lower_bound(static_cast<PageKey>(page));
-    if (occupied == map.occupied().end()) return next.set_bulk("0");
-    page = *occupied;
-    for (const auto& [key, value] : map.page(*occupied)) {
-      ++seen;
-      if (!search.finds(key) || options.type != "string") continue;
-      add_bulk(keys, key);
-      bytes += key.size();
+  const auto enough = [&] {
+    const bool tired = map.uses_records() && seen > 0 && call.work >= kMaxRequestWork;
+    return tired || seen >= options.count || bytes >= kScanBytes;
+  };
+  std::uint64_t last = 0;
+  std::uint64_t goes_on_at = 0;
+  Search search(map, options.pattern, call.work);
+  const auto visit = [&](RecordKey key) {
+    if (enough() && cursor_at(key.position) != cursor_at(last)) {
+      goes_on_at = cursor_at(key.position);
+      return false;
     }
-  }
-  next.set_bulk(page < PagedMap::kPages ? std::to_string(page) : "0");
+    last = key.position;
+    ++seen;
+    if (!search.finds(key.name) || options.type != "string") return true;
+    keys.add_values()->set_bulk(Bytes(key.name));
+    bytes += key.name.size();
+    return true;
+  };
+  if (const auto from = position_of(map, *cursor)) map.scan(*from, visit);
+  if (!map.uses_records() && enough())
+    goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % PagedMap::kPages;
+  next.set_bulk(std::to_string(goes_on_at));
 }
 
-void run_keys(const PagedMap& map, const Call& call, Value& reply) {
+void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   if (call.command.args(1).size() > limits::kMaxKeyBytes) {
     return set_error(reply, kPatternTooLarge);
   }
   Values& keys = *reply.mutable_array();
   std::size_t bytes = 0;
-  Search search(call.command.args(1), call.work);
-  for (const PageKey page : map.occupied()) {
-    if (bytes > call.reply_budget) return;
-    for (const auto& [key, value] : map.page(page)) {
-      if (!search.finds(key)) continue;
-      add_bulk(keys, key);
-      bytes += key.size();
-    }
-  }
+  Search search(map, call.command.args(1), call.work);
+  std::uint64_t last = 0;
+  map.scan(0, [&](RecordKey key) {
+    if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
+      return false;
+    if (!search.finds(key.name)) return true;
+    keys.add_values()->set_bulk(Bytes(key.name));
+    bytes += key.name.size();
+    return true;
+  });
 }
 
-void run_set(PagedMap& map, const Call& call, Value& reply) {
+void run_set(Keyspace& map, const Call& call, Value& reply) {
   const auto options = parse_set_options(call.command);
   if (!options) return set_error(reply, kSyntaxError);
-  const Bytes* old_value = map.find(key_of(call));
-  const bool present = old_value != nullptr;
-  const bool refused = options->only_new ? present : options->only_present && !present;
-  if (options->get || refused) set_bulk_or_null(reply, options->get ? old_value : nullptr);
+  const bool refused = (options->only_new || options->only_present) &&
+                       map.length(key_of(call)).has_value() == options->only_new;
+  if (options->get || refused)
+    set_value(reply, options->get ? map.get(key_of(call)) : std::nullopt);
   if (refused) return;
   if (store(map, key_of(call), call.command.args(2), reply) && !options->get) set_ok(reply);
 }
 
-void run_del(PagedMap& map, const Call& call, Value& reply) {
+void run_del(Keyspace& map, const Call& call, Value& reply) {
   std::int64_t erased = 0;
   for (int i = 1; i < call.command.args_size(); ++i) {
     if (map.erase(call.command.args(i))) ++erased;
@@ -254,32 +286,32 @@ void run_del(PagedMap& map, const Call& call, Value& reply) {
   set_integer(reply, erased);
 }
 
-void run_mset(PagedMap& map, const Call& call, Value& reply) {
+void run_mset(Keyspace& map, const Call& call, Value& reply) {
   if (call.command.args_size() % 2 == 0) {
     return set_error(reply, "ERR wrong number of arguments for 'mset' command");
   }
-  std::vector<PagedMap::Pair> pairs;
+  std::vector<Keyspace::Pair> pairs;
   for (int i = 1; i < call.command.args_size(); i += 2) {
     pairs.emplace_back(call.command.args(i), call.command.args(i + 1));
   }
   if (store(map, pairs, reply)) set_ok(reply);
 }
 
-void run_incr(PagedMap& map, const Call& call, Value& reply) {
+void run_incr(Keyspace& map, const Call& call, Value& reply) {
   change_integer(map, call, 1, reply);
 }
 
-void run_decr(PagedMap& map, const Call& call, Value& reply) {
+void run_decr(Keyspace& map, const Call& call, Value& reply) {
   change_integer(map, call, -1, reply);
 }
 
-void run_incrby(PagedMap& map, const Call& call, Value& reply) {
+void run_incrby(Keyspace& map, const Call& call, Value& reply) {
   const auto change = parse_integer(call.command.args(2));
   if (!change) return set_error(reply, kNotAnInteger);
   change_integer(map, call, *change, reply);
 }
 
-void run_decrby(PagedMap& map, const Call& call, Value& reply) {
+void run_decrby(Keyspace& map, const Call& call, Value& reply) {
   const auto change = parse_integer(call.command.args(2));
   if (!change) return set_error(reply, kNotAnInteger);
   if (*change == std::numeric_limits<std::int64_t>::min()) {
@@ -288,33 +320,33 @@ void run_decrby(PagedMap& map, const Call& call, Value& reply) {
   change_integer(map, call, -*change, reply);
 }
 
-void run_append(PagedMap& map, const Call& call, Value& reply) {
-  const Bytes* old_value = map.find(key_of(call));
+void run_append(Keyspace& map, const Call& call, Value& reply) {
+  const auto length = map.length(key_of(call));
   const Bytes& suffix = call.command.args(2);
-  const std::size_t size = (old_value == nullptr ? 0 : old_value->size()) + suffix.size();
+  const std::size_t size = length.value_or(0) + suffix.size();
   if (size > limits::kMaxValueBytes) return set_error(reply, kValueTooLarge);
-  const std::size_t added = suffix.size() + (old_value == nullptr ? key_of(call).size() : 0);
+  const std::size_t added = suffix.size() + (length ? 0 : key_of(call).size());
   if (!map.has_room(added)) return set_error(reply, kOutOfMemory);
   if (!map.append(key_of(call), suffix)) return set_error(reply, kPageFull);
   set_integer(reply, static_cast<std::int64_t>(size));
 }
 
-void run_getset(PagedMap& map, const Call& call, Value& reply) {
-  set_bulk_or_null(reply, map.find(key_of(call)));
+void run_getset(Keyspace& map, const Call& call, Value& reply) {
+  set_value(reply, map.get(key_of(call)));
   store(map, key_of(call), call.command.args(2), reply);
 }
 
-void run_getdel(PagedMap& map, const Call& call, Value& reply) {
-  set_bulk_or_null(reply, map.find(key_of(call)));
+void run_getdel(Keyspace& map, const Call& call, Value& reply) {
+  set_value(reply, map.get(key_of(call)));
   map.erase(key_of(call));
 }
 
-void run_setnx(PagedMap& map, const Call& call, Value& reply) {
-  if (map.find(key_of(call)) != nullptr) return set_integer(reply, 0);
+void run_setnx(Keyspace& map, const Call& call, Value& reply) {
+  if (map.length(key_of(call))) return set_integer(reply, 0);
   if (store(map, key_of(call), call.command.args(2), reply)) set_integer(reply, 1);
 }
 
-void run_flushall(PagedMap& map, const Call& call, Value& reply) {
+void run_flushall(Keyspace& map, const Call& call, Value& reply) {
   const Command& command = call.command;
   const std::string mode = command.args_size() == 2 ? lower_case(command.args(1)) : "";
   if (command.args_size() > 2 || (command.args_size() == 2 && mode != "sync" && mode != "async")) {

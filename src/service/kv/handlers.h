@@ -6,26 +6,26 @@
 
 namespace steward::kv {
 
-void run_get(const PagedMap& map, const Call& call, Value& reply);
-void run_exists(const PagedMap& map, const Call& call, Value& reply);
-void run_mget(const PagedMap& map, const Call& call, Value& reply);
-void run_strlen(const PagedMap& map, const Call& call, Value& reply);
-void run_type(const PagedMap& map, const Call& call, Value& reply);
-void run_dbsize(const PagedMap& map, const Call& call, Value& reply);
-void run_scan(const PagedMap& map, const Call& call, Value& reply);
-void run_keys(const PagedMap& map, const Call& call, Value& reply);
+void run_get(const Keyspace& map, const Call& call, Value& reply);
+void run_exists(const Keyspace& map, const Call& call, Value& reply);
+void run_mget(const Keyspace& map, const Call& call, Value& reply);
+void run_strlen(const Keyspace& map, const Call& call, Value& reply);
+void run_type(const Keyspace& map, const Call& call, Value& reply);
+void run_dbsize(const Keyspace& map, const Call& call, Value& reply);
+void run_scan(const Keyspace& map, const Call& call, Value& reply);
+void run_keys(const Keyspace& map, const Call& call, Value& reply);
 
-void run_set(PagedMap& map, const Call& call, Value& reply);
-void run_del(PagedMap& map, const Call& call, Value& reply);
-void run_mset(PagedMap& map, const Call& call, Value& reply);
-void run_incr(PagedMap& map, const Call& call, Value& reply);
-void run_decr(PagedMap& map, const Call& call, Value& reply);
-void run_incrby(PagedMap& map, const Call& call, Value& reply);
-void run_decrby(PagedMap& map, const Call& call, Value& reply);
-void run_append(PagedMap& map, const Call& call, Value& reply);
-void run_getset(PagedMap& map, const Call& call, Value& reply);
-void run_getdel(PagedMap& map, const Call& call, Value& reply);
-void run_setnx(PagedMap& map, const Call& call, Value& reply);
-void run_flushall(PagedMap& map, const Call& call, Value& reply);
+void run_set(Keyspace& map, const Call& call, Value& reply);
+void run_del(Keyspace& map, const Call& call, Value& reply);
+void run_mset(Keyspace& map, const Call& call, Value& reply);
+void run_incr(Keyspace& map, const Call& call, Value& reply);
+void run_decr(Keyspace& map, const Call& call, Value& reply);
+void run_incrby(Keyspace& map, const Call& call, Value& reply);
+void run_decrby(Keyspace& map, const Call& call, Value& reply);
+void run_append(Keyspace& map, const Call& call, Value& reply);
+void run_getset(Keyspace& map, const Call& call, Value& reply);
+void run_getdel(Keyspace& map, const Call& call, Value& reply);
+void run_setnx(Keyspace& map, const Call& call, Value& reply);
+void run_flushall(Keyspace& map, const Call& call, Value& reply);
 
 }  // namespace steward::kv

@@ -83,7 +83,7 @@ void run_commands(Map& map, const Request& request, std::uint64_t most_work, Res
   }
 }
 
-void run_update(PagedMap& map, const Request& request, Response& response) {
+void run_update(Keyspace& map, const Request& request, Response& response) {
   if (request.atomic()) map.begin_transaction();
   run_commands(map, request, kMaxRequestWork, response);
   if (!request.atomic() || map.end_transaction()) return;
@@ -128,7 +128,7 @@ Bytes KvStore::apply_from(const Author& author, BytesView payload) {
 
 void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply) {
   if (!author.is_operator) return set_error(reply, "NOPERM only operators set maxmemory");
-  map_.set_limit(bytes);
+  map_.buckets().set_limit(bytes);
   order_ = "set maxmemory to " + (bytes == 0 ? "none" : std::to_string(bytes) + " bytes");
   set_ok(reply);
 }

@@ -1,11 +1,11 @@
-// The replicated key-value service: requests of kv.proto in, responses out, over a PagedMap. One
+// The replicated key-value service: requests of kv.proto in, responses out, over a Keyspace. One
 // thread.
 #pragma once
 
 #include <utility>
 
 #include "service/kv/command_spec.h"
-#include "service/kv/paged_map.h"
+#include "service/kv/keyspace.h"
 #include "steward/state_machine.h"
 
 namespace steward::kv {
@@ -25,26 +25,32 @@ class KvStore final : public TraceableService {
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
-  PageChanges collect() override { return map_.collect(); }
-  bool load(const std::map<PageKey, Bytes>& pages) override { return map_.load(pages); }
-  bool load_changes(const PageChanges& pages) override { return map_.load_changes(pages); }
+  PageChanges collect() override { return map_.buckets().collect(); }
+  bool load(const std::map<PageKey, Bytes>& pages) override { return map_.buckets().load(pages); }
+  bool load_changes(const PageChanges& pages) override {
+    return map_.buckets().load_changes(pages);
+  }
   std::uint64_t size() const override { return map_.size(); }
   MemoryFigures memory() const override { return map_.memory(); }
   std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
+  void use_records(const Records& empty) override { map_.use_records(empty); }
+  std::vector<Records*> records_of_state() override { return map_.records_of_state(); }
+  std::uint64_t unmoved_bytes() const override { return map_.unmoved_bytes(); }
+  void move_to_records(std::uint64_t bytes) override { map_.move_to_records(bytes); }
 
   Footprint footprint(BytesView payload) const override;
   std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
-  void set_memory_limit(std::uint64_t bytes) override { map_.set_limit(bytes); }
+  void set_memory_limit(std::uint64_t bytes) override { map_.buckets().set_limit(bytes); }
   Bytes describe(BytesView payload) const override;
   std::unique_ptr<TraceableService> clone() const override {
     return std::make_unique<KvStore>(*this);
   }
-  void mark_all_changed() override { map_.mark_all_changed(); }
+  void mark_all_changed() override { map_.buckets().mark_all_changed(); }
 
  private:
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
 
-  PagedMap map_;
+  Keyspace map_;
   std::uint32_t rules_ = 0;
   std::optional<Bytes> order_;
 };

@@ -308,5 +308,70 @@ TEST(CommandTable, RowsAreConsistent) {
   EXPECT_EQ(find_command("watch"), nullptr);
 }
 
+using KvMoveTest = KvBoundsTest;
+
+TEST_F(KvMoveTest, AnswersAreThoseOfAStoreThatStaysInMemory) {
+  std::mt19937 random(1);
+  const auto key = [&] { return std::to_string(random() % 600); };
+  const auto value = [&] { return Bytes(random() % 9 == 0 ? 9000 : random() % 5, '1'); };
+  order(300'000);
+  KvStore staying = store_;
+  int discarded = 0;
+  for (int step = 0; step < 6000; ++step) {
+    if (step == 2000) store_.use_records(Records::in_memory());
+    if (step > 2000 && step % 8 == 0) store_.move_to_records(1);
+    const Words all[] = {{"set", key(), value(), "get"},
+                         {"mset", key(), value(), key(), value()},
+                         {"append", key(), value()},
+                         {"incr", key()},
+                         {"getdel", key()},
+                         {"mget", key(), key()},
+                         {"strlen", key()},
+                         {"set", key(), value(), "xx"},
+                         {"dbsize"}};
+    std::vector<Words> commands;
+    std::ranges::sample(all, std::back_inserter(commands), 4, random);
+    if (step == 2500) commands = {{"flushall"}, {"set", "too much", Bytes(400'000, 'x')}};
+    const Bytes request = request_of(commands, step % 2 == 0);
+    const Words answers = texts_of(store_.apply(request));
+    ASSERT_TRUE(answers == texts_of(staying.apply(request))) << step;
+    ASSERT_EQ(store_.memory().used, staying.memory().used) << step;
+    discarded += step > 2000 && answers == Words(4, oom_);
+  }
+  EXPECT_GT(discarded, 0);
+  EXPECT_EQ(store_.unmoved_bytes(), 0U);
+}
+
+// The move overtakes the scan, or the scan the move.
+TEST_F(KvMoveTest, AScanSeesEachKeyThatStaysOnce) {
+  for (const std::uint64_t moved : {20U, 2000U}) {
+    store_ = KvStore(HashKey{});
+    std::multiset<std::string> staying;
+    for (int i = 0; i < 5000; ++i) run({"set", *staying.insert("stays" + std::to_string(i)), ""});
+    std::multiset<std::string> seen;
+    std::string cursor = "0";
+    for (int call = 0; call == 0 || cursor != "0"; ++call) {
+      if (call == 50) store_.use_records(Records::in_memory());
+      if (call >= 50) store_.move_to_records(moved);
+      run({"set", std::to_string(call), Bytes(900, 'x')});
+      run({"del", std::to_string(call - 30)});
+      Response response;
+      ASSERT_TRUE(
+          response.ParseFromString(store_.query(request_of({{"scan", cursor, "match", "s*"}}))));
+      const Values& parts = response.values(0).array();
+      cursor = parts.values(0).bulk();
+      ASSERT_LT(std::stoull(cursor), 1ULL << 53);
+      for (const Value& one : parts.values(1).array().values()) seen.insert(one.bulk());
+    }
+    EXPECT_TRUE(seen == staying) << moved;
+  }
+}
+
+TEST_F(KvMoveTest, AScanOfRecordsEndsWithItsBudget) {
+  store_.use_records(Records::in_memory());
+  const std::string pattern = slow(1)[0][1];
+  EXPECT_FALSE(run({"scan", "0", "match", pattern, "count", "1000000"}).starts_with("[0 "));
+}
+
 }  // namespace
 }  // namespace steward::kv

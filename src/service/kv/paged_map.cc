@@ -166,36 +166,18 @@ void PagedMap::set_limit(std::uint64_t bytes) {
   dirty_.insert(kLimitPage);
 }
 
-bool PagedMap::has_room(std::uint64_t more) const {
-  return limit_ == 0 || transaction_ || more == 0 || used_ + more <= limit_;
+std::uint64_t PagedMap::encoded_bytes() const { return used_ + size_ * entry_bytes(0, 0); }
+
+PagedMap::Page PagedMap::take_first() {
+  const PageKey page = *occupied_.begin();
+  dirty_.insert(page);
+  return exchange_bucket(page, {}).entries;
 }
 
-bool PagedMap::has_room(std::span<const Pair> pairs) const {
-  std::uint64_t added = 0;
-  for (const auto& [key, value] : pairs) added += key.size() + value.size();
-  if (has_room(added)) return true;
-  std::uint64_t replaced = 0;
-  std::set<BytesView> later;
-  for (auto it = pairs.rbegin(); it != pairs.rend(); ++it) {
-    const auto& [key, value] = *it;
-    if (!later.insert(key).second) {
-      replaced += key.size() + value.size();
-    } else if (const Bytes* old = find(key)) {
-      replaced += key.size() + old->size();
-    }
-  }
-  return has_room(added - std::min(added, replaced));
-}
-
-void PagedMap::begin_transaction() {
-  if (limit_ != 0) transaction_ = Transaction{used_, {}};
-}
-
-bool PagedMap::end_transaction() {
+void PagedMap::end_transaction(bool keep) {
   const std::optional<Transaction> ended = std::exchange(transaction_, std::nullopt);
-  if (!ended || used_ <= std::max(limit_, ended->used_before)) return true;
+  if (keep) return;
   for (auto step = ended->undo.rbegin(); step != ended->undo.rend(); ++step) (*step)(*this);
-  return false;
 }
 
 void PagedMap::mark_all_changed() {

@@ -1,5 +1,5 @@
-// The service's data: keys and values hashed into 4096 buckets. A bucket is a page of the
-// replicated state, held sorted, so that equal contents give equal bytes. One thread.
+// The service's data below rules 4: keys and values hashed into 4096 buckets. A bucket is a page of
+// the replicated state, held sorted, so that equal contents give equal bytes. One thread.
 #pragma once
 
 #include <array>
@@ -39,15 +39,14 @@ class PagedMap {
   bool erase(BytesView key);                                   // whether it was there
   void clear();
 
-  // Bytes of keys and values. Writers ask before they write; what adds nothing always has room.
-  MemoryFigures memory() const { return {used_, limit_}; }
-  void set_limit(std::uint64_t bytes);
-  bool has_room(std::uint64_t more) const;
-  bool has_room(std::span<const Pair> pairs) const;
+  Page take_first();  // of the occupied ones
 
-  // Between these everything has room. False: the changes together had none, and are undone.
-  void begin_transaction();
-  [[nodiscard]] bool end_transaction();
+  MemoryFigures memory() const { return {used_, limit_}; }  // bytes of keys and values
+  void set_limit(std::uint64_t bytes);                      // kept here, held to by Keyspace
+  std::uint64_t encoded_bytes() const;
+
+  void begin_transaction() { transaction_ = Transaction(); }
+  void end_transaction(bool keep);
 
   // A name for `key` that hardly any other has.
   std::uint64_t hash(BytesView key) const;
@@ -69,7 +68,6 @@ class PagedMap {
   };
 
   struct Transaction {
-    std::uint64_t used_before = 0;
     std::vector<std::function<void(PagedMap&)>> undo;  // old values are moved here, never copied
   };
 

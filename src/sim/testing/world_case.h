@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "client/client.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 
@@ -27,6 +28,18 @@ class WorldCase : public testing::Test {
   std::uint64_t updates() const { return world_->checker().updates_executed(); }
   replica::Server& server(ServerId id) { return world_->machine(id).server(); }
   wire::StatusReply status(ServerId id) { return server(id).status(); }
+
+  // To this server alone, as the first of a session that no simulated client has.
+  void give(ServerId to, const crypto::Signer& key, std::uint64_t session, wire::Update update) {
+    update.set_client(key.public_key());
+    update.set_session((1ULL << 50) + session);
+    update.set_timestamp(1);
+    wire::ClientMessage message;
+    *message.mutable_update() =
+        client::sign_update(world_->seal_of(0).domain, key, update.SerializeAsString());
+    world_->machine(to).receive_from_client(
+        999, key.public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
+  }
 
   // After at most `bound` in which nothing is asked for, at least `least` more in 5 seconds.
   void expect_live(Duration bound, std::uint64_t least) {

@@ -1,0 +1,64 @@
+// The service's keys and values, wherever they are: below rules 4 in the buckets of a PagedMap,
+// then in Records, to which the buckets move one by one. A key is in its bucket for as long as that
+// holds anything. One thread.
+#pragma once
+
+#include "service/kv/paged_map.h"
+#include "steward/records.h"
+
+namespace steward::kv {
+
+class Keyspace {
+ public:
+  using Pair = PagedMap::Pair;
+  // The position of a key begins with the number of its bucket, so the order outlasts the move.
+  static constexpr unsigned kBucketShift = 52;
+
+  explicit Keyspace(const HashKey& hash_key) : buckets_(hash_key) {}
+
+  std::optional<Bytes> get(BytesView key) const;
+  std::optional<std::size_t> length(BytesView key) const;
+  // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
+  void scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const;
+  std::uint64_t size() const { return buckets_.size() + (records_ ? records_->size() : 0); }
+
+  // As in PagedMap.
+  [[nodiscard]] bool put(std::span<const Pair> pairs);
+  [[nodiscard]] bool append(BytesView key, BytesView suffix);
+  bool erase(BytesView key);
+  void clear();
+
+  // Bytes of keys and values. Writers ask before they write; what adds nothing always has room.
+  MemoryFigures memory() const;
+  bool has_room(std::uint64_t more) const;
+  bool has_room(std::span<const Pair> pairs) const;
+
+  // Between these everything has room. False: the changes together had none, and are undone.
+  void begin_transaction();
+  [[nodiscard]] bool end_transaction();
+
+  // As in steward::StateMachine.
+  void use_records(const Records& empty) { records_ = empty; }
+  bool uses_records() const { return records_.has_value(); }
+  std::vector<Records*> records_of_state() { return {&*records_}; }
+  void move_to_records(std::uint64_t bytes);
+  std::uint64_t unmoved_bytes() const { return buckets_.encoded_bytes(); }
+
+  // Its pages, which hold the limit, too.
+  PagedMap& buckets() { return buckets_; }
+  const PagedMap& buckets() const { return buckets_; }
+
+ private:
+  struct Before {
+    std::uint64_t used = 0;
+    std::optional<Records> records;
+  };
+
+  std::optional<RecordKey> in_records(BytesView key) const;
+
+  PagedMap buckets_;
+  std::optional<Records> records_;
+  std::optional<Before> transaction_;
+};
+
+}  // namespace steward::kv
