@@ -310,6 +310,12 @@ class Cluster:
                                          for process in self._processes.values()
                                          if process.poll() is None)
 
+    def pid(self, site: int, server: int) -> int:
+        return self._processes[f"server-{site}.{server}"].pid
+
+    def server_cpu_seconds(self, site: int, server: int) -> float:
+        return self._cpu_s(self.pid(site, server))
+
     def stop(self):
         running = [one for one in self._processes.values() if one.poll() is None]
         for process in running:
