@@ -32,7 +32,7 @@ class Growth:
     def load(self, keys: int) -> None:
         begun = time.monotonic()
         for first in range(self.keys, keys, KEYS_AT_ONCE):
-            self.screen.bar(first, keys, "keys")
+            self.screen.bar(first - self.keys, keys - self.keys, "keys")
             numbers = range(first, min(keys, first + KEYS_AT_ONCE))
             self._run("redis-cli", "--pipe", feed=b"".join(SET % number for number in numbers))
         rate = (keys - self.keys) / (time.monotonic() - begun)

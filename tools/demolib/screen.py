@@ -21,6 +21,7 @@ class Screen:
 
     def bar(self, done, total, note):
         fraction = done / total if total else 1.0
+        self._shown_tenth = min(self._shown_tenth, 0) if done == 0 else self._shown_tenth
         if self._tty:
             filled = int(fraction * 30)
             sys.stdout.write(f"\r\033[K  [{'#' * filled}{'.' * (30 - filled)}] "
