@@ -106,6 +106,10 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   options.write_buffer_size = 8 << 20;
   options.max_write_buffer_number = 2;
+  // Each flush spans all keys, so the first level is rewritten whole: pages that rest sink below
+  // it.
+  options.max_bytes_for_level_base = 16 << 20;
+  options.target_file_size_base = 8 << 20;
   options.max_background_jobs = 2;
   options.bytes_per_sync = 1 << 20;  // or the sync of a table stands before those of the log
   options.max_open_files = 128;
