@@ -101,6 +101,7 @@ void Tree::change(const Change& what) {
   const std::uint64_t before = stored_bytes();
   change(root_.link, {}, what);
   if (stored_bytes() < before) forest_->erased_ += before - stored_bytes();
+  if (stored_bytes() > before) unwritten_ += stored_bytes() - before;
   spill();
 }
 
@@ -139,7 +140,7 @@ void Tree::change_leaf(Node& leaf, const Change& what) {
   const std::size_t length = full.size() * kChunkBytes + rest.size();
   ++root_.records;
   root_.bytes += what.key.name.size() + length;
-  unwritten_ += kBytesAroundRecord + what.key.name.size() + rest.size();
+  if (length > kMaxInlineBytes) unwritten_ += rest.size();
   record.insert(leaf, what.key, std::move(full), rest);
 }
 
