@@ -110,22 +110,25 @@ TEST_P(Bulk, ALeaderThatDiesUnderItIsReplaced) {
 
 // A client keeps its room at the leader full, and gives the others an update that does not fit in.
 TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeader) {
-  config_.timeouts.client_retry = 500ms;
+  config_.timeouts.client_retry = 1s;
   config_.timeouts.fair = 4s;
-  config_.topology.wide.rate_bits_per_s = 30'000'000;
+  config_.topology.wide.rate_bits_per_s = 100'000'000;
   make(config_, 1, 100ms);
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];
   wire::Update filler;
-  filler.set_payload(Bytes(60'000, 'x'));
+  filler.set_payload(Bytes(20'000, 'x'));
   wire::Update large;
-  large.set_payload(Bytes(1'000'000, 'x'));
+  large.set_payload(Bytes(2'000'000, 'x'));
+  world_->run_for(1s);
+  world_->machine({0, 0}).rest({key->public_key()});
   for (std::uint64_t session = 2; world_->now() < 12s; ++session) {
     give({0, 0}, *key, session, filler);
-    for (ServerIndex to = 1; session == 300 && to < config_.sites[0].servers.size(); ++to) {
+    for (ServerIndex to = 1; session == 220 && to < config_.sites[0].servers.size(); ++to) {
       give({0, to}, *key, 1, large);
     }
-    world_->run_for(10ms);
+    world_->run_for(session < 220 ? 1ms : 40ms);
   }
+  world_->machine({0, 0}).rest({});
   expect_the_first_leaders();
 }
 
