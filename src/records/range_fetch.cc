@@ -46,7 +46,7 @@ Bytes RangeFetch::request(const std::set<Place>& places) const {
   Bytes out;
   for (const Place& place : places) {
     append_place(out, place);
-    append_u8(out, wanted_.at(place).whole);
+    append_u8(out, wanted_.at(place).whole && wanted_.size() <= kMostWanted);
   }
   return out;
 }

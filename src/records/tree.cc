@@ -209,8 +209,10 @@ std::uint64_t Tree::stored_bytes() const { return bytes() + size() * kBytesAroun
 
 void Tree::compact(double owed, std::uint64_t most) {
   owed_ = std::min(owed_ + owed, 2 * static_cast<double>(stored_bytes()));
-  if (owed_ < static_cast<double>(std::min(kLeastMoved, stored_bytes()))) return;
-  const auto allowed = static_cast<std::int64_t>(std::min(owed_, static_cast<double>(most)));
+  if (owed_ <= 0) return;
+  // In advance: the tree of a fetch does not live until it owes so much.
+  const auto allowed =
+      static_cast<std::int64_t>(std::clamp(static_cast<std::uint64_t>(owed_), kLeastMoved, most));
   std::int64_t left = allowed;
   if (move(root_.link, {}, left)) root_.compacted = 0;
   owed_ -= static_cast<double>(allowed - left);

@@ -39,12 +39,12 @@ FileTape::FileTape(std::string directory, TapeSpan span)
 
 Result<std::shared_ptr<Tape>> FileTape::open(const std::string& directory, TapeSpan span) {
   const std::shared_ptr<FileTape> tape(new FileTape(directory, span));
-  tape->find_spares();
   Bytes last(1, '\0');
   for (std::uint64_t at = span.first; at < span.end;) {
     at = std::min(span.end, at + rest_of_file(at));
     if (const Status there = tape->read(at - 1, last); !there) return there.error();
   }
+  tape->find_spares();
   return std::shared_ptr<Tape>(tape);
 }
 
@@ -80,6 +80,7 @@ void FileTape::find_spares() {
     if (number < file_of(opened_.first) && name == std::to_string(number) + kSuffix)
       spares_.push_back(number);
   }
+  for (; spares_.size() > kFewSpares; spares_.pop_back()) ::unlink(path_of(spares_.back()).c_str());
 }
 
 void FileTape::append(BytesView bytes) {

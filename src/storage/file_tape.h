@@ -19,7 +19,7 @@ class FileTape final : public Tape {
   static constexpr std::uint64_t kFileBytes = 32 << 20;
   static constexpr const char* kSuffix = ".records";
 
-  // As Store::open_tape. Changes nothing before the first append.
+  // As Store::open_tape. Removes files that were dropped, and changes nothing else.
   static Result<std::shared_ptr<Tape>> open(const std::string& directory, TapeSpan span);
 
   void append(BytesView bytes) override;

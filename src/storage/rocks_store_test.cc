@@ -328,6 +328,19 @@ TEST_F(RocksStoreTest, ItsTapeGoesOnWhereABatchLeftItAndUsesItsFilesAgain) {
   EXPECT_EQ(store->open_tape({kFile, 3 * kFile}).error().code, ErrorCode::kCorrupt);
 }
 
+TEST_F(RocksStoreTest, AStartGivesBackMostFilesThatWereDropped) {
+  const auto store = open();
+  const auto file = [this](int number) {
+    return path() + "/" + std::to_string(number) + ".records";
+  };
+  for (int i = 0; i <= 10; ++i) std::ofstream(file(i)) << "x";
+  ASSERT_TRUE(store->open_tape({10 * FileTape::kFileBytes, 10 * FileTape::kFileBytes + 1}).ok());
+  int left = 0;
+  for (int i = 0; i < 10; ++i) left += fs::exists(file(i));
+  EXPECT_EQ(left, 4);
+  EXPECT_TRUE(fs::exists(file(10)));
+}
+
 TEST_F(RocksStoreTest, ABatchIsNotWrittenWhereItsTapeHasFailed) {
   const auto store = open();
   fs::create_directory(path() + "/0.records");
