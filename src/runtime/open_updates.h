@@ -1,11 +1,13 @@
 // The updates that each client key has given this server, and that are not answered yet. Further
 // ones of a key that has its share wait unverified, where they cost nobody anything: passed on,
 // they would stand before those of others at the leader. A repeat is passed on, too, so it counts
-// like any other. Reads no clock. Not thread-safe.
+// like any other. One answer ends all copies, and those of an executed update at once: so there is
+// a rate for them besides, of twice the share in a lease. Reads no clock. Not thread-safe.
 #pragma once
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "common/time.h"
@@ -26,8 +28,8 @@ class OpenUpdates {
 
   // When the next one of this key may follow, unless close() says so before.
   Time open(const site::UpdateKey& key, std::size_t bytes, Time now);
-  // True if that has made room.
-  bool close(const site::UpdateKey& key);
+  // Likewise, if that has made room. `executed`: just now, so that one copy was no repeat.
+  std::optional<Time> close(const site::UpdateKey& key, bool executed, Time now);
 
  private:
   struct Update {
@@ -37,6 +39,7 @@ class OpenUpdates {
   struct Client {
     std::multimap<std::pair<std::uint64_t, std::uint64_t>, Update> updates;  // session, timestamp
     std::size_t bytes = 0;
+    Time repeats_paid = Time::min();
   };
 
   bool is_full(const Client& client) const {

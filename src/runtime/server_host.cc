@@ -396,7 +396,7 @@ void ServerHost::perform(replica::Output output) {
                       post_transmit(std::move(promises));
                     });
   }
-  for (replica::ToClient& one : output.to_clients) answer(std::move(one));
+  for (replica::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
   if (output.failure) fail(*output.failure);
 }
 
@@ -426,14 +426,15 @@ void ServerHost::transmit(std::vector<replica::Outgoing> sends) {
   }
 }
 
-void ServerHost::answer(replica::ToClient answer) {
+void ServerHost::answer(replica::ToClient answer, bool executed) {
   if (answer.message.has_status_reply()) add_runtime_status(*answer.message.mutable_status_reply());
   const Bytes frame = answer.message.SerializeAsString();
   const std::lock_guard lock(mutex_);
   const wire::Reply& reply = answer.message.reply();
-  if (answer.message.has_reply() &&
-      open_updates_.close({reply.client(), reply.session(), reply.timestamp()})) {
-    verifying_clients_.pause(reply.client(), {});
+  if (answer.message.has_reply()) {
+    const auto next = open_updates_.close({reply.client(), reply.session(), reply.timestamp()},
+                                          executed, Lanes::Clock::now());
+    if (next) verifying_clients_.pause(reply.client(), *next);
   }
   if (answer.connection != 0) return links_->send_client(answer.connection, frame);
   const auto connections = connections_.find(answer.client);

@@ -86,7 +86,7 @@ class ServerHost {
                                const wire::ReadyRequest& request);
   void transmit(std::vector<replica::Outgoing> sends);  // verifying pool
   void run_job(site::SigningJob job);
-  void answer(replica::ToClient answer);
+  void answer(replica::ToClient answer, bool executed = false);
   void add_runtime_status(wire::StatusReply& reply);  // protocol thread
   void add_peers(const net::LinksStats& links, wire::StatusReply& reply) const;
   void fail(const Error& error);
