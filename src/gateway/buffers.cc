@@ -106,6 +106,12 @@ std::vector<Buffers::Id> Buffers::overdue(Duration now) {
       ids.push_back(id);
     }
   }
+  if (waiting_.empty()) {
+    first_overdue_.reset();
+  } else if (!ids.empty()) {  // a few after the other, each for less than the longest
+    first_overdue_ = first_overdue_.value_or(now);
+    blocked = blocked || now - *first_overdue_ >= kLongestInTheWay;
+  }
   if (blocked) add_largest_waiting(ids);
   return ids;
 }

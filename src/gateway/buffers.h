@@ -63,6 +63,7 @@ class Buffers {
   std::map<std::uint64_t, Id> line_;       // the holders, by place
   std::map<std::uint64_t, Id> waiting_;    // some of them
   std::map<std::uint64_t, Id> strangers_;  // likewise
+  std::optional<Duration> first_overdue_;  // since some are waiting
   std::uint64_t next_place_ = 0;
   std::size_t input_ = 0;
   std::size_t total_ = 0;

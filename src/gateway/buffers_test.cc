@@ -85,5 +85,20 @@ TEST(BuffersInTheWay, SmallOnesDoNotBlockOneAfterTheOtherForLargeOnesBehindThem)
   EXPECT_GT(buffers.may_read(999, false), 0U);
 }
 
+TEST(BuffersInTheWay, NorDoThoseWhoStallWhenTheirTurnHasCome) {
+  Buffers buffers;
+  for (Buffers::Id id = 0; id < 466; ++id) {
+    buffers.note(id, {id < 400 ? 17U << 10 : 2U << 20});
+    buffers.wait(id);
+  }
+  buffers.note(999, {20 << 10});
+  Duration now = 0s;
+  while (buffers.may_read(999, false) == 0) {
+    while (const auto id = buffers.next_to_read()) buffers.note(*id, {17 << 10, 0, false, now});
+    for (const Buffers::Id id : buffers.overdue(now += 2s)) buffers.forget(id);
+  }
+  EXPECT_EQ(now, 12s);
+}
+
 }  // namespace
 }  // namespace steward::gateway
