@@ -165,9 +165,11 @@ Connection::Request Connection::make_request(std::size_t values) {
   Request out;
   out.update =
       std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.ordered; });
-  const bool whole = out.update || request_.atomic();
-  for (asked_ = 0; asked_ < request_.commands_size() && (whole || out.load.values < values);) {
-    out.load.add(request_.commands(asked_++));
+  for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
+    Load more = out.load;
+    more.add(request_.commands(asked_));
+    if (out.load.values >= values && more.values > out.load.values && !request_.atomic()) break;
+    out.load = more;
   }
   if (asked_ == request_.commands_size()) {
     out.payload = request_.SerializeAsString();
@@ -408,7 +410,7 @@ void Connection::complete(const Result<Bytes>& result) {
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
   if (!shared_.accountability) return fill(*result);
   const std::uint64_t dropped = provenance_.dropped();
-  const Result<Bytes> inner = provenance_.result(*result);
+  const Result<Bytes> inner = provenance_.result(*result, asked_ < request_.commands_size());
   shared_.dependencies_dropped += provenance_.dropped() - dropped;
   // Its errors are worded for Redis' clients.
   if (!inner) return fill_all(inner.error().message);

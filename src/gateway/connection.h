@@ -27,7 +27,7 @@ class Connection {
   // What one call of advance() may do.
   struct Turn {
     std::size_t work;    // in short commands with short replies; no command is cut in two
-    std::size_t values;  // a query ends with the command that asks for so many
+    std::size_t values;  // a request that asks for so many takes no further read
   };
 
   Connection(Shared& shared, std::string address, std::string local_address);

@@ -178,10 +178,10 @@ TEST_F(ConnectionTest, ALongTransactionTakesManyTurnsAndHasBoundedReplies) {
   EXPECT_LT(connection_.held_input() + connection_.held_replies(), 2000U);
 }
 
-TEST_F(ConnectionTest, TurnsCutQueriesAndNoUpdates) {
+TEST_F(ConnectionTest, TurnsCutQueries) {
   connection_.receive("MSET a 1 b 2\nGET a\nSET b 2 GET\n");
   EXPECT_FALSE(connection_.advance({2, 1}).has_value());
-  auto request = connection_.advance({2, 1});
+  auto request = connection_.advance({2, 2});
   ASSERT_TRUE(request.has_value());
   EXPECT_EQ(request->load.commands, 4U);
   EXPECT_EQ(request->load.values, 2U);
@@ -195,6 +195,18 @@ TEST_F(ConnectionTest, TurnsCutQueriesAndNoUpdates) {
     answer(*request);
   }
   EXPECT_EQ(output(), "$1\r\n1\r\n+PONG\r\n$1\r\n2\r\n$-1\r\n");
+}
+
+// Or each would have the servers make, keep and send a result of 8 MiB.
+TEST_F(ConnectionTest, UpdatesAreCutBeforeAReadTooMany) {
+  connection_.receive("GET a\nINCR a\nGET a\nINCR a\nINCR a\nGET a\nINCR a\n");
+  for (const int commands : {5, 2}) {
+    const auto request = connection_.advance({100, 2});
+    ASSERT_TRUE(request.has_value() && request->update);
+    EXPECT_EQ(commands_in(*request), commands);
+    answer(*request);
+  }
+  EXPECT_EQ(output(), "$-1\r\n:1\r\n$1\r\n1\r\n:2\r\n:3\r\n$1\r\n3\r\n:4\r\n");
 }
 
 // Whatever the method: a page of the same origin may choose any word.

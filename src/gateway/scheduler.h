@@ -41,7 +41,7 @@ class Scheduler {
   // The connection is gone, or its request is not to leave any more.
   void forget(Id id);
 
-  // How many values one query of the connection had better ask for.
+  // How many values one request of the connection had better ask for.
   std::size_t values_at_once(Id id) const;
   std::size_t waiting() const;
 

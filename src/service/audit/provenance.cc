@@ -21,7 +21,7 @@ Bytes Provenance::request(Bytes payload, bool update, View view, BytesView user)
   return request.SerializeAsString();
 }
 
-Result<Bytes> Provenance::result(BytesView encoded) {
+Result<Bytes> Provenance::result(BytesView encoded, bool goes_on) {
   Response response;
   if (!response.ParseFromArray(encoded.data(), static_cast<int>(encoded.size())) ||
       response.response_case() == Response::RESPONSE_NOT_SET) {
@@ -29,7 +29,7 @@ Result<Bytes> Provenance::result(BytesView encoded) {
   }
   if (response.has_error()) return bad_input(response.error());
   // What came with the answer to a write was read after it.
-  if (response.has_written()) forget();
+  if (response.has_written() && !goes_on) forget();
   for (const Dependency& dependency : response.read()) {
     if (dependency.records()) {
       looked_at_all_ = true;

@@ -17,7 +17,8 @@ class Provenance {
   Bytes request(Bytes payload, bool update, View view = VIEW_LIVE, BytesView user = {}) const;
 
   // The service's result, and takes note of who wrote it. An error's text is one for Redis clients.
-  Result<Bytes> result(BytesView response);
+  // `goes_on`: the request was a first part, and the next one rests on the same.
+  Result<Bytes> result(BytesView response, bool goes_on = false);
 
   void forget() {
     read_.clear();
