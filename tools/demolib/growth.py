@@ -96,7 +96,14 @@ class Growth:
     def _totals(self) -> tuple[float, float, float, float]:
         counters = self.cluster.status()[WATCHED].counters
         return (self._figure("io", "wchar"), counters["bytes.records_written"],
-                counters["bytes.records_compacted"], self.cluster.server_cpu_seconds(*WATCHED))
+                counters["bytes.records_compacted"] + self._compacted_by_rocksdb(),
+                self.cluster.server_cpu_seconds(*WATCHED))
+
+    def _compacted_by_rocksdb(self) -> int:
+        """Its flushes have other threads, and count as written."""
+        threads = Path(f"/proc/{self.cluster.pid(*WATCHED)}/task").iterdir()
+        return sum(self._figure(f"task/{thread.name}/io", "wchar") for thread in threads
+                   if (thread / "comm").read_text().startswith("rocksdb:low"))
 
     def _figure(self, file: str, name: str) -> int:
         text = Path(f"/proc/{self.cluster.pid(*WATCHED)}/{file}").read_text()
