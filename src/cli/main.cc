@@ -6,6 +6,10 @@
 #include "cli/exit_code.h"
 #include "cli/output.h"
 
+// For jemalloc. By default a process keeps for ten seconds, and for each thread apart, what a burst
+// has left: a fifth of a server's memory while it is being loaded.
+const char* malloc_conf = "narenas:2,dirty_decay_ms:1000";
+
 namespace {
 
 constexpr const char* kDescription =

@@ -151,7 +151,8 @@ void add_rules(Verb app, int& exit_code) {
       "changing the state. A cluster goes on by its old ones until an operator raises them, once\n"
       "all servers run the new version. An older version does not open their data afterwards.");
   add_site_client_options(verb, flags->client);
-  verb.add_flag("--raise", flags->raise, "From now on by the newest rules that this version knows");
+  verb.add_flag("--raise", flags->raise,
+                "From now on by the newest rules that this version knows; waits while data moves");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

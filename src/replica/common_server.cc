@@ -9,7 +9,7 @@
 namespace steward::replica {
 namespace {
 
-constexpr std::size_t kMaxLogBytes = 32 << 20;
+constexpr std::size_t kMaxLogBytes = 16 << 20;
 
 // What keeps the slowest link busy while an update goes its way, and not much more.
 std::size_t window_bytes(const ClusterConfig& config) {
