@@ -106,11 +106,9 @@ std::vector<Buffers::Id> Buffers::overdue(Duration now) {
       ids.push_back(id);
     }
   }
-  if (waiting_.empty()) {
-    first_overdue_.reset();
-  } else if (!ids.empty()) {  // a few after the other, each for less than the longest
-    first_overdue_ = first_overdue_.value_or(now);
-    blocked = blocked || now - *first_overdue_ >= kLongestInTheWay;
+  if (!waiting_.empty() && !ids.empty()) {  // a few after the other, each for less than the longest
+    if (now - std::exchange(last_overdue_, now) > kLongestInTheWay) first_overdue_ = now;
+    blocked = blocked || now - first_overdue_ >= kLongestInTheWay;
   }
   if (blocked) add_largest_waiting(ids);
   return ids;

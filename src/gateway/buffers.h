@@ -63,7 +63,8 @@ class Buffers {
   std::map<std::uint64_t, Id> line_;       // the holders, by place
   std::map<std::uint64_t, Id> waiting_;    // some of them
   std::map<std::uint64_t, Id> strangers_;  // likewise
-  std::optional<Duration> first_overdue_;  // since some are waiting
+  Duration first_overdue_{};               // of a run of them, while others waited
+  Duration last_overdue_ = -3600s;
   std::uint64_t next_place_ = 0;
   std::size_t input_ = 0;
   std::size_t total_ = 0;
