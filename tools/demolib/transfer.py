@@ -118,6 +118,7 @@ class Transfer:
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             self._check(load)
+            self.cluster.status()  # costs throughput, so in all phases alike
             time.sleep(min(POLL_S, max(0.0, end - time.monotonic())))
 
     def _miss(self, load, seconds, away):
