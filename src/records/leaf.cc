@@ -1,5 +1,6 @@
 #include "records/leaf.h"
 
+#include <boost/endian/conversion.hpp>
 #include <utility>
 
 #include "common/check.h"
@@ -22,7 +23,8 @@ void LeafCursor::next() {
   link_ += std::exchange(links_, 0);
   BytesView in = encoded_ = BytesView(leaf_.data).substr(offset_);
   if (in.empty()) return;
-  key_.position = read_u64(take_bytes(in, sizeof key_.position), 0);
+  key_.position = boost::endian::load_big_u64(
+      reinterpret_cast<const unsigned char*>(take_bytes(in, sizeof key_.position).data()));
   key_.name = take_bytes(in, take_number(in));
   length_ = take_number(in);
   if (length_ > kMaxInlineBytes) links_ = (length_ + kChunkBytes - 1) / kChunkBytes;

@@ -11,22 +11,6 @@ Link link_to(Node node) {
   return link;
 }
 
-void append_number(Bytes& out, std::uint64_t number) {
-  for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
-  out += static_cast<char>(number);
-}
-
-std::uint64_t take_number(BytesView& in) {
-  std::uint64_t number = 0;
-  for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
-    const std::uint64_t byte = static_cast<std::uint8_t>(in.front());
-    in.remove_prefix(1);
-    number |= (byte & 0x7f) << shift;
-    if (byte < 0x80) break;
-  }
-  return number;
-}
-
 void append_content(Bytes& out, const Node& node) {
   auto kind = static_cast<unsigned>(node.kind);
   for (unsigned i = 0; node.is_branch() && i < kFanout; ++i) {
