@@ -84,6 +84,14 @@ def die_with_parent():
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)
 
 
+def cpu_seconds_of(pid: int) -> float:
+    try:
+        fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    except OSError:
+        return 0.0
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 class Cluster:
     """Everything is started as its own process group and stopped by stop(), which never fails."""
 
@@ -242,7 +250,7 @@ class Cluster:
         names = [f"server-{site}.{server}" for site, server in servers]
         self._expected_dead.update(names)
         for name in names:
-            self._cpu_of_dead_s += self._cpu_s(self._processes[name].pid)
+            self._cpu_of_dead_s += cpu_seconds_of(self._processes[name].pid)
             self._signal(self._processes[name], signal.SIGKILL)
         for name in names:
             self._processes[name].wait()
@@ -306,7 +314,7 @@ class Cluster:
 
     def cpu_seconds(self):
         """What all processes have used so far, the dead ones included."""
-        return self._cpu_of_dead_s + sum(self._cpu_s(process.pid)
+        return self._cpu_of_dead_s + sum(cpu_seconds_of(process.pid)
                                          for process in self._processes.values()
                                          if process.poll() is None)
 
@@ -314,7 +322,7 @@ class Cluster:
         return self._processes[f"server-{site}.{server}"].pid
 
     def server_cpu_seconds(self, site: int, server: int) -> float:
-        return self._cpu_s(self.pid(site, server))
+        return cpu_seconds_of(self.pid(site, server))
 
     def stop(self):
         running = [one for one in self._processes.values() if one.poll() is None]
@@ -337,14 +345,6 @@ class Cluster:
             os.killpg(process.pid, number)
         except ProcessLookupError:
             pass
-
-    @staticmethod
-    def _cpu_s(pid):
-        try:
-            fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-        except OSError:
-            return 0.0
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def _last_line(self, name):
         lines = (self.logs / f"{name}.log").read_text(errors="replace").splitlines()
