@@ -238,6 +238,8 @@ class Core {
 
   // Is this peer the leader with room in its window?
   virtual bool can_propose() const = 0;
+  // A vote for what this core has a certificate of already: whoever said it, it changes nothing.
+  virtual bool is_spare(const wire::AgreementMessage& /*body*/) const { return false; }
 
   virtual Progress progress() const = 0;
   // Of the batches that were committed since the last sequence at which a checkpoint was due.

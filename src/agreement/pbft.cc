@@ -82,6 +82,18 @@ void Pbft::try_commit(Sequence n, const Slot& slot, Actions& actions) {
       actions);
 }
 
+bool Pbft::is_spare(const wire::AgreementMessage& body) const {
+  const auto certified = [this](const auto& vote, bool as_chosen) {
+    const auto found = log_.slots().find(vote.sequence());
+    if (found == log_.slots().end()) return false;
+    const Slot& slot = found->second;
+    return slot.prepared && slot.prepared->view == vote.view() && vote.view() == view_ &&
+           slot.prepared->digest.view() == vote.digest() && (slot.chosen || !as_chosen);
+  };
+  return (body.has_prepare() && certified(body.prepare(), false)) ||
+         (body.has_commit() && certified(body.commit(), true));
+}
+
 // --- checkpoints
 
 void Pbft::on_checkpoint(Sequence n, Actions& actions) {

@@ -29,6 +29,7 @@ namespace steward::agreement {
 class Pbft final : public LeaderCore {
  public:
   explicit Pbft(const Options& options) : LeaderCore(options) {}
+  bool is_spare(const wire::AgreementMessage& body) const override;
   void check_invariants() const override;
 
  private:

@@ -57,6 +57,23 @@ void commit_at(Driver& peer, Sequence n, const wire::BatchPtr& batch) {
   ASSERT_EQ(peer.core().progress().committed, n);
 }
 
+TEST(Pbft, AVoteIsSpareOnlyOnceItsCertificateIsWhole) {
+  Driver peer(Protocol::kPbft, four(1));
+  peer.receive(0, pre_prepare(1, kA), kA);
+  for (const PeerId from : {2U, 3U}) {
+    EXPECT_FALSE(peer.core().is_spare(prepare(1, kA)));
+    peer.receive(from, prepare(1, kA));
+  }
+  EXPECT_TRUE(peer.core().is_spare(prepare(1, kA)));
+  for (const PeerId from : {0U, 2U, 3U}) {
+    EXPECT_FALSE(peer.core().is_spare(commit(1, kA)));
+    peer.receive(from, commit(1, kA));
+  }
+  EXPECT_TRUE(peer.core().is_spare(commit(1, kA)));
+  EXPECT_FALSE(peer.core().is_spare(commit(1, kB))) << "it may lead to evidence";
+  EXPECT_FALSE(peer.core().is_spare(commit(2, kA)));
+}
+
 TEST(Pbft, EachVoteFollowsItsRecord) {
   Driver peer(Protocol::kPbft, four(1));
   Actions actions = peer.receive(0, pre_prepare(1, kA), kA);

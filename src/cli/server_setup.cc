@@ -166,7 +166,7 @@ void add_server_options(Verb verb, ServerFlags& flags) {
                 "Move damaged data aside and fetch all from the site's other servers");
   verb.add_option("--cache", flags.cache, "Memory for keys and values; all of them are on disk")
       .show_default();
-  verb.add_option("--threads", flags.threads, "Threads that check and make signatures")
+  verb.add_option("--threads", flags.threads, "Threads that check signatures")
       .between(1, 64)
       .show_default();
   add_log_options(verb, flags.log);

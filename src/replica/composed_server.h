@@ -31,6 +31,7 @@ class ComposedServer final : public CommonServer {
   explicit ComposedServer(Options options);
 
   wire::StatusReply status() override;
+  bool is_spare(const wire::AgreementMessage& body) const override { return core_->is_spare(body); }
   void check_invariants() const override;
 
  private:

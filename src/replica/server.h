@@ -147,6 +147,9 @@ class Server {
   // Fills in what the server knows; the world adds connections and memory.
   virtual wire::StatusReply status() = 0;
 
+  // As agreement::Core::is_spare, of the protocol within its site.
+  virtual bool is_spare(const wire::AgreementMessage& /*body*/) const { return false; }
+
   // May it vote, or has it yet to hear from its site, or to learn what it forgot?
   virtual bool voting() const = 0;
 

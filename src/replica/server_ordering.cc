@@ -36,6 +36,8 @@ wire::Kind kind_of(const wire::AgreementMessage& body) {
 
 void ComposedServer::on(ServerId from, const LocalAgreement& in) {
   if (!heard_in_time(from, in)) return;
+  if ((*in.message)->body.message_case() == wire::AgreementMessage::MESSAGE_NOT_SET)
+    return;  // spare
   if (const wire::BatchPtr& batch = (*in.message)->batch;
       batch && from.server == core_->progress().leader) {
     for (const Bytes& event : batch->items) transit_.saw(event.size());

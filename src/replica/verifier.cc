@@ -70,14 +70,22 @@ Verifier::Verifier(const ClusterConfig& config, std::shared_ptr<const crypto::Ke
 
 Verifier::~Verifier() = default;
 
-Result<wire::Verified<Inbound>> Verifier::from_server(ServerId from, BytesView frame,
-                                                      Work& work) const {
+Result<wire::Verified<Inbound>> Verifier::from_server(ServerId from, BytesView frame, Work& work,
+                                                      const IsSpare& is_spare) const {
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
   work.bytes += frame.size();
   auto envelope = wire::read<wire::Envelope>(frame, "envelope");
   if (!envelope) return envelope.error();
   if (envelope->site() != from.site || envelope->server() != from.server) {
     return bad_input("an envelope in another server's name");
+  }
+  if (is_spare && from.site == self_.site && envelope->kind() == wire::KIND_AGREEMENT) {
+    const auto body = wire::read<wire::AgreementMessage>(envelope->body(), "vote");
+    if (body && is_spare(*body)) {
+      LocalAgreement nothing{{std::make_shared<agreement::Message>(), wire::Voucher{}},
+                             life_of(*envelope)};
+      return wire::Verified<Inbound>(std::move(nothing), wire::Voucher{});
+    }
   }
   auto inbound = decode(from, *envelope, false, work);
   if (!inbound) return inbound.error();

@@ -1,8 +1,9 @@
 // The edge: bytes from the network in, checked values out, or a reason why not. Everything a core
-// takes has passed here, once, off the protocol thread. Thread-safe; runs in the crypto pool.
+// takes has passed here, once. Thread-safe.
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -37,8 +38,11 @@ class Verifier {
            ServerId self);
   ~Verifier();
 
-  // A frame from the server at the other end of an authenticated connection.
-  Result<wire::Verified<Inbound>> from_server(ServerId from, BytesView frame, Work& work) const;
+  // A frame from the server at the other end of an authenticated connection. Of a vote that
+  // `is_spare` no signature is checked, and nothing is left but its sender's life.
+  using IsSpare = std::function<bool(const wire::AgreementMessage&)>;
+  Result<wire::Verified<Inbound>> from_server(ServerId from, BytesView frame, Work& work,
+                                              const IsSpare& is_spare = {}) const;
 
   // This server's own message on its way back to its core: decoded, its signature not checked.
   Result<wire::Verified<Inbound>> from_self(BytesView frame) const;

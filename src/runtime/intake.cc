@@ -28,4 +28,10 @@ Intake::Ticket Intake::admit(const Bytes& source, std::size_t frame_bytes) {
           }};
 }
 
+std::size_t Intake::bytes_of(const Bytes& source) {
+  const std::lock_guard lock(mutex_);
+  const auto known = waiting_.find(source);
+  return known == waiting_.end() ? 0 : known->second;
+}
+
 }  // namespace steward::runtime

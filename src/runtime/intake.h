@@ -26,6 +26,7 @@ class Intake {
   using Ticket = std::shared_ptr<const void>;
   Ticket admit(const Bytes& source, std::size_t frame_bytes);
   std::size_t bytes() const { return total_; }
+  std::size_t bytes_of(const Bytes& source);  // with 1 KiB for each frame
 
  private:
   const std::size_t max_bytes_;

@@ -22,7 +22,7 @@ std::optional<OpenUpdates::Time> OpenUpdates::close(const site::UpdateKey& key, 
                                                     Time now) {
   Client& client = clients_[key.client];
   const bool was_full = is_full(client);
-  const Duration fee = lease_ / static_cast<int>(2 * share_.updates);
+  const Duration fee = lease_ / share_.repeats;
   while (const auto one = client.updates.extract({key.session, key.timestamp})) {
     client.bytes -= one.mapped().bytes;
     if (!std::exchange(executed, false)) {

@@ -2,7 +2,7 @@
 // ones of a key that has its share wait unverified, where they cost nobody anything: passed on,
 // they would stand before those of others at the leader. A repeat is passed on, too, so it counts
 // like any other. One answer ends all copies, and those of an executed update at once: so there is
-// a rate for them besides, of twice the share in a lease. Reads no clock. Not thread-safe.
+// a rate for them besides. Reads no clock. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -21,6 +21,7 @@ class OpenUpdates {
   struct Share {
     std::size_t updates = 0;
     std::size_t bytes = 0;
+    int repeats = 1;  // in a lease
   };
 
   // Some are never answered: each counts for `lease` at most.

@@ -6,7 +6,7 @@ namespace steward::runtime {
 namespace {
 
 TEST(OpenUpdates, AKeyWaitsForAnAnswerOrForTheEndOfTheLease) {
-  OpenUpdates updates({2, 100}, 1s);
+  OpenUpdates updates({2, 100, 10}, 1s);
   const OpenUpdates::Time now;
   EXPECT_EQ(updates.open({"a", 1, 1}, 1, now), now);
   EXPECT_EQ(updates.open({"a", 2, 1}, 1, now), now + 1s);
@@ -18,7 +18,7 @@ TEST(OpenUpdates, AKeyWaitsForAnAnswerOrForTheEndOfTheLease) {
 }
 
 TEST(OpenUpdates, RepeatsAndBytesCountToo) {
-  OpenUpdates updates({2, 100}, 1s);
+  OpenUpdates updates({2, 100, 10}, 1s);
   const OpenUpdates::Time now;
   EXPECT_EQ(updates.open({"a", 1, 1}, 40, now), now);
   EXPECT_EQ(updates.open({"a", 1, 1}, 40, now), now + 1s);
@@ -29,7 +29,7 @@ TEST(OpenUpdates, RepeatsAndBytesCountToo) {
 }
 
 TEST(OpenUpdates, RepeatsThatAreAnsweredAtOnceHaveARate) {
-  OpenUpdates updates({5, 100}, 1s);
+  OpenUpdates updates({5, 100, 10}, 1s);
   const OpenUpdates::Time begun;
   auto now = begun;
   for (std::uint64_t timestamp = 1; timestamp < 100; ++timestamp) {

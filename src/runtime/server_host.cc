@@ -30,6 +30,12 @@ constexpr std::size_t kOpenBytes = 8 << 20;
 // A rest ends well before its clients ask again.
 constexpr int kRestPart = 2;
 constexpr replica::TimerId kRestTimer = 0;  // none of the server's
+constexpr replica::TimerId kWriteTimer = 1;
+
+// What needs no sync waits for the next write that does, for so long at most.
+constexpr Duration kLongestUnwritten = 10ms;
+// A server that has more waiting is in the pool's way, and not in that of the protocol.
+constexpr std::size_t kBytesOfFewVotes = 4 << 10;
 
 constexpr std::chrono::seconds kLookInterval{1};  // at what is worth a line in the log
 
@@ -53,9 +59,8 @@ net::Settings settings_to_compare(const ClusterConfig& config, const Bytes& clus
 }
 
 // An envelope begins with its kind, or is refused.
-bool carries_updates(BytesView frame) {
-  return frame.size() > 1 && frame[0] == wire::Envelope::kKindFieldNumber << 3 &&
-         frame[1] == wire::KIND_FORWARD;
+bool is_of_kind(BytesView frame, wire::Kind kind) {
+  return frame.size() > 1 && frame[0] == wire::Envelope::kKindFieldNumber << 3 && frame[1] == kind;
 }
 
 Bytes lane_of_reads(const Bytes& client) { return "reads" + client; }
@@ -64,6 +69,12 @@ Bytes lane_of_reads(const Bytes& client) { return "reads" + client; }
 Bytes lane_of(const Bytes& client, BytesView frame) {
   const bool update = wire::first_field(frame) == wire::ClientMessage::kUpdateFieldNumber;
   return update ? client : lane_of_reads(client);
+}
+
+// With nothing behind it that would make it something else, or slow to parse.
+bool is_plain_query(BytesView frame) {
+  return wire::first_field(frame) == wire::ClientMessage::kQueryFieldNumber &&
+         wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame);
 }
 
 std::uint64_t draw_nonce() {
@@ -84,10 +95,11 @@ ServerHost::ServerHost(ServerHostOptions options)
       from_servers_(kMaxBytesOfServer),
       from_clients_(kMaxBytesOfClient, kMaxBytesOfClients),
       open_updates_({kOpenUpdatesOfSite / options_.config.sites[options_.self.site].servers.size(),
-                     kOpenBytes},
+                     kOpenBytes, kOpenUpdatesOfSite},
                     options_.config.timeouts.client_retry),
       loop_([this](replica::TimerId timer) {
         if (timer == kRestTimer) return follow_shares();
+        if (timer == kWriteTimer) return write(false, {});
         step(replica::TimerFired{timer});
       }),
       verifying_(options_.verify_threads),
@@ -150,6 +162,7 @@ Status ServerHost::open() {
 
 ServerHost::~ServerHost() {
   loop_.stop();
+  write(false, {});
   signing_.stop();
   writer_.stop();
   verifying_.stop();
@@ -164,10 +177,14 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   Bytes source = "server";
   append_u32(source, from.site);
   append_u32(source, from.server);
-  const bool of_clients = carries_updates(frame);
+  const bool of_clients = is_of_kind(frame, wire::KIND_FORWARD);
   auto ticket = (of_clients ? from_clients_ : from_servers_).admit(source, frame.size());
   if (!ticket)
     return reject(of_clients ? "forwarded frame" : "server frame", "too many bytes waiting");
+  if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
+      !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
+    return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
+  }
   auto task = [=, this, frame = std::move(frame)] {
     replica::Work work;
     auto message = verifier_.from_server(from, frame, work);
@@ -187,6 +204,11 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return reject("client frame", "too many bytes waiting");
   const Bytes lane = lane_of(key, frame);
+  if (is_plain_query(frame)) {
+    return loop_.post_for_client(lane, [this, connection, key, ticket, frame = std::move(frame)] {
+      hear_query(connection, key, frame);
+    });
+  }
   auto task = [this, connection, key, ticket = std::move(ticket),
                frame = std::move(frame)]() mutable {
     verify_client_frame(connection, key, std::move(frame), std::move(ticket));
@@ -250,6 +272,23 @@ void ServerHost::on_client_closed(net::ClientConnectionId connection) {
 }
 
 // --- the protocol thread
+
+void ServerHost::hear_vote(ServerId from, BytesView frame) {
+  replica::Work work;
+  const auto is_spare = [this](const auto& body) { return server_->is_spare(body); };
+  auto message = verifier_.from_server(from, frame, work, is_spare);
+  if (message) return step(replica::FromServer{from, std::move(*message)});
+  sent_bad_vote_.at(from.server) = true;
+  reject("server frame", message.error().message);
+}
+
+void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {
+  replica::Work work;
+  auto message = verifier_.from_client(key, frame, work);
+  if (message) return step(replica::FromClient{connection, std::move(*message)});
+  reject("client frame", message.error().message);
+  links_->close_client(connection);
+}
 
 void ServerHost::step(replica::Input input) {
   if (failed_) return;
@@ -381,23 +420,29 @@ void ServerHost::perform(replica::Output output) {
   for (replica::Outgoing& send : output.sends) {
     (send.promise ? promises : at_once).push_back(std::move(send));
   }
-  const auto post_transmit = [this](std::vector<replica::Outgoing> sends) {
-    if (sends.empty()) return;
-    verifying_.post([this, sends = std::move(sends)]() mutable { transmit(std::move(sends)); });
-  };
-  post_transmit(std::move(at_once));
+  transmit(std::move(at_once));
   if (!output.write.empty() || !promises.empty()) {
-    const auto begun = Latency::Clock::now();
-    writer_.enqueue(std::move(output.write), output.sync,
-                    [this, begun, post_transmit, sync = output.sync,
-                     promises = std::move(promises)](const Status& status) mutable {
-                      if (!status) return fail(status.error());
-                      if (sync) latency_.on_disk_write(Latency::Clock::now() - begun);
-                      post_transmit(std::move(promises));
-                    });
+    const bool waits = !unwritten_.empty();
+    storage::merge(unwritten_, std::move(output.write));
+    if (output.sync || !promises.empty()) {
+      write(output.sync, std::move(promises));
+    } else if (!waits) {
+      loop_.set_timer(kWriteTimer, kLongestUnwritten);
+    }
   }
   for (replica::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
   if (output.failure) fail(*output.failure);
+}
+
+void ServerHost::write(bool sync, std::vector<replica::Outgoing> promises) {
+  loop_.set_timer(kWriteTimer, std::nullopt);
+  auto done = [this, sync, begun = Latency::Clock::now(),
+               promises = std::move(promises)](const Status& status) mutable {
+    if (!status) return fail(status.error());
+    if (sync) latency_.on_disk_write(Latency::Clock::now() - begun);
+    transmit(std::move(promises));
+  };
+  writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
 }
 
 void ServerHost::run_job(site::SigningJob job) {

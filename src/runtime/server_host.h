@@ -1,12 +1,13 @@
 // The real world around one replica::Server: sockets, disk, clock and threads.
 //
 // Threads: the net thread (in net::Links) moves frames; a verifying pool decodes and checks what
-// servers say and signs what goes out, another one checks what clients ask for, whoever brings it;
-// a signing pool does threshold cryptography; the log writer commits to disk in groups; the
-// protocol thread runs the server itself and nothing slow. A promise travels: protocol thread → log
-// writer → verifying pool (signature) → net thread.
+// servers say, another one clients' updates, whoever brings them; a signing pool does threshold
+// cryptography; the log writer commits to disk in groups; the protocol thread runs the server
+// itself. To wake a thread costs a good part of what a signature does: so reads, and votes while
+// few wait, are checked by the protocol thread, and a promise is signed by the log writer.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -33,6 +34,7 @@
 #include "steward/state_machine.h"
 #include "storage/log_writer.h"
 #include "storage/store.h"
+#include "wire/limits.h"
 
 namespace steward::runtime {
 
@@ -75,6 +77,11 @@ class ServerHost {
   void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
                            Intake::Ticket ticket);
 
+  void hear_vote(ServerId from, BytesView frame);  // protocol thread
+  void hear_query(net::ClientConnectionId connection, const Bytes& key,
+                  BytesView frame);                                // likewise
+  void write(bool sync, std::vector<replica::Outgoing> promises);  // likewise
+
   void step(replica::Input input);                    // protocol thread
   void perform(replica::Output output);               // protocol thread
   void time_updates(const replica::Input& input);     // protocol thread
@@ -84,7 +91,7 @@ class ServerHost {
   void keep_older_programs_out(std::uint32_t rules);  // any thread
   replica::ToClient make_ready(net::ClientConnectionId connection,
                                const wire::ReadyRequest& request);
-  void transmit(std::vector<replica::Outgoing> sends);  // verifying pool
+  void transmit(std::vector<replica::Outgoing> sends);  // any thread
   void run_job(site::SigningJob job);
   void answer(replica::ToClient answer, bool executed = false);
   void add_runtime_status(wire::StatusReply& reply);  // protocol thread
@@ -102,10 +109,12 @@ class ServerHost {
   std::chrono::steady_clock::time_point last_look_;
   Standstill standstill_{std::chrono::steady_clock::now()};
   TimeShares shares_;
-  replica::Resting resting_;  // as the server was told
+  replica::Resting resting_;       // as the server was told
+  storage::WriteBatch unwritten_;  // that nothing waits for
   Intake from_servers_;
   Intake from_clients_;
   std::atomic<std::uint32_t> ready_ = 0;  // for these rules: so much the store requires
+  std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
   std::atomic<bool> open_ = false;  // frames that come before links_ is there are dropped
 
