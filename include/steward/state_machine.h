@@ -25,7 +25,8 @@ using PageChanges = std::map<PageKey, std::optional<Bytes>>;
 // Who wrote an update, for services that keep account of it.
 struct Author {
   BytesView client;  // its public key
-  BytesView update;  // the bytes that it signed
+  BytesView
+      update;  // the bytes that it signed; for one part of a pack their digest, and its number
   bool is_operator = false;
 };
 
@@ -87,6 +88,10 @@ class StateMachine {
 
   // If the last update was an operator's order: what it did, in a few words for the server's log.
   virtual std::optional<Bytes> take_order() { return std::nullopt; }
+
+  // Whether the update or query that has just been answered was much work, as a function of it and
+  // the state alone. Requests that were packed behind it are then left for their client to repeat.
+  virtual bool took_long() const { return false; }
 
   // --- A service may keep some of its state, or all, in Records instead of pages.
 

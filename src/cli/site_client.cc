@@ -46,7 +46,8 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config
 }
 
 Result<Bytes> SiteClient::submit(Bytes update) {
-  backend_->submit(std::move(update), [this](auto answer) { answer_ = std::move(answer); });
+  backend_->submit(std::move(update), /*packed=*/false,
+                   [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 
@@ -56,7 +57,8 @@ Result<Bytes> SiteClient::raise_rules(std::uint32_t rules) {
 }
 
 Result<Bytes> SiteClient::query(Bytes query) {
-  backend_->query(std::move(query), seen_, [this](auto answer) { answer_ = std::move(answer); });
+  backend_->query(std::move(query), /*packed=*/false, seen_,
+                  [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 

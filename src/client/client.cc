@@ -71,10 +71,12 @@ Client::Client(Options options)
       next_session_(options_.first_session),
       lies_(options_.servers, 0),
       probed_(options_.servers, 0),
+      said_rules_(options_.servers, 0),
       informed_(options_.origin.empty()) {}
 
-void Client::submit(Bytes payload, Token token, Duration deadline, Output& out) {
+void Client::submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed) {
   if (const auto id = admit(std::move(payload), token, deadline, out)) {
+    requests_.at(*id).packed = packed;
     order(*id, requests_.at(*id), out);
   }
 }
@@ -87,13 +89,15 @@ void Client::raise_rules(std::uint32_t rules, Token token, Duration deadline, Ou
 }
 
 void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
-                   Output& out) {
+                   Output& out, bool packed) {
   const auto id = admit(std::move(payload), token, deadline, out);
   if (!id) return;
   Request& request = requests_.at(*id);
   request.is_query = request.is_read = true;
   request.min_sequence = min_sequence;
-  send_query(*id, request, out);
+  request.packed = packed;
+  if (options_.few_timeout > Duration(0)) request.few = servers_.next_readers();
+  request.few.empty() ? send_query(*id, request, out) : ask_few(*id, request, out);
 }
 
 std::optional<RequestId> Client::admit(Bytes payload, Token token, Duration deadline, Output& out) {
@@ -141,6 +145,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_session(request.session);
   update.set_timestamp(request.timestamp);
   update.set_payload(request.payload);
+  update.set_packed(request.packed);
   update.set_raise_rules(request.raise_rules);
   update.set_origin(options_.origin);
   out.to_sign.push_back({id, update.SerializeAsString()});
@@ -222,16 +227,35 @@ wire::ClientMessage Client::query_message(RequestId id, const Request& request) 
   query.set_id(query_id(id, request.attempts));
   query.set_min_sequence(request.min_sequence);
   query.set_payload(request.payload);
+  query.set_packed(request.packed);
   return message;
 }
 
 void Client::send_query(RequestId id, Request& request, Output& out) {
   request.answers.clear();
+  request.results.clear();
+  request.in_brief = false;
+  ask_others(id, request, out);
+}
+
+// The first for the result, the rest for their word on it.
+void Client::ask_few(RequestId id, Request& request, Output& out) {
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.few_timeout});
+  out.sends.push_back({{request.few.front()}, query_message(id, request)});
+  request.in_brief = request.few.size() > 1;
+  if (!request.in_brief) return;
+  out.sends.push_back({{request.few.begin() + 1, request.few.end()}, query_message(id, request)});
+  out.sends.back().message.mutable_query()->set_in_brief(true);
+}
+
+void Client::ask_others(RequestId id, Request& request, Output& out) {
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
   request.waits = 0;
   request.probes = probes_;
-  const auto& all = servers_.connected();
-  if (!all.empty()) out.sends.push_back({{all.begin(), all.end()}, query_message(id, request)});
+  std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
+  if (!request.few.empty()) servers_.few_failed();
+  for (const ServerIndex asked : std::exchange(request.few, {})) std::erase(to, asked);
+  if (!to.empty()) out.sends.push_back({std::move(to), query_message(id, request)});
 }
 
 // Who has answered a later probe, and not the read, is not working on it.
@@ -246,6 +270,7 @@ bool Client::round_is_over(const Request& request) const {
 }
 
 void Client::query_is_late(RequestId id, Request& request, Output& out) {
+  if (!request.few.empty()) return ask_others(id, request, out);
   if (!round_is_over(request)) {
     ++request.waits;
     probe(out);
@@ -372,11 +397,19 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   Request& request = found->second;
   if (reply.id() != query_id(id, request.attempts)) return;
   const bool again = request.answers.contains(from);  // which must not put the timer off
-  request.answers[from] = {reply.sequence(), wire::OUTCOME_EXECUTED, reply.result()};
-  const auto accepted = believe_query(request.answers, options_.rules, request.min_sequence);
-  if (accepted) {
-    count_lies(request, *accepted);
-    return complete(id, accepted->result, accepted->sequence, out);
+  if (reply.in_brief() && !request.in_brief) return;
+  const bool to_shorten = request.in_brief && !reply.in_brief();
+  request.answers[from] = {reply.sequence(), wire::OUTCOME_EXECUTED,
+                           to_shorten ? wire::brief_of(reply.result()) : reply.result()};
+  request.results.erase(from);
+  if (to_shorten) request.results[from] = reply.result();
+  if (auto accepted = judge_read(request)) {
+    return complete(id, std::move(accepted->result), accepted->sequence, out);
+  }
+  if (!request.few.empty()) {
+    const auto has_answered = [&](ServerIndex one) { return request.answers.contains(one); };
+    if (!std::ranges::all_of(request.few, has_answered)) return;
+    ask_others(id, request, out);
   }
   const auto awaited = [&](ServerIndex one) {
     return !request.answers.contains(one) && !servers_.silent(one);
@@ -385,6 +418,24 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited)) {
     out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_pause});
   }
+}
+
+// What can be believed by now, with its result in full.
+std::optional<Answer> Client::judge_read(Request& request) {
+  auto accepted = believe_query(request.answers, options_.rules, request.min_sequence);
+  if (!accepted) return std::nullopt;
+  std::vector<ServerIndex> right;
+  for (const auto& [server, answer] : request.answers) {
+    if (answer.result == accepted->result) right.push_back(server);
+  }
+  const auto giver =
+      std::ranges::find_if(right, [&](ServerIndex one) { return request.results.contains(one); });
+  if (request.in_brief && giver == right.end()) return std::nullopt;
+  count_lies(request, *accepted);
+  if (request.in_brief) accepted->result = std::move(request.results.at(*giver));
+  right.resize(options_.rules.one_correct);
+  if (request.few.empty()) servers_.were_quickest(std::move(right));
+  return accepted;
 }
 
 // Only against an answer that a correct server gave in every part: the sequence of one believed for
@@ -463,6 +514,8 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   const std::uint64_t number = reply.id() - wire::kProbeIds;
   if (number > probes_) return;
   probed_[from] = std::max(probed_[from], number);
+  said_rules_[from] = reply.rules();
+  believed_rules_ = believe_number(said_rules_, options_.rules);
   if (uninformed_.empty()) return;
   const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
   standings_[from] = said;

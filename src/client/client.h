@@ -3,9 +3,9 @@
 // (gateway, simulator) carries its messages, runs its timers and makes its signatures.
 //
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
-// used again. An update goes to one server, after T0 to all, doubling to 8 T0. A read goes to all
-// servers; when they do not agree, twice in a row, it is ordered like an update. What is large
-// or merely slow is not multiplied. docs/protocols.md, section 6, has the rules.
+// used again. An update goes to one server, after T0 to all, doubling to 8 T0. A read goes to a few
+// servers, or to all; when these do not agree, twice in a row, it is ordered like an update. What
+// is large or merely slow is not multiplied. docs/protocols.md, section 6, has the rules.
 //
 // Not thread-safe.
 #pragma once
@@ -39,6 +39,8 @@ struct Options {
   Duration retry{2'000'000};        // T0
   Duration query_pause{50'000};     // before servers that disagreed are asked again
   Duration query_timeout{500'000};  // for answers to a read, before servers are probed
+  // For the few that a read goes to first, before the others are asked. 0: it goes to all at once.
+  Duration few_timeout{0};
   // wire::kOriginBytes that no other process has. Without, this is the only one that ever has the
   // key, and does not ask where to begin.
   Bytes origin;
@@ -90,11 +92,17 @@ class Client {
   explicit Client(Options options);
 
   // Both complete with `token` exactly once, at the latest after `deadline`; at once with
-  // kUnavailable when max_outstanding requests are under way.
-  void submit(Bytes payload, Token token, Duration deadline, Output& out);
+  // kUnavailable when max_outstanding requests are under way. `packed`: wire/pack.h.
+  void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false);
   // An operator's: from there on the cluster follows these rules, or newer ones if it does already.
   void raise_rules(std::uint32_t rules, Token token, Duration deadline, Output& out);
-  void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out);
+  void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
+             bool packed = false);
+
+  // Asks where the servers stand, unless that was just done; and the rules that a correct one of
+  // them follows, as far as they have answered.
+  void probe(Output& out);
+  std::uint64_t rules() const { return believed_rules_; }
 
   void update_signed(RequestId request, wire::SignedUpdate update, Output& out);
   void received(ServerIndex from, const wire::ClientMessage& message, Output& out);
@@ -128,6 +136,7 @@ class Client {
   struct Request {
     Token token = 0;
     Bytes payload;
+    bool packed = false;
     std::uint32_t raise_rules = 0;
     Answers answers;
     std::uint32_t attempts = 0;
@@ -136,7 +145,10 @@ class Client {
     bool is_query = false;
     bool is_read = false;  // also when it is ordered
     Sequence min_sequence = 0;
-    std::uint64_t probes = 0;  // sent before this attempt
+    std::uint64_t probes = 0;              // sent before this attempt
+    std::vector<ServerIndex> few;          // while only these have been asked
+    bool in_brief = false;                 // so are `answers`, in an attempt that began with a few
+    std::map<ServerIndex, Bytes> results;  // then, of those who gave theirs
     // Updates:
     std::uint64_t session = 0;
     std::uint64_t timestamp = 0;
@@ -165,6 +177,9 @@ class Client {
   bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void send_query(RequestId id, Request& request, Output& out);
+  void ask_few(RequestId id, Request& request, Output& out);
+  void ask_others(RequestId id, Request& request, Output& out);
+  std::optional<Answer> judge_read(Request& request);
   bool round_is_over(const Request& request) const;
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
@@ -175,7 +190,6 @@ class Client {
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);
   void count_lies(const Request& request, const Answer& accepted);
   wire::ClientMessage probe_message() const;
-  void probe(Output& out);
   void probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void await_standings(RequestId id, Output& out);
   void begin(Output& out);
@@ -194,10 +208,12 @@ class Client {
 
   std::uint64_t probes_ = 0;
   bool just_probed_ = false;
-  std::vector<std::uint64_t> probed_;  // the last that each server has answered
-  bool informed_;                      // of where the servers stand, lately
-  bool begun_ = false;                 // was so once
-  std::set<RequestId> uninformed_;     // updates that wait for it
+  std::vector<std::uint64_t> probed_;      // the last that each server has answered
+  std::vector<std::uint64_t> said_rules_;  // in that answer
+  std::uint64_t believed_rules_ = 0;
+  bool informed_;                   // of where the servers stand, lately
+  bool begun_ = false;              // was so once
+  std::set<RequestId> uninformed_;  // updates that wait for it
   std::map<ServerIndex, Standing> standings_;
   RequestId idle_from_ = 0;  // next_request_ at the last look
 };

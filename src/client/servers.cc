@@ -33,4 +33,12 @@ std::optional<ServerIndex> Servers::best(std::uint64_t turn,
   return found;
 }
 
+std::vector<ServerIndex> Servers::next_readers() {
+  constexpr std::uint64_t kReadsAfterFailure = 32;
+  constexpr std::uint64_t kReadsInPeriod = 256;
+  const auto is_there = [this](ServerIndex one) { return connected_.contains(one); };
+  const bool to_all = ++reads_ < kReadsAfterFailure || reads_ % kReadsInPeriod == 0;
+  return !to_all && std::ranges::all_of(readers_, is_there) ? readers_ : std::vector<ServerIndex>();
+}
+
 }  // namespace steward::client

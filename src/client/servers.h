@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "common/ids.h"
@@ -36,6 +37,12 @@ class Servers {
   // The best connected one outside `but`; `turn` spreads requests over those that are as good.
   std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
 
+  // Whom the next read goes to first: the quickest of the last that went to all. None: to all, as
+  // now and then, and for a while after a few were not enough.
+  std::vector<ServerIndex> next_readers();
+  void were_quickest(std::vector<ServerIndex> servers) { readers_ = std::move(servers); }
+  void few_failed() { reads_ = 0; }
+
  private:
   struct Server {
     Moment heard = 0;
@@ -47,6 +54,8 @@ class Servers {
   Moment now_ = 0;
   // The last to have failed; also over a new connection, which costs a liar nothing.
   std::vector<ServerIndex> avoided_;
+  std::vector<ServerIndex> readers_;
+  std::uint64_t reads_ = 0;  // since a few have failed
 };
 
 }  // namespace steward::client

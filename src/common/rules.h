@@ -23,6 +23,7 @@ namespace steward {
 //      - only users who are told apart are marked; operators' last orders are part of the state
 //      - a site repeats no bulk that is on a link, and goes to a checkpoint when its log is large
 //   4  - keys, values and their last writers are records on disk, and move there batch by batch
-inline constexpr std::uint32_t kNewestRules = 4;
+//   5  - an update may be a pack of requests, each of which is executed as if it had come alone
+inline constexpr std::uint32_t kNewestRules = 5;
 
 }  // namespace steward

@@ -28,10 +28,15 @@ class Backend {
 
   // Any number may be under way; their order among each other is open. After a failure the update
   // may or may not have been executed.
-  virtual void submit(Bytes payload, Callback done) = 0;
+  virtual void submit(Bytes payload, bool packed, Callback done) = 0;
 
   // Answered from a state at or after `min_sequence`.
-  virtual void query(Bytes payload, Sequence min_sequence, Callback done) = 0;
+  virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;
+
+  // Whether payloads may be `packed` (wire/pack.h), as far as is known by now.
+  virtual bool takes_packs() = 0;
+  // Whether an update crosses the wide area, where many are under way at once.
+  virtual bool is_wide() const = 0;
 
   // What INFO shows of it: names as in INFO (lower case, underscores) and values.
   virtual std::vector<std::pair<std::string, std::string>> facts() const = 0;

@@ -58,11 +58,12 @@ void Common::send(std::uint64_t number, Connection::Request request) {
     const auto self = weak.lock();
     if (self && !self->closed) self->answered(number, std::move(answer));
   };
-  if (request.update) {
-    backend.submit(std::move(request.payload), std::move(done));
-  } else {
-    backend.query(std::move(request.payload), seen, std::move(done));
+  const Scheduler::Weight weight = scheduler.weight(number);
+  if (weight == Scheduler::Weight::kBulky) {
+    return packer->send_alone(request.update, std::move(request.payload), std::move(done));
   }
+  packer->add({request.update, weight == Scheduler::Weight::kHeavy, request.load.values > 0},
+              std::move(request.payload), std::move(done));
 }
 
 void Common::answered(std::uint64_t number, Result<Answer> answer) {
@@ -285,6 +286,7 @@ bool Client::read(Budget& budget) {
     budget.input -= size;
     gathered_ += size;
     note_moved(size);
+    if (size < room && size == gathered_ && !stream_.has_tls()) break;  // that was all
   }
   reading_ = false;
   gathered_ = 0;

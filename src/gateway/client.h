@@ -13,6 +13,7 @@
 #include "gateway/backend.h"
 #include "gateway/buffers.h"
 #include "gateway/connection.h"
+#include "gateway/packer.h"
 #include "gateway/scheduler.h"
 #include "gateway/stream.h"
 #include "gateway/turns.h"
@@ -53,6 +54,7 @@ struct Common : std::enable_shared_from_this<Common> {
   std::shared_ptr<Turns> turns;  // of those who have more to do than fits into a short one
   Buffers buffers;
   Scheduler scheduler;
+  std::shared_ptr<Packer> packer = std::make_shared<Packer>(context, backend, seen);
   boost::asio::steady_timer pause;  // of the scheduler
   std::optional<Duration> pause_ends;
   bool stopping = false;

@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "crypto/secret.h"
 #include "net/client_channel.h"
+#include "wire/pack.h"
 #include "wire/sessions.h"
 
 namespace steward::gateway {
@@ -24,6 +25,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   // Servers that only crash do not lie: one answer will do.
   out.rules = {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
   out.retry = options.config.timeouts.client_retry;
+  out.few_timeout = 10ms;
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
   out.first_session = options.first_session;
   out.sessions_apart = std::random_device()();
@@ -42,10 +44,10 @@ class ClusterBackend::Impl {
 
   Status connect();
 
-  void submit(Bytes payload, Callback done) {
+  void submit(Bytes payload, bool packed, Callback done) {
     callbacks_[++last_token_] = std::move(done);
     client::Output out;
-    client_.submit(std::move(payload), last_token_, options_.deadline, out);
+    client_.submit(std::move(payload), last_token_, options_.deadline, out, packed);
     perform(std::move(out));
   }
 
@@ -56,11 +58,24 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
-  void query(Bytes payload, Sequence min_sequence, Callback done) {
+  void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
     callbacks_[++last_token_] = std::move(done);
     client::Output out;
-    client_.query(std::move(payload), min_sequence, last_token_, options_.deadline, out);
+    client_.query(std::move(payload), min_sequence, last_token_, options_.deadline, out, packed);
     perform(std::move(out));
+  }
+
+  bool is_wide() const { return options_.config.sites.size() > 1; }
+
+  bool takes_packs() {
+    if (client_.rules() >= wire::kRulesOfPacks) return true;
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_look_) return false;
+    next_look_ = now + 5s;
+    client::Output out;
+    client_.probe(out);
+    perform(std::move(out));
+    return false;
   }
 
   std::vector<std::pair<std::string, std::string>> facts() const;
@@ -82,6 +97,7 @@ class ClusterBackend::Impl {
   std::map<client::TimerId, std::unique_ptr<boost::asio::steady_timer>> timers_;
   std::map<client::Token, Callback> callbacks_;
   client::Token last_token_ = 0;
+  std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
   std::map<ServerIndex, bool> reached_;  // as the log has it
   std::set<ServerIndex> accused_;        // likewise
@@ -214,7 +230,6 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_site", options_.config.sites.at(options_.site).name},
           {"steward_servers", std::to_string(channels_.size())},
           {"steward_servers_connected", std::to_string(connected)},
-          {"steward_requests_under_way", std::to_string(client_.outstanding())},
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},
           {"steward_malformed_frames", std::to_string(malformed_)}};
@@ -231,12 +246,14 @@ Result<std::unique_ptr<ClusterBackend>> ClusterBackend::open(boost::asio::io_con
 ClusterBackend::ClusterBackend(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ClusterBackend::~ClusterBackend() = default;
 
-void ClusterBackend::submit(Bytes payload, Callback done) {
-  impl_->submit(std::move(payload), std::move(done));
+void ClusterBackend::submit(Bytes payload, bool packed, Callback done) {
+  impl_->submit(std::move(payload), packed, std::move(done));
 }
-void ClusterBackend::query(Bytes payload, Sequence min_sequence, Callback done) {
-  impl_->query(std::move(payload), min_sequence, std::move(done));
+void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
+  impl_->query(std::move(payload), packed, min_sequence, std::move(done));
 }
+bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
+bool ClusterBackend::is_wide() const { return impl_->is_wide(); }
 void ClusterBackend::raise_rules(std::uint32_t rules, Callback done) {
   impl_->raise_rules(rules, std::move(done));
 }

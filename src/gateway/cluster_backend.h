@@ -34,8 +34,10 @@ class ClusterBackend : public Backend {
                                                       ClusterBackendOptions options);
   ~ClusterBackend() override;
 
-  void submit(Bytes payload, Callback done) override;
-  void query(Bytes payload, Sequence min_sequence, Callback done) override;
+  void submit(Bytes payload, bool packed, Callback done) override;
+  void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  bool takes_packs() override;
+  bool is_wide() const override;
   void raise_rules(std::uint32_t rules, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;
 

@@ -165,10 +165,14 @@ Connection::Request Connection::make_request(std::size_t values) {
   Request out;
   out.update =
       std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.ordered; });
+  // A later part has to name all that the earlier ones have read.
+  const bool whole =
+      request_.atomic() || (out.update && shared_.accountability &&
+                            provenance_.size() + round_arguments_ >= limits::kMaxDependencies);
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
     more.add(request_.commands(asked_));
-    if (out.load.values >= values && more.values > out.load.values && !request_.atomic()) break;
+    if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
   }
   if (asked_ == request_.commands_size()) {
@@ -210,7 +214,8 @@ void Connection::take(ParsedCommand parsed) {
   }
   auto problem = check_command(parsed.command);
   if (!problem && !parsed.refusal.empty()) problem = std::string(parsed.refusal);
-  const LocalCommand* local = problem ? nullptr : find_local(parsed.command);
+  const LocalCommand* local =
+      problem || kv::find_command(name) != nullptr ? nullptr : find_local(parsed.command);
   if (!problem && !session_.authenticated && !allowed_to_strangers(local)) {
     problem = "NOAUTH Authentication required.";
   }
@@ -418,7 +423,8 @@ void Connection::complete(const Result<Bytes>& result) {
 }
 
 void Connection::fill(const Bytes& result) {
-  kv::Response response;
+  google::protobuf::Arena arena;
+  auto& response = *google::protobuf::Arena::CreateMessage<kv::Response>(&arena);
   if (!response.ParseFromString(result) || response.values_size() == 0 ||
       response.values_size() > asked_) {
     return fill_all("ERR the service's answer makes no sense");
@@ -427,6 +433,7 @@ void Connection::fill(const Bytes& result) {
     return fill_all("EXECABORT Transaction discarded because of: " + response.values(0).error());
   }
   memory_ = response.has_memory() ? std::optional(response.memory()) : std::nullopt;
+  output_.reserve(output_.size() + result.size() + result.size() / 16);
   int used = 0;
   std::size_t done = 0;
   for (; done < slots_.size(); ++done) {

@@ -51,6 +51,8 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->max_handshakes = options.max_handshakes;
     common_->shared.backend_facts = [this] {
       auto facts = common_->backend.facts();
+      facts.emplace_back("steward_requests_under_way",
+                         std::to_string(common_->scheduler.under_way()));
       facts.emplace_back("steward_requests_waiting", std::to_string(common_->scheduler.waiting()));
       facts.emplace_back("steward_buffered_bytes", std::to_string(common_->buffers.shared_bytes()));
       return facts;

@@ -9,8 +9,9 @@ namespace {
 
 constexpr std::size_t kLightBytes = 8 << 10;
 constexpr std::size_t kLightCommands = 8;
+constexpr std::size_t kBulkyCommands = 64;
 constexpr std::size_t kOwnRequests = 32;  // of a room, whatever the others have
-constexpr std::size_t kMaxQueries = 128;  // of a room: they do not cross the wide area
+constexpr std::size_t kMaxQueries = 256;  // of a room: they do not cross the wide area
 constexpr std::size_t kWaryPart = 16;     // of a room, for a small burst
 constexpr std::size_t kWaryRequests = 16;
 constexpr std::size_t kBytesAtOnce = 1 << 20;
@@ -103,6 +104,14 @@ std::optional<Scheduler::Id> Scheduler::next_of(Room& room, Duration now) {
 std::optional<Duration> Scheduler::wake_at(Duration now) const {
   const Duration until = pacer_.holds_until(now);
   return until > now && waiting() > 0 ? std::optional(until) : std::nullopt;
+}
+
+Scheduler::Weight Scheduler::weight(Id id) const {
+  const User& user = users_.at(id);
+  if (!is_heavy(user)) return Weight::kLight;
+  const bool bulky =
+      user.load.commands > kBulkyCommands || expected_bytes(user, newcomers_.seen) > kLightBytes;
+  return bulky ? Weight::kBulky : Weight::kHeavy;
 }
 
 Scheduler::Flight Scheduler::land(Id id, Duration now) {

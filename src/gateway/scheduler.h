@@ -33,6 +33,10 @@ class Scheduler {
   // When next() is to be asked although nothing has happened.
   std::optional<Duration> wake_at(Duration now) const;
 
+  // Of one that has just left. Bulky: heavy, and too much to share a pack.
+  enum class Weight { kLight, kHeavy, kBulky };
+  Weight weight(Id id) const;
+
   // One of them ends each request that has left.
   void answered(Id id, std::size_t bytes, Duration now);
   // If the cluster is down: who has waited in vain, and waits no more.
@@ -44,6 +48,7 @@ class Scheduler {
   // How many values one request of the connection had better ask for.
   std::size_t values_at_once(Id id) const;
   std::size_t waiting() const;
+  std::size_t under_way() const { return flights_.size(); }
 
  private:
   using Queue = std::multimap<std::uint64_t, Id>;  // by the virtual time at which each is due

@@ -39,7 +39,7 @@ TEST(Scheduler, WhatIsUnderWayIsBoundedAndOthersHaveRoom) {
 }
 
 TEST(Scheduler, AnswersAreExpectedToBeLikeTheLast) {
-  for (const auto& [bytes, then] : {std::pair{500'000U, 6U}, {10U, 128U}}) {
+  for (const auto& [bytes, then] : {std::pair{500'000U, 6U}, {10U, 256U}}) {
     Scheduler scheduler;
     for (Scheduler::Id id = 0; id < 1000; ++id) scheduler.add(id, false, kOneRead, 0s);
     ASSERT_EQ(let_leave(scheduler, 0s), 11U);

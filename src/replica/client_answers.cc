@@ -85,7 +85,9 @@ void ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
     reply->set_next_session(execution_.table().next_session(query.client()));
     reply->set_rules(execution_.rules());
   } else {
-    reply->set_result(execution_.query(query.client(), query.payload()));
+    Bytes result = execution_.query(query.client(), query.payload(), query.packed());
+    reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));
+    reply->set_in_brief(query.in_brief());
   }
   box_.output().to_clients.push_back(std::move(answer));
 }

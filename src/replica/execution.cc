@@ -4,6 +4,7 @@
 #include "common/rules.h"
 #include "records/tree.h"
 #include "wire/limits.h"
+#include "wire/pack.h"
 #include "wire/sessions.h"
 #include "wire/state.pb.h"
 
@@ -19,6 +20,17 @@ wire::Reply reply_to(const site::UpdateKey& key) {
   reply.set_session(key.session);
   reply.set_timestamp(key.timestamp);
   return reply;
+}
+
+// The first part always, and further ones while the pack has cost less than one request may.
+template <class Run>
+Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
+  Bytes results;
+  for (const BytesView part : wire::parts_of(pack)) {
+    append_framed(results, run(part));
+    if (service.took_long() || results.size() >= wire::kEnoughResultBytes) break;
+  }
+  return results;
 }
 
 }  // namespace
@@ -70,14 +82,12 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
   if (table_.taken(key, owner)) return;
   if (table_.judge(key) == ClientTable::Verdict::kExecute) {
     Bytes result = apply(update, outer.update());
-    STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
     // Told also if the table has no room for it.
     wire::Reply& answer = replies_.emplace_back(reply_to(key));
     answer.set_sequence(sequence);
     answer.set_result(result);
     answer.set_origin(Bytes(owner));
     table_.record(key, sequence, std::move(result), owner);
-    ++updates_;
   } else if (auto answer = reply(key, update.origin())) {
     replies_.push_back(std::move(*answer));
   }
@@ -87,16 +97,36 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 // some that are executed again.
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
-  if (!is_operator || update.raise_rules() == 0) {
-    const Author author{update.client(), signed_part, is_operator};
-    Bytes result = service_->apply_from(author, update.payload());
-    const auto words = service_->take_order();
-    if (words && is_operator) orders_.add(executed_, update.client(), *words, rules_);
-    return result;
+  if (is_operator && update.raise_rules() > 0) {
+    if (update.raise_rules() > rules_) set_rules(update.raise_rules());
+    orders_.add(executed_, update.client(), "rules " + std::to_string(rules_), rules_);
+    ++updates_;
+    return std::to_string(rules_);
   }
-  if (update.raise_rules() > rules_) set_rules(update.raise_rules());
-  orders_.add(executed_, update.client(), "rules " + std::to_string(rules_), rules_);
-  return std::to_string(rules_);
+  if (!update.packed() || rules_ < wire::kRulesOfPacks) {
+    return serve({update.client(), signed_part, is_operator}, update.payload());
+  }
+  const crypto::Digest whole = crypto::sha256(signed_part);
+  std::uint32_t number = 0;
+  return run_pack(update.payload(), *service_, [&](BytesView part) {
+    Bytes name = whole.str();
+    append_u32(name, number++);
+    return serve({update.client(), name, is_operator}, part);
+  });
+}
+
+Bytes Execution::serve(const Author& author, BytesView payload) {
+  Bytes result = service_->apply_from(author, payload);
+  STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
+  ++updates_;
+  const auto words = service_->take_order();
+  if (words && author.is_operator) orders_.add(executed_, Bytes(author.client), *words, rules_);
+  return result;
+}
+
+Bytes Execution::query(BytesView client, BytesView payload, bool packed) const {
+  const auto read = [&](BytesView one) { return service_->query_from(client, one); };
+  return packed ? run_pack(payload, *service_, read) : read(payload);
 }
 
 std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key, BytesView origin) const {

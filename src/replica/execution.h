@@ -55,9 +55,7 @@ class Execution : public site::Application {
   void add_status(wire::StatusReply& reply);
 
   // `client`: the public key of who asks.
-  Bytes query(BytesView client, BytesView payload) const {
-    return service_->query_from(client, payload);
-  }
+  Bytes query(BytesView client, BytesView payload, bool packed = false) const;
 
   // The answer to an update that was executed or whose session is gone or another origin's;
   // else nullopt.
@@ -81,6 +79,7 @@ class Execution : public site::Application {
  private:
   void execute_update(Sequence sequence, BytesView signed_update);
   Bytes apply(const wire::Update& update, BytesView signed_part);
+  Bytes serve(const Author& author, BytesView payload);
   void set_rules(std::uint32_t rules);
   std::vector<Records*> service_records();
   void flush_records();

@@ -37,6 +37,7 @@ class MeteredService final : public StateMachine {
   std::optional<AccountFigures> account() const override { return inner_->account(); }
   MemoryFigures memory() const override { return inner_->memory(); }
   std::optional<Bytes> take_order() override { return inner_->take_order(); }
+  bool took_long() const override { return inner_->took_long(); }
   void use_records(const Records& empty) override { inner_->use_records(empty); }
   std::vector<Records*> records_of_state() override { return inner_->records_of_state(); }
   std::uint64_t unmoved_bytes() const override { return inner_->unmoved_bytes(); }

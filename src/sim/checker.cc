@@ -5,6 +5,7 @@
 #include "sim/steward_words.h"
 #include "wire/client.pb.h"
 #include "wire/offence.h"
+#include "wire/pack.h"
 
 namespace steward::sim {
 namespace {
@@ -177,7 +178,15 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
   if (update.timestamp() != timestamp + 1) return;  // a duplicate, or out of order
   timestamp = update.timestamp();
   ++updates_;
-  Bytes result = reference_->apply_from({update.client(), outer.update()}, update.payload());
+  const auto apply = [&](BytesView one) {
+    return reference_->apply_from({update.client(), outer.update()}, one);
+  };
+  const bool packed = update.packed() && keys_->rules >= wire::kRulesOfPacks;
+  Bytes result = packed ? Bytes() : apply(update.payload());
+  for (const BytesView part : wire::parts_of(packed ? BytesView(update.payload()) : BytesView())) {
+    append_framed(result, apply(part));
+    if (reference_->took_long() || result.size() >= wire::kEnoughResultBytes) break;
+  }
   outcomes_[crypto::sha256(update.payload())] = {sequence, std::move(result)};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "service/kv/kv.pb.h"
+#include "wire/pack.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {
@@ -20,6 +21,7 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   options.rules = {quorums.one_correct(), quorums.quorum()};
   options.retry = env.config.timeouts.client_retry;
   options.max_outstanding = workload.users + kMostOperators;
+  if (workload.as_gateway) options.few_timeout = 10ms;
   return options;
 }
 
@@ -135,7 +137,9 @@ void SiteClients::ask(std::size_t index) {
   if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);
   } else {
-    client.submit(user.payload, index, workload_.deadline, output);
+    if (workload_.as_gateway)
+      user.payload = wire::pack_of({user.payload, read_payload(user), user.payload});
+    client.submit(user.payload, index, workload_.deadline, output, workload_.as_gateway);
   }
   perform(client, std::move(output));
 }
@@ -163,11 +167,11 @@ Bytes SiteClients::read_payload(const User& user) {
   return request.SerializeAsString();
 }
 
-void SiteClients::submit(Bytes payload, Done done) {
+void SiteClients::submit(Bytes payload, Done done, bool packed) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {payload, true, std::move(done)};
   client::Output output;
-  clients_.front().submit(std::move(payload), token, workload_.deadline, output);
+  clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
   perform(clients_.front(), std::move(output));
 }
 

@@ -24,6 +24,7 @@ struct Workload {
   // That share the key and the users, each with an origin, and all after the same sessions. A
   // single one has the key to itself.
   std::uint32_t processes = 1;
+  bool as_gateway = false;  // writes travel in packs, and reads go to a few servers first
 };
 
 class SiteClients {
@@ -48,7 +49,7 @@ class SiteClients {
 
   // An operator of this site asks or gives an order, whose outcome the checker looks at like all.
   using Done = std::function<void(const Result<Bytes>& result)>;
-  void submit(Bytes payload, Done done);
+  void submit(Bytes payload, Done done, bool packed = false);
   void query(Bytes payload, Done done);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   // How long each user has waited at most since watch_waits. What it had asked before counts for

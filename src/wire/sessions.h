@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "crypto/sha256.h"
 #include "wire/client.pb.h"
 
 namespace steward::wire {
@@ -22,6 +23,11 @@ inline BytesView owner_of(BytesView origin) {
 inline constexpr std::uint64_t kProbeIds = std::uint64_t{1} << 63;  // and above
 inline bool is_probe(const Query& query) {
   return query.id() >= kProbeIds && query.payload().empty();
+}
+
+// Stands for the result of a read: its digest, or itself where that is shorter.
+inline Bytes brief_of(BytesView result) {
+  return result.size() < sizeof(crypto::Digest) ? Bytes(result) : crypto::sha256(result).str();
 }
 
 }  // namespace steward::wire

@@ -71,6 +71,39 @@ class Accountability(ClusterCase):
         self.assertIn("SET plan", self.offline("blast", folder, "SET sighting"))
 
 
+class HoweverItTravels(ClusterCase):
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true",)
+
+    def affected_by(self, user):
+        self.cluster.graph("mark", f"client:gateway-amsterdam/{user}")
+        self.addCleanup(self.cluster.graph, "unmark", f"client:gateway-amsterdam/{user}")
+        listed = json.loads(self.cluster.graph("affected", "--json"))["affected"]
+        return [one["what"] for one in listed]
+
+    def user(self, name):
+        redis = self.enterContext(self.redis())
+        redis.command("CLIENT", "SETNAME", name)
+        return redis
+
+    def test_each_part_of_a_pack_has_its_own_author(self):
+        users = [self.user(f"u{number}") for number in range(50)]
+        for count in (1, 2, 3):
+            for number, redis in enumerate(users):
+                redis.send([("MULTI",), ("INCRBY", f"k{number}", number), ("EXEC",)])
+            for number, redis in enumerate(users):
+                self.assertEqual(redis.receive(3)[2], [count * number])
+        self.assertEqual(self.affected_by("u17"), ["INCRBY k17"] * 3)
+
+    def test_each_part_of_a_pipeline_rests_on_what_was_read_before(self):
+        self.user("bad").command("SET", "rate", 9)
+        good = self.user("good")
+        good.command("EXISTS", "rate")
+        good.pipeline([("SET", "first", 1), *[("GET", "nothing")] * 5, ("SET", "last", 1)])
+        self.assertEqual(len(self.affected_by("bad")), 3)
+
+
 class Shares(ClusterCase):
     """An intruder uses up its names and its history, while a server is away."""
 

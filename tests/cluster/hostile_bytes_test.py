@@ -1,5 +1,6 @@
 """What strangers send to the ports of a cluster ends with a closed connection and a counter."""
 
+import contextlib
 import os
 import random
 import shutil
@@ -138,7 +139,8 @@ class HostileBytes(ClusterCase):
                 self.assertTrue(text == b"" or text.startswith(b"-ERR"), text[:80])
         with connect(port) as one:
             send(one, GARBAGE)
-            one.shutdown(socket.SHUT_WR)
+            with contextlib.suppress(OSError):  # it may be closed already
+                one.shutdown(socket.SHUT_WR)
             answer(one)
         self.expect_unharmed()
 

@@ -54,6 +54,7 @@ class Liar final : public StateMachine {
   PageChanges collect() override { return honest_->collect(); }
   bool load(const std::map<PageKey, Bytes>& pages) override { return honest_->load(pages); }
   std::uint64_t size() const override { return honest_->size(); }
+  bool took_long() const override { return honest_->took_long(); }
   void use_records(const Records& empty) override { honest_->use_records(empty); }
   std::vector<Records*> records_of_state() override { return honest_->records_of_state(); }
   std::uint64_t unmoved_bytes() const override { return honest_->unmoved_bytes(); }

@@ -63,12 +63,14 @@ class LocalBackend final : public gateway::Backend {
  public:
   explicit LocalBackend(boost::asio::io_context& context) : context_(context) {}
 
-  void submit(Bytes payload, Callback done) override {
+  void submit(Bytes payload, bool /*packed*/, Callback done) override {
     answer({++sequence_, store_.apply(payload)}, std::move(done));
   }
-  void query(Bytes payload, Sequence /*min_sequence*/, Callback done) override {
+  void query(Bytes payload, bool /*packed*/, Sequence /*min_sequence*/, Callback done) override {
     answer({sequence_, store_.query(payload)}, std::move(done));
   }
+  bool takes_packs() override { return false; }
+  bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override {
     return {{"sequence", std::to_string(sequence_)}};
   }

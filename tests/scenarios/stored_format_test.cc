@@ -55,6 +55,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
     options.rules = GetParam().rules;
     options.workload.users = 1;
     options.workload.payload_bytes = 400;  // so that records have branches
+    options.workload.as_gateway = true;
     const auto world = World::make(config_, options).value();
     world->start_clients();
     world->run_for(4s);
@@ -141,6 +142,7 @@ INSTANTIATE_TEST_SUITE_P(
                       Kind{"paxos-pbft-rules-2", LocalProtocol::kPbft, WideProtocol::kPaxos, 2},
                       Kind{"paxos-pbft-rules-3", LocalProtocol::kPbft, WideProtocol::kPaxos, 3},
                       Kind{"paxos-pbft-rules-4", LocalProtocol::kPbft, WideProtocol::kPaxos, 4},
+                      Kind{"paxos-pbft-rules-5", LocalProtocol::kPbft, WideProtocol::kPaxos, 5},
                       Kind{"steward", LocalProtocol::kPbft, WideProtocol::kSteward}),
     [](const auto& kind) {
       return (kind.param.wide == WideProtocol::kSteward ? "Steward" : "Composed") +

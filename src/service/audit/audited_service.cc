@@ -109,6 +109,7 @@ void AuditedService::set_rules(std::uint32_t rules) {
 Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
   Request request;
   Response response;
+  took_long_ = true;
   if (!parse(payload, request, response)) return encode(response);
   if (request.has_order()) {
     follow(author, request.order(), response);
@@ -121,12 +122,14 @@ Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
   }
   account_->settle();
   history_->advance(*account_, kStepsAnUpdate);
+  took_long_ = took_long_ || history_->has_views();  // how far they are differs between servers
   return encode(response);
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
   Footprint touched = live_.service->footprint(request.service());
   response.set_service(live_.service->apply_from(author, request.service()));
+  took_long_ = live_.service->took_long();
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
   std::optional<AcceptedPart> accepted;
   if (rules_ >= 3 && writes_any(touched)) {
@@ -232,6 +235,7 @@ std::optional<AccountFigures> AuditedService::account() const {
 Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
   Request request;
   Response response;
+  took_long_ = true;
   if (!parse(payload, request, response)) return encode(response);
   if (request.has_order()) {
     set_error(response, "ERR", "an order has to be ordered");
@@ -266,6 +270,7 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
 void AuditedService::read(const Request& request, const State& state, Response& response) const {
   name_writers(state.service->footprint(request.service()), state, response);
   response.set_service(state.service->query(request.service()));
+  took_long_ = state.service->took_long();
 }
 
 void AuditedService::name_writers(const Footprint& touched, const State& state,

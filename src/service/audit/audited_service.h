@@ -41,6 +41,7 @@ class AuditedService final : public StateMachine {
   std::uint64_t size() const override { return live_.service->size(); }
   std::optional<AccountFigures> account() const override;
   std::optional<Bytes> take_order() override;
+  bool took_long() const override { return took_long_; }
   void use_records(const Records& empty) override;
   std::vector<Records*> records_of_state() override;
   std::uint64_t unmoved_bytes() const override;
@@ -70,7 +71,8 @@ class AuditedService final : public StateMachine {
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;
   std::optional<Bytes> order_;
-  Bytes head_;  // as it was saved
+  mutable bool took_long_ = false;  // all that is not for the service counts so
+  Bytes head_;                      // as it was saved
 };
 
 }  // namespace steward::audit

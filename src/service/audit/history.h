@@ -57,6 +57,7 @@ class History {
 
   // --- views that stand. Made piece by piece, whenever somebody asks for it.
 
+  bool has_views() const { return !views_.empty(); }
   Regeneration* find(View view) const;  // nullptr: it was not ordered, or does not stand any more
   void advance(const Account& account, std::uint64_t steps) const;
   std::vector<Regenerated> reports() const;

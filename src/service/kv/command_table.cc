@@ -255,10 +255,12 @@ std::string lower_case(std::string_view text) {
 }
 
 const CommandSpec* find_command(std::string_view name) {
-  const std::string lower = lower_case(name);
-  const auto it = std::lower_bound(std::begin(kCommands), std::end(kCommands), lower,
-                                   [](const auto& spec, const auto& n) { return spec.name < n; });
-  return it == std::end(kCommands) || it->name != lower ? nullptr : &*it;
+  // Names are letters only, whose cases differ in one bit.
+  const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
+  for (const CommandSpec& spec : kCommands) {
+    if (std::ranges::equal(name, spec.name, same)) return &spec;
+  }
+  return nullptr;
 }
 
 std::string unknown_command_error(const Command& command) {

@@ -53,8 +53,8 @@ bool try_command(Map& map, const Call& call, Value& reply) {
 // Runs the commands as long as their replies fit into one result. Only searches are refused for
 // their work, and never the first: a transaction loses no write to that.
 template <class Map>
-void run_commands(Map& map, const Request& request, std::uint64_t most_work, Response& response) {
-  std::uint64_t work = 0;
+void run_commands(Map& map, const Request& request, std::uint64_t most_work, std::uint64_t& work,
+                  Response& response) {
   bool may_pause = !request.atomic();
   std::size_t room = limits::kMaxServiceResultBytes;
   std::size_t left = static_cast<std::size_t>(request.commands_size());
@@ -83,9 +83,9 @@ void run_commands(Map& map, const Request& request, std::uint64_t most_work, Res
   }
 }
 
-void run_update(Keyspace& map, const Request& request, Response& response) {
+void run_update(Keyspace& map, const Request& request, std::uint64_t& work, Response& response) {
   if (request.atomic()) map.begin_transaction();
-  run_commands(map, request, kMaxRequestWork, response);
+  run_commands(map, request, kMaxRequestWork, work, response);
   if (!request.atomic() || map.end_transaction()) return;
   response.set_discarded(true);
   for (Value& reply : *response.mutable_values()) set_error(reply, kOutOfMemory);
@@ -98,7 +98,10 @@ void tell_memory(const MemoryFigures& memory, Response& response) {
 
 template <class Run>
 Bytes run_request(BytesView payload, Run run) {
-  Request request;
+  // Most requests then allocate nothing but their long strings.
+  alignas(8) char room[8 << 10];
+  google::protobuf::Arena arena(room, sizeof room);
+  auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
   if (payload.size() > limits::kMaxUpdateBytes ||
       !request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     return only_error("ERR malformed request");
@@ -106,7 +109,7 @@ Bytes run_request(BytesView payload, Run run) {
   if (request.commands_size() > kMaxRequestCommands) {
     return only_error("ERR too many commands in one request");
   }
-  Response response;
+  auto& response = *google::protobuf::Arena::CreateMessage<Response>(&arena);
   run(request, response);
   return response.SerializeAsString();
 }
@@ -115,12 +118,13 @@ Bytes run_request(BytesView payload, Run run) {
 
 Bytes KvStore::apply_from(const Author& author, BytesView payload) {
   order_.reset();
+  work_ = 0;
   return run_request(payload, [&](const Request& request, Response& response) {
-    if (rules_ < 3) return run_commands(map_, request, kAnyWork, response);
+    if (rules_ < 3) return run_commands(map_, request, kAnyWork, work_, response);
     if (request.has_new_maxmemory() && request.commands_size() == 0) {
       order_maxmemory(author, request.new_maxmemory(), *response.add_values());
     } else {
-      run_update(map_, request, response);
+      run_update(map_, request, work_, response);
     }
     if (request.wants_memory()) tell_memory(memory(), response);
   });
@@ -134,8 +138,9 @@ void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& 
 }
 
 Bytes KvStore::query(BytesView payload) const {
+  work_ = 0;
   return run_request(payload, [this](const Request& request, Response& response) {
-    run_commands(map_, request, kMaxRequestWork, response);
+    run_commands(map_, request, kMaxRequestWork, work_, response);
     if (request.wants_memory()) tell_memory(memory(), response);
   });
 }

@@ -33,6 +33,7 @@ class KvStore final : public TraceableService {
   std::uint64_t size() const override { return map_.size(); }
   MemoryFigures memory() const override { return map_.memory(); }
   std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
+  bool took_long() const override { return work_ > 0; }
   void use_records(const Records& empty) override { map_.use_records(empty); }
   std::vector<Records*> records_of_state() override { return map_.records_of_state(); }
   std::uint64_t unmoved_bytes() const override { return map_.unmoved_bytes(); }
@@ -53,6 +54,7 @@ class KvStore final : public TraceableService {
   Keyspace map_;
   std::uint32_t rules_ = 0;
   std::optional<Bytes> order_;
+  mutable std::uint64_t work_ = 0;  // of the searches of the last request
 };
 
 }  // namespace steward::kv

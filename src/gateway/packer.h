@@ -1,0 +1,64 @@
+// Has the small requests of many connections travel as one, under one signature (docs/protocols.md,
+// section 20). What is asked in one turn of the event loop leaves together. While packs of its kind
+// are under way the next one gathers until they are answered, or for a moment.
+//
+// On the context's thread. Made with make_shared; `backend` and `seen` outlive it.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "common/time.h"
+#include "gateway/backend.h"
+
+namespace steward::gateway {
+
+class Packer : public std::enable_shared_from_this<Packer> {
+ public:
+  // Only alike ones share: nobody waits for heavier ones, and the short result of a write is not
+  // forgotten with a long one.
+  struct Kind {
+    bool update = false;
+    bool heavy = false;
+    bool reads_values = false;
+    auto operator<=>(const Kind&) const = default;
+  };
+
+  // `seen`: reads are answered from no older state.
+  Packer(boost::asio::io_context& context, Backend& backend, const Sequence& seen)
+      : context_(context), backend_(backend), seen_(seen) {}
+
+  // `done` is called as the backend would.
+  void add(Kind kind, Bytes payload, Backend::Callback done);
+  void send_alone(bool update, Bytes payload, Backend::Callback done);
+
+ private:
+  struct Part {
+    Bytes payload;
+    Backend::Callback done;
+  };
+  struct Line {
+    explicit Line(boost::asio::io_context& context) : timer(context) {}
+    std::vector<Part> parts;
+    std::size_t bytes = 0;
+    std::size_t under_way = 0;
+    std::size_t expected = 0;  // have just been answered, and have not asked again yet
+    boost::asio::steady_timer timer;
+  };
+
+  void flush_after(Duration pause, Kind kind);
+  void landed(Kind kind, std::size_t parts);
+  void flush(Kind kind);
+  void send(bool update, Bytes payload, bool packed, Backend::Callback done);
+  void unpack(bool update, std::vector<Part>& parts, Result<Answer> answer);
+
+  boost::asio::io_context& context_;
+  Backend& backend_;
+  const Sequence& seen_;
+  std::map<Kind, Line> lines_;
+};
+
+}  // namespace steward::gateway
