@@ -149,4 +149,5 @@ def measure(steward: Path, driver: Path, seconds: float) -> list[list[str]]:
     with tempfile.TemporaryDirectory(prefix="steward-peers-") as directory, ExitStack() as stack:
         stores = [start_etcd(stack, directory), start_steward(stack, directory, steward),
                   start_redis(stack, directory)]
-        return [row for load in LOADS for row in compare(driver, stores, load, seconds)]
+        rows = [row for load in LOADS for row in compare(driver, stores, load, seconds)]
+    return rows
