@@ -117,9 +117,14 @@ Status sync_directory_of(const std::string& path) {
 
 std::string temporary_of(const std::string& path) { return path + ".new"; }
 
-Status write_temporary(const std::string& temporary, BytesView content, unsigned mode) {
+Status write_temporary(const std::string& temporary, BytesView content, unsigned mode,
+                       const struct stat* like = nullptr) {
   const Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
   if (!file.valid()) return system_error("cannot create", temporary, errno);
+  // Root may work on the files of a server that runs as somebody else, who could put a link here.
+  if (like != nullptr && ::fchown(file.get(), like->st_uid, like->st_gid) == 0) {
+    mode = like->st_mode & 0777;
+  }
   if (::fchmod(file.get(), mode) == 0 && write_all(file.get(), content)) return {};
   const int error = errno;
   ::unlink(temporary.c_str());
@@ -167,11 +172,8 @@ Status replace_secret_file(const std::string& path, BytesView content) {
   if (::fstat(old.get(), &info) != 0) return system_error("cannot read", path, errno);
   const std::string temporary = temporary_of(path);
   remove_interrupted_replacement(path);
-  if (Status status = write_temporary(temporary, content, kSecretFileMode); !status) return status;
-  // Root may work on the files of a server that runs as somebody else.
-  if (::chown(temporary.c_str(), info.st_uid, info.st_gid) == 0) {
-    (void)::chmod(temporary.c_str(), info.st_mode & 0777);
-  }
+  if (Status status = write_temporary(temporary, content, kSecretFileMode, &info); !status)
+    return status;
   if (::rename(temporary.c_str(), path.c_str()) != 0) {
     const int error = errno;
     ::unlink(temporary.c_str());
