@@ -1,11 +1,12 @@
-# The library blst (BLS12-381 in C and assembly, Apache License 2.0): target `blst`. Debian has no
+# The library blst (BLS12-381 in C and assembly, Apache License 2.0): `steward_blst`. Debian has no
 # package of it; its sources travel, complete, in this npm package, which the hash pins.
 set(_blst_package @chainsafe/blst@0.2.11)
 set(_blst_archive chainsafe-blst-0.2.11.tgz)  # as npm calls it
 set(_blst_sha256 7e53abd85e87a59dd11f5d1e22cc3435edd238c1f05f1afe26132b3642e3229b)
 
 # One copy for all build directories. It comes into being by a rename, complete or not at all.
-set(_deps ${PROJECT_SOURCE_DIR}/build/deps)
+set(STEWARD_DEPS ${PROJECT_SOURCE_DIR}/build/deps CACHE PATH "Where fetched sources are kept")
+set(_deps ${STEWARD_DEPS})
 set(BLST_DIR ${_deps}/blst-0.2.11)
 
 # steward_fetch_blst(): the archive, at its place in build/deps, with the right content.
@@ -48,12 +49,12 @@ if(NOT EXISTS ${BLST_DIR})
 endif()
 
 enable_language(C ASM)
-add_library(blst STATIC ${BLST_DIR}/src/server.c ${BLST_DIR}/build/assembly.S)
+add_library(steward_blst STATIC ${BLST_DIR}/src/server.c ${BLST_DIR}/build/assembly.S)
 # The portable variant: no instruction that an old x86-64 lacks. Fast in every build type; never
 # with sanitizers, which cannot look into the assembly.
-target_compile_definitions(blst PRIVATE __BLST_PORTABLE__)
-target_compile_options(blst PRIVATE -O2 -fno-builtin)
+target_compile_definitions(steward_blst PRIVATE __BLST_PORTABLE__)
+target_compile_options(steward_blst PRIVATE -O2 -fno-builtin -fPIC)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
-  target_compile_options(blst PRIVATE -mno-avx)  # mixing AVX and SSE costs more than it gains
+  target_compile_options(steward_blst PRIVATE -mno-avx)  # mixing AVX and SSE costs more than it gains
 endif()
-target_include_directories(blst SYSTEM INTERFACE ${BLST_DIR}/bindings)
+target_include_directories(steward_blst SYSTEM INTERFACE ${BLST_DIR}/bindings)

@@ -39,11 +39,14 @@ endfunction()
 
 function(steward_header_sets)
   _steward_headers(plain DEPS fmt::fmt HEADERS ${_std} <fmt/format.h>)
-  _steward_headers(plain_test DEPS fmt::fmt GTest::gtest
-    HEADERS ${_std} <fmt/format.h> <gtest/gtest.h>)
   _steward_headers(wire DEPS steward_wire HEADERS ${_std} <fmt/format.h> ${_wire})
-  _steward_headers(wire_test DEPS steward_wire GTest::gtest
-    HEADERS ${_std} <fmt/format.h> ${_wire} <gtest/gtest.h>)
   _steward_headers(net DEPS steward_wire Boost::headers
     HEADERS ${_std} <fmt/format.h> ${_wire} ${_asio})
+  if(NOT STEWARD_TESTS)
+    return()
+  endif()
+  _steward_headers(plain_test DEPS fmt::fmt GTest::gtest
+    HEADERS ${_std} <fmt/format.h> <gtest/gtest.h>)
+  _steward_headers(wire_test DEPS steward_wire GTest::gtest
+    HEADERS ${_std} <fmt/format.h> ${_wire} <gtest/gtest.h>)
 endfunction()

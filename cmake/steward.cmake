@@ -2,6 +2,10 @@
 include(GoogleTest)
 
 add_library(steward_options INTERFACE)
+# All rooms go into shared libraries, too. For programs alike, since they share precompiled headers.
+target_compile_options(steward_options INTERFACE -fPIC -fno-semantic-interposition)
+# Another project's compiler may warn of other things.
+target_compile_options(steward_options INTERFACE $<$<NOT:$<BOOL:${STEWARD_TESTS}>>:-w>)
 target_compile_options(steward_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast
   -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wswitch-enum -Wimplicit-fallthrough
@@ -9,7 +13,7 @@ target_compile_options(steward_options INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Clang, which only builds fuzzers here, does not know these and warns of other things.
   target_compile_options(steward_options INTERFACE
-    -Wduplicated-cond -Wduplicated-branches -Wlogical-op -Werror)
+    -Wduplicated-cond -Wduplicated-branches -Wlogical-op $<$<BOOL:${STEWARD_TESTS}>:-Werror>)
   # Below 1 GiB the compiler need not collect its garbage.
   target_compile_options(steward_options INTERFACE --param=ggc-min-heapsize=1048576)
 endif()
@@ -25,15 +29,16 @@ if(STEWARD_FUZZ)
     -fsanitize=fuzzer-no-link,address,undefined -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(steward_options INTERFACE -fsanitize=address,undefined)
 endif()
-find_program(MOLD mold)
-if(MOLD)
+find_program(STEWARD_MOLD mold)
+if(STEWARD_MOLD)
   target_link_options(steward_options INTERFACE -fuse-ld=mold)
 endif()
 # Messages are many small allocations: the simulator takes a third less time than with the C
-# library's. Sanitizers bring their own.
+# library's. Sanitizers bring their own, and so do programs that use the library.
 if(NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
-  find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
-  target_link_libraries(steward_options INTERFACE ${JEMALLOC_LIBRARY})
+  find_library(STEWARD_JEMALLOC_LIBRARY jemalloc REQUIRED)
+  target_link_libraries(steward_options INTERFACE
+    $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${STEWARD_JEMALLOC_LIBRARY}>)
 endif()
 
 # steward_cold(TARGET), or COLD below: little time is spent in its code, so little is spent on
@@ -78,6 +83,9 @@ endfunction()
 # steward_test(NAME SOURCES a_test.cc … [DEPS lib …] [HEADERS set] [JOINED]): one test program, each
 # case a ctest entry.
 function(steward_test name)
+  if(NOT STEWARD_TESTS)
+    return()
+  endif()
   cmake_parse_arguments(arg "JOINED" "HEADERS" "SOURCES;DEPS" ${ARGN})
   add_executable(${name}_test ${arg_SOURCES})
   if(arg_JOINED)

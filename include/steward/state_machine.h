@@ -1,9 +1,11 @@
 // The service that is replicated: what a user of Steward implements. One instance per server,
 // called from one thread. Everything must be a function of the calls alone: no clocks, no
-// randomness, no addresses, no iteration over hash tables.
+// randomness, no addresses, no iteration over hash tables. The server owns it; what it is handed is
+// valid during the call; an exception ends the server.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -57,7 +59,8 @@ class StateMachine {
   virtual void set_rules(std::uint32_t /*rules*/) {}
 
   // Executes one update. Never fails: a malformed payload gets a result that says so. The result
-  // is at most limits::kMaxResultBytes.
+  // is at most 8 MiB. A read on which servers do not agree comes here, too, and so does an empty
+  // payload while rules are raised: the payload has to say that nothing is to change.
   virtual Bytes apply(BytesView payload) = 0;
 
   // What servers call; most services do not care whose update it is.
@@ -108,6 +111,9 @@ class StateMachine {
   virtual std::uint64_t unmoved_bytes() const { return 0; }
   virtual void move_to_records(std::uint64_t /*bytes*/) {}
 };
+
+// Makes one in its first state, each time that it is called.
+using NewStateMachine = std::function<std::unique_ptr<StateMachine>()>;
 
 // Which records a request touches, each named by a number that no two records are likely to share.
 struct Footprint {

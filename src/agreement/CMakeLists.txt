@@ -2,6 +2,9 @@ steward_library(agreement
   SOURCES slot.cc ordered_log.cc status_exchange.cc view_change.cc progress_watch.cc leader_core.cc
     leader_memory.cc leader_patience.cc leader_views.cc pbft.cc paxos.cc open_core.cc
   DEPS steward_common steward_crypto steward_wire HEADERS wire JOINED)
+if(NOT STEWARD_TESTS)
+  return()
+endif()
 add_library(steward_agreement_testing STATIC testing/cluster.cc)
 target_link_libraries(steward_agreement_testing PUBLIC steward_agreement GTest::gtest)
 steward_headers(steward_agreement_testing wire_test)

@@ -1,7 +1,7 @@
-# What the tests' servers that lie share with `steward server`.
+# What the library, and the tests' servers that lie, share with `steward server`.
 steward_library(cli_server
   SOURCES cluster_keys.cc command_line.cc exit_code.cc options.cc output.cc process.cc server_setup.cc unlock.cc
-  DEPS steward_runtime steward_service steward_storage steward_config CLI11::CLI11
+  DEPS steward_runtime steward_service steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
   HEADERS wire JOINED COLD)
 target_compile_definitions(steward_cli_server PUBLIC STEWARD_VERSION="${PROJECT_VERSION}")
 
@@ -11,7 +11,8 @@ add_library(steward_verbs OBJECT
   graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
-  maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc)
+  maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc
+  host_archive.cc init.cc new_cluster.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_cli_server steward_gateway
   steward_service steward_config steward_accountability steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

@@ -12,6 +12,7 @@
 
 namespace steward::cli {
 
+void add_init(Verb app, int& exit_code);
 void add_keygen(Verb app, int& exit_code);
 void add_keys(Verb app, int& exit_code);
 void add_server(Verb app, int& exit_code);

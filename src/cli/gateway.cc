@@ -74,6 +74,7 @@ int run(const GatewayFlags& flags) {
     signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
     (*gateway)->stop(kStopPatience, [&] { context.stop(); });
   });
+  say_ready();
   context.run();
   gateway->reset();
   log::info("stopped");

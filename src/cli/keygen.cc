@@ -1,4 +1,4 @@
-#include "crypto/keygen.h"
+#include "cli/keygen.h"
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -67,18 +67,10 @@ int run(const KeygenFlags& flags) {
   const auto protection = protection_of(flags);
   if (!protection) return report(protection.error());
   crypto::ClusterKeySpec spec;
-  spec.cluster = config->name;
   spec.clients = flags.clients;
   spec.operators = flags.operators;
   spec.rules = flags.rules;
-  spec.operators.emplace_back("operator");
-  for (SiteId site = 0; site < config->sites.size(); ++site) {
-    spec.sites.push_back(spec_of(*config, site));
-    spec.clients.push_back("gateway-" + config->sites[site].name);
-  }
-  const Status status =
-      crypto::generate_cluster_keys(spec, flags.out, *protection, show_progress(*config));
-  if (isatty(STDERR_FILENO) != 0) remark("\n");
+  const Status status = make_keys(*config, spec, flags.out, *protection);
   if (!status) return report(status.error());
   fmt::print(
       "Keys of cluster '{0}' are in {1}, {2}.\n"
@@ -94,6 +86,19 @@ int run(const KeygenFlags& flags) {
 }
 
 }  // namespace
+
+Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
+                 const crypto::FileSecretPtr& protection) {
+  spec.cluster = config.name;
+  spec.operators.emplace_back("operator");
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    spec.sites.push_back(spec_of(config, site));
+    spec.clients.push_back("gateway-" + config.sites[site].name);
+  }
+  const Status status = crypto::generate_cluster_keys(spec, out, protection, show_progress(config));
+  if (isatty(STDERR_FILENO) != 0) remark("\n");
+  return status;
+}
 
 void add_keygen(Verb app, int& exit_code) {
   auto flags = std::make_shared<KeygenFlags>();

@@ -15,7 +15,9 @@ namespace {
 constexpr const char* kDescription =
     "Steward: a replicated service that stays right and available although some of its\n"
     "servers have been broken into, over wide-area networks.\n\n"
-    "A cluster is described by one TOML file (--cluster). From nothing to a running one:\n"
+    "A cluster is described by one TOML file (--cluster). `steward init` makes one for your "
+    "hosts.\n"
+    "By hand, from nothing to a running one:\n"
     "  steward keygen  --cluster c.toml --out keys        all keys, once, offline\n"
     "  steward keys    --help                             look at them, check, protect, renew "
     "them\n"
@@ -32,6 +34,7 @@ int main(int argc, char** argv) {
   steward::cli::occupy_standard_files();
   int exit_code = steward::cli::kExitOk;
   const auto add_verbs = [&exit_code](steward::cli::Verb program) {
+    steward::cli::add_init(program, exit_code);
     steward::cli::add_keygen(program, exit_code);
     steward::cli::add_keys(program, exit_code);
     steward::cli::add_server(program, exit_code);

@@ -1,6 +1,7 @@
 #include "cli/process.h"
 
 #include <fmt/format.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -41,6 +42,8 @@ void outlive_signals() {
   reopen.sa_flags = SA_RESTART;
   for (const int signal : {SIGHUP, SIGUSR1}) sigaction(signal, &reopen, nullptr);
 }
+
+void say_ready() { sd_notify(0, "READY=1"); }
 
 void block_stop_signals() {
   const sigset_t set = stop_signals();

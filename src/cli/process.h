@@ -24,6 +24,9 @@ Status open_log(const LogFlags& flags, const std::string& name);
 // for those who renamed it. Call it first.
 void outlive_signals();
 
+// To systemd, if that has started this process.
+void say_ready();
+
 // SIGTERM and SIGINT are kept from every thread started after this; call it first.
 void block_stop_signals();
 

@@ -202,6 +202,7 @@ int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
   const ServerConfig& address = site.servers[flags.server];
   log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION, cluster,
             address.host, address.port, flags.data);
+  say_ready();
   wait_for_stop_signal();
   host->reset();
   log::info("stopped");

@@ -1,7 +1,6 @@
 #include "cli/site_client.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "cli/cluster_keys.h"
@@ -22,16 +21,7 @@ Result<gateway::ClusterBackendOptions> backend_of(const ClusterConfig& config,
   auto own =
       load_client_of(config, connection.keys, connection.client, make_unlock(connection.unlock));
   if (!own) return own.error();
-  gateway::ClusterBackendOptions out;
-  out.config = config;
-  out.site = options.site;
-  out.seed = Bytes(own->key.signer->copy_secret_seed().view());
-  out.signer = std::move(own->key.signer);
-  out.directory = std::make_shared<crypto::KeyDirectory>(std::move(own->cluster.directory));
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  out.first_session =
-      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count());
-  return out;
+  return backend_of(config, options.site, std::move(*own));
 }
 
 Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config,

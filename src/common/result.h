@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "common/check.h"
+#include "check.h"  // beside it, also where it is installed
 
 namespace steward {
 

@@ -3,6 +3,9 @@ steward_library(hierarchy
     local_view_change.cc construct_local_constraint.cc global_leader_election.cc
     global_view_change.cc reconciliation.cc time_outs.cc decode.cc core.cc
   DEPS steward_common steward_crypto steward_wire steward_agreement HEADERS wire JOINED)
+if(NOT STEWARD_TESTS)
+  return()
+endif()
 add_library(steward_hierarchy_testing STATIC testing/sites.cc)
 target_link_libraries(steward_hierarchy_testing PUBLIC steward_hierarchy GTest::gtest)
 steward_headers(steward_hierarchy_testing wire_test)

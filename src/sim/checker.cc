@@ -187,7 +187,7 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     append_framed(result, apply(part));
     if (reference_->took_long() || result.size() >= wire::kEnoughResultBytes) break;
   }
-  outcomes_[crypto::sha256(update.payload())] = {sequence, std::move(result)};
+  outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(result)}});
 }
 
 void Checker::server_at(ServerId server, Sequence sequence, const crypto::Digest& state) {
@@ -214,12 +214,16 @@ bool Checker::clients_waited(std::vector<Duration> longest, Duration allowed) {
 }
 
 void Checker::update_completed(const Bytes& payload, const Bytes& result, Sequence sequence) {
-  const auto outcome = outcomes_.find(crypto::sha256(payload));
-  if (outcome == outcomes_.end()) {
+  const auto [first, end] = outcomes_.equal_range(crypto::sha256(payload));
+  if (first == end) {
     return violation(
         "exactly once: a client was told of an update that was not executed, or twice");
   }
-  if (outcome->second.sequence != sequence || outcome->second.result != result) {
+  auto outcome = std::find_if(first, end, [&](const auto& one) {
+    return one.second.sequence == sequence && one.second.result == result;
+  });
+  if (outcome == end) {
+    outcome = first;
     violation("exactly once: the reply from sequence " + std::to_string(sequence) +
               " is not what the history gives at " + std::to_string(outcome->second.sequence));
   }

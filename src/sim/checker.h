@@ -132,7 +132,7 @@ class Checker {
   std::map<Sequence, std::pair<View, Bytes>> ordered_;                    // since which view
   std::set<ServerId> distrusted_;
   std::map<std::pair<Bytes, std::uint64_t>, std::uint64_t> sessions_;  // last timestamp executed
-  std::map<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
+  std::multimap<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
   std::uint64_t updates_ = 0;
   std::uint64_t digests_compared_ = 0;
   std::uint64_t wide_proposals_ = 0;

@@ -145,6 +145,7 @@ void SiteClients::ask(std::size_t index) {
 }
 
 Bytes SiteClients::write_payload(User& user) {
+  if (workload_.update) return workload_.update(next_nonce_++ * env_.config.sites.size() + site_);
   const std::string key = "u" + std::to_string(site_) + "." + std::to_string(user.name);
   user.writing = std::to_string(user.operations) + ":";
   kv::Request request;

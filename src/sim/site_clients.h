@@ -24,6 +24,7 @@ struct Workload {
   // That share the key and the users, each with an origin, and all after the same sessions. A
   // single one has the key to itself.
   std::uint32_t processes = 1;
+  std::function<Bytes(std::uint64_t number)> update = {};  // for WorldOptions::service
   bool as_gateway = false;  // writes travel in packs, and reads go to a few servers first
 };
 

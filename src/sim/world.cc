@@ -21,8 +21,6 @@ constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
 // Of the service's hash table; the same in every run.
 constexpr kv::HashKey kHashKey{};
 
-using NewStateMachine = std::function<std::unique_ptr<StateMachine>()>;
-
 // What servers run, and what the checker compares their answers with.
 NewStateMachine state_machines(const ClusterConfig& config, const ClusterKeys& keys) {
   if (!config.accountability.enabled) return [] { return std::make_unique<kv::KvStore>(kHashKey); };
@@ -36,7 +34,13 @@ NewStateMachine state_machines(const ClusterConfig& config, const ClusterKeys& k
   };
 }
 
-std::unique_ptr<StateMachine> reference(const ClusterConfig& config) {
+std::unique_ptr<StateMachine> reference(const ClusterConfig& config, const NewStateMachine& own) {
+  if (own) {
+    auto service = own();
+    service->set_rules(kNewestRules);
+    service->use_records(Records::in_memory());
+    return service;
+  }
   if (config.accountability.enabled) return std::make_unique<NaiveAccount>();
   return std::make_unique<kv::KvStore>(kHashKey);
 }
@@ -58,7 +62,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
       keys_(std::move(keys)),
       domain_{keys_.directory->cluster_id().str(), config_.epoch},
       random_(options.seed),
-      checker_(keys_.directory, domain_, reference(config_)),
+      checker_(keys_.directory, domain_, reference(config_, options.service)),
       network_(
           config_, events_, random_.fork(),
           [this](ServerId from, ServerId to, const Frame& f) { deliver(from, to, f); },
@@ -70,10 +74,11 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
           [this](const std::string& what) {
             if (tell_) tell_(events_.now(), what);
           }),
-      environment_{config_,  keys_,     domain_,
-                   costs_,   events_,   trace_,
-                   checker_, ambushes_, state_machines(config_, keys_),
-                   {}},
+      environment_{
+          config_,  keys_,     domain_,
+          costs_,   events_,   trace_,
+          checker_, ambushes_, options.service ? options.service : state_machines(config_, keys_),
+          {}},
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {
   if (tell_) {

@@ -18,6 +18,7 @@ struct WorldOptions {
   std::uint64_t seed = 1;
   Crypto crypto = Crypto::kIdeal;
   std::uint32_t rules = kNewestRules;  // with which the cluster begins
+  NewStateMachine service = {};        // in place of the key-value store
   Workload workload;
   std::uint32_t bad_clients = 0;  // bad_client.h
   Costs costs;

@@ -1,0 +1,176 @@
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cctype>
+#include <iostream>
+#include <map>
+#include <memory>
+
+#include "cli/commands.h"
+#include "cli/exit_code.h"
+#include "cli/host_archive.h"
+#include "cli/keygen.h"
+#include "cli/new_cluster.h"
+#include "cli/out_file.h"
+#include "cli/output.h"
+
+namespace steward::cli {
+namespace {
+
+struct InitFlags {
+  NewCluster cluster;
+  std::string file;
+  std::vector<std::string> clients;
+  std::string out = "cluster";
+};
+
+using Machines = std::map<std::string, std::vector<Party>>;  // by the name of the archive
+
+std::string answer_to(const std::string& question) {
+  remark("{}: ", question);
+  std::string line;
+  std::getline(std::cin, line);
+  return line.erase(line.find_last_not_of(" \t\r") + 1);
+}
+
+Result<std::string> cluster_text(const InitFlags& flags) {
+  if (!flags.file.empty()) {
+    const auto config = load_cluster_config(flags.file);
+    return config ? Result<std::string>(to_toml(*config)) : config.error();
+  }
+  NewCluster cluster = flags.cluster;
+  while (flags.cluster.sites.empty()) {
+    const std::string name = answer_to(cluster.sites.empty() ? "Name of the first site"
+                                                             : "Name of one more site, or nothing");
+    if (name.empty()) break;
+    cluster.sites.push_back(name + "=" + answer_to("Hosts of its four or more servers"));
+    if (auto text = cluster_file_of(cluster); !text) return text;
+  }
+  if (cluster.sites.empty()) return bad_input("there is no site: see `steward init --help`");
+  return cluster_file_of(cluster);
+}
+
+// Nothing that a shell, scp or tar would take for more than a name.
+std::string archive_of_host(std::string host) {
+  for (char& c : host) {
+    const auto byte = static_cast<unsigned char>(c);
+    c = std::isalnum(byte) != 0 || c == '.' || c == '-' ? static_cast<char>(std::tolower(byte))
+                                                        : '_';
+  }
+  return "host-" + host;
+}
+
+Machines machines_of(const ClusterConfig& config, const InitFlags& flags) {
+  Machines machines{{"operator", {Party{"client-operator"}}}};
+  for (const std::string& name : flags.clients)
+    machines["client-" + name] = {Party{"client-" + name}};
+  for (SiteId id = 0; id < config.sites.size(); ++id) {
+    const SiteConfig& site = config.sites[id];
+    for (ServerIndex server = 0; server < site.servers.size(); ++server) {
+      const std::string instance = fmt::format("{}-{}", id, server);
+      machines[archive_of_host(site.servers[server].host)].push_back(
+          {"server-" + instance, "server", instance,
+           fmt::format("SITE={}\nSERVER={}\nOPTIONS=\"\"\n", id, server)});
+    }
+    const std::uint32_t port =
+        site.gateway_port != 0 ? site.gateway_port : flags.cluster.gateway_port + id;
+    machines["gateway-" + site.name].push_back(
+        {"client-gateway-" + site.name, "gateway", site.name,
+         fmt::format("SITE={}\nHOST=127.0.0.1\nPORT={}\nOPTIONS=\"\"\n", id, port)});
+  }
+  return machines;
+}
+
+Status write_archives(const InitFlags& flags, const ClusterConfig& config,
+                      const std::string& text) try {
+  const std::filesystem::path out = flags.out;
+  const std::filesystem::path ceremony = out / "ceremony";
+  crypto::ClusterKeySpec spec;
+  spec.clients = flags.clients;
+  if (Status made = make_keys(config, spec, ceremony); !made) return made;
+  for (const auto& [name, parties] : machines_of(config, flags)) {
+    if (Status done = write_host_archive(out / (name + ".tar"), text, parties, ceremony); !done)
+      return done;
+  }
+  std::filesystem::rename(ceremony / "fingerprints.txt", out / "fingerprints.txt");
+  std::filesystem::remove_all(ceremony);
+  return {};
+} catch (const std::system_error& failure) {
+  return cannot_write(flags.out, failure.code().value());
+}
+
+void tell_next_steps(const InitFlags& flags, const ClusterConfig& config) {
+  fmt::print("Cluster '{}' survives the loss of {} of its {} sites. In {}:\n", config.name,
+             config.site_faults, config.sites.size(), flags.out);
+  for (const auto& [name, parties] : machines_of(config, flags)) {
+    const std::string& kind = parties.front().kind;
+    fmt::print("  {:<32} {}\n", name + ".tar",
+               kind == "server"    ? "for that host"
+               : kind == "gateway" ? "for the machine of that site's Redis clients, at 127.0.0.1"
+                                   : "for whoever is to have this key");
+  }
+  fmt::print(
+      "1. Bring each to its machine, where steward is installed, and to no other. There, as root:\n"
+      "     tar -C / --skip-old-files -xf ARCHIVE\n"
+      "     systemctl daemon-reload && systemctl enable --now steward.target\n"
+      "2. As the operator, in /etc/steward:\n"
+      "     steward status --cluster cluster.toml --keys client-operator\n"
+      "3. Keep fingerprints.txt and destroy the archives: their keys have no passphrase.\n");
+}
+
+int run(const InitFlags& flags) {
+  if (Status plain = check_no_link(flags.out); !plain) return report(plain.error());
+  std::error_code failed;
+  if (std::filesystem::exists(flags.out, failed)) {
+    return report(bad_input(
+        flags.out + " is there already, and is left as it is: name a new directory with --out"));
+  }
+  const auto text = cluster_text(flags);
+  if (!text) return report(text.error());
+  const auto config = parse_cluster_config(*text, "the new cluster file");
+  if (!config) return report(config.error());
+  ::umask(077);
+  if (::mkdir(flags.out.c_str(), 0700) != 0) return report(cannot_write(flags.out, errno));
+  if (Status written = write_archives(flags, *config, *text); !written) {
+    std::filesystem::remove_all(flags.out, failed);
+    return report(written.error());
+  }
+  tell_next_steps(flags, *config);
+  return kExitOk;
+}
+
+}  // namespace
+
+void add_init(Verb app, int& exit_code) {
+  auto flags = std::make_shared<InitFlags>();
+  const Verb verb = app.add_subcommand(
+      "init",
+      "Make a new cluster: one archive for each of its machines.\n"
+      "It holds the cluster file, that machine's keys only, and which units of systemd run there.\n"
+      "Without --site or --cluster it asks. Run it on a machine that you trust. Examples:\n"
+      "  steward init --site home=10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4\n"
+      "  steward init --site ams=a1,a2,a3,a4 --site bos=b1,b2,b3,b4 --site maa=c1,c2,c3,c4");
+  NewCluster& cluster = flags->cluster;
+  const Option site =
+      verb.add_option("--site", cluster.sites,
+                      "NAME=HOST[:PORT],… of four servers or more; three sites survive a lost one");
+  const Option name = verb.add_option("--name", cluster.name, "Name of the cluster").show_default();
+  const Option port =
+      verb.add_option("--port", cluster.port, "Of servers; further ones on a host count up")
+          .between(1, 65535)
+          .show_default();
+  verb.add_option("--gateway-port", cluster.gateway_port, "Of the first site; the others count up")
+      .between(1, 65000)
+      .show_default();
+  verb.add_option("--cluster", flags->file,
+                  "A cluster file of your own, for all else that it can say")
+      .excludes(site)
+      .excludes(name)
+      .excludes(port);
+  verb.add_option("--client", flags->clients,
+                  "Name of one more client, such as a program with the library");
+  verb.add_option("--out", flags->out, "Directory to make").show_default();
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,187 @@
+#include "steward/client.h"
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <future>
+#include <thread>
+
+#include "cli/cluster_keys.h"
+#include "gateway/packer.h"
+#include "gateway/resp.h"
+#include "service/audit/provenance.h"
+#include "service/kv/command_table.h"
+
+namespace steward {
+namespace {
+
+constexpr std::size_t kMostPackedBytes = 8 << 10;
+
+CommandReply reply_of(const kv::Value& value) {
+  using Kind = CommandReply::Kind;
+  if (value.has_simple()) return {.kind = Kind::kText, .text = value.simple()};
+  if (value.has_bulk()) return {.kind = Kind::kText, .text = value.bulk()};
+  if (value.has_integer()) return {.kind = Kind::kInteger, .integer = value.integer()};
+  CommandReply reply{.kind = value.has_array() ? Kind::kList : Kind::kNull};
+  for (const kv::Value& one : value.array().values()) reply.list.push_back(reply_of(one));
+  return reply;
+}
+
+Result<CommandReply> decode_reply(const Result<Bytes>& result) {
+  if (!result) return result.error();
+  kv::Response response;
+  if (!response.ParseFromString(*result) || response.values_size() != 1) {
+    return bad_input("ERR this cluster runs another service than the key-value store");
+  }
+  if (response.values(0).has_error()) return bad_input(response.values(0).error());
+  return reply_of(response.values(0));
+}
+
+crypto::Unlock unlock_with(const std::string& file) {
+  return [file](const std::string& path, crypto::SecretKind kind) -> Result<crypto::FileSecretPtr> {
+    if (file.empty())
+      return Error{ErrorCode::kPermission, path + " is protected: name a secret_file"};
+    return kind == crypto::SecretKind::kKeyfile ? crypto::read_keyfile(file)
+                                                : crypto::read_passphrase_file(file);
+  };
+}
+
+}  // namespace
+
+// All but post() and wait_for() on its own thread.
+class Client::Impl {
+ public:
+  Status start(gateway::ClusterBackendOptions options) {
+    accountability_ = options.config.accountability.enabled;
+    auto backend = gateway::ClusterBackend::open(context_, std::move(options));
+    if (!backend) return backend.error();
+    backend_ = std::move(*backend);
+    packer_ = std::make_shared<gateway::Packer>(context_, *backend_, seen_);
+    thread_ = std::thread([this] {
+      const auto work = boost::asio::make_work_guard(context_);
+      while (open_ > 0) context_.run_one();
+    });
+    return {};
+  }
+
+  ~Impl() {
+    if (!thread_.joinable()) return;
+    boost::asio::post(context_, [this] { --open_; });
+    thread_.join();
+  }
+
+  template <class Work>
+  void post(Work work) {
+    ++open_;
+    boost::asio::post(context_, [this, work = std::move(work)]() mutable {
+      work(*this);
+      --open_;
+    });
+  }
+
+  template <class Value, class Begin>
+  Result<Value> wait_for(const Begin& begin) {
+    if (context_.get_executor().running_in_this_thread()) {
+      return bad_input("a callback cannot wait for a request: give that a callback, too");
+    }
+    const auto promise = std::make_shared<std::promise<Result<Value>>>();
+    auto future = promise->get_future();
+    begin([promise](Result<Value> result) { promise->set_value(std::move(result)); });
+    return future.get();
+  }
+
+  void ask(bool update, Bytes payload, Done<Bytes> done) {
+    if (payload.size() > gateway::kMaxRequestCost) {
+      return done(Error{ErrorCode::kTooLarge, "a request has at most 1,984 KiB"});
+    }
+    ++open_;
+    auto answered = [this, done = std::move(done)](Result<gateway::Answer> answer) {
+      if (answer) seen_ = std::max(seen_, answer->sequence);
+      done(answer ? Result<Bytes>(std::move(answer->result)) : answer.error());
+      --open_;
+    };
+    if (payload.size() > kMostPackedBytes)
+      return packer_->send_alone(update, std::move(payload), std::move(answered));
+    packer_->add({.update = update}, std::move(payload), std::move(answered));
+  }
+
+  void command(std::vector<Bytes> words, Done<CommandReply> done) {
+    kv::Request request;
+    kv::Command& command = *request.add_commands();
+    for (Bytes& word : words) command.add_args(std::move(word));
+    if (const auto problem = kv::check_call(command)) return done(bad_input(*problem));
+    const bool update = kv::find_command(command.args(0))->write != nullptr;
+    Bytes payload = request.SerializeAsString();
+    if (accountability_) payload = provenance_.request(std::move(payload), update);
+    ask(update, std::move(payload),
+        [this, done = std::move(done), before = answers_](Result<Bytes> result) {
+          // What was read while a write was under way is for the next one to name.
+          const bool overlapped = answers_++ != before;
+          if (result && accountability_) result = provenance_.result(*result, overlapped);
+          done(decode_reply(result));
+        });
+  }
+
+ private:
+  boost::asio::io_context context_{1};
+  std::unique_ptr<gateway::ClusterBackend> backend_;
+  Sequence seen_ = 0;
+  std::shared_ptr<gateway::Packer> packer_;
+  bool accountability_ = false;
+  audit::Provenance provenance_;
+  std::uint64_t answers_ = 0;
+  std::atomic<std::size_t> open_ = 1;  // requests, and the owner
+  std::thread thread_;
+};
+
+Result<Client> Client::open(const ClientOptions& options) {
+  const auto config = load_cluster_config(options.cluster);
+  if (!config) return config.error();
+  if (options.site >= config->sites.size()) {
+    return bad_input(options.cluster + " has no site " + std::to_string(options.site));
+  }
+  auto own =
+      cli::load_client_of(*config, options.keys, options.name, unlock_with(options.secret_file));
+  if (!own) return own.error();
+  auto backend = cli::backend_of(*config, options.site, std::move(*own));
+  backend.deadline = options.deadline;
+  auto impl = std::make_unique<Impl>();
+  if (Status started = impl->start(std::move(backend)); !started) return started.error();
+  return Client(std::move(impl));
+}
+
+Client::Client(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Client::Client(Client&&) noexcept = default;
+Client& Client::operator=(Client&&) noexcept = default;
+Client::~Client() = default;
+
+void Client::submit(Bytes payload, Done<Bytes> done) {
+  impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
+    impl.ask(true, std::move(payload), std::move(done));
+  });
+}
+
+void Client::query(Bytes payload, Done<Bytes> done) {
+  impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
+    impl.ask(false, std::move(payload), std::move(done));
+  });
+}
+
+void Client::command(std::vector<Bytes> words, Done<CommandReply> done) {
+  impl_->post([words = std::move(words), done = std::move(done)](Impl& impl) mutable {
+    impl.command(std::move(words), std::move(done));
+  });
+}
+
+Result<Bytes> Client::submit(Bytes payload) {
+  return impl_->wait_for<Bytes>([&](auto done) { submit(std::move(payload), done); });
+}
+
+Result<Bytes> Client::query(Bytes payload) {
+  return impl_->wait_for<Bytes>([&](auto done) { query(std::move(payload), done); });
+}
+
+Result<CommandReply> Client::command(std::vector<Bytes> words) {
+  return impl_->wait_for<CommandReply>([&](auto done) { command(std::move(words), done); });
+}
+
+}  // namespace steward

@@ -1,0 +1,85 @@
+"""What `steward init` writes, and what it refuses. tests/packaging runs what it writes."""
+
+import os
+import socket
+import subprocess
+import tarfile
+import tempfile
+import tomllib
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from cluster_case import PATIENCE_S, ClusterCase
+
+
+class Init(unittest.TestCase):
+    def setUp(self):
+        self.out = Path(self.enterContext(tempfile.TemporaryDirectory())) / "a new: cluster"
+
+    def init(self, *arguments, typed="", code=0):
+        done = subprocess.run([os.environ["STEWARD"], "init", "--out", self.out, *arguments],
+                              input=typed, capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr
+
+    def cluster(self):
+        with tarfile.open(self.out / "operator.tar") as archive:
+            return tomllib.load(archive.extractfile("etc/steward/cluster.toml"))
+
+    def secrets(self, name):
+        self.assertEqual((self.out / name).stat().st_mode & 0o777, 0o600)
+        with tarfile.open(self.out / name) as archive:
+            return sorted(one.name for one in archive if one.name.endswith((".key", ".share")))
+
+    def test_each_machine_gets_its_own_keys_only(self):
+        self.init(*(f"--site={site}={site}1,{site}2,{site}3,{site}4" for site in "abc"), "--client=shop")
+        self.assertEqual(len(list(self.out.iterdir())), 12 + 3 + 2 + 1)
+        self.assertEqual(self.cluster()["site_faults"], 1)
+        self.assertEqual(self.secrets("host-b3.tar"), ["var/lib/steward/server-1-2/keys/server.key",
+                                                       "var/lib/steward/server-1-2/keys/site.share"])
+        self.assertEqual(self.secrets("gateway-c.tar"), ["var/lib/steward/gateway-c/keys/client.key"])
+        self.assertEqual(self.secrets("client-shop.tar"), ["etc/steward/client-shop/client.key"])
+        self.assertIn("is there already", self.init("--site=a=b,c,d,e", code=3))
+
+    def test_it_asks_and_takes_hosts_as_people_write_them(self):
+        self.init(typed="home\r\none, one; two:9000 ::1,[::1], x y,\r\n\r\n")
+        (site,) = self.cluster()["site"]
+        self.assertEqual(site["servers"][:5],
+                         ["one:7000", "one:7001", "two:9000", "[::1]:7000", "[::1]:7001"])
+        self.assertEqual(site["faults"], 2)
+        self.assertEqual(len(self.secrets("host-__1.tar")), 4)
+
+    def test_a_cluster_file_of_ones_own(self):
+        self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
+        self.assertEqual(self.cluster()["wide"], "steward")
+
+    def test_a_mistake_leaves_nothing_behind(self):
+        for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),
+                                (['--site=a=b,c,d,e"'], "ASCII letters"),
+                                (["--site=../a=b,c,d,e"], "name"),
+                                (["--site=a=b,c,d,e", "--client=../x"], "name")):
+            with self.subTest(arguments):
+                self.assertIn(said, self.init(*arguments, code=3))
+                self.assertFalse(self.out.exists())
+
+
+class Readiness(ClusterCase):
+    local = "pbft"
+    sites = 1
+
+    @classmethod
+    def start(cls):
+        path = str(cls.cluster.directory / "notify")
+        cls.systemd = cls.enterClassContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        cls.systemd.bind(path)
+        cls.systemd.settimeout(PATIENCE_S)
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=path):
+            cls.cluster.start()
+
+    def test_servers_and_gateways_tell_systemd(self):
+        self.assertEqual([self.systemd.recv(100) for _ in range(5)], [b"READY=1"] * 5)
+
+
+if __name__ == "__main__":
+    unittest.main()

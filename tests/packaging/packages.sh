@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Within the bare root of ./run, where the packages are installed.
+set -euxo pipefail
+cd /srv
+# shellcheck source=/dev/null
+source units.sh && source /usr/share/bash-completion/completions/steward
+
+COMP_WORDS=(steward keys verify --pass) COMP_CWORD=3
+_steward steward --pass verify
+[[ ${COMPREPLY[*]} == --passphrase-file ]]
+zgrep repair /usr/share/man/man1/steward-server.1.gz
+zgrep ceremony /usr/share/man/man7/steward-operations.7.gz
+
+steward init --site home=127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4
+for archive in cluster/*.tar; do tar -C / --skip-old-files -xf "$archive"; done
+[[ $(stat -c '%U %a' /var/lib/steward/server-0-2) == 'steward 700' ]]
+[[ $(stat -c '%U %a' /etc/steward/client-operator) == 'root 700' ]]
+[[ -z $(systemd-analyze verify --man=no steward.target 2>&1) ]]
+start_units /usr/lib/systemd/system
+[[ $(redis-cli incr starts) == 1 && $(redis-cli get starts) == 1 ]]
+until steward status --cluster /etc/steward/cluster.toml --keys /etc/steward/client-operator; do
+  sleep 0.2
+done
+
+dpkg --install steward_*.deb
+stop_units
+start_units /usr/lib/systemd/system
+[[ $(redis-cli incr starts) == 2 ]]
+stop_units
+
+bash programs.sh packaged /srv/counter/cluster.toml
+dpkg --purge libsteward-dev steward
+[[ ! -e /usr/bin/steward && -d /var/lib/steward/server-0-0/data ]]
