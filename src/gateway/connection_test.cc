@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -284,7 +285,7 @@ TEST_F(ConnectionTest, SessionsAreListed) {
 class LockedTest : public testing::Test {
  protected:
   void SetUp() override {
-    const std::string path = testing::TempDir() + "/steward_locked";
+    const std::string path = testing::TempDir() + "/steward_locked" + std::to_string(::getpid());
     std::ofstream(path) << "old\nnew\n";
     ASSERT_EQ(::chmod(path.c_str(), 0600), 0);
     auto access = Access::load({path, {}});
