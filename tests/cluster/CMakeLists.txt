@@ -52,7 +52,7 @@ cluster_test(steward)
 cluster_test(accountability)
 cluster_test(graph_archive)
 cluster_test(surroundings)
-set_tests_properties(cluster.faults PROPERTIES TIMEOUT 480)
+set_tests_properties(cluster.faults cluster.fairness PROPERTIES TIMEOUT 480)
 
 # Starts no process.
 add_test(NAME cluster.history

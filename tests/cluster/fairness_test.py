@@ -112,7 +112,11 @@ class FairnessCase(ClusterCase):
             finally:
                 flood.kill()
         print(f"\n  the greedy one: {self.counter('flood')} updates", end=" ")
-        wait_for("the flood has ebbed", lambda: self.counter("flood") == self.counter("flood"))
+        wait_for("the flood has ebbed", self.nothing_waits)
+
+    def nothing_waits(self):
+        """But for this question. A counter that stands still may only rest."""
+        return all(one.counters["bytes.from_clients"] < 4096 for one in self.cluster.status().values())
 
     def counter(self, key):
         return self.asker.command("INCRBY", key, 0)
