@@ -19,7 +19,7 @@ from demolib.packages import read_packages
 from demolib.resp import Redis, ReplyError
 from demolib.screen import Screen, percentile
 
-DEPTH = 8  # SETs in one pipeline, which travels as one signed update
+DEPTH = 8  # SETs in one pipeline, which is executed as one update
 CONNECTIONS_PER_SITE = 6
 STALLED_AFTER_S = 45
 EQUAL_WITHIN_S = 60
@@ -436,12 +436,12 @@ class Demo:
         rows = [
             ["records written", f"{records:,} ({self.load.total:,} different), "
                                 f"{records / span:,.0f}/s"],
-            [f"signed updates ({DEPTH} records each)", f"{updates:,}, {updates / span:,.0f}/s"],
+            [f"updates ({DEPTH} records each)", f"{updates:,}, {updates / span:,.0f}/s"],
             ["latency of an update", f"median {percentile(times, 0.5):.0f} ms, "
                                      f"p99 {percentile(times, 0.99):.0f} ms"],
             ["wide-area bytes of a record", f"{total / records:,.0f} in all, "
                                             f"{total / records / len(per_link):,.0f} on each link"],
-            ["wide-area bytes of a signed update",
+            ["wide-area bytes of an update",
              f"{total / updates:,.0f} in all, {total / updates / len(per_link):,.0f} on each link"],
             ["processors used by servers and gateways", f"{cpu:.1f} on average"],
             ["memory of the largest server", f"{memory / 2**20:,.0f} MiB"],

@@ -12,7 +12,7 @@ Answer = collections.namedtuple("Answer", "sent answered site records")
 
 
 class Load:
-    """Each pipeline of `depth` SETs is one signed update. What fails is sent again: SET may be
+    """Each pipeline of `depth` SETs is one update. What fails is sent again: SET may be
     repeated. start() and stop() from one thread; the rest may be read at any time."""
 
     def __init__(self, ports, records, connections_per_site, depth):
