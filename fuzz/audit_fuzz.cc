@@ -2,6 +2,7 @@
 // are not there, gets an answer within the limits; queries change nothing; and the pages that the
 // service hands out bring back the same account.
 // Inputs that start with an odd byte are such pages themselves.
+#include "common/rules.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/audit/audited_service.h"
@@ -20,9 +21,11 @@ const std::vector<Bytes> kClients{Bytes(32, 'e'), Bytes(32, 'a'), Bytes(32, 'b')
                                   Bytes(32, 'o')};  // the last gives orders
 
 std::unique_ptr<audit::AuditedService> fresh() {
-  return std::make_unique<audit::AuditedService>(
+  auto service = std::make_unique<audit::AuditedService>(
       std::make_unique<kv::KvStore>(kv::HashKey{1, 2, 3}),
       audit::AuditOptions{{kClients.back()}, kHistory, kMemoryBytes});
+  service->set_rules(kNewestRules);
+  return service;
 }
 
 class Run {
@@ -53,6 +56,8 @@ class Run {
       case 0:
         out.set_service(fuzz::kv_request_of_text(in.framed(), false));
         for (const char update : in.framed()) {
+          if (update < 0) out.set_read_before(static_cast<std::uint8_t>(update) % 64);
+          if (update < -64) out.set_adoptions(static_cast<std::uint8_t>(update) % 4);
           *out.add_any_of()->add_all_of() = dependency(static_cast<std::uint8_t>(update));
         }
         break;

@@ -42,6 +42,8 @@ struct AccountFigures {
   std::uint64_t clients_out_of_names = 0;
   std::uint64_t clients_out_of_history = 0;
   std::uint64_t updates_before_history = 0;
+  std::uint64_t exposed = 0;
+  std::uint64_t next_number = 0;  // of an update; more than `updates` where there are gates
 };
 
 // What clients have stored, in bytes, for status displays.
@@ -122,7 +124,8 @@ struct Footprint {
   std::vector<std::uint64_t> writes;
   std::vector<std::uint64_t> deletes;  // of these, those that are not there afterwards
   bool writes_all = false;
-  bool makes_or_deletes = false;  // it may change which records there are
+  bool makes_or_deletes = false;             // it may change which records there are
+  std::vector<std::uint64_t> tells_of = {};  // its answer depends on them, and nothing it writes
 };
 
 // An update without the parts that were refused, and the result that it would have had.

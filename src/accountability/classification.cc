@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace steward::accountability {
 
@@ -14,12 +15,21 @@ const char* to_string(Label label) {
       return "suspect";
     case Label::kCorrupt:
       return "corrupt";
+    case Label::kExposed:
+      return "exposed";
+    case Label::kUnknown:
+      return "unknown";
   }
   return "";
 }
 
 bool Remembered::contains(Node node) const {
   return node < until || std::binary_search(nodes.begin(), nodes.end(), node);
+}
+
+std::optional<Node> Remembered::last() const {
+  if (empty()) return std::nullopt;
+  return nodes.empty() ? until - 1 : nodes.back();
 }
 
 bool Remembered::shorten() {
@@ -41,10 +51,13 @@ Classification::Classification(const Graph& graph, Legacy legacy)
       marks_(std::move(legacy.marks)),
       tainted_before_(std::move(legacy.tainted)),
       unresolved_before_(std::move(legacy.unresolved)),
+      exposed_before_(std::move(legacy.exposed)),
+      seen_before_(std::move(legacy.have_seen)),
       base_(graph.horizon()) {
+  for (const Client client : seen_before_) clients_.at(client).may_have_seen = true;
   for (const auto& [mark, beyond] : marks_) {
     if (beyond) ++beyond_;
-    if (mark.kind != MarkKind::kClientFrom && mark.node < base_) {
+    if (!is_of_client(mark) && mark.node < base_) {
       STEWARD_CHECK(mark.kind != MarkKind::kCorruptUpdate);  // whose client is forgotten
       continue;
     }
@@ -57,8 +70,16 @@ Classification::Classification(const Graph& graph, Legacy legacy)
   });
 }
 
+void Classification::follow_exposure(Remembers remembers) {
+  catch_up();
+  remembers_ = std::move(remembers);
+  relabel(base_);
+}
+
 bool Classification::is_tainted(Node node) const {
-  if (node >= base_ && node != kUnresolvable) return (states_[node - base_] & kLabelBits) != 0;
+  if (node >= base_ && node != kUnresolvable) {
+    return accountability::is_tainted(static_cast<Label>(states_[node - base_] & kLabelBits));
+  }
   return node == kUnresolvable || unbounded() || tainted_before_.contains(node);
 }
 
@@ -67,7 +88,12 @@ Label Classification::label(Node node) const {
     STEWARD_CHECK(node - base_ < states_.size());
     return static_cast<Label>(states_[node - base_] & kLabelBits);
   }
-  return is_tainted(node) ? Label::kSuspect : Label::kNotAffected;
+  if (is_tainted(node)) return Label::kSuspect;
+  return exposed_before_.contains(node) ? Label::kExposed : Label::kNotAffected;
+}
+
+std::optional<Node> Classification::worst_forgotten() const {
+  return (tainted_before_.empty() ? exposed_before_ : tainted_before_).last();
 }
 
 std::uint8_t Classification::label_of(const NodeView& view) const {
@@ -81,8 +107,56 @@ std::uint8_t Classification::label_of(const NodeView& view) const {
   return static_cast<std::uint8_t>(tainted ? Label::kSuspect : Label::kNotAffected);
 }
 
-std::uint8_t Classification::found_of(const NodeView& view) const {
-  const std::uint8_t label = label_of(view);
+Timestamp Classification::last_restart(Client client, Timestamp time) const {
+  const auto after = marks_.upper_bound(restarted(client, time));
+  if (after == marks_.begin()) return 0;
+  const Mark& last = std::prev(after)->first;
+  return last.kind == MarkKind::kRestarted && last.client == client ? last.from : 0;
+}
+
+bool Classification::had_seen(const NodeView& view) const {
+  if (view.is_gate() || !(clients_[view.client].may_have_seen || unbounded())) return false;
+  if (!remembers_ || !remembers_(view.client)) return false;
+  const Timestamp since = last_restart(view.client, graph_.time_of(view.node));
+  if (const auto previous = graph_.previous(view.node)) {
+    return (states_[*previous - base_] & kSeenBit) != 0 && graph_.time_of(*previous) >= since;
+  }
+  const auto forgotten = graph_.forgotten_time(view.client);
+  return forgotten && *forgotten >= since && (unbounded() || seen_before_.contains(view.client));
+}
+
+// From one restart to the next, those that have seen stand behind those that have not.
+std::optional<Node> Classification::had_seen_by(Node node) const {
+  const NodeView view = graph_.at(node);
+  if (!had_seen(view)) return std::nullopt;
+  Timestamp low = last_restart(view.client, graph_.time_of(node));
+  for (Timestamp high = graph_.time_of(node); low < high;) {
+    const Timestamp middle = low + (high - low) / 2;
+    if ((states_[*graph_.first_from(view.client, middle) - base_] & kSeenBit) != 0) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  const Node first = *graph_.first_from(view.client, low);
+  return had_seen(graph_.at(first)) ? std::nullopt : std::optional(first);
+}
+
+// To clear an update says that it is right, not that its client has seen nothing.
+std::uint8_t Classification::second_degree_of(const NodeView& view, std::uint8_t label) {
+  const auto is_seen = [this](Node node) {
+    return node == kUnresolvable || this->label(node) != Label::kNotAffected;
+  };
+  if (!view.rests_on(is_seen) && !had_seen(view)) return label;
+  if (label == 0 && (states_[view.node - base_] & kClearedBit) == 0) {
+    label = static_cast<std::uint8_t>(Label::kExposed);
+  }
+  if (!view.is_gate()) clients_[view.client].may_have_seen = true;
+  return label | kSeenBit;
+}
+
+std::uint8_t Classification::found_of(const NodeView& view) {
+  const std::uint8_t label = remembers_ ? second_degree_of(view, label_of(view)) : label_of(view);
   if (!graph_.has_unresolvable() && unresolved_before_.empty()) return label;
   const bool unresolved = view.rests_on([this](Node node) {
     if (node == kUnresolvable) return true;
@@ -97,6 +171,7 @@ void Classification::count(const NodeView& view, std::uint8_t state, bool add) {
   const auto label = static_cast<Label>(state & kLabelBits);
   std::uint64_t& counter = label == Label::kCorrupt   ? counts_.corrupt
                            : label == Label::kSuspect ? counts_.suspect
+                           : label == Label::kExposed ? counts_.exposed
                                                       : counts_.not_affected;
   counter += add ? std::uint64_t{1} : ~std::uint64_t{0};
 }
@@ -119,12 +194,19 @@ bool Classification::forget() {
   STEWARD_CHECK(horizon <= base_ + states_.size());
   const auto gone = static_cast<std::size_t>(horizon - base_);
   for (std::size_t i = 0; i < gone; ++i) {
-    if ((states_[i] & kLabelBits) != 0) tainted_before_.nodes.push_back(base_ + i);
+    if (is_tainted(base_ + i)) tainted_before_.nodes.push_back(base_ + i);
+    if (label(base_ + i) == Label::kExposed) exposed_before_.nodes.push_back(base_ + i);
     if ((states_[i] & kUnresolvedBit) != 0) unresolved_before_.nodes.push_back(base_ + i);
+  }
+  for (Client client = 0; client < clients_.size(); ++client) {
+    const Node last = graph_.forgotten(client).node;
+    if (last == kUnresolvable || last < base_) continue;
+    seen_before_.erase(client);
+    if ((states_[last - base_] & kSeenBit) != 0) seen_before_.insert(client);
   }
   // What rested on nodes that were held rests on forgotten ones now.
   bool all_changes = unbounded();
-  for (Remembered* before : {&tainted_before_, &unresolved_before_}) {
+  for (Remembered* before : {&tainted_before_, &unresolved_before_, &exposed_before_}) {
     all_changes |= before->shorten();
   }
   states_.erase(states_.begin(), states_.begin() + static_cast<std::ptrdiff_t>(gone));
@@ -167,7 +249,7 @@ void Classification::label_from(Node first_new) {
 }
 
 Status Classification::check(const Mark& mark) const {
-  if (mark.kind == MarkKind::kClientFrom) {
+  if (is_of_client(mark)) {
     if (mark.client < clients_.size()) return {};
     return Error{ErrorCode::kNotFound,
                  fmt::format("client {} is unknown; there are {}", mark.client, clients_.size())};
@@ -220,6 +302,9 @@ std::pair<Client, Timestamp> malice_of(const Graph& graph, const Mark& mark) {
 
 // What a mark means by itself; the first node whose own marks changed.
 Node Classification::set_own(const Mark& mark) {
+  if (mark.kind == MarkKind::kRestarted) {
+    return graph_.first_from(mark.client, mark.from).value_or(kNever);
+  }
   if (is_malice(mark)) {
     const auto malice = malice_of(graph_, mark);
     ++malice_[malice];
@@ -240,8 +325,7 @@ Node Classification::enter(const Mark& mark) {
 Status Classification::check_withdrawal(const Mark& mark) const {
   if (!marks_.contains(mark)) return Error{ErrorCode::kNotFound, "there is no such mark"};
   // An honest mistake that is none stays tainted where it is forgotten, which says too much only.
-  const bool of_node = mark.kind != MarkKind::kClientFrom;
-  if (of_node && mark.node < base_ && mark.kind != MarkKind::kHonestBad) {
+  if (!is_of_client(mark) && mark.node < base_ && mark.kind != MarkKind::kHonestBad) {
     return Error{ErrorCode::kNotFound,
                  fmt::format("update {} is forgotten, and its mark stays", mark.node)};
   }
@@ -261,12 +345,25 @@ Node Classification::take_back(const Mark& mark) {
       malice_.erase(malice);
       changed = set_malicious_from(client);
     }
+  } else if (mark.kind == MarkKind::kRestarted) {
+    changed = graph_.first_from(mark.client, mark.from).value_or(kNever);
   } else if (mark.node >= base_) {
     states_[mark.node - base_] &= static_cast<std::uint8_t>(
         ~(mark.kind == MarkKind::kHonestBad ? kHonestBadBit : kClearedBit));
     changed = mark.node;
   }
   return beyond && --beyond_ == 0 ? base_ : changed;
+}
+
+// Whether that changes anything. Who was exposed by what is unresolvable is not kept apart.
+bool Classification::forget_marks() {
+  const bool was_exposed =
+      unresolved_before_.empty() && !(exposed_before_.empty() && seen_before_.empty());
+  if (was_exposed) {
+    exposed_before_ = {};
+    seen_before_.clear();
+  }
+  return std::exchange(tainted_before_, unresolved_before_) != unresolved_before_ || was_exposed;
 }
 
 Status Classification::replace(const std::vector<Mark>& withdrawn, const std::vector<Mark>& made) {
@@ -280,10 +377,7 @@ Status Classification::replace(const std::vector<Mark>& withdrawn, const std::ve
   Node from = kNever;
   for (const Mark& mark : withdrawn) from = std::min(from, take_back(mark));
   for (const Mark& mark : made) from = std::min(from, enter(mark));
-  if (marks_.empty() && tainted_before_ != unresolved_before_) {
-    tainted_before_ = unresolved_before_;
-    from = base_;
-  }
+  if (marks_.empty() && forget_marks()) from = base_;
   relabel(from);
   return {};
 }
@@ -294,7 +388,8 @@ Status Classification::withdraw(const Mark& mark) { return replace({mark}, {}); 
 
 void Classification::forgive_forgotten() {
   catch_up();
-  tainted_before_ = unresolved_before_ = {};
+  tainted_before_ = unresolved_before_ = exposed_before_ = {};
+  seen_before_.clear();
   beyond_ = 0;
   for (auto& [mark, beyond] : marks_) beyond = false;
   relabel(base_);
@@ -311,7 +406,9 @@ bool Classification::is_marked(Node node, MarkKind kind) const {
 
 std::size_t Classification::memory_bytes() const {
   return states_.capacity() + clients_.capacity() * sizeof(ClientState) +
-         (tainted_before_.nodes.capacity() + unresolved_before_.nodes.capacity()) * sizeof(Node);
+         (tainted_before_.nodes.capacity() + unresolved_before_.nodes.capacity() +
+          exposed_before_.nodes.capacity()) *
+             sizeof(Node);
 }
 
 }  // namespace steward::accountability

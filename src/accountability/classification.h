@@ -6,10 +6,16 @@
 //   kHonestBad      the update is bad, its client made a mistake: nothing else of it
 //   kCleared        somebody looked: the update is right although what it rests on is not. It stops
 //                   the taint, unless it is corrupt itself.
+//   kRestarted      from this timestamp on the client knows nothing of what it saw before
 //
 // Labels. Corrupt: a mark says so, directly or through its client's FIFO edges, which no cell can
 // make good. Suspect: not corrupt nor cleared, and each of its cells holds a tainted (corrupt
 // or suspect) node. Not affected: the rest. Being suspect makes no client malicious.
+//
+// The second degree, where it is asked for. A client names what it read once, and may use it for
+// ever. So an update is *exposed* if it is neither of these nor cleared, and each of its cells
+// holds a node that is corrupt, suspect or exposed, or that was so for an earlier update of its
+// client.
 //
 // How. A node's label is a function of the marks and of the labels of earlier nodes only. So
 // the labels are right from the first node on if they are recomputed, in order, from the first one
@@ -31,28 +37,44 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "accountability/graph.h"
 
 namespace steward::accountability {
 
-enum class Label : std::uint8_t { kNotAffected = 0, kSuspect = 1, kCorrupt = 2 };
+// kUnknown is no label of a Classification: only files say that they do not know (verdicts.h).
+enum class Label : std::uint8_t { kNotAffected, kSuspect, kCorrupt, kExposed, kUnknown };
+
+inline bool is_tainted(Label label) { return label == Label::kSuspect || label == Label::kCorrupt; }
+inline bool is_affected(Label label) { return is_tainted(label) || label == Label::kExposed; }
 
 const char* to_string(Label label);
 
-enum class MarkKind : std::uint8_t { kCorruptUpdate, kClientFrom, kHonestBad, kCleared };
+enum class MarkKind : std::uint8_t {
+  kCorruptUpdate,
+  kClientFrom,
+  kHonestBad,
+  kCleared,
+  kRestarted
+};
 
 struct Mark {
   MarkKind kind = MarkKind::kCorruptUpdate;
-  Node node = 0;       // all but kClientFrom
-  Client client = 0;   // kClientFrom
-  Timestamp from = 0;  // kClientFrom
+  Node node = 0;  // unless it is_of_client()
+  Client client = 0;
+  Timestamp from = 0;
 
   friend auto operator<=>(const Mark&, const Mark&) = default;
 };
+
+inline bool is_of_client(const Mark& mark) {
+  return mark.kind == MarkKind::kClientFrom || mark.kind == MarkKind::kRestarted;
+}
 
 inline bool is_malice(const Mark& mark) {
   return mark.kind == MarkKind::kClientFrom || mark.kind == MarkKind::kCorruptUpdate;
@@ -65,10 +87,15 @@ constexpr Mark client_from(Client client, Timestamp from) {
   return {MarkKind::kClientFrom, 0, client, from};
 }
 
+constexpr Mark restarted(Client client, Timestamp from) {
+  return {MarkKind::kRestarted, 0, client, from};
+}
+
 struct Counts {  // of updates; gates are none
   std::uint64_t not_affected = 0;
   std::uint64_t suspect = 0;
   std::uint64_t corrupt = 0;
+  std::uint64_t exposed = 0;
 
   friend bool operator==(const Counts&, const Counts&) = default;
 };
@@ -82,6 +109,7 @@ struct Remembered {
 
   bool contains(Node node) const;
   bool empty() const { return nodes.empty() && until == 0; }
+  std::optional<Node> last() const;
   bool shorten();  // where there are too many; whether it was so
 
   friend bool operator==(const Remembered&, const Remembered&) = default;
@@ -93,6 +121,8 @@ struct Legacy {
   Remembered tainted;
   Remembered unresolved;  // tainted without any mark
   std::map<Mark, bool> marks;
+  Remembered exposed;
+  std::set<Client> have_seen;  // taint, by their last forgotten update
 };
 
 class Classification {
@@ -103,7 +133,17 @@ class Classification {
 
   // With the same labels as the one that gave `legacy`, of an equal graph.
   Classification(const Graph& graph, Legacy legacy);
-  Legacy legacy() const { return {tainted_before_, unresolved_before_, marks_}; }
+  Legacy legacy() const {
+    return {tainted_before_, unresolved_before_, marks_, exposed_before_, seen_before_};
+  }
+
+  // Asks for the second degree, of all nodes that are held; null: no more. `remembers` is false of
+  // a client that stands for many who know nothing of each other.
+  using Remembers = std::function<bool(Client)>;
+  void follow_exposure(Remembers remembers);
+
+  // After Graph::amend(), with the first node that it changed.
+  void relabel(Node from);
 
   // Labels the nodes that are new, and lets go of those that the graph forgot. O(new ones).
   void catch_up();
@@ -142,6 +182,13 @@ class Classification {
   // Whether forgotten nodes were tainted. No snapshot from there on is without them.
   bool is_tainted_before_horizon() const { return !tainted_before_.empty(); }
 
+  // One that is tainted, or else one that is exposed.
+  std::optional<Node> worst_forgotten() const;
+
+  // Of a node that is held: the first update by which its client had seen taint before it, since it
+  // was last restarted. nullopt if it had seen none, or if that is forgotten.
+  std::optional<Node> had_seen_by(Node node) const;
+
   std::size_t memory_bytes() const;
 
  private:
@@ -149,12 +196,14 @@ class Classification {
   static constexpr std::uint8_t kHonestBadBit = 4;
   static constexpr std::uint8_t kClearedBit = 8;
   static constexpr std::uint8_t kUnresolvedBit = 16;  // tainted without any mark
-  static constexpr std::uint8_t kFoundBits = kLabelBits | kUnresolvedBit;
+  static constexpr std::uint8_t kSeenBit = 32;        // its client has seen taint by now
+  static constexpr std::uint8_t kFoundBits = kLabelBits | kUnresolvedBit | kSeenBit;
   static constexpr std::uint64_t kNever = kUnresolvable;
 
   struct ClientState {
     std::optional<Timestamp> from;  // malicious from this timestamp
     Node first_corrupt = kNever;    // its first node at or after that
+    bool may_have_seen = false;     // saves looking at its previous update
   };
 
   Status check(const Mark& mark) const;
@@ -166,8 +215,11 @@ class Classification {
   bool reaches_forgotten(const Mark& mark) const;
   bool is_tainted(Node node) const;
   std::uint8_t label_of(const NodeView& view) const;
-  std::uint8_t found_of(const NodeView& view) const;  // of kFoundBits
-  void relabel(Node from);
+  std::uint8_t second_degree_of(const NodeView& view, std::uint8_t label);  // with kSeenBit
+  bool had_seen(const NodeView& view) const;
+  Timestamp last_restart(Client client, Timestamp time) const;  // not after `time`; 0: none
+  std::uint8_t found_of(const NodeView& view);                  // of kFoundBits
+  bool forget_marks();
   bool forget();
   void label_from(Node first_new);
   void count(const NodeView& view, std::uint8_t state, bool add);
@@ -180,6 +232,9 @@ class Classification {
   std::map<Mark, bool> marks_;
   Remembered tainted_before_;     // forgotten nodes that were tainted then
   Remembered unresolved_before_;  // and those that were without any mark
+  Remembered exposed_before_;
+  std::set<Client> seen_before_;
+  Remembers remembers_;
   Node base_ = 0;
   std::uint64_t beyond_ = 0;  // marks whose value is true
   Counts counts_;

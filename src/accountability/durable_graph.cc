@@ -327,6 +327,7 @@ Status DurableGraph::relabel(Node from) {
 }
 
 Result<DurableGraph::Origin> DurableGraph::origin_of(const Mark& mark) {
+  if (mark.kind == MarkKind::kRestarted) return bad_input("this graph has no second degree");
   if (mark.kind == MarkKind::kClientFrom) {
     if (mark.client < clients_.size()) return Origin{mark.client, mark.from};
     return Error{ErrorCode::kNotFound,

@@ -1,6 +1,7 @@
 // The Accountability Graph for more updates than memory holds, and across restarts: a graph and its
 // labels in one, kept in an Archive. It answers as Graph and Classification do (classification.h
-// says what marks and labels mean), for declared dependencies; it forgets nothing.
+// says what marks and labels mean), for declared dependencies and the first degree; it forgets
+// nothing.
 //
 // Representation. Nodes stand in segments (segment.h). One that is full is written and leaves
 // memory; a pass loads those that it needs, one after the other. In memory stay a byte for each

@@ -6,57 +6,53 @@
 namespace steward::accountability {
 namespace {
 
-// Breadth first from `start` over dependencies not before `lowest`.
-template <class Admit, class Goal>
-std::vector<Node> shortest(const Graph& graph, Node start, Node lowest, Admit admit, Goal goal) {
-  if (goal(start)) return {start};
+// Breadth first from `start` over nodes not before `lowest`. `for_each_next(Node, visit)` says
+// where it goes on.
+template <class Next, class Goal>
+std::vector<Node> shortest(Node start, Node lowest, Next for_each_next, Goal goal) {
   // How much later the node is from which each was reached; 0: not reached.
   std::vector<std::uint32_t> reached(start - lowest, 0);
   std::vector<Node> queue = {start};
   for (std::size_t next = 0; next < queue.size(); ++next) {
-    const NodeView view = graph.at(queue[next]);
-    for (const std::uint32_t word : view.words) {
-      const Node dependency = view.dependency(word);
-      if (dependency == kUnresolvable || dependency < lowest) continue;
-      std::uint32_t& from = reached[dependency - lowest];
-      if (from != 0 || !admit(dependency)) continue;
-      from = static_cast<std::uint32_t>(view.node - dependency);
-      if (!goal(dependency)) {
-        queue.push_back(dependency);
-        continue;
-      }
-      std::vector<Node> path = {dependency};
+    const Node node = queue[next];
+    if (goal(node)) {
+      std::vector<Node> path = {node};
       while (path.back() != start) path.push_back(path.back() + reached[path.back() - lowest]);
       std::reverse(path.begin(), path.end());
       return path;
     }
+    for_each_next(node, [&](Node earlier) {
+      if (earlier == kUnresolvable || earlier < lowest || reached[earlier - lowest] != 0) return;
+      reached[earlier - lowest] = static_cast<std::uint32_t>(node - earlier);
+      queue.push_back(earlier);
+    });
   }
   return {};
 }
 
-bool is_tainted(const Classification& labels, Node node) {
-  return node == kUnresolvable || labels.label(node) != Label::kNotAffected;
+Label label_of(const Classification& labels, Node node) {
+  return node == kUnresolvable ? Label::kSuspect : labels.label(node);
+}
+
+// What is unresolvable explains less than what is known.
+int weight_of(const Classification& labels, Node node) {
+  if (node == kUnresolvable) return 2;
+  const Label label = labels.label(node);
+  return label == Label::kCorrupt ? 4 : label == Label::kSuspect ? 3 : is_affected(label) ? 1 : 0;
 }
 
 std::vector<Node> witnesses_of(const Classification& labels, const NodeView& view) {
   std::vector<Node> out;
   for (const Cell& cell : view.cells()) {
-    Node chosen = kUnresolvable;
-    for (const Node node : cell) {
-      if (!is_tainted(labels, node)) continue;
-      if (chosen == kUnresolvable) chosen = node;
-      if (node == kUnresolvable || labels.label(node) != Label::kCorrupt) continue;
-      chosen = node;
-      break;
-    }
-    out.push_back(chosen);
+    out.push_back(std::ranges::max(cell, {}, [&](Node node) { return weight_of(labels, node); }));
   }
   return out;
 }
 
-Step step_of(const Classification& labels, Node node) {
+// `is_witness`: what was cleared then still has to say what its client saw.
+Step step_of(const Classification& labels, Node node, bool is_witness) {
   Step step{node, labels.label(node), Cause::kNone, {}};
-  if (step.label == Label::kNotAffected) return step;
+  if (step.label == Label::kNotAffected && !is_witness) return step;
   if (node < labels.graph().horizon()) {
     step.cause = Cause::kForgotten;
     return step;
@@ -66,12 +62,33 @@ Step step_of(const Classification& labels, Node node) {
     step.cause = labels.is_marked(node, MarkKind::kHonestBad) ? Cause::kMarked : Cause::kClient;
     return step;
   }
+  if (!rests_on_affected(labels, view)) {
+    step.cause = Cause::kSeen;
+    if (const auto earlier = labels.had_seen_by(node)) step.witnesses = {*earlier};
+    return step;
+  }
   step.cause = Cause::kDependencies;
   step.witnesses = witnesses_of(labels, view);
   return step;
 }
 
 }  // namespace
+
+std::optional<Node> worst_dependency(const Classification& labels, const NodeView& view) {
+  std::optional<Node> worst;
+  int most = 0;
+  for (const std::uint32_t word : view.words) {
+    const Node dependency = view.dependency(word);
+    if (dependency == kUnresolvable || weight_of(labels, dependency) <= most) continue;
+    most = weight_of(labels, dependency);
+    worst = dependency;
+  }
+  return worst;
+}
+
+bool rests_on_affected(const Classification& labels, const NodeView& view) {
+  return view.rests_on([&](Node node) { return is_affected(label_of(labels, node)); });
+}
 
 Proof explain(const Classification& labels, Node node, std::size_t max_steps) {
   Proof proof;
@@ -82,7 +99,7 @@ Proof explain(const Classification& labels, Node node, std::size_t max_steps) {
       proof.cut_short = true;
       break;
     }
-    proof.steps.push_back(step_of(labels, queue[next]));
+    proof.steps.push_back(step_of(labels, queue[next], next > 0));
     for (const Node witness : proof.steps.back().witnesses) {
       if (witness != kUnresolvable && seen.insert(witness).second) queue.push_back(witness);
     }
@@ -94,16 +111,29 @@ std::vector<Node> taint_path(const Classification& labels, Node node) {
   if (labels.label(node) == Label::kNotAffected) return {};
   const Node lowest = labels.graph().horizon();
   if (node < lowest) return {};
-  return shortest(
-      labels.graph(), node, lowest, [&labels](Node at) { return is_tainted(labels, at); },
-      [&labels](Node at) { return labels.label(at) == Label::kCorrupt; });
+  const auto for_each_next = [&labels](Node at, const auto& visit) {
+    const NodeView view = labels.graph().at(at);
+    const bool is_suspect = labels.label(at) == Label::kSuspect;
+    if (!is_suspect && !rests_on_affected(labels, view)) {
+      return visit(labels.had_seen_by(at).value_or(kUnresolvable));
+    }
+    for (const std::uint32_t word : view.words) {
+      const Label label = label_of(labels, view.dependency(word));
+      if (is_suspect ? is_tainted(label) : is_affected(label)) visit(view.dependency(word));
+    }
+  };
+  return shortest(node, lowest, for_each_next,
+                  [&labels](Node at) { return labels.label(at) == Label::kCorrupt; });
 }
 
 std::vector<Node> dependency_path(const Graph& graph, Node node, Node origin) {
   STEWARD_CHECK(origin >= graph.horizon() && node < graph.end());
   if (node < origin) return {};
-  return shortest(
-      graph, node, origin, [](Node) { return true; }, [origin](Node at) { return at == origin; });
+  const auto for_each_next = [&graph](Node at, const auto& visit) {
+    const NodeView view = graph.at(at);
+    for (const std::uint32_t word : view.words) visit(view.dependency(word));
+  };
+  return shortest(node, origin, for_each_next, [origin](Node at) { return at == origin; });
 }
 
 }  // namespace steward::accountability

@@ -5,6 +5,7 @@
 // nobody writes to the graph or the classification.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "accountability/classification.h"
@@ -16,6 +17,7 @@ enum class Cause {
   kMarked,        // a mark says that it is bad
   kClient,        // its client is malicious from its time or an earlier one
   kDependencies,  // each of its cells holds a tainted node
+  kSeen,          // its client had seen taint by an earlier update, which is the witness
   kForgotten,     // it is beyond the horizon, where it was tainted or nothing is known
 };
 
@@ -33,11 +35,18 @@ struct Proof {
   bool cut_short = false;   // there are more steps than were asked for
 };
 
+// Of the dependencies of a node the first with the worst label, if that is affected.
+std::optional<Node> worst_dependency(const Classification& labels, const NodeView& view);
+
+// Whether a node is affected by its dependencies, and not only by what its client had seen before.
+bool rests_on_affected(const Classification& labels, const NodeView& view);
+
 // A complete reason for `node`'s label, breadth first, of at most `max_steps` steps.
 Proof explain(const Classification& labels, Node node, std::size_t max_steps = 1000);
 
-// The shortest chain of tainted nodes from `node` to a corrupt one, both included, each resting on
-// the next. Empty if `node` is not tainted, or only by what is forgotten or unresolvable.
+// The shortest chain from `node` to a corrupt one, both included, each resting on the next, or
+// coming from a client that had seen taint by it. Empty if `node` is not tainted, or only by what
+// is forgotten or unresolvable.
 std::vector<Node> taint_path(const Classification& labels, Node node);
 
 // The shortest chain of dependencies from `node` to `origin`, both included, alternatives counting

@@ -237,6 +237,46 @@ Result<Node> Graph::append_gate(const Cells& cells) {
   return add_node(segment, first_word, kGate);
 }
 
+void Graph::add_amended(const NodeView& view, Cell more, std::vector<std::uint32_t>& words) {
+  Cells cells = view.cells();
+  if (cells.empty()) cells.emplace_back();
+  const auto fit = [&](std::size_t room) {
+    return view.words.size() + cells.size() * more.size() <= room;
+  };
+  if (!fit(kMaxDependencies - kMaxCells)) more = {kUnresolvable};
+  if (!fit(kMaxDependencies)) more.clear();  // it has come to that before
+  for (Cell& cell : cells) {
+    cell.insert(cell.end(), more.begin(), more.end());
+    for (const Node dependency : cell) {
+      const bool is_known = dependency != kUnresolvable;
+      STEWARD_CHECK(!is_known || dependency < view.node);
+      words.push_back(is_known ? static_cast<std::uint32_t>(view.node - dependency) : 0);
+      if (!is_known) has_unresolvable_ = true;
+    }
+    if (!cell.empty()) words.back() |= NodeView::kEndsCell;
+  }
+}
+
+void Graph::amend(const std::map<Node, Cell>& more) {
+  for (auto next = more.begin(); next != more.end();) {
+    STEWARD_CHECK(next->first >= horizon_ && next->first < end_);
+    const Node base = begin_of(next->first);
+    Segment& segment = segments_[(base - horizon_) >> segment_bits_];
+    std::vector<std::uint32_t> words;
+    for (std::size_t i = 0; i < segment.begins.size(); ++i) {
+      const NodeView view = segment.view(base, i);
+      segment.begins[i] = static_cast<std::uint32_t>(words.size());
+      if (next != more.end() && next->first == view.node) {
+        add_amended(view, (next++)->second, words);
+      } else {
+        words.insert(words.end(), view.words.begin(), view.words.end());
+      }
+    }
+    dependencies_ += words.size() - segment.words.size();
+    segment.words = std::move(words);
+  }
+}
+
 NodeView Graph::at(Node node) const {
   STEWARD_CHECK(node >= horizon_ && node < end_);
   return segment_of(node).view(begin_of(node), node - begin_of(node));

@@ -28,6 +28,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -129,6 +130,10 @@ class Graph {
   // A part of a formula: tainted as its cells say, made by nobody.
   Result<Node> append_gate(const Cells& cells);
 
+  // Nodes that are held rest on these, too, in each of their cells. One that has no room for them
+  // rests on something unresolvable instead. They are earlier: checked. O(words of their segments).
+  void amend(const std::map<Node, Cell>& more);
+
   Node horizon() const { return horizon_; }  // the first that is still held
   Node end() const { return end_; }          // one beyond the last
   std::uint32_t clients() const { return static_cast<std::uint32_t>(clients_.size()); }
@@ -206,6 +211,7 @@ class Graph {
   }
   std::size_t index_of(const ClientNodes& client, Node node) const;
   void add_words(Segment& segment, std::span<const Node> cell, std::optional<Node> predecessor);
+  void add_amended(const NodeView& view, Cell more, std::vector<std::uint32_t>& words);
   Node add_node(Segment& segment, std::size_t first_word, Client client);
 
   Causality causality_;

@@ -19,7 +19,8 @@ Node first_excluded(const Classification& labels, View view) {
 }  // namespace
 
 bool is_excluded(View view, Label label) {
-  return label == Label::kCorrupt || (view == View::kClean && label == Label::kSuspect);
+  if (view == View::kCleanAndSuspect) return label == Label::kCorrupt;
+  return view == View::kClean ? is_affected(label) : is_tainted(label);
 }
 
 Result<RegenerationPlan> plan_regeneration(const Classification& labels, View view,

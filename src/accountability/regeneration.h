@@ -21,7 +21,8 @@
 namespace steward::accountability {
 
 enum class View {
-  kClean,            // without corrupt and suspect updates
+  kClean,            // without corrupt, suspect and exposed updates
+  kCleanAndExposed,  // without corrupt and suspect ones
   kCleanAndSuspect,  // without corrupt ones
 };
 

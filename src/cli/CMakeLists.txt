@@ -8,7 +8,8 @@ target_compile_definitions(steward_cli_server PUBLIC STEWARD_VERSION="${PROJECT_
 add_library(steward_verbs OBJECT
   archived_graph.cc backup.cc curve.cc cut.cc exported_updates.cc gateway.cc graph.cc
   graph_archive.cc graph_ask.cc graph_export.cc graph_import.cc memory_limit.cc out_file.cc
-  graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc
+  graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc graph_wrote.cc
+  time_of_day.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
   maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc
@@ -32,6 +33,6 @@ target_link_libraries(steward_without_sim PRIVATE steward_verbs)
 steward_test(cli SOURCES archived_graph.cc archived_graph_test.cc cluster_keys_test.cc curve.cc curve_test.cc
   exported_updates.cc graph_names.cc graph_names_test.cc health.cc
   health_test.cc key_shares.cc key_shares_test.cc options_test.cc reach.cc reach_test.cc witnesses.cc
-  presentable.cc presentable_test.cc
+  presentable.cc presentable_test.cc time_of_day.cc time_of_day_test.cc
   DEPS steward_cli_server steward_wire steward_config steward_accountability steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)

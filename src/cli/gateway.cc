@@ -29,6 +29,7 @@ struct GatewayFlags {
   std::string host;
   std::optional<std::uint16_t> port;
   bool linearizable = false;
+  bool unnamed_apart = false;
   gateway::AccessFiles access;
   LogFlags log;
 };
@@ -64,6 +65,7 @@ int run(const GatewayFlags& flags) {
   listen.port = flags.port.value_or(site.gateway_port);
   listen.linearizable_reads = flags.linearizable;
   listen.accountability = config->accountability.enabled;
+  listen.unnamed_apart = flags.unnamed_apart;
   listen.access = flags.access;
   listen.may_be_open = config->open_gateways;
   auto gateway = gateway::Gateway::listen(context, listen, **backend);
@@ -125,6 +127,9 @@ void add_gateway(Verb app, int& exit_code) {
       .envname("STEWARD_GATEWAY_PORT");
   verb.add_flag("--linearizable", flags->linearizable,
                 "Order reads like writes, unless a client says CONFIG SET steward-read local");
+  verb.add_flag("--unnamed-apart", flags->unnamed_apart,
+                "For the Accountability Graph: connections without a name know nothing of what\n"
+                "others have read. Wrong for programs that keep a pool of connections");
   add_access_options(verb, flags->access);
   add_log_options(verb, flags->log);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

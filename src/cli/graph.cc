@@ -180,6 +180,7 @@ void add_graph(Verb app, int& exit_code) {
   add_graph_mark(graph, exit_code);
   add_graph_affected(graph, exit_code);
   add_graph_explain(graph, exit_code);
+  add_graph_wrote(graph, exit_code);
   add_graph_forgive(graph, exit_code);
   add_graph_regenerate(graph, exit_code);
   add_graph_adopt(graph, exit_code);

@@ -27,6 +27,7 @@ void add_graph_archive(Verb graph, int& exit_code);
 void add_graph_mark(Verb graph, int& exit_code);  // and unmark
 void add_graph_affected(Verb graph, int& exit_code);
 void add_graph_explain(Verb graph, int& exit_code);
+void add_graph_wrote(Verb graph, int& exit_code);
 void add_graph_forgive(Verb graph, int& exit_code);
 void add_graph_regenerate(Verb graph, int& exit_code);
 void add_graph_adopt(Verb graph, int& exit_code);

@@ -174,6 +174,8 @@ const char* reason_of(Cause cause) {
       return "is corrupt: its client is malicious";
     case Cause::kDependencies:
       return "rests on";
+    case Cause::kSeen:
+      return "is by somebody who had seen taint, by";
     case Cause::kForgotten:
       return "is beyond what is known";
   }

@@ -205,11 +205,7 @@ void add_graph_export(Verb graph, int& exit_code) {
       "the number of their cell; gates are nodes without a client. Without --graph it is that of "
       "a\n"
       "running cluster, named by --cluster; 'folder' makes one that the offline verbs can ask.");
-  add_site_client_options(verb, flags->live);
-  add_graph_folder_option(verb, flags->folder);
-  for (const char* option : {"--cluster", "--keys", "--graph"}) {
-    verb.get_option(option).required(false);
-  }
+  add_graph_source_options(verb, flags->live, flags->folder);
   verb.add_option("--format", flags->format, "graphml, dot, json or folder")
       .one_of({"graphml", "dot", "json", "folder"})
       .required();

@@ -16,6 +16,7 @@
 #include "cli/presentable.h"
 #include "cli/witnesses.h"
 #include "service/audit/account.h"
+#include "service/audit/views.h"
 
 namespace steward::cli {
 namespace {
@@ -26,16 +27,14 @@ struct GraphLiveFlags {
   LiveOptions live;
   std::vector<std::string> what;
   bool suspect = false;
+  bool exposed = false;
   std::size_t limit = 50;
 };
 using FlagsPtr = std::shared_ptr<GraphLiveFlags>;
 
 audit::View view_of(const GraphLiveFlags& flags) {
-  return flags.suspect ? audit::VIEW_CLEAN_AND_SUSPECT : audit::VIEW_CLEAN;
-}
-
-const char* name_of(audit::View view) {
-  return view == audit::VIEW_CLEAN ? "clean" : "clean-and-suspect";
+  if (flags.suspect) return audit::VIEW_CLEAN_AND_SUSPECT;
+  return flags.exposed ? audit::VIEW_CLEAN_AND_EXPOSED : audit::VIEW_CLEAN;
 }
 
 const char* to_string(audit::UpdateLabel label) {
@@ -51,6 +50,12 @@ void print(const Json& json) {
 void print_counts(const audit::Overview& now) {
   fmt::print("{} of {} updates are corrupt, {} suspect; {} marks\n", now.corrupt(), now.updates(),
              now.suspect(), now.marks_size());
+  if (now.exposed() > 0) {
+    fmt::print("{} more are exposed: written by somebody who had seen taint\n", now.exposed());
+  }
+  if (!now.follows_exposure() && now.suspect() > 0) {
+    remark("what their users wrote later may be wrong, too: {}\n", needs_second_degree().message);
+  }
   if (now.unbounded()) {
     fmt::print(
         "a mark reaches back before update {}, the first that is not forgotten: whatever rests on "
@@ -91,7 +96,9 @@ Result<bool> are_names_used_up(const OperatorOptions& connection) {
 // A mark on a user may find nobody. `told_apart`: the cluster has made sure that it would.
 Status check_user(LiveGraph& live, const OperatorOptions& connection, const audit::GraphMark& mark,
                   bool told_apart) {
-  if (mark.client().size() <= audit::kClientKeyBytes) return {};
+  if (mark.client().size() <= audit::kClientKeyBytes || mark.kind() == audit::MARK_RESTARTED) {
+    return {};
+  }
   audit::Question question;
   for (std::uint64_t from = mark.from();;) {
     question.set_affected_from(from);
@@ -126,6 +133,10 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   for (const std::string& text : flags.what) {
     auto mark = (*live)->find_mark(text);
     if (!mark) return report(mark.error());
+    if (mark->kind() == audit::MARK_RESTARTED && text.find('@') == std::string::npos) {
+      if (withdraw) return report(bad_input("give it as `mark` said it: " + text + "@N"));
+      fmt::print("{}@{}\n", text, mark->from());
+    }
     audit::Order order;
     *(withdraw ? order.mutable_withdraw() : order.mutable_mark()) = std::move(*mark);
     auto answer = (*live)->order(order);
@@ -154,6 +165,7 @@ Json to_json(const LiveGraph& live, const audit::Answer& answer, const audit::Up
               {"label", to_string(update.label())},
               {"what", update.title()}};
   if (update.has_because()) out["because"] = update.because();
+  if (update.has_had_seen()) out["had_seen"] = update.had_seen();
   return out;
 }
 
@@ -161,9 +173,11 @@ void print(const LiveGraph& live, const audit::Answer& answer, const audit::Upda
   const std::string what = update.gate()            ? "(a part of what the next one read)"
                            : update.title().empty() ? "(not kept any more)"
                                                     : clean(update.title());
+  std::string why;
+  if (update.has_because()) why = fmt::format("  rests on {}", update.because());
+  if (update.has_had_seen()) why = fmt::format("  had seen taint by {}", update.had_seen());
   fmt::print("{:>9}  {:<12}  {}  {}{}\n", update.update(), to_string(update.label()),
-             client_of(live, answer, update), what,
-             update.has_because() ? fmt::format("  rests on {}", update.because()) : "");
+             client_of(live, answer, update), what, why);
 }
 
 int run_affected(const GraphLiveFlags& flags) {
@@ -200,6 +214,7 @@ int run_affected(const GraphLiveFlags& flags) {
     print({{"updates", now.updates()},
            {"corrupt", now.corrupt()},
            {"suspect", now.suspect()},
+           {"exposed", now.exposed()},
            {"marks", now.marks_size()},
            {"first", now.first()},
            {"unbounded", now.unbounded()},
@@ -260,18 +275,48 @@ void have_others_make_it(const GraphLiveFlags& flags, std::uint32_t sites) {
   }
 }
 
+void print_made(const audit::Regenerated& made, std::uint64_t exposed,
+                const GraphLiveFlags& flags) {
+  const char* name = name_of(made.view());
+  fmt::print("state '{}' as of update {}: {} updates executed again, {} left out\n", name,
+             made.upto(), made.executed(), made.excluded());
+  if (made.view() == audit::VIEW_CLEAN && exposed > 0) {
+    fmt::print("{} exposed ones are among those left out; --exposed keeps them\n", exposed);
+  }
+  if (made.different() > 0) {
+    fmt::print("{} of them end otherwise than before: they read what they had not declared\n",
+               made.different());
+    for (const std::uint64_t update : made.different_updates()) fmt::print("  {}\n", update);
+  }
+  if (made.from_reserve()) {
+    fmt::print(
+        "it reaches back before the history, which works once: after adopting it nothing else that "
+        "old can be left out or brought back. Mark all that is bad first\n");
+  }
+  fmt::print(
+      "read it at a gateway with: SELECT {}\n"
+      "make it the live state with: steward graph adopt{} {}\n",
+      name,
+      flags.suspect   ? " --suspect"
+      : flags.exposed ? " --exposed"
+                      : "",
+      to_hex(made.digest()).substr(0, 16));
+}
+
 int run_regenerate(const GraphLiveFlags& flags) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return report(live.error());
+  const auto before = (*live)->overview();
+  if (!before) return report(before.error());
+  if (flags.exposed && !before->follows_exposure()) return report(needs_second_degree());
   audit::Order order;
   order.set_regenerate(view_of(flags));
   if (const auto answer = (*live)->order(order); !answer) return report(answer.error());
   const auto made = wait_for_view(**live, view_of(flags));
   if (!made) return report(made.error());
   have_others_make_it(flags, (*live)->sites());
-  const char* name = name_of(made->view());
   if (flags.live.json) {
-    print({{"view", name},
+    print({{"view", name_of(made->view())},
            {"upto", made->upto()},
            {"digest", to_hex(made->digest())},
            {"executed", made->executed()},
@@ -282,22 +327,7 @@ int run_regenerate(const GraphLiveFlags& flags) {
                                                             made->different_updates().end())}});
     return kExitOk;
   }
-  fmt::print("state '{}' as of update {}: {} updates executed again, {} left out\n", name,
-             made->upto(), made->executed(), made->excluded());
-  if (made->different() > 0) {
-    fmt::print("{} of them end otherwise than before: they read what they had not declared\n",
-               made->different());
-    for (const std::uint64_t update : made->different_updates()) fmt::print("  {}\n", update);
-  }
-  if (made->from_reserve()) {
-    fmt::print(
-        "it reaches back before the history, which works once: after adopting it nothing else that "
-        "old can be left out or brought back. Mark all that is bad first\n");
-  }
-  fmt::print(
-      "read it at a gateway with: SELECT {}\n"
-      "make it the live state with: steward graph adopt{} {}\n",
-      name, flags.suspect ? " --suspect" : "", to_hex(made->digest()).substr(0, 16));
+  print_made(*made, before->exposed(), flags);
   return kExitOk;
 }
 
@@ -316,9 +346,15 @@ int run_adopt(const GraphLiveFlags& flags) {
     order.mutable_adopt()->set_view(one.view());
     order.mutable_adopt()->set_upto(one.upto());
     order.mutable_adopt()->set_digest(one.digest());
-    if (const auto done = (*live)->order(order); !done) return report(done.error());
+    const auto done = (*live)->order(order);
+    if (!done) return report(done.error());
     fmt::print("the state '{}' is live, with the untainted updates that came since\n",
                name_of(one.view()));
+    if (done->overview().follows_exposure() && done->overview().suspect() > 0) {
+      fmt::print(
+          "who has seen taint goes on writing exposed updates: restart those programs, then say so "
+          "with: steward graph mark restarted:NAME[/USER]\n");
+    }
     return kExitOk;
   }
   return report({ErrorCode::kNotFound,
@@ -336,7 +372,8 @@ Verb add_verb(Verb graph, const std::string& name, const std::string& help, cons
 void add_graph_mark(Verb graph, int& exit_code) {
   const char* const what =
       "N or KEY (only that update, or the last one that wrote KEY), corrupt:N (and all that its "
-      "client did from then on), client:NAME[/USER][@N or KEY], cleared:N";
+      "client did from then on), client:NAME[/USER][@N or KEY], cleared:N, "
+      "restarted:NAME[/USER][@N] (it knows nothing of what it saw before N, or before now)";
   const auto flags = std::make_shared<GraphLiveFlags>();
   const Verb mark = add_verb(graph, "mark",
                              "Say what is bad in a running cluster. What rests on it becomes "
@@ -364,8 +401,9 @@ void add_graph_affected(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
   const Verb verb =
       add_verb(graph, "affected",
-               "List the updates of a running cluster that are corrupt or suspect, in "
-               "their order, each with\none that it rests on.",
+               "List the updates of a running cluster that are corrupt, suspect (they rest on "
+               "taint) or\nexposed (their user had seen some), in their order, each with the one "
+               "that it came by.",
                flags);
   verb.add_option("--limit", flags->limit, "How many at most").show_default();
   verb.add_flag("--json", flags->live.json, "As JSON");
@@ -392,7 +430,9 @@ void add_graph_regenerate(Verb graph, int& exit_code) {
                "Have a running cluster make its state without what is tainted, beside "
                "the live one.",
                flags);
-  verb.add_flag("--suspect", flags->suspect, "Leave out only what is corrupt, not what is suspect");
+  verb.add_flag("--exposed", flags->exposed, "Keep what was written by somebody who had seen taint")
+      .excludes(verb.add_flag("--suspect", flags->suspect,
+                              "Leave out only what is corrupt, not what is suspect or exposed"));
   verb.add_flag("--json", flags->live.json, "As JSON");
   verb.callback([flags, &exit_code] { exit_code = run_regenerate(*flags); });
 }
@@ -407,7 +447,9 @@ void add_graph_adopt(Verb graph, int& exit_code) {
   verb.add_option("digest", flags->what, "As `steward graph regenerate` gave it")
       .required()
       .expected(1);
-  verb.add_flag("--suspect", flags->suspect, "The state that was made with --suspect");
+  verb.add_flag("--exposed", flags->exposed, "The state that was made with --exposed")
+      .excludes(
+          verb.add_flag("--suspect", flags->suspect, "The state that was made with --suspect"));
   verb.callback([flags, &exit_code] { exit_code = run_adopt(*flags); });
 }
 

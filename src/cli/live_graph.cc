@@ -8,6 +8,7 @@
 #include "cli/cluster_keys.h"
 #include "cli/commands.h"
 #include "cli/exported_updates.h"
+#include "cli/graph.h"
 #include "cli/presentable.h"
 #include "service/audit/account.h"
 #include "service/kv/kv.pb.h"
@@ -75,6 +76,14 @@ Result<audit::Answer> LiveGraph::ask(const audit::Question& question) {
   return std::move(*response->mutable_answer());
 }
 
+Result<audit::Overview> LiveGraph::overview() {
+  audit::Question question;
+  question.set_overview(true);
+  auto answer = ask(question);
+  if (!answer) return answer.error();
+  return std::move(*answer->mutable_overview());
+}
+
 Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
   audit::Request request;
   *request.mutable_order() = order;
@@ -136,8 +145,15 @@ Result<std::uint64_t> LiveGraph::find_update(const std::string& text) {
 Result<audit::GraphMark> LiveGraph::find_mark(const std::string& text) {
   audit::GraphMark mark;
   std::string rest = text;
-  if (take_prefix(rest, "client:")) {
-    mark.set_kind(audit::MARK_CLIENT_FROM);
+  const bool restarted = take_prefix(rest, "restarted:");
+  if (restarted) {
+    const auto now = overview();
+    if (!now) return now.error();
+    if (!now->follows_exposure()) return needs_second_degree();
+    mark.set_from(now->end());
+  }
+  if (restarted || take_prefix(rest, "client:")) {
+    mark.set_kind(restarted ? audit::MARK_RESTARTED : audit::MARK_CLIENT_FROM);
     if (const std::size_t at = rest.find('@'); at != std::string::npos) {
       const auto from = find_update(rest.substr(at + 1));
       if (!from) return from.error();
@@ -158,9 +174,23 @@ Result<audit::GraphMark> LiveGraph::find_mark(const std::string& text) {
   return mark;
 }
 
+void add_graph_source_options(Verb verb, LiveOptions& live, std::string& folder) {
+  add_site_client_options(verb, live);
+  add_graph_folder_option(verb, folder);
+  for (const char* option : {"--cluster", "--keys", "--graph"}) {
+    verb.get_option(option).required(false);
+  }
+}
+
+Error needs_second_degree() {
+  return bad_input(
+      "this cluster does not follow who has seen taint: that begins with rules 6, see `steward "
+      "rules --raise`");
+}
+
 Bytes LiveGraph::cluster_id() const { return impl_->keys_.directory.cluster_id().str(); }
 
-Status LiveGraph::export_from(std::uint64_t first, const TakeExported& take) {
+Status LiveGraph::export_from(std::uint64_t first, const TakeExported& take, std::uint64_t end) {
   audit::Question question;
   question.set_export_from(first);
   while (true) {
@@ -169,7 +199,7 @@ Status LiveGraph::export_from(std::uint64_t first, const TakeExported& take) {
     std::vector<std::string> names;
     for (const Bytes& client : answer->clients()) names.push_back(client_name(client));
     if (Status status = take(*answer, names); !status) return status;
-    if (answer->next() == 0) return {};
+    if (answer->next() == 0 || answer->next() >= end) return {};
     question.set_export_from(answer->next());
   }
 }

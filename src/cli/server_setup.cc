@@ -135,6 +135,7 @@ Result<Host> start_host(const ServerFlags& flags, runtime::ServerHostOptions opt
       runtime::claim_store(**store, flags.data, options.config, cluster.view(), self);
   if (!ours) return ours.error();
   options.store = std::move(*store);
+  options.folder = flags.data;
   auto host = runtime::ServerHost::start(std::move(options));
   if (!host) return with_advice(host.error(), servers);
   return host;

@@ -112,6 +112,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
     out["graph"] = {{"updates", graph.updates()},
                     {"suspect", graph.suspect()},
                     {"corrupt", graph.corrupt()},
+                    {"exposed", graph.exposed()},
                     {"marks", graph.marks()},
                     {"clients_out_of_names", graph.clients_out_of_names()},
                     {"clients_out_of_history", graph.clients_out_of_history()},
@@ -234,6 +235,9 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
       "agree.\n",
       to_hex(graph.digest()).substr(0, 8), graph.updates(), graph.corrupt(), graph.suspect(),
       graph.marks(), count(true), count(false), furthest->sequence());
+  if (graph.exposed() > 0) {
+    fmt::print("{} updates are exposed: written by somebody who had seen taint\n", graph.exposed());
+  }
   if (graph.updates_before_history() > 0) {
     fmt::print("its history is full: the first {} updates cannot be left out any more.\n",
                graph.updates_before_history());

@@ -24,6 +24,10 @@ namespace steward {
 //      - a site repeats no bulk that is on a link, and goes to a checkpoint when its log is large
 //   4  - keys, values and their last writers are records on disk, and move there batch by batch
 //   5  - an update may be a pack of requests, each of which is executed as if it had come alone
-inline constexpr std::uint32_t kNewestRules = 5;
+//   6  - in the account, what a user writes after he has seen taint is exposed
+//      - no read is lost: not beyond what a write can name, not by DEL, not over an adoption
+//      - a command that changes nothing is no write; what an adoption executes rests on what it
+//        read then
+inline constexpr std::uint32_t kNewestRules = 6;
 
 }  // namespace steward

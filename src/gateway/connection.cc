@@ -18,6 +18,7 @@ constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
 constexpr std::string_view kRepliesTooLarge =
     "ERR not executed: the replies of this transaction exceed 8 MiB, send shorter ones";
+constexpr std::size_t kAuthorBytes = limits::kMaxUserBytes + 1;  // a longer name is still too long
 constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
@@ -25,6 +26,12 @@ bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
 
 // Whether it may choose another state to read from: what is asked before it is answered first.
 bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
+
+// What was written before it is not the new user's.
+bool may_change_user(std::string_view name, const kv::Command& command) {
+  return name == "hello" || (name == "client" && command.args_size() == 3 &&
+                             kv::lower_case(command.args(1).substr(0, 64)) == "setname");
+}
 
 // What Redis takes for HTTP, too.
 bool is_http(std::string_view name) { return name == "post" || name == "host:"; }
@@ -168,7 +175,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   // A later part has to name all that the earlier ones have read.
   const bool whole =
       request_.atomic() || (out.update && shared_.accountability &&
-                            provenance_.size() + round_arguments_ >= limits::kMaxDependencies);
+                            reader_.size() + round_arguments_ >= limits::kMaxDependencies);
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
     more.add(request_.commands(asked_));
@@ -185,8 +192,7 @@ Connection::Request Connection::make_request(std::size_t values) {
     request_.mutable_commands()->Swap(&others);
   }
   if (shared_.accountability) {
-    out.payload =
-        provenance_.request(std::move(out.payload), out.update, session_.view, session_.name);
+    out.payload = reader_.request(std::move(out.payload), out.update, session_.view, author_);
   }
   out.load.bytes = out.payload.size();
   return out;
@@ -199,6 +205,7 @@ bool Connection::fits_round(const ParsedCommand& next) const {
     const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
     if (session_.in_transaction && name == "exec") return false;
     if (shared_.accountability && may_change_view(name)) return false;
+    if (shared_.accountability && may_change_user(name, next.command)) return false;
   }
   return request_.commands_size() < kv::kMaxRequestCommands &&
          round_cost_ + next.cost <= kMaxRequestCost &&
@@ -265,7 +272,7 @@ bool Connection::take_control(std::string_view name) {
     session_.protocol = Protocol::kResp2;
     session_.name.clear();
     session_.view = audit::VIEW_LIVE;
-    provenance_.forget();
+    reader_.reset();
     reply_simple("RESET");
   } else if (name == "quit") {
     reply_simple("OK");
@@ -376,6 +383,10 @@ void Connection::ask_service(kv::Command command, Slot slot) {
   round_arguments_ += static_cast<std::size_t>(command.args_size());
   ready_bytes_ += slot.text.size();
   slot.protocol = session_.protocol;
+  if (shared_.accountability && !has_write_) {
+    has_write_ = needs_update(*kv::find_command(command.args(0)));
+    if (has_write_ || request_.commands().empty()) author_ = session_.name.substr(0, kAuthorBytes);
+  }
   *request_.add_commands() = std::move(command);
   slots_.push_back(std::move(slot));
 }
@@ -414,9 +425,7 @@ void Connection::complete(const Result<Bytes>& result) {
   waiting_ = false;
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
   if (!shared_.accountability) return fill(*result);
-  const std::uint64_t dropped = provenance_.dropped();
-  const Result<Bytes> inner = provenance_.result(*result, asked_ < request_.commands_size());
-  shared_.dependencies_dropped += provenance_.dropped() - dropped;
+  const Result<Bytes> inner = reader_.result(*result, asked_ < request_.commands_size());
   // Its errors are worded for Redis' clients.
   if (!inner) return fill_all(inner.error().message);
   fill(*inner);
@@ -491,7 +500,7 @@ void Connection::finish_round() {
   slots_.clear();
   slots_.shrink_to_fit();
   round_cost_ = round_arguments_ = ready_bytes_ = 0;
-  round_closed_ = false;
+  round_closed_ = has_write_ = false;
 }
 
 }  // namespace steward::gateway

@@ -13,7 +13,7 @@
 #include "common/result.h"
 #include "gateway/load.h"
 #include "gateway/session.h"
-#include "service/audit/provenance.h"
+#include "gateway/users.h"
 
 namespace steward::gateway {
 
@@ -107,7 +107,7 @@ class Connection {
 
   Shared& shared_;
   Session session_;
-  audit::Provenance provenance_;
+  Reader reader_{shared_.users};
   RequestParser parser_;
   std::deque<ParsedCommand> backlog_;
   std::size_t backlog_cost_ = 0;
@@ -117,6 +117,8 @@ class Connection {
   kv::Request request_;
   std::optional<kv::Memory> memory_;  // as its response says
   std::vector<Slot> slots_;
+  std::string author_;  // the connection's name at its first write, or else at its first read
+  bool has_write_ = false;
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
   std::size_t ready_bytes_ = 0;

@@ -227,7 +227,7 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     info.line("steward_failed_handshakes", std::to_string(shared.failed_handshakes.count()));
     info.line("steward_foreign_connections", std::to_string(shared.foreign.count()));
     if (shared.accountability) {
-      info.line("steward_dependencies_dropped", std::to_string(shared.dependencies_dropped));
+      info.line("steward_dependencies_dropped", std::to_string(shared.users.dropped));
     }
     if (shared.backend_facts) {
       for (const auto& [name, value] : shared.backend_facts()) info.line(name, value);

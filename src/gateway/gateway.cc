@@ -47,6 +47,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& context, const GatewayOptions& options, Backend& backend)
       : common_(std::make_shared<Common>(context, backend)), refresh_(context), stop_(context) {
     common_->shared.linearizable_reads = options.linearizable_reads;
+    common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
     common_->max_handshakes = options.max_handshakes;
     common_->shared.backend_facts = [this] {

@@ -23,6 +23,7 @@ struct GatewayOptions {
   std::uint16_t port = 0;  // 0: any free one
   bool linearizable_reads = false;
   bool accountability = false;             // as the cluster file says
+  bool unnamed_apart = false;              // as in Users
   std::uint32_t max_connections = 10'000;  // fewer, if the system does not allow so many
   std::size_t max_handshakes = 1000;       // of TLS, under way; the oldest gives way
   AccessFiles access;                      // who may use it

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "gateway/describe.h"
+#include "service/audit/views.h"
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/reply.h"
@@ -29,11 +30,12 @@ void run_echo(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
   reply.set_bulk(command.args(1));
 }
 
-// With accountability also "clean" and "clean-and-suspect", what an operator had regenerated.
+// With accountability also the states that an operator had regenerated.
 void run_select(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
   const std::string name = lower_case(command.args(1).substr(0, 64));
-  if (shared.accountability && (name == "clean" || name == "clean-and-suspect")) {
-    session.view = name == "clean" ? audit::VIEW_CLEAN : audit::VIEW_CLEAN_AND_SUSPECT;
+  for (const audit::View view : audit::kViews) {
+    if (!shared.accountability || name != audit::name_of(view)) continue;
+    session.view = view;
     return kv::set_ok(reply);
   }
   const auto index = kv::parse_integer(command.args(1));

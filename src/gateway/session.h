@@ -12,6 +12,7 @@
 
 #include "gateway/access.h"
 #include "gateway/resp.h"
+#include "gateway/users.h"
 #include "net/occasional_log.h"
 #include "service/audit/audit.pb.h"
 
@@ -68,9 +69,9 @@ struct Shared {
   Refusals foreign;  // no Redis clients
   Refusals wrong_passwords;
   Refusals failed_handshakes;
-  Refusals rejected;                       // since there is no room
-  Refusals evicted;                        // for what they kept from others
-  std::uint64_t dependencies_dropped = 0;  // read and not named, since there were too many
+  Refusals rejected;  // since there is no room
+  Refusals evicted;   // for what they kept from others
+  Users users;
   Clock::time_point started = Clock::now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;

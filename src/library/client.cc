@@ -113,10 +113,8 @@ class Client::Impl {
     Bytes payload = request.SerializeAsString();
     if (accountability_) payload = provenance_.request(std::move(payload), update);
     ask(update, std::move(payload),
-        [this, done = std::move(done), before = answers_](Result<Bytes> result) {
-          // What was read while a write was under way is for the next one to name.
-          const bool overlapped = answers_++ != before;
-          if (result && accountability_) result = provenance_.result(*result, overlapped);
+        [this, done = std::move(done), named = provenance_.now()](Result<Bytes> result) {
+          if (result && accountability_) result = provenance_.result(*result, named);
           done(decode_reply(result));
         });
   }
@@ -128,7 +126,6 @@ class Client::Impl {
   std::shared_ptr<gateway::Packer> packer_;
   bool accountability_ = false;
   audit::Provenance provenance_;
-  std::uint64_t answers_ = 0;
   std::atomic<std::size_t> open_ = 1;  // requests, and the owner
   std::thread thread_;
 };

@@ -173,6 +173,7 @@ void Execution::add_status(wire::StatusReply& reply) {
   out.set_updates(account->updates);
   out.set_suspect(account->suspect);
   out.set_corrupt(account->corrupt);
+  out.set_exposed(account->exposed);
   out.set_marks(account->marks);
   out.set_digest(account->digest);
   out.set_clients_out_of_names(account->clients_out_of_names);

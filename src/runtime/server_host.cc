@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <utility>
 
 #include "common/log.h"
@@ -77,6 +78,8 @@ bool is_plain_query(BytesView frame) {
          wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame);
 }
 
+std::uint64_t unix_second() { return static_cast<std::uint64_t>(std::time(nullptr)); }
+
 std::uint64_t draw_nonce() {
   const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
   return read_u64(drawn.view(), 0);
@@ -115,6 +118,7 @@ Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options)
 }
 
 Status ServerHost::open() {
+  service_ = options_.state_machine.get();
   replica::Server::Options server_options{options_.config,
                                           options_.self,
                                           options_.directory,
@@ -155,13 +159,20 @@ Status ServerHost::open() {
   if (!links) return links.error();
   links_ = std::move(*links);
   open_ = true;
-  loop_.post([this] { perform(server_->start()); });
+  loop_.post([this] {
+    perform(server_->start());
+    second_ = unix_second();
+    if (const auto account = service_->account(); account && !options_.folder.empty()) {
+      passages_.emplace(options_.folder + "/" + Passages::kFileName, second_, account->next_number);
+    }
+  });
   loop_.start();
   return {};
 }
 
 ServerHost::~ServerHost() {
   loop_.stop();
+  note_passage();
   write(false, {});
   signing_.stop();
   writer_.stop();
@@ -220,26 +231,9 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
                                      Bytes frame, Intake::Ticket ticket) {
   wire::ClientMessage ours;
   const bool parsed = ours.ParseFromString(frame);
-  if (parsed && options_.config.topology.shape && ours.has_cut_request()) {
-    if (!options_.directory->is_operator(key)) {
-      return reject("client frame", "a cut by somebody who is no operator");
-    }
-    const auto& sites = ours.cut_request().sites();
-    const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
-    if (!status) return reject("client frame", "a cut of a site that is not in the cluster file");
-    log::warning("order of {}: {} the links to sites {}",
-                 replica::with_names(to_hex(key), *options_.directory),
-                 ours.cut_request().cut() ? "cut" : "heal",
-                 fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
-    replica::ToClient done{connection, {}, {}};
-    done.message.mutable_cut_reply()->set_id(ours.cut_request().id());
-    return answer(std::move(done));
-  }
-  if (parsed && ours.has_ready_request()) {
-    if (!options_.directory->is_operator(key)) {
-      return reject("client frame", "an order about rules by somebody who is no operator");
-    }
-    return answer(make_ready(connection, ours.ready_request()));
+  const bool cuts = options_.config.topology.shape && ours.has_cut_request();
+  if (parsed && (cuts || ours.has_ready_request() || ours.has_passages_request())) {
+    return serve_operator(connection, key, ours, std::move(ticket));
   }
   replica::Work work;
   auto message = verifier_.from_client(key, frame, work);
@@ -259,6 +253,34 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
       [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
         step(replica::FromClient{connection, std::move(message)});
       });
+}
+
+// What is for the host, and not for the server.
+void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes& key,
+                                const wire::ClientMessage& ours, Intake::Ticket ticket) {
+  if (!options_.directory->is_operator(key)) {
+    const std::string what = ours.has_cut_request()     ? "a cut"
+                             : ours.has_ready_request() ? "an order about rules"
+                                                        : "a question about the graph";
+    return reject("client frame", what + " by somebody who is no operator");
+  }
+  if (ours.has_ready_request()) return answer(make_ready(connection, ours.ready_request()));
+  if (ours.has_passages_request()) {
+    return loop_.post_for_client(
+        key, [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
+          tell_passages(connection, asked);
+        });
+  }
+  const auto& sites = ours.cut_request().sites();
+  const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
+  if (!status) return reject("client frame", "a cut of a site that is not in the cluster file");
+  log::warning("order of {}: {} the links to sites {}",
+               replica::with_names(to_hex(key), *options_.directory),
+               ours.cut_request().cut() ? "cut" : "heal",
+               fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
+  replica::ToClient done{connection, {}, {}};
+  done.message.mutable_cut_reply()->set_id(ours.cut_request().id());
+  answer(std::move(done));
 }
 
 void ServerHost::on_client_closed(net::ClientConnectionId connection) {
@@ -292,6 +314,7 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 
 void ServerHost::step(replica::Input input) {
   if (failed_) return;
+  if (passages_ && second_ != unix_second()) note_passage();
   time_updates(input);
   replica::Output output = server_->step(std::move(input));
   time_answers(output);
@@ -299,6 +322,20 @@ void ServerHost::step(replica::Input input) {
   if (failed_) return;
   follow_shares();
   tell_changes();
+}
+
+void ServerHost::note_passage() {
+  if (!passages_ || failed_) return;
+  passages_->note(std::exchange(second_, unix_second()), service_->account()->next_number);
+}
+
+void ServerHost::tell_passages(net::ClientConnectionId connection,
+                               const wire::PassagesRequest& request) {
+  note_passage();
+  replica::ToClient told{connection, {}, {}};
+  *told.message.mutable_passages_reply() =
+      passages_ ? passages_->answer(request) : wire::PassagesReply();
+  answer(std::move(told));
 }
 
 std::unique_ptr<StateMachine> ServerHost::metered(std::unique_ptr<StateMachine> service) {

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -26,6 +27,7 @@
 #include "runtime/intake.h"
 #include "runtime/latency.h"
 #include "runtime/open_updates.h"
+#include "runtime/passages.h"
 #include "runtime/protocol_loop.h"
 #include "runtime/standstill.h"
 #include "runtime/time_shares.h"
@@ -49,6 +51,7 @@ struct ServerHostOptions {
   std::function<Status(const crypto::SecretBytes&)> replace_share;
   std::unique_ptr<StateMachine> state_machine;
   std::unique_ptr<storage::Store> store;
+  std::string folder;  // of the store
   std::size_t cache_bytes = records::kDefaultCacheBytes;
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
@@ -76,19 +79,24 @@ class ServerHost {
   void on_client_closed(net::ClientConnectionId connection);
   void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
                            Intake::Ticket ticket);
+  void serve_operator(net::ClientConnectionId connection, const Bytes& key,
+                      const wire::ClientMessage& ours, Intake::Ticket ticket);
 
   void hear_vote(ServerId from, BytesView frame);  // protocol thread
   void hear_query(net::ClientConnectionId connection, const Bytes& key,
                   BytesView frame);                                // likewise
   void write(bool sync, std::vector<replica::Outgoing> promises);  // likewise
 
-  void step(replica::Input input);                    // protocol thread
-  void perform(replica::Output output);               // protocol thread
-  void time_updates(const replica::Input& input);     // protocol thread
-  void time_answers(const replica::Output& output);   // protocol thread
-  void follow_shares();                               // protocol thread
-  void tell_changes();                                // protocol thread
-  void keep_older_programs_out(std::uint32_t rules);  // any thread
+  void step(replica::Input input);                   // protocol thread
+  void perform(replica::Output output);              // protocol thread
+  void time_updates(const replica::Input& input);    // protocol thread
+  void time_answers(const replica::Output& output);  // protocol thread
+  void note_passage();                               // protocol thread
+  void tell_passages(net::ClientConnectionId connection,
+                     const wire::PassagesRequest& request);  // likewise
+  void follow_shares();                                      // protocol thread
+  void tell_changes();                                       // protocol thread
+  void keep_older_programs_out(std::uint32_t rules);         // any thread
   replica::ToClient make_ready(net::ClientConnectionId connection,
                                const wire::ReadyRequest& request);
   void transmit(std::vector<replica::Outgoing> sends);  // any thread
@@ -104,6 +112,9 @@ class ServerHost {
   const wire::Domain domain_;
   const replica::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;
+  const StateMachine* service_ = nullptr;  // the server's
+  std::optional<Passages> passages_;       // where there is accountability
+  std::uint64_t second_ = 0;               // of the last step
   Latency latency_;
   Chronicle chronicle_;
   std::chrono::steady_clock::time_point last_look_;

@@ -1,6 +1,6 @@
 steward_library(service
-  SOURCES audit/account.cc audit/account_marks.cc audit/account_pages.cc audit/order_words.cc
-    audit/reserve.cc
+  SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
+    audit/order_words.cc audit/reserve.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/handlers.cc kv/keyspace.cc kv/kv_store.cc kv/paged_map.cc kv/reply.cc
@@ -8,5 +8,5 @@ steward_library(service
 steward_proto(steward_service audit/audit.proto kv/kv.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
     audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
-    kv/kv_store_test.cc kv/paged_map_test.cc audit/refused_writes_test.cc
+    kv/kv_store_test.cc kv/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
   DEPS steward_service HEADERS wire JOINED)

@@ -46,10 +46,8 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
                            audit::Response& response) {
   kv::Request inner;
   STEWARD_CHECK(inner.ParseFromString(request.service()));
-  std::set<std::uint64_t> read;
-  for (const Bytes& key : keys_of(inner, {"GET", "EXISTS", "INCR"})) {
-    if (writers_.contains(key)) read.insert(writers_.at(key));
-  }
+  const std::set<std::uint64_t> read = writers_read(inner);
+  response.set_adoptions(adoptions_);
   response.set_service(store_->apply(request.service()));
   if (keys_of(inner, {"SET", "INCR"}).empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
@@ -74,6 +72,14 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   if (!keys_of(inner, {"GET", "EXISTS", "INCR"}).empty()) *response.add_read() = response.written();
 }
 
+std::set<std::uint64_t> NaiveAccount::writers_read(const kv::Request& request) const {
+  std::set<std::uint64_t> read;
+  for (const Bytes& key : keys_of(request, {"GET", "EXISTS", "INCR"})) {
+    if (writers_.contains(key)) read.insert(writers_.at(key));
+  }
+  return read;
+}
+
 void NaiveAccount::note_writes(const kv::Request& request, std::uint64_t update) {
   for (const Bytes& key : keys_of(request, {"SET", "INCR"})) writers_[key] = update;
 }
@@ -95,6 +101,8 @@ void NaiveAccount::follow(const audit::Order& order, audit::Response& response) 
   out.set_end(updates_.size());
   out.set_suspect(count(audit::LABEL_SUSPECT));
   out.set_corrupt(count(audit::LABEL_CORRUPT));
+  out.set_exposed(count(audit::LABEL_EXPOSED));
+  out.set_follows_exposure(true);
   for (const auto& [kind, update, client, from] : marks_) {
     audit::GraphMark& mark = *out.add_marks();
     mark.set_kind(static_cast<audit::MarkKind>(kind));
@@ -137,16 +145,41 @@ std::vector<audit::UpdateLabel> NaiveAccount::labels() const {
       }
     }
   }
+  add_exposed(out);
   return out;
+}
+
+void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
+  const auto has_affected = [&labels](const std::set<std::uint64_t>& all_of) {
+    return std::ranges::any_of(all_of, [&labels](std::uint64_t update) {
+      return update == kMissing || labels[update] != audit::LABEL_NOT_AFFECTED;
+    });
+  };
+  std::set<Bytes> have_seen;
+  for (std::uint64_t i = 0; i < labels.size(); ++i) {
+    const Update& one = updates_[i];
+    if (!one.alternatives.empty() && std::ranges::all_of(one.alternatives, has_affected)) {
+      have_seen.insert(one.client);
+    }
+    if (labels[i] == audit::LABEL_NOT_AFFECTED && have_seen.contains(one.client) &&
+        !marks_.contains({audit::MARK_CLEARED, i, {}, 0})) {
+      labels[i] = audit::LABEL_EXPOSED;
+    }
+  }
 }
 
 void NaiveAccount::adopt(audit::View view) {
   const std::vector<audit::UpdateLabel> all = labels();
   store_ = new_store();
   writers_.clear();
+  ++adoptions_;
   for (std::uint64_t i = 0; i < updates_.size(); ++i) {
     if (all[i] == audit::LABEL_CORRUPT) continue;
-    if (all[i] == audit::LABEL_SUSPECT && view == audit::VIEW_CLEAN) continue;
+    if (all[i] == audit::LABEL_SUSPECT && view != audit::VIEW_CLEAN_AND_SUSPECT) continue;
+    if (all[i] == audit::LABEL_EXPOSED && view == audit::VIEW_CLEAN) continue;
+    const std::set<std::uint64_t> read = writers_read(updates_[i].request);
+    if (!read.empty() && updates_[i].alternatives.empty()) updates_[i].alternatives.emplace_back();
+    for (auto& all_of : updates_[i].alternatives) all_of.insert(read.begin(), read.end());
     (void)store_->apply(updates_[i].request.SerializeAsString());
     note_writes(updates_[i].request, i);
   }

@@ -45,6 +45,8 @@ class NaiveAccount final : public StateMachine {
   void note_writes(const kv::Request& request, std::uint64_t update);
   void adopt(audit::View view);
   std::vector<audit::UpdateLabel> labels() const;
+  void add_exposed(std::vector<audit::UpdateLabel>& labels) const;
+  std::set<std::uint64_t> writers_read(const kv::Request& request) const;
   bool is_corrupt(std::uint64_t update) const;
   audit::Dependency dependency(std::uint64_t update) const;
 
@@ -52,6 +54,7 @@ class NaiveAccount final : public StateMachine {
   std::map<Bytes, std::uint64_t> writers_;  // by key
   std::vector<Update> updates_;
   std::set<Mark> marks_;
+  std::uint64_t adoptions_ = 0;
 };
 
 }  // namespace steward::sim

@@ -66,9 +66,9 @@ rocksdb::Status StoreMarker::read(rocksdb::Env& env, const std::string& file, Co
     const auto one = BytesView(bytes).substr(slot * kSlotDistance, kSlotBytes);
     if (!is_sound(one)) continue;
     if (rules_of(one) > kNewestRules) {
-      return rocksdb::Status::NotSupported(std::string("its format is ") + one[kMagic.size()] +
-                                           ", and this version knows those up to " +
-                                           static_cast<char>(kFormat + kNewestRules));
+      return rocksdb::Status::NotSupported(
+          "its format is " + std::to_string(one[kMagic.size()] - '0') +
+          ", and this version knows those up to " + std::to_string(kFormat - '0' + kNewestRules));
     }
     const Content content_there = decode(one);
     if (!found || content_there.writes > found->writes) found = content_there;

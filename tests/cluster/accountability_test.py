@@ -5,6 +5,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import unittest
 
 from cluster_case import PATIENCE_S, ClusterCase, ClusterError, Redis, ReplyError, wait_for
@@ -40,14 +41,15 @@ class Accountability(ClusterCase):
             self.assertIn("1 of 5 updates are corrupt, 1 suspect", said)
             affected = json.loads(self.graph("affected", "--json"))
             self.assertEqual([(one["what"], one["label"]) for one in affected["affected"]],
-                             [("SET sighting", "corrupt"), ("SET plan", "suspect")])
+                             [("SET sighting", "corrupt"), ("SET plan", "suspect"),
+                              ("SET lunch", "exposed")])
             path = json.loads(self.graph("explain", "plan", "--json"))
             self.assertEqual([one["client"] for one in path],
                              ["intruder", "gateway-amsterdam"])
 
-            made = json.loads(self.graph("regenerate", "--json"))
+            made = json.loads(self.graph("regenerate", "--exposed", "--json"))
             self.assertEqual((made["executed"], made["excluded"]), (3, 2))
-            good.command("SELECT", "clean")
+            good.command("SELECT", "clean-and-exposed")
             self.assertEqual(good.command("MGET", "plan", "sighting", "lunch"),
                              [b"stay", None, b"soup"])
             with self.assertRaises(ReplyError):
@@ -57,7 +59,7 @@ class Accountability(ClusterCase):
 
             self.assertIn(b"$4\r\nplan\r\n$8\r\ngo there\r\n", self.cluster.backup())
 
-            self.graph("adopt", made["digest"])
+            self.graph("adopt", "--exposed", made["digest"])
             self.assertEqual(good.command("MGET", "plan", "sighting"), [b"stay", None])
 
             self.cluster.kill_server(0, 3)
@@ -102,6 +104,71 @@ class HoweverItTravels(ClusterCase):
         good.command("EXISTS", "rate")
         good.pipeline([("SET", "first", 1), *[("GET", "nothing")] * 5, ("SET", "last", 1)])
         self.assertEqual(len(self.affected_by("bad")), 3)
+
+
+class WhoHadSeenIt(ClusterCase):
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true",)
+
+    def user(self, name):
+        redis = self.enterContext(self.redis())
+        redis.command("CLIENT", "SETNAME", name)
+        return redis
+
+    def ask(self, *arguments):
+        return json.loads(self.cluster.graph(*arguments, "--json"))
+
+    def test_a_read_counts_for_all_later_writes_of_a_connection_and_of_a_pool(self):
+        self.user("eve").pipeline([("SET", "rate", 9), ("CLIENT", "SETNAME", "accounting")])
+        lea = self.user("lea")
+        self.user("tom").command("SET", "lunch", "soup")
+        for name, reader, writer in ("lea", lea, lea), ("pool", self.user("pool"), self.user("pool")):
+            reader.command("GET", "rate")
+            writer.command("SET", f"lastseen:{name}", "now")
+            writer.command("SET", f"bill:{name}", 990)
+        self.cluster.graph("mark", "client:gateway-amsterdam/eve")
+        self.assertEqual([(one["what"], one["label"]) for one in self.ask("affected")["affected"]],
+                         [("SET rate", "corrupt"),
+                          ("SET lastseen:lea", "suspect"), ("SET bill:lea", "exposed"),
+                          ("SET lastseen:pool", "suspect"), ("SET bill:pool", "exposed")])
+        self.assertEqual([one["what"] for one in self.ask("explain", "bill:pool")],
+                         ["SET rate", "SET lastseen:pool", "SET bill:pool"])
+        self.assertIn("restarted:", self.cluster.graph("adopt", self.ask("regenerate")["digest"]))
+        self.assertEqual(lea.command("KEYS", "*"), [b"lunch"])
+
+        self.cluster.graph("mark", "restarted:gateway-amsterdam/lea")
+        lea.command("SET", "bill:lea", 100)
+        self.user("pool").command("SET", "bill:pool", 100)
+        self.assertEqual([self.ask("explain", key)[-1]["label"] for key in ("bill:lea", "bill:pool")],
+                         ["not affected", "exposed"])
+
+
+class TimesOfDay(ClusterCase):
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true",)
+
+    def test_what_a_client_wrote_between_two(self):
+        def wrote(client, *bounds):
+            return json.loads(self.cluster.graph("wrote", client, "--json", "--server", "2", *bounds))
+
+        for key in "early", "meant", "late":
+            for name in "tom", "lea":
+                with self.redis() as redis:
+                    redis.pipeline([("CLIENT", "SETNAME", name), ("SET", key, name)])
+            self.wait_equal()
+            second = int(time.time())
+            wait_for("the next second begins", lambda: time.time() > second + 1.1)
+        meant = wrote("gateway-amsterdam/lea")[1]["time"]
+        self.cluster.kill_server(0, 2)
+        self.cluster.start_server(0, 2)
+        self.wait_equal()
+        for bound in meant, meant[11:19]:
+            found = wrote("gateway-amsterdam/lea", "--from", bound, "--to", bound)
+            self.assertEqual([(one["what"], one["time"]) for one in found], [("SET meant", meant)])
+        self.assertEqual(len(wrote("gateway-amsterdam")), 6)
+        self.assertEqual(wrote("gateway-amsterdam", "--to", "2020-01-01"), [])
 
 
 class Shares(ClusterCase):

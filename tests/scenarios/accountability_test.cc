@@ -5,6 +5,7 @@
 #include <set>
 
 #include "service/audit/audit.pb.h"
+#include "service/audit/views.h"
 #include "sim/run.h"
 #include "sim/testing/world_case.h"
 
@@ -61,7 +62,7 @@ class Operator {
 
   void regenerate() {
     audit::Order out;
-    out.set_regenerate(round_ % 2 == 0 ? audit::VIEW_CLEAN : audit::VIEW_CLEAN_AND_SUSPECT);
+    out.set_regenerate(audit::kViews[round_ / 2 % std::size(audit::kViews)]);
     order(out, &Operator::look);
   }
 

@@ -143,6 +143,7 @@ INSTANTIATE_TEST_SUITE_P(
                       Kind{"paxos-pbft-rules-3", LocalProtocol::kPbft, WideProtocol::kPaxos, 3},
                       Kind{"paxos-pbft-rules-4", LocalProtocol::kPbft, WideProtocol::kPaxos, 4},
                       Kind{"paxos-pbft-rules-5", LocalProtocol::kPbft, WideProtocol::kPaxos, 5},
+                      Kind{"paxos-pbft-rules-6", LocalProtocol::kPbft, WideProtocol::kPaxos, 6},
                       Kind{"steward", LocalProtocol::kPbft, WideProtocol::kSteward}),
     [](const auto& kind) {
       return (kind.param.wide == WideProtocol::kSteward ? "Steward" : "Composed") +

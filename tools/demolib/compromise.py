@@ -34,6 +34,7 @@ class History:
         self.keys = []
         self.rests_on = {}              # only those that rest on something
         self.of_intruder = []
+        self.next_of_user = {}          # of planners, whose next update follows from what they saw
         self.writes = collections.defaultdict(list)  # by key, in order
         self.newest = {}                # key of each reporter
 
@@ -46,19 +47,26 @@ class History:
         return number
 
     def tainted(self, first):
-        """Corrupt and suspect ones when the intruder is bad from its update `first` on, from 0."""
+        """Corrupt, suspect and exposed ones when the intruder is bad from its update `first` on."""
         dependents = collections.defaultdict(list)
         for number, needed in self.rests_on.items():
             for one in needed:
                 dependents[one].append(number)
         corrupt = set(self.of_intruder[first:])
-        seen, waiting = set(corrupt), list(corrupt)
-        while waiting:
-            for number in dependents[waiting.pop()]:
-                if number not in seen:
-                    seen.add(number)
-                    waiting.append(number)
-        return corrupt, seen - corrupt
+
+        def reached():
+            seen, waiting = set(corrupt), list(corrupt)
+            while waiting:
+                for number in dependents[waiting.pop()]:
+                    if number not in seen:
+                        seen.add(number)
+                        waiting.append(number)
+            return seen
+
+        tainted = reached()
+        for number, following in self.next_of_user.items():
+            dependents[number].append(following)
+        return corrupt, tainted - corrupt, reached() - tainted
 
     def clean(self, tainted):
         """Each key's value without these."""
@@ -88,6 +96,7 @@ class Client:
         self._random = random.Random(number)
         self._turn = 0
         self._last = None
+        self._redis.command("CLIENT", "SETNAME", self._name)
 
     @staticmethod
     def plans(number):
@@ -100,9 +109,11 @@ class Client:
         self._last = self._history.add(key, self._is_intruder)
         self._commands = [("SET", key, value_of(self._last))]
         if self._plans:
+            if self._last_before is not None:
+                self._history.next_of_user[self._last_before] = self._last
             if self._turn % SHIFT == 0:
                 self._last_before = None
-                self._commands.insert(0, ("RESET",))
+                self._commands[:0] = [("RESET",), ("CLIENT", "SETNAME", self._name)]
             near = self._random.sample(self._near, 2)
             self._commands[-1:-1] = [("GET", self._history.newest.get(one, "")) for one in near]
         else:
@@ -228,17 +239,17 @@ class Compromise:
     def discover(self):
         """The intruder is found out: the last half of what it did is bad."""
         first = len(self.history.of_intruder) // 2
-        corrupt, suspect = self.history.tainted(first)
+        corrupt, suspect, exposed = self.history.tainted(first)
         views = self._views()
         probe = Probe(self.cluster.gateway_ports[0])
         try:
-            self._discover(first, corrupt, suspect, probe)
+            self._discover(first, corrupt, suspect, exposed, probe)
         finally:
             probe.stop()
         if self._views() != views:
             raise ClusterError("a server was taken to be faulty meanwhile, and its view left")
 
-    def _discover(self, first, corrupt, suspect, probe):
+    def _discover(self, first, corrupt, suspect, exposed, probe):
         def step(name, work):
             probe.longest()
             begun = time.monotonic()
@@ -252,17 +263,18 @@ class Compromise:
         step("mark the client", lambda: graph("mark", f"client:{INTRUDER}@{begin}"))
         seen = step("list what it tainted, with the way", lambda: json.loads(
             graph("affected", "--json", "--limit", str(len(self.history.keys)))))
-        self._check_affected(seen, corrupt, suspect)
+        self._check_affected(seen, corrupt, suspect, exposed)
         if suspect:
             key = self.history.keys[max(suspect)]
             path = step("explain one plan", lambda: json.loads(graph("explain", key, "--json")))
             if path[0]["client"] != INTRUDER or path[-1]["what"].split()[1] != key:
                 raise ClusterError(f"the way to {key} does not lead from the intruder: {path}")
         made = step("make the clean state", lambda: json.loads(graph("regenerate", "--json")))
-        if made["excluded"] != len(corrupt) + len(suspect):
+        affected = corrupt | suspect | exposed
+        if made["excluded"] != len(affected):
             raise ClusterError(f"{made['excluded']} updates were left out of the clean state, not "
-                               f"{len(corrupt) + len(suspect)}")
-        clean = self.history.clean(corrupt | suspect)
+                               f"{len(affected)}")
+        clean = self.history.clean(affected)
         key = self.history.keys[max(suspect or corrupt)]
         value = step("read it with redis-cli", lambda: self._redis_cli(key))
         if value != (clean[key] or b""):
@@ -271,9 +283,9 @@ class Compromise:
         step("make it the live state", lambda: graph("adopt", made["digest"]))
         step("read all of that", lambda: self._check_state(clean, "0"))
 
-    def _check_affected(self, seen, corrupt, suspect):
+    def _check_affected(self, seen, corrupt, suspect, exposed):
         keys = self.history.keys
-        for label, expected in (("corrupt", corrupt), ("suspect", suspect)):
+        for label, expected in (("corrupt", corrupt), ("suspect", suspect), ("exposed", exposed)):
             found = collections.Counter(one["what"].split()[1] for one in seen["affected"]
                                         if one["label"] == label and one["what"])
             if found != collections.Counter(keys[number] for number in expected):
@@ -283,7 +295,8 @@ class Compromise:
         for one in seen["affected"]:
             if one["label"] == "suspect" and one["because"] not in tainted:
                 raise ClusterError(f"update {one['update']} is suspect because of one that is not")
-        self._say(f"{len(corrupt)} updates are corrupt and {len(suspect)} suspect: as clients know")
+        self._say(f"{len(corrupt)} updates are corrupt, {len(suspect)} suspect and {len(exposed)} "
+                  "exposed: as clients know")
 
     def _redis_cli(self, key):
         """As people do it."""

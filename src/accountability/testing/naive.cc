@@ -23,6 +23,7 @@ bool is_corrupt(const Naive& naive, Node node) {
         return naive.updates[mark.node].client == update.client &&
                update.time >= naive.updates[mark.node].time;
       case MarkKind::kCleared:
+      case MarkKind::kRestarted:
         return false;
     }
     return false;

@@ -46,9 +46,11 @@ Error no_sense() { return bad_input("the entry makes no sense"); }
 
 bool is_excluded(audit::View view, Label label) {
   if (view == VIEW_LIVE) return false;
-  return accountability::is_excluded(
-      view == VIEW_CLEAN ? accountability::View::kClean : accountability::View::kCleanAndSuspect,
-      label);
+  using Kept = accountability::View;
+  return accountability::is_excluded(view == VIEW_CLEAN               ? Kept::kClean
+                                     : view == VIEW_CLEAN_AND_EXPOSED ? Kept::kCleanAndExposed
+                                                                      : Kept::kCleanAndSuspect,
+                                     label);
 }
 
 bool is_user_name(BytesView name) {
@@ -173,21 +175,35 @@ Node Account::add_gate(const std::vector<Node>& all_of) {
   return enter(entry);
 }
 
-std::optional<Node> Account::records() {
-  const std::vector<Node> others = std::exchange(since_then_, {});
-  for (std::size_t from = 0; from < others.size(); from += kMostApart) {
+void Account::extend(std::optional<Node>& gate, const std::vector<Node>& more) {
+  for (std::size_t from = 0; from < more.size(); from += kMostApart) {
     std::vector<Node> all;
-    if (records_) all.push_back(*records_);
-    const std::size_t to = std::min(others.size(), from + kMostApart);
-    for (std::size_t i = from; i < to; ++i) all.push_back(others[i]);
-    records_ = add_gate(all);
+    if (gate) all.push_back(*gate);
+    const std::size_t to = std::min(more.size(), from + kMostApart);
+    for (std::size_t i = from; i < to; ++i) all.push_back(more[i]);
+    gate = add_gate(all);
   }
+}
+
+std::optional<Node> Account::records() {
+  extend(records_, std::exchange(since_then_, {}));
   return records_;
 }
 
-void Account::restart_records(const IsLeftOut& is_left_out) {
-  records_.reset();
-  find_records(is_left_out);
+// Each update comes under a gate once, however often clients ask.
+std::optional<Node> Account::all_before(Node end, const IsLeftOut& is_left_out) {
+  std::vector<Node> more;
+  end = std::min(end, graph_.end());
+  for (all_end_ = std::max(all_end_, graph_.horizon()); all_end_ < end; ++all_end_) {
+    if (holds_update(all_end_) && !is_left_out(all_end_)) more.push_back(all_end_);
+  }
+  extend(all_, more);
+  return all_;
+}
+
+std::optional<Node> Account::left_out(const std::vector<Node>& updates) {
+  if (!left_out_) extend(left_out_, updates);
+  return left_out_;
 }
 
 // Those that no gate is over.
@@ -338,6 +354,7 @@ void Account::drop_forgotten() {
   makes_or_deletes_.erase(makes_or_deletes_.begin(), makes_or_deletes_.begin() + gone);
   const auto segments = gone / static_cast<std::ptrdiff_t>(graph_.segment_nodes());
   begins_.erase(begins_.begin(), begins_.begin() + segments);
+  amended_.erase(amended_.begin(), amended_.lower_bound(graph_.horizon()));
   if (!begins_.empty()) entries_.drop_before(begins_.front());
 }
 
@@ -347,8 +364,11 @@ AccountFigures Account::figures() const {
   for (const std::uint64_t figure : {updates_, graph_.horizon(), counts.suspect, counts.corrupt}) {
     append_u64(all, figure);
   }
+  if (rules_ >= kRulesOfExposure) append_u64(all, counts.exposed);
   AccountFigures out{updates_, counts.suspect, counts.corrupt, marks_.size(),
                      crypto::sha256(all).str()};
+  out.exposed = counts.exposed;
+  out.next_number = graph_.end();
   for (const auto& [key, names] : names_) {
     if (names >= limits::kMaxUsersPerClient) ++out.clients_out_of_names;
   }

@@ -10,6 +10,9 @@
 // Clients are named by their public keys, and by the name of a user behind it where the client
 // gives one, as a gateway does. A mark on a key alone concerns all its users, also those to come.
 //
+// From rules 6 on labels have the second degree, and an adoption adds to the updates that it has
+// executed what they read then (docs/protocols.md, section 21).
+//
 // Memory. When the graph takes more than it may, the oldest updates are forgotten, in pieces. Of
 // those it is remembered which were tainted. What is read and was last written by an update that is
 // not even named any more rests on the `past`, a gate that is tainted only while a mark reaches
@@ -43,6 +46,17 @@ using accountability::Label;
 using accountability::Node;
 
 inline constexpr std::size_t kClientKeyBytes = 32;
+inline constexpr std::uint32_t kRulesOfExposure = 6;
+
+// Stands for many who know nothing of each other, and each name their own previous update.
+inline constexpr BytesView kApartUser = "(apart)";
+
+// What an update did when it was executed again, beyond what the graph has of it.
+struct Amendment {
+  Node update = 0;
+  std::vector<Node> read;
+  bool makes_or_deletes = false;
+};
 
 // Whether `view` is without updates of this label.
 bool is_excluded(View view, Label label);
@@ -62,10 +76,21 @@ class Account {
 
   // Rests on all that made or deleted records so far; nullopt if there are none.
   std::optional<Node> records();
-  // After an adoption, which took some of them out of the state.
   using IsLeftOut = std::function<bool(Node)>;
-  void restart_records(const IsLeftOut& is_left_out);
+  // Rests on the updates before `end` that are in the state and were held when somebody asked.
+  std::optional<Node> all_before(Node end, const IsLeftOut& is_left_out);
+  // Rests on `updates`, which the last adoption has left out.
+  std::optional<Node> left_out(const std::vector<Node>& updates);
   std::optional<Node> past() const { return past_; }
+
+  // --- adoptions
+
+  // `read`: the last writers of what a held update reads now. nullopt: the graph has all that.
+  std::optional<Amendment> amendment(Node update, std::vector<Node> read,
+                                     bool makes_or_deletes) const;
+  void note_adoption(const std::vector<Amendment>& amendments, const IsLeftOut& is_left_out);
+  std::uint64_t adoptions() const { return adoptions_; }  // from rules 6 on
+  const std::map<Node, accountability::Cell>& amended() const { return amended_; }  // and held
 
   // At first 0, by which what pages say depends on when somebody asked for them.
   void set_rules(std::uint32_t rules);
@@ -115,7 +140,7 @@ class Account {
     bool operator()(const GraphMark& a, const GraphMark& b) const;
   };
 
-  using Accused = std::set<std::pair<Client, accountability::Timestamp>>;
+  using Accused = std::set<accountability::Mark>;
 
   Bytes name_of(const Author& author, const Bytes& user) const;
   bool tells_apart(const Bytes& key, const Bytes& user) const;
@@ -125,6 +150,10 @@ class Account {
 
   Node enter(const Entry& entry);
   Node add_gate(const std::vector<Node>& all_of);
+  void extend(std::optional<Node>& gate, const std::vector<Node>& more);
+  bool take_amendment(const Entry& entry);
+  void amend_graph();
+  void follow_exposure();
   Result<Node> append(const Entry& entry, PagedLog::Place place);
   Result<accountability::Cells> cells_of(const Entry& entry, Node next);
   void begin_entry(std::size_t nodes, PagedLog::Place place);
@@ -160,6 +189,13 @@ class Account {
   std::optional<Node> past_;
   std::optional<Node> records_;   // a gate over what made or deleted records before it
   std::vector<Node> since_then_;  // the others, in order
+  std::optional<Node> all_;
+  Node all_end_ = 0;
+  std::optional<Node> left_out_;
+
+  std::uint64_t adoptions_ = 0;
+  std::map<Node, accountability::Cell> amended_;
+  std::map<Node, accountability::Cell> to_amend_;  // of these, what the graph has yet to be told
 
   std::map<GraphMark, Covers, MarkOrder> marks_;
   Accused accused_;  // what the labels know of

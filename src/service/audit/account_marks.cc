@@ -20,16 +20,21 @@ static_assert(int{MARK_CORRUPT_UPDATE} ==
 static_assert(int{MARK_CLIENT_FROM} == static_cast<int>(accountability::MarkKind::kClientFrom));
 static_assert(int{MARK_HONEST_BAD} == static_cast<int>(accountability::MarkKind::kHonestBad));
 static_assert(int{MARK_CLEARED} == static_cast<int>(accountability::MarkKind::kCleared));
+static_assert(int{MARK_RESTARTED} == static_cast<int>(accountability::MarkKind::kRestarted));
 
-bool is_malice(const GraphMark& mark) {
-  return mark.kind() == MARK_CORRUPT_UPDATE || mark.kind() == MARK_CLIENT_FROM;
+bool names_client(const GraphMark& mark) {
+  return mark.kind() == MARK_CLIENT_FROM || mark.kind() == MARK_RESTARTED;
+}
+
+bool covers_clients(const GraphMark& mark) {
+  return mark.kind() == MARK_CORRUPT_UPDATE || names_client(mark);
 }
 
 // Without what its kind does not use.
 GraphMark canonical(const GraphMark& mark) {
   GraphMark out;
   out.set_kind(mark.kind());
-  if (mark.kind() == MARK_CLIENT_FROM) {
+  if (names_client(mark)) {
     out.set_client(mark.client());
     out.set_from(mark.from());
   } else {
@@ -44,7 +49,7 @@ accountability::Mark mark_of_update(const GraphMark& mark) {
 
 // A key alone stands for all its users.
 bool concerns(const GraphMark& mark, const Bytes& client) {
-  if (mark.kind() != MARK_CLIENT_FROM) return false;
+  if (!names_client(mark)) return false;
   return client == mark.client() ||
          (mark.client().size() == kClientKeyBytes && client.starts_with(mark.client()));
 }
@@ -62,9 +67,10 @@ bool Account::MarkOrder::operator()(const GraphMark& a, const GraphMark& b) cons
 }
 
 Status Account::check(const GraphMark& mark) const {
-  if (!MarkKind_IsValid(mark.kind())) return bad_input("there is no such mark");
+  const bool is_too_new = mark.kind() == MARK_RESTARTED && rules_ < kRulesOfExposure;
+  if (!MarkKind_IsValid(mark.kind()) || is_too_new) return bad_input("there is no such mark");
   const std::string last = std::to_string(graph_.end());
-  if (mark.kind() == MARK_CLIENT_FROM) {
+  if (names_client(mark)) {
     if (mark.client().size() < kClientKeyBytes ||
         mark.client().size() > kClientKeyBytes + limits::kMaxUserBytes) {
       return bad_input("this is no client's key");
@@ -117,6 +123,7 @@ Account::Covers Account::covers_of(const GraphMark& mark) const {
 bool Account::cover(Client newcomer) {
   bool any = false;
   for (auto& [mark, covers] : marks_) {
+    if (mark.kind() == MARK_RESTARTED) continue;  // he has seen nothing before it
     if (concerns(mark, clients_[newcomer])) any |= covers.emplace(newcomer, 1).second;
   }
   return any;
@@ -125,15 +132,14 @@ bool Account::cover(Client newcomer) {
 // Tells the labels what has changed.
 void Account::accuse() {
   Accused accused;
-  for (const auto& [mark, covers] : marks_) accused.insert(covers.begin(), covers.end());
+  for (const auto& [mark, covers] : marks_) {
+    const auto make = mark.kind() == MARK_RESTARTED ? restarted : client_from;
+    for (const auto& [client, from] : covers) accused.insert(make(client, from));
+  }
   std::vector<accountability::Mark> withdrawn;
   std::vector<accountability::Mark> made;
-  for (const auto& [client, from] : accused_) {
-    if (!accused.contains({client, from})) withdrawn.push_back(client_from(client, from));
-  }
-  for (const auto& [client, from] : accused) {
-    if (!accused_.contains({client, from})) made.push_back(client_from(client, from));
-  }
+  std::ranges::set_difference(accused_, accused, std::back_inserter(withdrawn));
+  std::ranges::set_difference(accused, accused_, std::back_inserter(made));
   STEWARD_CHECK(labels_->replace(withdrawn, made).ok());
   accused_ = std::move(accused);
 }
@@ -144,7 +150,7 @@ Status Account::mark(const GraphMark& given) {
   keep_name(mark.client());
   if (!marks_.emplace(mark, covers_of(mark)).second) return {};
   inheritance_is_old_ = true;
-  if (!is_malice(mark)) return labels_->mark(mark_of_update(mark));
+  if (!covers_clients(mark)) return labels_->mark(mark_of_update(mark));
   accuse();
   return {};
 }
@@ -152,13 +158,13 @@ Status Account::mark(const GraphMark& given) {
 Status Account::withdraw(const GraphMark& given) {
   const auto found = marks_.find(canonical(given));
   if (found == marks_.end()) return not_found("there is no such mark");
-  if (!is_malice(found->first)) {
+  const bool of_clients = covers_clients(found->first);
+  if (!of_clients) {
     if (Status status = labels_->withdraw(mark_of_update(found->first)); !status) return status;
   }
-  const bool malice = is_malice(found->first);
   marks_.erase(found);
   inheritance_is_old_ = true;
-  if (malice) accuse();
+  if (of_clients) accuse();
   return {};
 }
 

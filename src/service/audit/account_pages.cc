@@ -24,8 +24,18 @@ std::vector<Node> read_steps(const google::protobuf::RepeatedField<std::uint64_t
 
 // Servers whose pages differ have the same ones after it.
 void Account::set_rules(std::uint32_t rules) {
-  if (std::exchange(rules_, rules) != rules) inheritance_is_old_ = true;
+  if (std::exchange(rules_, rules) != rules) {
+    inheritance_is_old_ = true;
+    follow_exposure();
+  }
   settle();
+}
+
+void Account::follow_exposure() {
+  if (rules_ < kRulesOfExposure) return labels_->follow_exposure(nullptr);
+  labels_->follow_exposure([this](Client client) {
+    return BytesView(clients_[client]).substr(kClientKeyBytes) != kApartUser;
+  });
 }
 
 void Account::settle() {
@@ -43,6 +53,10 @@ void Account::save(Head& head) {
   head.set_chain(chain_.str());
   head.set_past(past_ ? *past_ + 1 : 0);
   head.set_records(records_ ? *records_ + 1 : 0);
+  head.set_adoptions(adoptions_);
+  head.set_all(all_ ? *all_ + 1 : 0);
+  head.set_all_end(all_end_);
+  head.set_left_out(left_out_ ? *left_out_ + 1 : 0);
 }
 
 Bytes Account::encode_inheritance() const {
@@ -74,6 +88,9 @@ Bytes Account::encode_inheritance() const {
   out.set_tainted_until(legacy.tainted.until);
   write_steps(legacy.unresolved.nodes, *out.mutable_unresolved());
   out.set_unresolved_until(legacy.unresolved.until);
+  write_steps(legacy.exposed.nodes, *out.mutable_exposed());
+  out.set_exposed_until(legacy.exposed.until);
+  for (const Client client : legacy.have_seen) out.add_have_seen(client);
   return out.SerializeAsString();
 }
 
@@ -87,7 +104,13 @@ bool Account::load(const Head& head, const IsLeftOut& is_left_out) {
   const auto gate = [&head](std::uint64_t saved) {
     return saved == 0 ? std::nullopt : std::optional<Node>(saved - 1);
   };
-  if (head.past() > head.end() || head.records() > head.end()) return false;
+  if (std::max({head.past(), head.records(), head.all(), head.left_out()}) > head.end()) {
+    return false;
+  }
+  adoptions_ = head.adoptions();
+  all_ = gate(head.all());
+  all_end_ = head.all_end();
+  left_out_ = gate(head.left_out());
   past_ = gate(head.past());
   records_ = gate(head.records());
   find_records(is_left_out);
@@ -137,8 +160,9 @@ bool Account::load_entries(const Head& head) {
     if (!record) break;
     Entry entry;
     if (!entry.ParseFromArray(record->data(), static_cast<int>(record->size()))) return false;
-    if (!append(entry, place)) return false;
+    if (entry.amends() > 0 ? !take_amendment(entry) : !append(entry, place)) return false;
   }
+  amend_graph();
   if (graph_.end() != head.end()) return false;
   graph_.forget_before(head.horizon());
   if (graph_.horizon() != head.horizon()) return false;
@@ -152,20 +176,26 @@ bool Account::load_marks(const Inheritance& inheritance) {
   Legacy legacy;
   accused_.clear();
   for (const HeldMark& held : inheritance.marks()) {
-    const bool of_client = held.kind() == MARK_CLIENT_FROM;
+    const bool of_client = held.kind() == MARK_CLIENT_FROM || held.kind() == MARK_RESTARTED;
     if (held.kind() == MARK_CORRUPT_UPDATE || !MarkKind_IsValid(held.kind())) return false;
     if (of_client ? held.client() >= known : held.update() >= graph_.end()) return false;
     const accountability::Mark mark{static_cast<accountability::MarkKind>(held.kind()),
                                     held.update(), held.client(), held.from()};
     legacy.marks.emplace(mark, held.beyond());
-    if (of_client) accused_.emplace(held.client(), held.from());
+    if (of_client) accused_.insert(mark);
   }
   legacy.tainted = {read_steps(inheritance.tainted()), inheritance.tainted_until()};
   legacy.unresolved = {read_steps(inheritance.unresolved()), inheritance.unresolved_until()};
-  for (const Remembered* before : {&legacy.tainted, &legacy.unresolved}) {
+  legacy.exposed = {read_steps(inheritance.exposed()), inheritance.exposed_until()};
+  for (const Client client : inheritance.have_seen()) {
+    if (client >= known) return false;
+    legacy.have_seen.insert(client);
+  }
+  for (const Remembered* before : {&legacy.tainted, &legacy.unresolved, &legacy.exposed}) {
     if (!std::is_sorted(before->nodes.begin(), before->nodes.end())) return false;
   }
   labels_.emplace(graph_, std::move(legacy));
+  if (rules_ >= kRulesOfExposure) follow_exposure();
   marks_.clear();
   for (const Accusation& accusation : inheritance.accusations()) {
     Covers& covers = marks_[accusation.mark()];

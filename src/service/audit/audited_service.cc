@@ -1,6 +1,7 @@
 #include "service/audit/audited_service.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/check.h"
 #include "service/audit/order_words.h"
@@ -99,7 +100,9 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
 }
 
 void AuditedService::set_rules(std::uint32_t rules) {
-  rules_ = rules;
+  if (std::exchange(rules_, rules) < kRulesOfExposure && rules >= kRulesOfExposure) {
+    history_->begin_exposure();
+  }
   live_.service->set_rules(rules);
   account_->set_rules(rules);
 }
@@ -139,9 +142,10 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   if (!writes_any(touched)) return name_writers(touched, live_, response);
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
-  std::vector<Node> read = live_.writers.writers(touched.reads, *account_);
-  if (touched.reads_all) {
-    if (const auto records = account_->records()) read.push_back(*records);
+  const std::vector<Node> read = writers_read(request, touched);
+  if (rules_ >= kRulesOfExposure) {
+    name(live_.writers.writers(touched.tells_of, *account_), response);
+    response.set_adoptions(account_->adoptions());
   }
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
   history_->add({node, short_digest(result), payload});
@@ -150,6 +154,32 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
   forget();
+}
+
+// Of what it reads itself, and of what its client has read and cannot name one by one.
+std::vector<Node> AuditedService::writers_read(const Request& request, const Footprint& touched) {
+  std::vector<Node> read = live_.writers.writers(touched.reads, *account_);
+  const auto add = [&read](std::optional<Node> node) {
+    if (node) read.push_back(*node);
+  };
+  if (touched.reads_all) add(account_->records());
+  if (rules_ < kRulesOfExposure) return read;
+  if (request.read_before() > 0) {
+    const auto is_left_out = [this](Node update) { return history_->is_left_out(update); };
+    add(account_->all_before(request.read_before(), is_left_out));
+    add(account_->past());
+  }
+  const bool read_older_state =
+      request.adoptions() > 0 && request.adoptions() <= account_->adoptions();
+  if (read_older_state) add(account_->left_out(history_->left_out()));
+  // Gates that were begun late, or again after an adoption, are not over what was forgotten.
+  const bool looked_at_records = touched.reads_all || request.adoptions() > 0;
+  const bool gates_may_lack =
+      request.read_before() > 0 || (looked_at_records && account_->adoptions() > 0);
+  if (read_older_state || (gates_may_lack && history_->keeps_forgotten_taint())) {
+    add(account_->labels().worst_forgotten());
+  }
+  return read;
 }
 
 // What the base has passed may go, when it has to.
@@ -170,7 +200,7 @@ void AuditedService::follow(const Author& author, const Order& order, Response& 
   if (!is_operator(author.client)) {
     return set_error(response, "NOPERM", "only operators give orders about the graph");
   }
-  order_ = in_words(order);
+  order_ = in_words(order, rules_);
   if (Status status = follow(order); !status) {
     *order_ += " (refused)";
     return set_error(response, "ERR", status.error().message);
@@ -215,12 +245,13 @@ Status AuditedService::follow(const Order& order) {
 }
 
 Status AuditedService::adopt(const Adoption& adoption) {
-  auto state = history_->adopt(adoption, *account_);
-  if (!state) return state.error();
-  state->service->set_rules(rules_);
-  state->service->set_memory_limit(memory().limit);
-  live_ = std::move(*state);
-  account_->restart_records([this](Node update) { return history_->is_left_out(update); });
+  auto adopted = history_->adopt(adoption, *account_);
+  if (!adopted) return adopted.error();
+  adopted->state.service->set_rules(rules_);
+  adopted->state.service->set_memory_limit(memory().limit);
+  live_ = std::move(adopted->state);
+  account_->note_adoption(adopted->amendments,
+                          [this](Node update) { return history_->is_left_out(update); });
   return {};
 }
 
@@ -275,13 +306,21 @@ void AuditedService::read(const Request& request, const State& state, Response& 
 
 void AuditedService::name_writers(const Footprint& touched, const State& state,
                                   Response& response) const {
-  const std::vector<Node> read = state.writers.writers(touched.reads, *account_);
+  name(state.writers.writers(touched.reads, *account_), response);
+  if (touched.reads_all) response.add_read()->set_records(true);
+  // A regenerated state may hold what an adoption has left out, like one from before it.
+  if (&state == &live_) response.set_adoptions(account_->adoptions());
+}
+
+void AuditedService::name(const std::vector<Node>& read, Response& response) const {
   // The newest, where there are too many.
   const std::size_t named = std::min(read.size(), std::size_t{limits::kMaxDependencies - 1});
   for (std::size_t i = read.size() - named; i < read.size(); ++i) {
     *response.add_read() = account_->dependency(read[i]);
   }
-  if (touched.reads_all) response.add_read()->set_records(true);
+  if (rules_ >= kRulesOfExposure && named < read.size()) {
+    response.set_read_before(read[read.size() - named - 1] + 1);
+  }
 }
 
 void AuditedService::read_regenerated(const Request& request, Response& response) const {

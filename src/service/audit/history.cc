@@ -1,18 +1,23 @@
 #include "service/audit/history.h"
 
 #include <algorithm>
+#include <span>
 
 #include "common/check.h"
+#include "service/audit/views.h"
 
 namespace steward::audit {
 namespace {
 
-constexpr View kViews[] = {VIEW_CLEAN, VIEW_CLEAN_AND_SUSPECT};
 constexpr std::uint64_t kAllAtOnce = 1 << 20;
 
 // From rules 3 on the bytes are so many shares: each reserve has one.
 constexpr std::uint64_t kShares = 6;
 constexpr std::uint64_t kSharesOfHistory = kShares - 2;
+
+std::span<const View> views_of(const Account& account) {
+  return std::span(kViews).first(account.rules() < kRulesOfExposure ? 2 : 3);
+}
 
 void follow_with(Reserve& reserve, std::size_t bytes, const Account& account) {
   std::size_t passed = 0;
@@ -145,7 +150,7 @@ bool History::is_left_out(Node update) const {
 void History::forget_before(Node horizon, const Account& account) {
   for (Node node = account.graph().horizon(); node < horizon; ++node) {
     if (account.graph().at(node).is_gate()) continue;
-    for (const View view : kViews) {
+    for (const View view : views_of(account)) {
       if (is_left_out(node) != is_excluded(view, account.labels().label(node))) {
         spoilt_.insert(view);
       }
@@ -166,8 +171,11 @@ void History::forgive() {
 // The base is then as it is to be, but for what was left out for a mark, and what rests on nothing.
 void History::forget_marks(const Account& account) {
   spoilt_.clear();
-  if (left_out_before_) spoilt_ = {VIEW_CLEAN, VIEW_CLEAN_AND_SUSPECT};
-  if (account.labels().is_tainted_before_horizon()) spoilt_.insert(VIEW_CLEAN);
+  const bool is_tainted = account.labels().is_tainted_before_horizon();
+  for (const View view : views_of(account)) {
+    if (left_out_before_ || (is_tainted && is_excluded(view, Label::kSuspect)))
+      spoilt_.insert(view);
+  }
   exceptions_are_old_ = true;
 }
 
@@ -180,12 +188,16 @@ void History::give_up_views() {
   exceptions_are_old_ = true;
 }
 
+// What was the clean state until then is the one with exposed updates now.
+void History::begin_exposure() {
+  if (spoilt_.contains(VIEW_CLEAN)) spoilt_.insert(VIEW_CLEAN_AND_EXPOSED);
+  give_up_views();
+}
+
 // It begins at the base, which therefore has to be without what the view is to be without, and with
 // everything else; or at a reserve, if that is so.
 Result<const Reserve*> History::beginning(View view, const Account& account) const {
-  if (view != VIEW_CLEAN && view != VIEW_CLEAN_AND_SUSPECT) {
-    return bad_input("there is no such view");
-  }
+  if (std::ranges::count(views_of(account), view) == 0) return bad_input("there is no such view");
   const accountability::Graph& graph = account.graph();
   if (account.labels().unbounded() || spoilt_.contains(view)) {
     return Error{
@@ -238,7 +250,7 @@ Status History::regenerate(View view, const Account& account) {
   return {};
 }
 
-Result<State> History::adopt(const Adoption& adoption, const Account& account) {
+Result<Regeneration::Adopted> History::adopt(const Adoption& adoption, const Account& account) {
   const auto stands = views_.find(adoption.view());
   if (stands == views_.end() || stands->second != adoption.upto()) {
     return Error{ErrorCode::kNotFound,
@@ -249,7 +261,7 @@ Result<State> History::adopt(const Adoption& adoption, const Account& account) {
   if (made.report().digest() != adoption.digest()) {
     return bad_input("the regenerated state has another digest: look at it again");
   }
-  State state = made.adopt(account, payloads_);
+  Regeneration::Adopted adopted = made.adopt(account, payloads_);
   Node first = base_node_;
   if (const auto from = from_reserve_.find(adoption.view()); from != from_reserve_.end()) {
     first = reserves_[from->second].first();
@@ -261,7 +273,7 @@ Result<State> History::adopt(const Adoption& adoption, const Account& account) {
     if (is_excluded(adoption.view(), account.labels().label(node))) left_out_.push_back(node);
   }
   give_up_views();
-  return state;
+  return adopted;
 }
 
 // --- views
@@ -314,7 +326,7 @@ bool History::load(const Head& head) {
   load_exceptions(exceptions);
   if (!std::is_sorted(left_out_.begin(), left_out_.end())) return false;
   for (const auto& [view, upto] : views_) {
-    if ((view != VIEW_CLEAN && view != VIEW_CLEAN_AND_SUSPECT) || upto > head.end()) return false;
+    if (std::ranges::count(kViews, view) == 0 || upto > head.end()) return false;
   }
   base_node_ = head.base();
   PagedLog::Place place = payloads_.begin();

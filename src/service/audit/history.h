@@ -47,9 +47,13 @@ class History {
   Result<const Reserve*> beginning(View view, const Account& account) const;
   Status regenerate(View view, const Account& account);
   // The live state from now on; refused if it is not what the operator saw.
-  Result<State> adopt(const Adoption& adoption, const Account& account);
+  Result<Regeneration::Adopted> adopt(const Adoption& adoption, const Account& account);
   bool is_left_out(Node update) const;
+  const std::vector<Node>& left_out() const { return left_out_; }  // and held
+  // Whether something that is forgotten may be in the state and affected.
+  bool keeps_forgotten_taint() const { return spoilt_.contains(VIEW_CLEAN); }
   void give_up_views();
+  void begin_exposure();  // the rules have come to know it
   // The account is about to forget what is before `horizon`.
   void forget_before(Node horizon, const Account& account);
   void forgive();

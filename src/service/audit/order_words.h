@@ -8,6 +8,6 @@
 
 namespace steward::audit {
 
-std::string in_words(const Order& order);
+std::string in_words(const Order& order, std::uint32_t rules);
 
 }  // namespace steward::audit

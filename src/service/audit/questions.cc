@@ -1,6 +1,7 @@
 #include "service/audit/questions.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "accountability/explanation.h"
 #include "service/audit/regeneration.h"
@@ -10,6 +11,7 @@ namespace {
 
 constexpr std::size_t kMostMarks = 1000;
 constexpr int kMostListed = 2000;
+constexpr int kMostAmended = 200'000;
 constexpr int kMostExported = 20'000;
 constexpr std::size_t kMostExportedDependencies = 200'000;
 
@@ -64,7 +66,7 @@ class Listing {
     info.set_update(node);
     const Label label = account_.labels().label(node);
     info.set_label(static_cast<UpdateLabel>(label));
-    if (label == Label::kSuspect) explain(view, info);
+    if (label == Label::kSuspect || label == Label::kExposed) explain(view, info);
     if (view.is_gate()) {
       info.set_gate(true);
       return info;
@@ -77,16 +79,12 @@ class Listing {
   }
 
  private:
-  // A corrupt dependency if there is one, else the first that is tainted.
   void explain(const accountability::NodeView& view, UpdateInfo& info) const {
-    Label worst = Label::kNotAffected;
-    for (const std::uint32_t word : view.words) {
-      const Node dependency = view.dependency(word);
-      if (dependency == accountability::kUnresolvable) continue;
-      const Label label = account_.labels().label(dependency);
-      if (label <= worst) continue;
-      worst = label;
-      info.set_because(dependency);
+    const accountability::Classification& labels = account_.labels();
+    if (rests_on_affected(labels, view)) {
+      if (const auto worst = worst_dependency(labels, view)) info.set_because(*worst);
+    } else if (const auto earlier = labels.had_seen_by(view.node)) {
+      info.set_had_seen(*earlier);
     }
   }
 
@@ -119,6 +117,13 @@ void export_all(Node from, const Account& account, Listing& listing, Answer& out
       dependencies += cell.size();
     }
   }
+  for (const auto& [update, more] : account.amended() | std::views::reverse) {
+    for (const Node writer : more) {
+      if (out.amended_size() == kMostAmended) return;
+      out.add_amended(update);
+      out.add_amended_by(writer);
+    }
+  }
 }
 
 // From a corrupt update to this one.
@@ -137,6 +142,8 @@ Overview overview(const Account& account, Node base) {
   out.set_end(account.graph().end());
   out.set_suspect(counts.suspect);
   out.set_corrupt(counts.corrupt);
+  out.set_exposed(counts.exposed);
+  out.set_follows_exposure(account.rules() >= kRulesOfExposure);
   out.set_base(base);
   out.set_first(account.graph().horizon());
   out.set_unbounded(account.labels().unbounded());

@@ -12,8 +12,14 @@ constexpr std::size_t kMostDifferentNamed = 100;
 
 }  // namespace
 
-Bytes Executed::apply_to(State& state, const Account& account) const {
+Bytes Executed::apply_to(State& state, const Account& account,
+                         std::vector<Amendment>* amendments) const {
   const Footprint touched = state.service->footprint(payload);
+  if (amendments != nullptr && account.rules() >= kRulesOfExposure) {
+    auto more = account.amendment(update, state.writers.writers(touched.reads, account),
+                                  touched.makes_or_deletes);
+    if (more) amendments->push_back(std::move(*more));
+  }
   Bytes now = state.service->apply(payload);
   state.writers.note(touched, update, account);
   return now;
@@ -46,7 +52,7 @@ bool Regeneration::step(const Account& account, const PagedLog& payloads) {
     return true;
   }
   ++executed_;
-  if (short_digest(one.apply_to(state_, account)) != one.result) {
+  if (short_digest(one.apply_to(state_, account, &amendments_)) != one.result) {
     ++different_;
     if (first_different_.size() < kMostDifferentNamed) first_different_.push_back(one.update);
   }
@@ -73,14 +79,14 @@ void Regeneration::seal() {
   digest_ = crypto::sha256_parts({"steward/regenerated", pages});
 }
 
-State Regeneration::adopt(const Account& account, const PagedLog& payloads) {
+Regeneration::Adopted Regeneration::adopt(const Account& account, const PagedLog& payloads) {
   STEWARD_CHECK(complete());
   upto_ = std::numeric_limits<Node>::max();
   while (step(account, payloads)) {
   }
   state_.writers.settle(account);
   state_.mark_all_changed();
-  return std::move(state_);
+  return {std::move(state_), std::move(amendments_)};
 }
 
 Regenerated Regeneration::report() const {

@@ -35,7 +35,9 @@ struct Executed {
   std::uint64_t result = 0;  // its short_digest()
   BytesView payload;
 
-  Bytes apply_to(State& state, const Account& account) const;  // how it ends now
+  // How it ends now. What it does that the account lacks is added to `amendments`.
+  Bytes apply_to(State& state, const Account& account,
+                 std::vector<Amendment>* amendments = nullptr) const;
   Bytes encode() const;
   static std::optional<Executed> decode(BytesView record);
 };
@@ -62,7 +64,11 @@ class Regeneration {
   Regenerated report() const;
 
   // When complete: executes what came since, and gives the state as of now.
-  State adopt(const Account& account, const PagedLog& payloads);
+  struct Adopted {
+    State state;
+    std::vector<Amendment> amendments;  // from rules 6 on
+  };
+  Adopted adopt(const Account& account, const PagedLog& payloads);
 
  private:
   bool step(const Account& account, const PagedLog& payloads);  // false: there is no more
@@ -79,6 +85,7 @@ class Regeneration {
   std::uint64_t excluded_ = 0;
   std::uint64_t different_ = 0;
   std::vector<Node> first_different_;
+  std::vector<Amendment> amendments_;
 };
 
 }  // namespace steward::audit

@@ -18,14 +18,28 @@ bool parse(BytesView payload, Request& request) {
          request.commands_size() <= kMaxRequestCommands;
 }
 
-// A write that leaves the same behind whatever was there. That DEL counts what it deletes is
-// nothing that a later write rests on: a key is gone either way.
+// A write that leaves the same behind whatever was there. DEL counts what it deletes, but a key is
+// gone either way.
 bool is_blind(const CommandSpec& spec, const Command& command) {
   return spec.name == "del" || spec.name == "mset" ||
          (spec.name == "set" && command.args_size() == 3);
 }
 
 bool deletes(const CommandSpec& spec) { return spec.name == "del" || spec.name == "getdel"; }
+
+// Its condition did not hold: it has only read.
+bool was_declined(const Command& command, const Value& reply) {
+  const std::string_view name = find_command(command.args(0))->name;
+  if (name == "setnx") return reply.integer() == 0;
+  if (name == "getdel") return reply.has_null();
+  if (name != "set") return false;
+  const auto says = [&command](BytesView word) {
+    return std::any_of(command.args().begin() + 3, command.args().end(),
+                       [word](const Bytes& option) { return lower_case(option) == word; });
+  };
+  if (says("nx")) return reply.has_null() != says("get");
+  return says("xx") && reply.has_null();
+}
 
 }  // namespace
 
@@ -48,6 +62,7 @@ Footprint KvStore::footprint(BytesView payload) const {
     for_each_key(spec, command, [&](const Bytes& key) {
       const std::uint64_t record = map_.buckets().hash(key);
       if (reads) touched.reads.push_back(record);
+      if (!reads && deletes(spec)) touched.tells_of.push_back(record);
       if (!writes) return;
       touched.writes.push_back(record);
       touched.makes_or_deletes |= map_.length(key).has_value() == deletes(spec);
@@ -72,17 +87,19 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
       !response.ParseFromArray(result.data(), static_cast<int>(result.size()))) {
     return std::nullopt;
   }
-  const auto failed = [](const Value& value) { return value.has_error(); };
-  if (response.values_size() == request.commands_size() && !response.has_memory() &&
-      std::none_of(request.commands().begin(), request.commands().end(), searches) &&
-      std::none_of(response.values().begin(), response.values().end(), failed)) {
+  std::vector<int> kept;
+  for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
+    if (response.values(i).has_error() || searches(request.commands(i))) continue;
+    if (rules_ < 6 || !was_declined(request.commands(i), response.values(i))) kept.push_back(i);
+  }
+  if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
+      !response.has_memory()) {
     return std::nullopt;
   }
   Request done;
   Response answered;
   done.set_atomic(request.atomic());
-  for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
-    if (failed(response.values(i)) || searches(request.commands(i))) continue;
+  for (const int i : kept) {
     done.add_commands()->Swap(request.mutable_commands(i));
     answered.add_values()->Swap(response.mutable_values(i));
   }

@@ -1,0 +1,81 @@
+#include "gateway/users.h"
+
+#include <utility>
+
+#include "service/audit/account.h"
+#include "wire/limits.h"
+
+namespace steward::gateway {
+namespace {
+
+constexpr std::size_t kNameHashes = 1 << 16;
+constexpr std::size_t kMostIdleUsers = limits::kMaxUsersPerClient + 1;
+
+std::size_t hash_of_name(const std::string& name) {
+  return std::hash<std::string>()(name) % kNameHashes;
+}
+
+}  // namespace
+
+std::shared_ptr<audit::Provenance> Users::of(const std::string& name) {
+  if (const auto known = users_.find(name); known != users_.end()) return known->second;
+  if (users_.size() >= kept_ + kMostIdleUsers / 4) make_room();
+  auto user = users_[name] = std::make_shared<audit::Provenance>();
+  if (const auto older = given_up_.find(hash_of_name(name)); older != given_up_.end()) {
+    user->note(older->second);
+  }
+  return user;
+}
+
+// Nobody is let go while there are no more than servers tell apart.
+void Users::make_room() {
+  for (const bool with_reads : {false, true}) {
+    for (auto it = users_.begin(); it != users_.end() && users_.size() > kMostIdleUsers;) {
+      const auto& [name, user] = *it;
+      const bool goes = !name.empty() && user.use_count() == 1 && (with_reads || user->empty());
+      if (goes && !user->empty()) {
+        given_up_[hash_of_name(name)].add(user->summary());
+        dropped += user->size();
+      }
+      it = goes ? users_.erase(it) : std::next(it);
+    }
+  }
+  kept_ = users_.size();
+}
+
+Bytes Reader::request(Bytes payload, bool update, audit::View view, const std::string& name) {
+  const bool is_unnamed = name.empty() || !audit::is_user_name(name);
+  const bool is_apart = is_unnamed ? users_.unnamed_apart : name == audit::kApartUser;
+  user_ = is_apart ? nullptr : users_.of(is_unnamed ? "" : name);
+  audit::Request request;
+  request.set_service(std::move(payload));
+  request.set_view(view);
+  if (is_apart || !is_unnamed) request.set_user(is_apart ? Bytes(audit::kApartUser) : name);
+  if (update) own_.name_in(request);
+  if (update && user_) user_->name_in(request);
+  named_ = user_ ? user_->now() : 0;
+  return request.SerializeAsString();
+}
+
+Result<Bytes> Reader::result(BytesView encoded, bool goes_on) {
+  const std::shared_ptr<audit::Provenance> user = std::exchange(user_, nullptr);
+  Result<audit::Response> response = audit::parse_response(encoded);
+  if (!response) return response.error();
+  const bool wrote = response->has_written();
+  const std::uint64_t dropped = own_.dropped() + (user ? user->dropped() : 0);
+  // Who is apart is one of many to the servers: what he has seen goes from write to write.
+  if (wrote && !user && !own_.empty()) *response->add_read() = response->written();
+  if (wrote && !goes_on) own_.forget();
+  own_.note(*response);
+  if (user && wrote) user->forget(named_);
+  // Its own write is one of its user's, of which servers know.
+  const auto& read = response->read();
+  if (wrote && !read.empty() && read.rbegin()->update() == response->written().update()) {
+    response->mutable_read()->RemoveLast();
+  }
+  if (user) user->note(*response);
+  users_.dropped += own_.dropped() + (user ? user->dropped() : 0) - dropped;
+  return std::move(*response->mutable_service());
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,52 @@
+// Accountability at a gateway. Connections with one name are one user, as are those without: a pool
+// reads on one and writes on another. So a write names what its connection has read since it last
+// wrote, and what its user has. One thread.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "service/audit/provenance.h"
+
+namespace steward::gateway {
+
+// What each user has read and no write has named yet.
+class Users {
+ public:
+  // It is not given up while somebody holds it.
+  std::shared_ptr<audit::Provenance> of(const std::string& name);
+
+  bool unnamed_apart = false;  // each connection without a name is a user of its own
+  std::uint64_t dropped = 0;   // reads that were not named one by one
+
+ private:
+  void make_room();
+
+  std::map<std::string, std::shared_ptr<audit::Provenance>> users_;
+  std::size_t kept_ = 0;  // when room was last made
+  // Of those for whom there was no room, by a hash of their names.
+  std::map<std::size_t, audit::Provenance::Summary> given_up_;
+};
+
+// One connection's part: one request at a time.
+class Reader {
+ public:
+  explicit Reader(Users& users) : users_(users) {}
+
+  // As those of Provenance. `goes_on`: it was a first part, and the next one rests on the same.
+  Bytes request(Bytes payload, bool update, audit::View view, const std::string& name);
+  Result<Bytes> result(BytesView encoded, bool goes_on);
+
+  void reset() { own_.forget(); }  // its user has seen it all the same
+  std::size_t size() const { return own_.size(); }
+
+ private:
+  Users& users_;
+  audit::Provenance own_;
+  // Of the request under way. Null: it is nobody else's.
+  std::shared_ptr<audit::Provenance> user_;
+  audit::Provenance::Moment named_ = 0;
+};
+
+}  // namespace steward::gateway

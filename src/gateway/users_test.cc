@@ -1,0 +1,96 @@
+#include "gateway/users.h"
+
+#include <gtest/gtest.h>
+
+#include "gateway/connection.h"
+#include "service/audit/testing/audited_service_case.h"
+
+namespace steward::gateway {
+namespace {
+
+using accountability::Label;
+
+// Eve has written `rate`, and is marked.
+class GatewayUsers : public audit::AuditedServiceTest {
+ protected:
+  GatewayUsers() {
+    shared_.accountability = true;
+    service_->set_rules(audit::kRulesOfExposure);
+    run(eve_, {"SET", "rate", "9"});
+    mark(audit::MARK_HONEST_BAD, last_);
+  }
+
+  Bytes answer(const Connection::Request& request) {
+    if (!request.update) return service_->query(request.payload);
+    return apply(Bytes(32, 'g'), request.payload).SerializeAsString();
+  }
+  // The label of the last update then.
+  Label say(Connection& connection, BytesView lines) {
+    connection.receive(lines);
+    do {
+      if (const auto request = connection.advance()) connection.complete(answer(*request));
+    } while (connection.has_backlog());
+    return label(service_->graph().graph().end() - 1);
+  }
+  BytesView user_of(accountability::Node update) const {
+    return service_->graph().user_of(update).substr(audit::kClientKeyBytes);
+  }
+
+  Shared shared_;
+  Connection one_{shared_, "a", "b"};
+  Connection other_{shared_, "c", "d"};
+};
+
+TEST_F(GatewayUsers, APoolReadsOnOneConnectionAndWritesOnAnother) {
+  say(one_, "GET rate\n");
+  EXPECT_EQ(say(other_, "SET lastseen now\n"), Label::kSuspect);
+  EXPECT_EQ(say(other_, "SET bill 990\n"), Label::kExposed);
+  EXPECT_EQ(say(one_, "SET own 1\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, AreToldApartByNameAndOutliveTheirConnections) {
+  {
+    Connection gone(shared_, "e", "f");
+    say(gone, "CLIENT SETNAME lea\nGET rate\nRESET\n");
+  }
+  EXPECT_EQ(say(one_, "SET a 1\n"), Label::kNotAffected);
+  EXPECT_EQ(say(one_, "CLIENT SETNAME tom\nSET a 1\n"), Label::kNotAffected);
+  EXPECT_EQ(say(other_, "HELLO 3 SETNAME lea\nSET a 1\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, WhatIsReadWhileAWriteIsUnderWayIsForTheNext) {
+  other_.receive("SET a 1\n");
+  const auto request = other_.advance();
+  say(one_, "GET rate\n");
+  other_.complete(answer(*request));
+  EXPECT_EQ(say(other_, "SET b 1\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, UnnamedOnesAreApartIfTheOperatorSaysSo) {
+  shared_.users.unnamed_apart = true;
+  say(one_, "GET rate\n");
+  EXPECT_EQ(say(one_, "SET lastseen now\n"), Label::kSuspect);
+  EXPECT_EQ(say(other_, "SET a 1\n"), Label::kNotAffected);
+  say(one_, "SET b 1\n");
+  EXPECT_EQ(say(one_, "SET bill 990\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, AWriteIsOfTheNameThatItWasGivenUnder) {
+  say(one_, "CLIENT SETNAME eve\nSET bad 1\nCLIENT SETNAME accounting\nSET good 1\n");
+  say(one_, "SET a 1\nHELLO 2 SETNAME eve\n");
+  say(one_, "MULTI\nSET bad 2\nCLIENT SETNAME accounting\nEXEC\n");
+  say(one_, "MULTI\nGET a\nCLIENT SETNAME eve\nSET bad 3\nEXEC\n");
+  const BytesView expected[] = {"eve", "accounting", "accounting", "eve", "eve"};
+  for (std::size_t i = 0; i < std::size(expected); ++i) EXPECT_EQ(user_of(i + 1), expected[i]) << i;
+}
+
+TEST_F(GatewayUsers, TooManyNamesLoseNoRead) {
+  say(one_, "CLIENT SETNAME a\nGET rate\n");
+  for (int i = 0; i < 3000; ++i) say(one_, "CLIENT SETNAME u" + std::to_string(i) + "\nGET rate\n");
+  EXPECT_GT(shared_.users.dropped, 0U);
+  EXPECT_EQ(say(other_, "SET x 1\n"), Label::kNotAffected);
+  EXPECT_EQ(say(other_, "CLIENT SETNAME a\nSET x 1\n"), Label::kSuspect);
+}
+
+}  // namespace
+}  // namespace steward::gateway
