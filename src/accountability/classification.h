@@ -24,7 +24,7 @@
 // same as never marked, and the order of marks cannot matter. Cost: O(n + d) over the nodes and
 // dependencies from the mark on, one byte a node. A worklist over dependents would do less for a
 // mark with few dependents, and need twice the memory for the way back; the whole pass over 4
-// million updates takes less than people notice (docs/accountability.md).
+// million updates takes less than people notice (docs/accountability-design.md).
 //
 // Limits. A mark that reaches before the graph's horizon cannot be followed there: the result is
 // then unbounded(), and everything that rests on forgotten nodes counts as suspect. Labels that
@@ -41,6 +41,8 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "accountability/graph.h"
@@ -99,6 +101,10 @@ struct Counts {  // of updates; gates are none
 
   friend bool operator==(const Counts&, const Counts&) = default;
 };
+
+// The name of a user who stands for many. They know nothing of each other, and each names his own
+// previous update.
+inline constexpr std::string_view kApartUser = "(apart)";
 
 inline constexpr std::size_t kMaxRemembered = 1U << 20;
 
@@ -181,6 +187,11 @@ class Classification {
 
   // Whether forgotten nodes were tainted. No snapshot from there on is without them.
   bool is_tainted_before_horizon() const { return !tainted_before_.empty(); }
+
+  // All forgotten nodes before these count as tainted, and as exposed, since too many were.
+  std::pair<Node, Node> blurred_until() const {
+    return {tainted_before_.until, exposed_before_.until};
+  }
 
   // One that is tainted, or else one that is exposed.
   std::optional<Node> worst_forgotten() const;

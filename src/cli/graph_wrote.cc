@@ -16,6 +16,7 @@
 #include "cli/output.h"
 #include "cli/time_of_day.h"
 #include "service/audit/account.h"
+#include "wire/limits.h"
 
 namespace steward::cli {
 namespace {
@@ -32,10 +33,7 @@ struct GraphWroteFlags {
   std::uint32_t server = 0;
 };
 
-struct Passed {
-  std::uint64_t first = 0;  // update
-  std::vector<wire::Passage> passages;
-};
+using Passed = std::vector<wire::Passage>;
 
 Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
   const OperatorOptions& connection = flags.live.connection;
@@ -61,11 +59,14 @@ Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
                                to_string(server), heard->failures.at(server))};
     }
     const wire::PassagesReply& reply = heard->answers.at(server).passages_reply();
-    if (i == 0) out.first = reply.first_update();
-    std::ranges::copy(reply.passages(), std::back_inserter(out.passages));
-    if (!std::ranges::is_sorted(out.passages, {}, &wire::Passage::end)) break;
-    if (!reply.more() || out.passages.empty()) return out;
-    request.mutable_passages_request()->set_from_update(out.passages.back().end());
+    if (i == 0 && span.from > 0 && reply.started_second() > span.from) {
+      remark("server {} runs since {}: what it had missed counts as of when it caught up\n",
+             to_string(server), local_time(reply.started_second()));
+    }
+    std::ranges::copy(reply.passages(), std::back_inserter(out));
+    if (!std::ranges::is_sorted(out, {}, &wire::Passage::end)) break;
+    if (!reply.more() || out.empty()) return out;
+    request.mutable_passages_request()->set_from_update(out.back().end());
   }
   return bad_input("the times of server " + to_string(server) + " make no sense: ask another");
 }
@@ -80,6 +81,8 @@ class WroteList {
     fmt::print("{}", !json_ ? line + "\n" : (count_ == 0 ? "[\n" : ",\n") + text);
     ++count_;
   }
+
+  bool empty() const { return count_ == 0; }
 
   int finish(const std::string& client) const {
     if (json_) fmt::print("{}\n", count_ == 0 ? "[]" : "\n]");
@@ -118,12 +121,16 @@ int wrote_to_cluster(const GraphWroteFlags& flags) {
   if (!live) return report(live.error());
   const auto client = (*live)->find_client(flags.client);
   if (!client) return report(client.error());
+  const BytesView user = BytesView(*client).substr(audit::kClientKeyBytes);
+  if (!audit::is_user_name(user)) {
+    return report(bad_input("such a name is not told apart: ask for the whole client"));
+  }
   const auto passed = ask_passages(flags, *span);
   if (!passed) return report(passed.error());
   WroteList list(flags.live.json);
-  if (passed->passages.empty()) return list.finish(flags.client);
-  std::uint64_t next = passed->first;
-  const std::uint64_t end = passed->passages.back().end();
+  if (passed->empty()) return list.finish(flags.client);
+  std::uint64_t next = passed->front().begin();
+  const std::uint64_t end = passed->back().end();
   const auto take = [&](const audit::Answer& piece, const std::vector<std::string>& names) {
     for (const audit::UpdateInfo& update : piece.updates()) {
       if (update.update() > next && next < end) {
@@ -134,16 +141,20 @@ int wrote_to_cluster(const GraphWroteFlags& flags) {
       if (next > end || update.gate() || update.client() >= names.size()) continue;
       const Bytes& author = piece.clients(static_cast<int>(update.client()));
       if (author != *client && author.substr(0, audit::kClientKeyBytes) != *client) continue;
-      add_update(
-          update, names[update.client()],
-          *std::ranges::upper_bound(passed->passages, update.update(), {}, &wire::Passage::end),
-          list);
+      const auto passage =
+          std::ranges::upper_bound(*passed, update.update(), {}, &wire::Passage::end);
+      if (passage->begin() <= update.update())
+        add_update(update, names[update.client()], *passage, list);
     }
     return Status();
   };
-  const Status listed = (*live)->export_from(passed->first, take, end);
+  const Status listed = (*live)->export_from(next, take, end);
   if (listed && next < end)
     remark("the site has no updates from {} on yet, as that server says\n", next);
+  if (listed && list.empty() && !user.empty()) {
+    remark("users beyond a client's first {} are not told apart: ask for the whole client, too\n",
+           limits::kMaxUsersPerClient);
+  }
   return listed ? list.finish(flags.client) : report(listed.error());
 }
 

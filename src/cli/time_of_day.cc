@@ -11,6 +11,7 @@ namespace {
 struct GivenTime {
   std::tm fields{};
   bool has_date = false;
+  bool is_end = false;
   std::optional<long> offset;  // east of UTC
 
   // Without a date: so many days after that of `near`.
@@ -24,8 +25,15 @@ struct GivenTime {
       all.tm_mon = day.tm_mon;
       all.tm_mday = day.tm_mday + days;
     }
-    all.tm_isdst = -1;
-    return offset ? timegm(&all) - *offset : std::mktime(&all);
+    if (offset) return timegm(&all) - *offset;
+    // In autumn an hour comes twice: the span takes in both.
+    for (const int is_summer : {is_end ? 0 : 1, -1}) {
+      std::tm tried = all;
+      tried.tm_isdst = is_summer;
+      const std::time_t found = std::mktime(&tried);
+      if (is_summer < 0 || tried.tm_isdst == is_summer) return found;
+    }
+    return 0;
   }
 
   std::time_t last_until(std::time_t end) const {
@@ -44,6 +52,7 @@ const char* take_time(const char* text, std::initializer_list<const char*> forma
 
 Result<GivenTime> parse_given(const std::string& text, bool is_end) {
   GivenTime out;
+  out.is_end = is_end;
   const char* rest = take_time(text.c_str(), {"%Y-%m-%d"}, out.fields);
   std::tm day = out.fields;
   out.has_date = rest != nullptr && timegm(&day) >= 0 && day.tm_mday == out.fields.tm_mday;
@@ -56,7 +65,8 @@ Result<GivenTime> parse_given(const std::string& text, bool is_end) {
     rest = take_time(rest, {" %z", " UTC"}, zone);
     out.offset = zone.tm_gmtoff;
   }
-  if (rest != nullptr && *rest == '\0') return out;
+  const bool may_be_span = !out.has_date && out.offset.value_or(0) < 0;  // 09:00-10:00
+  if (rest != nullptr && *rest == '\0' && !may_be_span) return out;
   return bad_input("\"" + text +
                    "\" is no time, or not one for certain: write 09:30, 2026-03-29 or "
                    "2026-03-29T09:30:00Z");

@@ -33,8 +33,14 @@ TEST(TimeOfDay, TakesDatesAndZones) {
   EXPECT_EQ(span_of("2026-01-02T08:00:00.5-05:00", ""), "2026-01-02T14:00:00+01:00 ");
 }
 
+TEST(TimeOfDay, TakesInBothOfAnHourThatComesTwice) {
+  EXPECT_EQ(span_of("2025-10-26 02:30", "2025-10-26 02:40"),
+            "2025-10-26T02:30:00+02:00 2025-10-26T02:40:00+01:00");
+}
+
 TEST(TimeOfDay, RefusesWhatIsNoneOrAmbiguous) {
-  for (const char* text : {"01/02/2026", "9", "25:00", "2026-02-30", "9:00 CEST", "yesterday"}) {
+  for (const char* text :
+       {"01/02/2026", "9", "25:00", "2026-02-30", "9:00 CEST", "yesterday", "09:00-10:00"}) {
     EXPECT_NE(span_of(text, "").find("is no time"), std::string::npos) << text;
   }
   EXPECT_EQ(span_of("2026-01-03", "2026-01-02"), "--from is later than --to");

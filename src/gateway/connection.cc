@@ -383,12 +383,20 @@ void Connection::ask_service(kv::Command command, Slot slot) {
   round_arguments_ += static_cast<std::size_t>(command.args_size());
   ready_bytes_ += slot.text.size();
   slot.protocol = session_.protocol;
-  if (shared_.accountability && !has_write_) {
-    has_write_ = needs_update(*kv::find_command(command.args(0)));
-    if (has_write_ || request_.commands().empty()) author_ = session_.name.substr(0, kAuthorBytes);
-  }
+  if (shared_.accountability) note_author(command);
   *request_.add_commands() = std::move(command);
   slots_.push_back(std::move(slot));
+}
+
+// Only within a transaction can the name change.
+void Connection::note_author(const kv::Command& command) {
+  std::string name = session_.name.substr(0, kAuthorBytes);
+  const bool is_first_write = !has_write_ && needs_update(*kv::find_command(command.args(0)));
+  has_write_ |= is_first_write;
+  if (request_.commands().empty()) author_ = name;
+  if (name == author_) return;
+  if (is_first_write) std::swap(name, author_);
+  other_names_.insert(std::move(name));
 }
 
 void Connection::reply(const kv::Value& value) {
@@ -425,7 +433,8 @@ void Connection::complete(const Result<Bytes>& result) {
   waiting_ = false;
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
   if (!shared_.accountability) return fill(*result);
-  const Result<Bytes> inner = reader_.result(*result, asked_ < request_.commands_size());
+  const Result<Bytes> inner =
+      reader_.result(*result, asked_ < request_.commands_size(), other_names_);
   // Its errors are worded for Redis' clients.
   if (!inner) return fill_all(inner.error().message);
   fill(*inner);
@@ -501,6 +510,7 @@ void Connection::finish_round() {
   slots_.shrink_to_fit();
   round_cost_ = round_arguments_ = ready_bytes_ = 0;
   round_closed_ = has_write_ = false;
+  other_names_.clear();
 }
 
 }  // namespace steward::gateway

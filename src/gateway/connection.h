@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -93,6 +94,7 @@ class Connection {
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
   void ask_service(kv::Command command, Slot slot);
+  void note_author(const kv::Command& command);
   void end_transaction();
 
   void reply(const kv::Value& value);
@@ -118,6 +120,7 @@ class Connection {
   std::optional<kv::Memory> memory_;  // as its response says
   std::vector<Slot> slots_;
   std::string author_;  // the connection's name at its first write, or else at its first read
+  std::set<std::string> other_names_;
   bool has_write_ = false;
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;

@@ -43,21 +43,31 @@ void Users::make_room() {
   kept_ = users_.size();
 }
 
+// What can be no name counts as none, but is not apart: others may have it, too.
+std::shared_ptr<audit::Provenance> Reader::user_called(const std::string& name) {
+  if (name.empty() ? users_.unnamed_apart : name == audit::kApartUser) return nullptr;
+  return users_.of(audit::is_user_name(name) ? name : "");
+}
+
+// Its user has seen it all the same.
+void Reader::reset() {
+  if (!was_apart_) own_.forget();
+}
+
 Bytes Reader::request(Bytes payload, bool update, audit::View view, const std::string& name) {
-  const bool is_unnamed = name.empty() || !audit::is_user_name(name);
-  const bool is_apart = is_unnamed ? users_.unnamed_apart : name == audit::kApartUser;
-  user_ = is_apart ? nullptr : users_.of(is_unnamed ? "" : name);
+  user_ = user_called(name);
+  was_apart_ |= user_ == nullptr;
   audit::Request request;
   request.set_service(std::move(payload));
   request.set_view(view);
-  if (is_apart || !is_unnamed) request.set_user(is_apart ? Bytes(audit::kApartUser) : name);
+  request.set_user(user_ ? name : Bytes(audit::kApartUser));
   if (update) own_.name_in(request);
   if (update && user_) user_->name_in(request);
   named_ = user_ ? user_->now() : 0;
   return request.SerializeAsString();
 }
 
-Result<Bytes> Reader::result(BytesView encoded, bool goes_on) {
+Result<Bytes> Reader::result(BytesView encoded, bool goes_on, const std::set<std::string>& others) {
   const std::shared_ptr<audit::Provenance> user = std::exchange(user_, nullptr);
   Result<audit::Response> response = audit::parse_response(encoded);
   if (!response) return response.error();
@@ -68,6 +78,9 @@ Result<Bytes> Reader::result(BytesView encoded, bool goes_on) {
   if (wrote && !goes_on) own_.forget();
   own_.note(*response);
   if (user && wrote) user->forget(named_);
+  for (const std::string& name : others) {
+    if (const auto other = user_called(name)) other->note(*response);
+  }
   // Its own write is one of its user's, of which servers know.
   const auto& read = response->read();
   if (wrote && !read.empty() && read.rbegin()->update() == response->written().update()) {

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "service/audit/provenance.h"
@@ -36,13 +37,17 @@ class Reader {
 
   // As those of Provenance. `goes_on`: it was a first part, and the next one rests on the same.
   Bytes request(Bytes payload, bool update, audit::View view, const std::string& name);
-  Result<Bytes> result(BytesView encoded, bool goes_on);
+  // `others`: further names that the connection had within a transaction.
+  Result<Bytes> result(BytesView encoded, bool goes_on, const std::set<std::string>& others);
 
-  void reset() { own_.forget(); }  // its user has seen it all the same
+  void reset();
   std::size_t size() const { return own_.size(); }
 
  private:
+  std::shared_ptr<audit::Provenance> user_called(const std::string& name);  // null: he is apart
+
   Users& users_;
+  bool was_apart_ = false;
   audit::Provenance own_;
   // Of the request under way. Null: it is nobody else's.
   std::shared_ptr<audit::Provenance> user_;

@@ -71,8 +71,20 @@ TEST_F(GatewayUsers, UnnamedOnesAreApartIfTheOperatorSaysSo) {
   say(one_, "GET rate\n");
   EXPECT_EQ(say(one_, "SET lastseen now\n"), Label::kSuspect);
   EXPECT_EQ(say(other_, "SET a 1\n"), Label::kNotAffected);
-  say(one_, "SET b 1\n");
+  say(one_, "SET b 1\nRESET\n");
   EXPECT_EQ(say(one_, "SET bill 990\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, ANameThatIsTooLongIsStillShared) {
+  shared_.users.unnamed_apart = true;
+  const std::string name = "CLIENT SETNAME " + std::string(70, 'n') + "\n";
+  say(one_, name + "GET rate\n");
+  EXPECT_EQ(say(other_, name + "SET bill 990\n"), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, EachNameOfATransactionHasSeenWhatItRead) {
+  say(one_, "MULTI\nGET q\nCLIENT SETNAME lea\nGET rate\nEXEC\n");
+  EXPECT_EQ(say(other_, "CLIENT SETNAME lea\nSET bill 990\n"), Label::kSuspect);
 }
 
 TEST_F(GatewayUsers, AWriteIsOfTheNameThatItWasGivenUnder) {

@@ -17,29 +17,28 @@ constexpr std::streamsize kPassageBytes = 24;
 }  // namespace
 
 Passages::Passages(std::string path, std::uint64_t now, std::uint64_t end, std::size_t most)
-    : path_(std::move(path)), most_(most) {
+    : path_(std::move(path)), most_(most), started_(now) {
   std::ifstream in(path_, std::ios::binary);
   Passage before;
   for (Bytes one(kPassageBytes, '\0');
        passages_.size() <= most_ && in.read(one.data(), kPassageBytes);) {
     const Passage next{read_u64(one, 0), read_u64(one, 8), read_u64(one, 16)};
-    if (next.first < before.last || next.last < next.first || next.end <= before.end) break;
+    if (next.last < next.first || next.end <= before.end) break;
     passages_.push_back(before = next);
   }
-  add({before.last, now, end});
+  add({std::min(before.last, now), now, end});
 }
 
-// A clock may be set back; and a server that starts executes again what it had seen.
+// A server that starts executes again what it had seen.
 void Passages::add(Passage passage) {
-  const Passage before = passages_.empty() ? Passage() : passages_.back();
-  if (passage.end <= before.end) return;
-  passage.first = std::max(passage.first, before.last);
-  passage.last = std::max(passage.last, passage.first);
+  if (passage.end <= (passages_.empty() ? 0 : passages_.back().end)) return;
   passages_.push_back(passage);
   if (passages_.size() > most_) {
     const std::size_t pairs = most_ / 4;
     for (std::size_t i = 0; i < pairs; ++i) {
-      passages_[i] = {passages_[2 * i].first, passages_[2 * i + 1].last, passages_[2 * i + 1].end};
+      const Passage one = passages_[2 * i];
+      const Passage next = passages_[2 * i + 1];
+      passages_[i] = {std::min(one.first, next.first), std::max(one.last, next.last), next.end};
     }
     const auto joined = passages_.begin() + static_cast<std::ptrdiff_t>(pairs);
     passages_.erase(joined, joined + static_cast<std::ptrdiff_t>(pairs));
@@ -67,11 +66,10 @@ void Passages::write(std::size_t from) {
 wire::PassagesReply Passages::answer(const wire::PassagesRequest& request) const {
   wire::PassagesReply reply;
   reply.set_id(request.id());
-  auto next = std::ranges::partition_point(passages_, [&](const Passage& one) {
-    return one.last < request.from_second() || one.end <= request.from_update();
-  });
-  reply.set_first_update(next == passages_.begin() ? 0 : std::prev(next)->end);
-  for (; next != passages_.end() && next->first <= request.to_second(); ++next) {
+  reply.set_started_second(started_);
+  auto next = std::ranges::upper_bound(passages_, request.from_update(), {}, &Passage::end);
+  for (; next != passages_.end(); ++next) {
+    if (next->last < request.from_second() || next->first > request.to_second()) continue;
     if (reply.passages_size() == kMostInAnswer) {
       reply.set_more(true);
       break;
@@ -79,6 +77,7 @@ wire::PassagesReply Passages::answer(const wire::PassagesRequest& request) const
     wire::Passage& out = *reply.add_passages();
     out.set_first_second(next->first);
     out.set_last_second(next->last);
+    out.set_begin(next == passages_.begin() ? 0 : std::prev(next)->end);
     out.set_end(next->end);
   }
   return reply;

@@ -39,7 +39,8 @@ class Passages {
 
   const std::string path_;
   const std::size_t most_;
-  std::vector<Passage> passages_;  // none of the three falls
+  const std::uint64_t started_;
+  std::vector<Passage> passages_;  // by their ends; a clock may be set back
   bool is_written_ = false;        // the file holds them all, and nothing else
   bool has_warned_ = false;
 };

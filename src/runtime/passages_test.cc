@@ -18,26 +18,27 @@ class PassagesTest : public testing::Test {
     request.set_from_second(from);
     request.set_to_second(to);
     const wire::PassagesReply reply = passages.answer(request);
-    return {reply.first_update(),
-            reply.passages().empty() ? reply.first_update() : reply.passages().rbegin()->end()};
+    if (reply.passages().empty()) return {};
+    return {reply.passages(0).begin(), reply.passages().rbegin()->end()};
   }
 
   const std::string path_ = testing::TempDir() + "passages" + std::to_string(getpid());
 };
 
-TEST_F(PassagesTest, OutlastARestartAndAClockThatIsSetBack) {
+TEST_F(PassagesTest, OutlastARestartAndAClockThatWasWrong) {
   {
     Passages passages(path_, 100, 0);
     passages.note(100, 5);
     passages.note(101, 5);
     passages.note(110, 9);
-    passages.note(50, 12);
+    passages.note(9000, 12);
   }
   Passages passages(path_, 200, 7);
   passages.note(200, 20);
   EXPECT_EQ(between(passages, 0, 100), Span(0, 5));
-  EXPECT_EQ(between(passages, 101, 109), Span(5, 5));
-  EXPECT_EQ(between(passages, 110, 199), Span(5, 12));
+  EXPECT_EQ(between(passages, 101, 109), Span());
+  EXPECT_EQ(between(passages, 110, 199), Span(5, 9));
+  EXPECT_EQ(between(passages, 9000, 9000), Span(9, 12));
   EXPECT_EQ(between(passages, 111, 300), Span(12, 20));
 }
 
@@ -46,7 +47,7 @@ TEST_F(PassagesTest, WhatIsLostMayHavePassedAtAnyTimeBetween) {
   Passages(path_, 110, 5).note(110, 9);
   std::filesystem::resize_file(path_, 30);
   EXPECT_EQ(between(Passages(path_, 200, 9), 150, 150), Span(5, 9));
-  EXPECT_EQ(between(Passages(path_, 300, 9), 201, 300), Span(9, 9));
+  EXPECT_EQ(between(Passages(path_, 300, 9), 201, 300), Span());
 }
 
 TEST_F(PassagesTest, OldOnesBecomeCoarseAndMissNothing) {

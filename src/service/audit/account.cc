@@ -40,6 +40,12 @@ unsigned segment_bits_for(std::uint64_t graph_bytes) {
   return bits;
 }
 
+std::size_t nodes_of(const Entry& entry) {
+  const auto read = static_cast<std::size_t>(entry.read_size());
+  const bool gates = !entry.gate() && read > kMostReadDirectly;
+  return gates ? 2 + (read - 1) / accountability::kMaxDependencies : 1;
+}
+
 Error no_sense() { return bad_input("the entry makes no sense"); }
 
 }  // namespace
@@ -162,10 +168,22 @@ Node Account::add(const Author& author, const Request& request, const std::vecto
   entry.set_digest(short_digest(author.update));
   entry.set_makes_or_deletes(makes_or_deletes);
   for (const Node writer : read) entry.add_read(distance_to(writer));
+  if (rules_ >= kRulesOfExposure) fill_segment(entry);
   const Node node = enter(entry);
   ++updates_;
   if (since_then_.size() >= kMostApart) (void)records();
   return node;
+}
+
+// What begin_entry() would fill in is in no entry, and a server that loads the next segment alone
+// would count the distances from another place.
+void Account::fill_segment(Entry& entry) {
+  const std::uint64_t left = graph_.segment_nodes() - graph_.end() % graph_.segment_nodes();
+  if (left >= nodes_of(entry)) return;
+  for (std::uint64_t i = 0; i < left; ++i) add_gate({});
+  for (auto* distances : {entry.mutable_read(), entry.mutable_declared()}) {
+    for (std::uint64_t& distance : *distances) distance += distance == 0 ? 0 : left;
+  }
 }
 
 Node Account::add_gate(const std::vector<Node>& all_of) {
@@ -247,9 +265,7 @@ void Account::add_client(const Bytes& name) {
 // Of an entry that was read from pages it is not known whether it makes sense.
 Result<Node> Account::append(const Entry& entry, PagedLog::Place place) {
   const Node next = graph_.end();
-  const auto read = static_cast<std::size_t>(entry.read_size());
-  const bool gates = !entry.gate() && read > kMostReadDirectly;
-  const std::size_t nodes = gates ? 2 + (read - 1) / accountability::kMaxDependencies : 1;
+  const std::size_t nodes = nodes_of(entry);
   if (nodes > kMostReadDirectly) return no_sense();
   begin_entry(nodes, place);
   auto cells = cells_of(entry, next);

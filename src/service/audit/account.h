@@ -42,14 +42,12 @@
 namespace steward::audit {
 
 using accountability::Client;
+using accountability::kApartUser;
 using accountability::Label;
 using accountability::Node;
 
 inline constexpr std::size_t kClientKeyBytes = 32;
 inline constexpr std::uint32_t kRulesOfExposure = 6;
-
-// Stands for many who know nothing of each other, and each name their own previous update.
-inline constexpr BytesView kApartUser = "(apart)";
 
 // What an update did when it was executed again, beyond what the graph has of it.
 struct Amendment {
@@ -88,7 +86,9 @@ class Account {
   // `read`: the last writers of what a held update reads now. nullopt: the graph has all that.
   std::optional<Amendment> amendment(Node update, std::vector<Node> read,
                                      bool makes_or_deletes) const;
-  void note_adoption(const std::vector<Amendment>& amendments, const IsLeftOut& is_left_out);
+  // `keeps_forgotten_taint`: the adopted state may.
+  void note_adoption(const std::vector<Amendment>& amendments, const IsLeftOut& is_left_out,
+                     bool keeps_forgotten_taint);
   std::uint64_t adoptions() const { return adoptions_; }  // from rules 6 on
   const std::map<Node, accountability::Cell>& amended() const { return amended_; }  // and held
 
@@ -148,9 +148,13 @@ class Account {
   std::uint64_t distance_to(Node node) const;
   Node resolve(const Dependency& dependency) const;
 
+  void fill_segment(Entry& entry);
   Node enter(const Entry& entry);
   Node add_gate(const std::vector<Node>& all_of);
   void extend(std::optional<Node>& gate, const std::vector<Node>& more);
+  std::vector<Node> forgotten_writers(Node update, const IsLeftOut& is_left_out,
+                                      bool with_taint) const;
+  void enter(const Amendment& amendment);
   bool take_amendment(const Entry& entry);
   void amend_graph();
   void follow_exposure();

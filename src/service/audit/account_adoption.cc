@@ -42,21 +42,56 @@ std::optional<Amendment> Account::amendment(Node update, std::vector<Node> read,
   return Amendment{update, std::move(read), makes_or_deletes};
 }
 
-void Account::note_adoption(const std::vector<Amendment>& amendments,
-                            const IsLeftOut& is_left_out) {
+// What read a writer that is left out now reads the one before him. Which that is of the forgotten
+// ones, servers would tell differently, so these stand for it: one that a mark on forgotten updates
+// taints, and the worst.
+std::vector<Node> Account::forgotten_writers(Node update, const IsLeftOut& is_left_out,
+                                             bool with_taint) const {
+  const accountability::NodeView view = graph_.at(update);
+  const bool may_read_others = std::ranges::any_of(view.words, [&](std::uint32_t word) {
+    const Node one = view.dependency(word);
+    if (one < graph_.horizon() || one == accountability::kUnresolvable) return false;
+    return is_affected(labels_->label(one)) && (!holds_update(one) || is_left_out(one));
+  });
+  if (!may_read_others || view.is_gate() || is_left_out(update)) return {};
+  std::vector<Node> out;
+  if (!view.rests_on([this](Node one) { return one < graph_.horizon(); })) {
+    const Node right = graph_.at(*past_).cells().at(0).at(0);
+    out.push_back(std::min(right, graph_.horizon() - 1));
+  }
+  const std::optional<Node> worst = with_taint ? labels_->worst_forgotten() : std::nullopt;
+  if (worst && !view.rests_on([&worst](Node one) { return one == *worst; })) out.push_back(*worst);
+  std::erase_if(out, [update](Node one) { return update - one > accountability::kMaxDistance; });
+  return out;
+}
+
+void Account::enter(const Amendment& amendment) {
+  Entry entry;
+  entry.set_amends(graph_.end() - amendment.update);
+  entry.set_makes_or_deletes(amendment.makes_or_deletes);
+  for (const Node writer : amendment.read) entry.add_read(amendment.update - writer);
+  const Bytes record = entry.SerializeAsString();
+  STEWARD_CHECK(take_amendment(entry) && entries_.append(record));
+  read_ = entries_.end();
+  chain_ = crypto::sha256_parts({chain_.view(), record});
+}
+
+void Account::note_adoption(const std::vector<Amendment>& amendments, const IsLeftOut& is_left_out,
+                            bool keeps_forgotten_taint) {
+  std::map<Node, Amendment> all;
   for (const Amendment& found : amendments) {
     // Servers found it at different times, and some had forgotten more.
-    const auto one = amendment(found.update, found.read, found.makes_or_deletes);
-    if (!one) continue;
-    Entry entry;
-    entry.set_amends(graph_.end() - one->update);
-    entry.set_makes_or_deletes(one->makes_or_deletes);
-    for (const Node writer : one->read) entry.add_read(one->update - writer);
-    const Bytes record = entry.SerializeAsString();
-    STEWARD_CHECK(take_amendment(entry) && entries_.append(record));
-    chain_ = crypto::sha256_parts({chain_.view(), record});
+    if (auto one = amendment(found.update, found.read, found.makes_or_deletes))
+      all[one->update] = *one;
   }
-  read_ = entries_.end();
+  for (Node node = graph_.horizon(); past_ && rules_ >= kRulesOfExposure && node < graph_.end();
+       ++node) {
+    for (const Node writer : forgotten_writers(node, is_left_out, keeps_forgotten_taint)) {
+      all[node].update = node;
+      all[node].read.push_back(writer);
+    }
+  }
+  for (const auto& [update, one] : all) enter(one);
   const Node first = to_amend_.empty() ? graph_.end() : to_amend_.begin()->first;
   amend_graph();
   labels_->relabel(first);

@@ -186,7 +186,12 @@ std::vector<Node> AuditedService::writers_read(const Request& request, const Foo
 void AuditedService::forget() {
   while (account_->is_full() && account_->next_horizon() <= history_->oldest()) {
     history_->forget_before(account_->next_horizon(), *account_);
+    const auto blurred = account_->labels().blurred_until();
     account_->forget();
+    // Labels have changed under servers that are making a view.
+    if (rules_ >= kRulesOfExposure && blurred != account_->labels().blurred_until()) {
+      history_->give_up_views();
+    }
   }
 }
 
@@ -250,8 +255,9 @@ Status AuditedService::adopt(const Adoption& adoption) {
   adopted->state.service->set_rules(rules_);
   adopted->state.service->set_memory_limit(memory().limit);
   live_ = std::move(adopted->state);
-  account_->note_adoption(adopted->amendments,
-                          [this](Node update) { return history_->is_left_out(update); });
+  account_->note_adoption(
+      adopted->amendments, [this](Node update) { return history_->is_left_out(update); },
+      history_->keeps_forgotten_taint());
   return {};
 }
 

@@ -216,6 +216,45 @@ TEST_F(Exposure, WhatAnAdoptionExecutesOnOtherWritersRestsOnThese) {
   EXPECT_EQ(read(eve_, "a") + read(eve_, "copy"), "5nil");
 }
 
+TEST_F(Exposure, AlsoOnWritersThatAreForgotten) {
+  service_ = make_service(10, 1 << 20);
+  service_->set_rules(kRulesOfExposure);
+  run(ann_, {"SET", "k", "5"});
+  while (service_->graph().graph().horizon() == 0) run(bob_, {"SET", "x", "1"});
+  const Node bad = write(eve_, {"SET", "k", "7"});
+  const Node counted = write(bob_, {"INCR", "k"});
+  mark(MARK_HONEST_BAD, bad);
+  repair(VIEW_CLEAN_AND_SUSPECT);
+  withdraw(MARK_HONEST_BAD, bad);
+  EXPECT_EQ(label(counted), Label::kNotAffected);
+  mark_client(ann_.key, 0);
+  EXPECT_EQ(label(counted), Label::kSuspect);
+}
+
+// Its gate does not fit into the segment of 64 any more, and later it is the first that is held.
+TEST_F(Exposure, AnUpdateThatReadsManyRestsOnTheSameAfterARestart) {
+  service_ = make_service(10, 10 << 10);
+  service_->set_rules(kRulesOfExposure);
+  while (last_ < 126) {
+    run(ann_, {"SET", std::to_string(service_->graph().updates()), "1"});
+    if (last_ == 10) mark(MARK_HONEST_BAD, 10);
+  }
+  std::vector<Bytes> many = {"EXISTS"};
+  for (int i = 10; i < 75; ++i) many.push_back(std::to_string(i));
+  const Bytes request = Provenance().request(kv_request({many, {"SET", "sum", "1"}}), true);
+  const Node sum = apply(bob_.key, request).written().update();
+  ASSERT_EQ(sum, 129U);
+  while (service_->graph().graph().horizon() < 128) run(ann_, {"SET", "x", "1"});
+  std::map<PageKey, Bytes> pages;
+  for (const auto& [key, content] : service_->collect()) {
+    if (content) pages[key] = *content;
+  }
+  service_ = make_service(10, 10 << 10);
+  service_->set_rules(kRulesOfExposure);
+  ASSERT_TRUE(service_->load(pages));
+  EXPECT_EQ(label(sum), Label::kSuspect);
+}
+
 // One server is asked all the time, and so makes its views early; one never; one is restarted.
 class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
  protected:
