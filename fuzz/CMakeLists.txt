@@ -18,7 +18,7 @@ steward_fuzzer(cluster_file DEPS steward_config)
 # Of these libraries one file is enough, and the network's takes minutes to build.
 steward_fuzzer(frames SOURCES ${_src}/net/frame.cc DEPS steward_common MUTATIONS 300)
 steward_fuzzer(resp SOURCES ${_src}/gateway/foreign.cc ${_src}/gateway/resp.cc DEPS steward_service MUTATIONS 300)
-steward_fuzzer(graph_import DEPS steward_accountability MUTATIONS 300)
+steward_fuzzer(graph_import DEPS steward_accountability_files MUTATIONS 300)
 steward_fuzzer(hierarchy DEPS steward_hierarchy MUTATIONS 300)
 steward_fuzzer(hierarchy_core DEPS steward_hierarchy_testing MUTATIONS 40)
 steward_fuzzer(key_value DEPS steward_service)

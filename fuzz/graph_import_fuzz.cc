@@ -2,9 +2,12 @@
 // graph whose dependencies are earlier, that can be classified, and that reads back as it was
 // written.
 #include "accountability/image.h"
+#include "accountability/impact.h"
 #include "accountability/import_debian.h"
 #include "accountability/import_log.h"
 #include "accountability/import_sbom.h"
+#include "accountability/package_index.h"
+#include "accountability/plain_text.h"
 #include "fuzz/input.h"
 
 using namespace steward;
@@ -29,15 +32,18 @@ Result<Catalogue> read_folder(fuzz::Input& input) {
 Result<Catalogue> read_any(fuzz::Input& input) {
   const std::uint8_t kind = input.u8();
   if (kind == 'f') return read_folder(input);
-  const Bytes text(input.take(1 << 16));
+  const Bytes text = plain_text(Bytes(input.take(1 << 16)));
   const Bytes half = text.substr(0, text.size() / 2);
   if (kind == 'd') return built(read_debian(std::vector<DebianFile>{{"file", 0, text}}));
   if (kind == 'r') {
     return built(read_debian(
         std::vector<DebianFile>{{"old", 0, half}, {"new", 1, text.substr(half.size())}}));
   }
-  if (kind == 'c') return built(read_cyclonedx(std::vector<SbomFile>{{"file", text}}));
-  if (kind == 's') return built(read_spdx(std::vector<SbomFile>{{"1", text}, {"2", text}}));
+  if (kind == 'c') return built(read_sboms({{"file", Format::kCycloneDxJson, text}}, false));
+  if (kind == 's' || kind == 'a') {
+    const Format format = kind == 's' ? Format::kSpdxJson : format_of(text);
+    return built(read_sboms({{"1", format, text}, {"2", format, text}}, kind == 's'));
+  }
   return read_log({"file", text});
 }
 
@@ -55,10 +61,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       for (const Node node : cell) STEWARD_CHECK(node == kUnresolvable || node < view.node);
     }
   });
-  Classification labels(catalogue->graph);
-  for (const Item& item : catalogue->items) {
-    STEWARD_CHECK(labels.mark(honest_bad(item.own)).ok());
-    break;
+  if (!catalogue->items.empty()) {
+    const Item& first = catalogue->items[0];
+    const Verdicts verdicts = Verdicts::of(*catalogue, {honest_bad(first.own)}).value();
+    const Impact impact(*catalogue, verdicts);
+    for (const ItemIndex product : impact.products()) (void)impact.ways(product, 4);
+    (void)PackageIndex(*catalogue).find(first.name);
   }
   const CatalogueImage image = to_image(*catalogue);
   const Result<Catalogue> again = from_image(image);

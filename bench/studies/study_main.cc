@@ -1,6 +1,6 @@
 // graph_study: the studies of the Accountability Graph whose data is made, as tables on standard
-// output and pictures in a folder. tools/case-study runs it; docs/accountability.md says what came
-// out.
+// output and pictures in a folder. tools/case-study runs it; docs/accountability-design.md says
+// what came out.
 #include <fmt/core.h>
 
 #include <CLI/CLI.hpp>

@@ -39,13 +39,20 @@ class Builder {
     out_.clients = std::move(draft_.clients);
     draft_.notes.circles = out_.notes.circles;
     out_.notes = draft_.notes;
+    out_.origin = draft_.origin;
+    if (out_.origin == Origin::kPackages) {
+      out_.facts.reserve(draft_.entries.size());
+      for (Draft::Entry& entry : draft_.entries) {
+        out_.facts.emplace_back(std::move(entry.facts)).needs = std::move(entry.needs);
+      }
+    }
     return std::move(out_);
   }
 
  private:
   Result<Node> add_own(ItemIndex index, const Cell& cell) {
     const Draft::Entry& entry = draft_.entries[index];
-    const Timestamp time = (Timestamp{entry.release} << 32) + counts_[entry.client]++;
+    const Timestamp time = (Timestamp{entry.release} << kReleaseShift) + counts_[entry.client]++;
     auto node = out_.graph.append(entry.client, time, std::span(cell));
     if (!node) {
       return Error{node.error().code, out_.items[index].name + ": " + node.error().message};
@@ -216,6 +223,21 @@ Label Catalogue::label(const Classification& labels, ItemIndex item) const {
   return labels.label(it.whole) == Label::kNotAffected ? own : Label::kSuspect;
 }
 
+std::string_view Catalogue::client_of(ItemIndex item) const {
+  const NodeView view = graph.at(items[item].own);
+  if (view.is_gate() || clients[view.client].starts_with("(no ")) return {};
+  return clients[view.client];
+}
+
+std::string_view Catalogue::package(ItemIndex item) const {
+  return std::string_view(items[item].name).substr(0, facts[item].package_bytes);
+}
+
+std::string_view Catalogue::version(ItemIndex item) const {
+  const std::string_view name = items[item].name;
+  return name.substr(std::min(name.size(), package(item).size() + 1), facts[item].version_bytes);
+}
+
 std::vector<std::uint32_t> Catalogue::weights() const {
   std::vector<std::uint32_t> out(graph.end(), 0);
   for (const Item& item : items) ++out[item.whole];
@@ -226,6 +248,23 @@ Client Draft::client_named(const std::string& name) {
   const auto [found, is_new] = client_numbers_.emplace(name, static_cast<Client>(clients.size()));
   if (is_new) clients.push_back(name);
   return found->second;
+}
+
+ItemIndex Draft::add_package(std::string_view package, std::string_view version,
+                             std::string_view suffix, std::string_view client,
+                             std::string_view role, std::uint32_t release) {
+  package = package.substr(0, kMaxNameBytes);
+  version = version.substr(0, kMaxNameBytes);
+  origin = Origin::kPackages;
+  Entry& entry = entries.emplace_back();
+  entry.name =
+      clean_name(fmt::format("{}{}{}{}", package, version.empty() ? "" : "=", version, suffix));
+  entry.client = client_named(
+      clean_name(client.empty() ? fmt::format("(no {}: {})", role, entry.name) : client));
+  entry.release = release;
+  entry.facts.package_bytes = static_cast<std::uint32_t>(package.size());
+  entry.facts.version_bytes = static_cast<std::uint32_t>(version.size());
+  return static_cast<ItemIndex>(entries.size() - 1);
 }
 
 Result<Catalogue> build_catalogue(Draft draft, const ImportProgress& progress) {

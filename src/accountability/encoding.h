@@ -43,6 +43,14 @@ class NumberReader {
     return 0;
   }
 
+  // So many bytes, or none if they are not there.
+  BytesView text(std::uint64_t size) {
+    failed_ |= size > bytes_.size() - at_;
+    const BytesView taken = failed_ ? BytesView() : bytes_.substr(at_, size);
+    at_ += taken.size();
+    return taken;
+  }
+
   bool failed() const { return failed_; }
   bool at_end() const { return at_ == bytes_.size(); }
 

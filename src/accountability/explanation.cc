@@ -127,13 +127,20 @@ std::vector<Node> taint_path(const Classification& labels, Node node) {
 }
 
 std::vector<Node> dependency_path(const Graph& graph, Node node, Node origin) {
+  return dependency_path(graph, node, std::vector{origin});
+}
+
+std::vector<Node> dependency_path(const Graph& graph, Node node, std::vector<Node> origins) {
+  std::ranges::sort(origins);
+  const Node origin = origins.at(0);
   STEWARD_CHECK(origin >= graph.horizon() && node < graph.end());
   if (node < origin) return {};
   const auto for_each_next = [&graph](Node at, const auto& visit) {
     const NodeView view = graph.at(at);
     for (const std::uint32_t word : view.words) visit(view.dependency(word));
   };
-  return shortest(node, origin, for_each_next, [origin](Node at) { return at == origin; });
+  return shortest(node, origin, for_each_next,
+                  [&](Node at) { return std::ranges::binary_search(origins, at); });
 }
 
 }  // namespace steward::accountability

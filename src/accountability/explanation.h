@@ -52,5 +52,7 @@ std::vector<Node> taint_path(const Classification& labels, Node node);
 // The shortest chain of dependencies from `node` to `origin`, both included, alternatives counting
 // as dependencies. Empty if there is none. Both are held: checked.
 std::vector<Node> dependency_path(const Graph& graph, Node node, Node origin);
+// To the nearest of several.
+std::vector<Node> dependency_path(const Graph& graph, Node node, std::vector<Node> origins);
 
 }  // namespace steward::accountability

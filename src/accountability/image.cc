@@ -11,6 +11,7 @@ namespace steward::accountability {
 namespace {
 
 constexpr std::string_view kMagic = "steward-graph-1\n";
+constexpr std::string_view kMagicWithOrigin = "steward-graph-2\n";
 constexpr std::size_t kHeaderBytes = kMagic.size() + 16;
 // Without a node: a cluster knows clients whose updates it has forgotten.
 constexpr std::uint64_t kMaxIdleClients = 1 << 22;
@@ -47,9 +48,62 @@ Status read_node(NumberReader& reader, std::vector<Timestamp>& times, Graph& gra
   return node ? Status() : damaged(node.error().message);
 }
 
+void append_facts(Bytes& out, const Facts& facts) {
+  append_number(out, facts.package_bytes);
+  append_number(out, facts.version_bytes);
+  append_number(out, (facts.is_product ? 1U : 0U) | (facts.is_incomplete ? 2U : 0U) |
+                         (facts.is_essential ? 4U : 0U));
+  for (const std::string* text : {&facts.ecosystem, &facts.aliases}) {
+    append_number(out, text->size());
+    out += *text;
+  }
+  append_number(out, facts.needs.size());
+  for (const Need& need : facts.needs) {
+    append_number(out, need.size());
+    for (const ItemIndex item : need) append_number(out, item);
+  }
+}
+
+Status read_facts(NumberReader& reader, std::uint64_t items, Facts& facts) {
+  for (std::uint32_t* size : {&facts.package_bytes, &facts.version_bytes}) {
+    *size = static_cast<std::uint32_t>(reader.next());
+  }
+  const std::uint64_t flags = reader.next();
+  facts.is_product = (flags & 1) != 0;
+  facts.is_incomplete = (flags & 2) != 0;
+  facts.is_essential = (flags & 4) != 0;
+  facts.ecosystem = clean_name(reader.text(reader.next()));
+  facts.aliases = reader.text(reader.next());  // what is shown of them is cleaned then
+  for (std::uint64_t needs = reader.next(); needs > 0 && !reader.failed(); --needs) {
+    Need& need = facts.needs.emplace_back();
+    for (std::uint64_t size = reader.next(); size > 0 && !reader.failed(); --size) {
+      const std::uint64_t item = reader.next();
+      if (item >= items) return damaged("an item needs one that is not there");
+      need.push_back(static_cast<ItemIndex>(item));
+    }
+  }
+  return reader.failed() ? damaged("it is cut off") : Status();
+}
+
+Status read_origin(NumberReader& reader, Catalogue& out) {
+  const std::uint64_t origin = reader.next();
+  const std::uint64_t items = reader.next();
+  if (origin > static_cast<std::uint64_t>(Origin::kPackages) || items > out.graph.end()) {
+    return damaged("its counts are absurd");
+  }
+  out.origin = static_cast<Origin>(origin);
+  out.facts.resize(items);
+  for (Facts& facts : out.facts) {
+    if (Status status = read_facts(reader, items, facts); !status) return status;
+  }
+  return reader.failed() ? damaged("it is cut off") : Status();
+}
+
 // `named` clients are listed elsewhere: a count that is a lie takes no memory.
-Result<Graph> read_graph(BytesView bytes, std::size_t named, const ImportProgress& progress) {
-  if (bytes.size() < kHeaderBytes + kChecksumBytes || !bytes.starts_with(kMagic)) {
+Status read_graph(BytesView bytes, std::size_t named, const ImportProgress& progress,
+                  Catalogue& out) {
+  const bool has_origin = bytes.starts_with(kMagicWithOrigin);
+  if (bytes.size() < kHeaderBytes + kChecksumBytes || !(has_origin || bytes.starts_with(kMagic))) {
     return damaged("it is not a graph of this program, or of another version");
   }
   const BytesView body = bytes.substr(0, bytes.size() - kChecksumBytes);
@@ -59,7 +113,7 @@ Result<Graph> read_graph(BytesView bytes, std::size_t named, const ImportProgres
   if (nodes > body.size()) return damaged("its counts are absurd");
   if (clients != named) return damaged("its clients are not those of its graph");
   if (clients > nodes + kMaxIdleClients) return damaged("its counts are absurd");
-  Graph graph;
+  Graph& graph = out.graph;
   for (std::uint64_t i = 0; i < clients; ++i) {
     if (auto client = graph.add_client(); !client) return client.error();
   }
@@ -69,8 +123,8 @@ Result<Graph> read_graph(BytesView bytes, std::size_t named, const ImportProgres
     if (Status status = read_node(reader, times, graph); !status) return status.error();
     if (progress && i % 65'536 == 0) progress(i, nodes);
   }
-  if (!reader.at_end()) return damaged("it has more than its nodes");
-  return graph;
+  if (Status status = has_origin ? read_origin(reader, out) : Status(); !status) return status;
+  return reader.at_end() ? Status() : damaged("it has more than its nodes");
 }
 
 // Calls `visit(std::string_view)` for each line; stops at false.
@@ -97,7 +151,7 @@ CatalogueImage to_image(const Catalogue& catalogue, const ImportProgress& progre
   const Graph& graph = catalogue.graph;
   STEWARD_CHECK(graph.horizon() == 0);
   CatalogueImage out;
-  out.graph = kMagic;
+  out.graph = catalogue.origin == Origin::kLog ? kMagic : kMagicWithOrigin;
   append_u64(out.graph, graph.clients());
   append_u64(out.graph, graph.end());
   std::vector<Timestamp> times(graph.clients(), 0);
@@ -118,6 +172,11 @@ CatalogueImage to_image(const Catalogue& catalogue, const ImportProgress& progre
     }
     if (progress && view.node % 65'536 == 0) progress(view.node, graph.end());
   });
+  if (catalogue.origin != Origin::kLog) {
+    append_number(out.graph, static_cast<std::uint64_t>(catalogue.origin));
+    append_number(out.graph, catalogue.facts.size());
+    for (const Facts& facts : catalogue.facts) append_facts(out.graph, facts);
+  }
   append_u64(out.graph, checksum(out.graph));
   for (const Item& item : catalogue.items) {
     out.items += fmt::format("{}\t{}\t{}\n", item.own, item.whole, item.name);
@@ -136,9 +195,7 @@ Result<Catalogue> from_image(const CatalogueImage& image, const ImportProgress& 
     return damaged("its list of clients is cut off");
   }
   const auto named = static_cast<std::size_t>(std::ranges::count(image.clients, '\n'));
-  auto graph = read_graph(image.graph, named, progress);
-  if (!graph) return graph.error();
-  out.graph = std::move(*graph);
+  if (Status status = read_graph(image.graph, named, progress, out); !status) return status.error();
   for_each_line(image.clients, [&out](std::string_view line) {
     out.clients.push_back(clean_name(line));
     return true;
@@ -154,7 +211,10 @@ Result<Catalogue> from_image(const CatalogueImage& image, const ImportProgress& 
     out.items.push_back(std::move(item));
     return true;
   });
-  if (!items_fit) return damaged("its items are not those of its graph");
+  const std::size_t with_facts = out.origin == Origin::kPackages ? out.items.size() : 0;
+  if (!items_fit || out.facts.size() != with_facts) {
+    return damaged("its items are not those of its graph");
+  }
   return out;
 }
 

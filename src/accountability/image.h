@@ -4,6 +4,9 @@
 //            its client plus 1 (0: a gate), for an update its time less that of its client's last
 //            one, the number of cells, of each cell the number of dependencies and how far back
 //            each is (0: unresolvable), all as LEB128; then 64 bits of FNV-1a over all before.
+//            "steward-graph-2\n" is the same with more behind the nodes: the Origin, the number of
+//            Facts, and of each its two sizes, its three flags as bits, ecosystem and aliases with
+//            their sizes before them, and its needs, like cells but with numbers of items.
 //   items    a line each: own node, whole node, name, with tabs between
 //   clients  a line each: the name
 //

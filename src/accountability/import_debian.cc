@@ -3,11 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <optional>
-#include <set>
+#include <tuple>
 
+#include "accountability/alias.h"
+#include "accountability/debian_paragraph.h"
 #include "accountability/debian_version.h"
+#include "accountability/plain_text.h"
 
 namespace steward::accountability {
 namespace {
@@ -20,160 +24,86 @@ constexpr std::size_t kMaxParagraphBytes = 16 << 20;
 constexpr std::uint64_t kMaxSteps = 1 << 25;
 constexpr std::size_t kBytesOfStep = 32;
 
-std::string_view trim(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
-// Calls `visit(std::string_view)` for each part between separators, trimmed, the empty ones not.
-template <class Visit>
-void for_each_part(std::string_view text, char separator, Visit visit) {
-  while (!text.empty()) {
-    const std::size_t end = text.find(separator);
-    const std::string_view part = trim(text.substr(0, end));
-    if (!part.empty()) visit(part);
-    if (end == std::string_view::npos) return;
-    text.remove_prefix(end + 1);
-  }
-}
-
-struct Package {
-  std::string_view name;
-  std::string_view version;
-  std::string_view maintainer;
-  std::string_view depends;
-  std::string_view pre_depends;
-  std::string_view provides;
+struct Package : Paragraph {
+  std::size_t file = 0;  // among the draft's notes
   ItemIndex item = 0;
+
+  // What it was built of.
+  std::pair<std::string_view, std::string_view> its_source() const {
+    if (is_source() || source.empty()) return {package, version};
+    std::string_view rest = source;  // NAME, or NAME (VERSION)
+    const std::string_view name = trim(take_until(rest, '('));
+    return {name, rest.empty() ? version : trim(take_until(rest, ')'))};
+  }
 };
 
-// "name", "name:any", "name (>= 1.2)", "name (>= 1.2) [amd64]".
-struct Relation {
-  std::string_view name;
-  std::string_view relation;  // empty: any version will do
-  std::string_view version;
-};
-
-std::optional<Relation> parse_relation(std::string_view text) {
-  Relation out;
-  const std::size_t open = text.find('(');
-  std::string_view name = trim(text.substr(0, std::min(open, text.find_first_of("[<"))));
-  if (open != std::string_view::npos) {
-    const std::size_t close = text.find(')', open);
-    if (close == std::string_view::npos) return std::nullopt;
-    const std::string_view inside = trim(text.substr(open + 1, close - open - 1));
-    const std::size_t version = inside.find_first_not_of("<>=");
-    if (version == std::string_view::npos || version == 0) return std::nullopt;
-    out.relation = inside.substr(0, version);
-    out.version = trim(inside.substr(version));
-    name = trim(text.substr(0, open));
-  }
-  if (out.version.size() > kMaxNameBytes) return std::nullopt;
-  out.name = name.substr(0, name.find(':'));
-  if (out.name.empty() || out.name.find_first_of(" \t\n") != std::string_view::npos) {
-    return std::nullopt;
-  }
-  return out;
-}
-
-// False if the field stands there twice: two packages without an empty line between.
-bool set_field(Package& package, std::string_view field, std::string_view value) {
-  std::string_view* const place = field == "Package"       ? &package.name
-                                  : field == "Version"     ? &package.version
-                                  : field == "Maintainer"  ? &package.maintainer
-                                  : field == "Depends"     ? &package.depends
-                                  : field == "Pre-Depends" ? &package.pre_depends
-                                  : field == "Provides"    ? &package.provides
-                                                           : nullptr;
-  if (place == nullptr) return true;
-  const bool is_first = place->data() == nullptr;
-  *place = value;
-  return is_first;
-}
-
-// One paragraph: fields, each with lines that begin with a blank going on.
-std::optional<Package> parse_paragraph(std::string_view text) {
-  Package out;
-  std::size_t begin = 0;
-  while (begin < text.size()) {
-    std::size_t end = text.find('\n', begin);
-    while (end != std::string_view::npos && end + 1 < text.size() &&
-           (text[end + 1] == ' ' || text[end + 1] == '\t')) {
-      end = text.find('\n', end + 1);
+Status read_packages(const DebianFile& file, Draft& draft, std::deque<Package>& packages) {
+  FileNotes& notes = draft.notes.files.emplace_back();
+  notes.name = file.name;
+  std::string_view last;
+  const auto wrong = [&](ErrorCode code, const std::string& what) {
+    const std::string place =
+        last.empty() ? "the first paragraph" : "the paragraph after package " + clean_name(last);
+    return Error{code, fmt::format("{}: {} {}", file.name, place, what)};
+  };
+  for (std::string_view text = file.text;;) {
+    const std::string_view paragraph = take_paragraph(text);
+    if (paragraph.empty()) return {};
+    if (paragraph.size() > kMaxParagraphBytes) {
+      return wrong(
+          ErrorCode::kTooLarge,
+          fmt::format("is longer than {} MiB; is this a Packages file?", kMaxParagraphBytes >> 20));
     }
-    const std::string_view line = text.substr(begin, end - begin);
-    const std::size_t colon = line.find(':');
-    if (colon != std::string_view::npos) {
-      if (!set_field(out, line.substr(0, colon), trim(line.substr(colon + 1)))) return std::nullopt;
+    const auto one = parse_paragraph(paragraph);
+    if (!one || one->package.empty() || (one->version.empty() && !one->is_removed())) {
+      return wrong(ErrorCode::kBadInput,
+                   "has no Package or no Version, or a field twice; is this a Packages file?");
     }
-    if (end == std::string_view::npos) break;
-    begin = end + 1;
+    if (std::max(one->package.size(), one->version.size()) > kMaxNameBytes) {
+      return wrong(ErrorCode::kBadInput,
+                   fmt::format("has a Package or Version of more than {} bytes", kMaxNameBytes));
+    }
+    last = one->package;
+    notes.format = one->is_source()      ? "Debian Sources"
+                   : one->status.empty() ? "Debian Packages"
+                                         : "dpkg's status";
+    for (std::size_t i = 0; i < one->skipped.size(); ++i) {
+      if (one->skipped[i] > 0) notes.skipped[std::string(kSkippedFields[i])] += one->skipped[i];
+    }
+    if (one->is_removed()) ++notes.skipped["packages that are not installed"];
+    if (!one->version.empty()) packages.push_back({*one, draft.notes.files.size() - 1, 0});
   }
-  return out;
 }
 
 // The packages of one release, and who can meet a need in it.
 class Release {
  public:
-  Release(std::uint32_t number, Draft& draft, bool is_one_of_many)
-      : number_(number), draft_(draft), is_one_of_many_(is_one_of_many) {}
+  Release(std::deque<Package> packages, std::uint32_t number, std::string suffix, Draft& draft)
+      : packages_(std::move(packages)),
+        number_(number),
+        suffix_(std::move(suffix)),
+        draft_(draft) {}
 
-  Status add(const DebianFile& file) {
-    const std::string_view text = file.text;
-    std::size_t begin = 0;
-    while (begin < text.size()) {
-      std::size_t end = text.find("\n\n", begin);
-      if (end == std::string_view::npos) end = text.size();
-      const std::string_view paragraph = trim(text.substr(begin, end - begin));
-      begin = end + 2;
-      if (paragraph.empty()) continue;
-      if (paragraph.size() > kMaxParagraphBytes) {
-        return Error{ErrorCode::kTooLarge,
-                     fmt::format("{}: {} is longer than {} MiB; is this a Packages file?",
-                                 file.name, place_of_next(), kMaxParagraphBytes >> 20)};
-      }
-      const auto package = parse_paragraph(paragraph);
-      if (!package || package->name.empty() || package->version.empty()) {
-        return bad_input(
-            fmt::format("{}: {} has no Package or no Version, or a field twice; is this a "
-                        "Packages file?",
-                        file.name, place_of_next()));
-      }
-      if (Status status = add(*package); !status) {
-        return Error{status.error().code, file.name + ": " + status.error().message};
-      }
+  // `before` may be null.
+  Status add(const Release* before) {
+    has_binaries_ = !std::ranges::all_of(packages_, &Package::is_source);
+    for (std::size_t i = 0; i < packages_.size(); ++i) {
+      if (Status status = add_item(i); !status) return status;
     }
-    return {};
-  }
-
-  // All files have been added. `before` may be null.
-  Status link(const Release* before) {
-    for (auto& [name, versions] : by_name_) {
-      std::sort(versions.begin(), versions.end(), [this](std::size_t a, std::size_t b) {
-        return compare_debian_versions(packages_[a].version, packages_[b].version) < 0;
-      });
-      for (std::size_t i = 1; i < versions.size(); ++i) {
-        add_need(packages_[versions[i]], {packages_[versions[i - 1]].item});
-      }
-      if (before == nullptr) continue;
-      const auto older = before->by_name_.find(name);
-      if (older == before->by_name_.end()) continue;
-      add_need(packages_[versions.front()], {before->packages_[older->second.back()].item});
-    }
+    link_versions(&Release::binaries_, before);
+    link_versions(&Release::sources_, before);
     // The newest version of each package first.
     for (auto& [name, providers] : providers_) {
       std::sort(providers.begin(), providers.end(), [this](const Provider& a, const Provider& b) {
         const Package& left = packages_[a.package];
         const Package& right = packages_[b.package];
-        if (left.name != right.name) return left.name < right.name;
+        if (left.package != right.package) return left.package < right.package;
         return compare_debian_versions(left.version, right.version) > 0;
       });
     }
     for (const Package& package : packages_) {
-      for (const std::string_view field : {package.pre_depends, package.depends}) {
-        if (Status status = add_needs(package, field); !status) return status;
-      }
+      if (Status status = package.is_removed() ? Status() : add_needs(package); !status)
+        return status;
     }
     return {};
   }
@@ -183,94 +113,197 @@ class Release {
     std::size_t package;
     std::string_view version;  // empty: none, which satisfies no relation
   };
+  using Versions = std::map<std::string_view, std::vector<std::size_t>>;  // sorted: oldest first
+  using NameAndVersion = std::pair<std::string_view, std::string_view>;
 
-  std::string place_of_next() const {
-    if (packages_.empty()) return "the first paragraph";
-    return "the paragraph after package " + clean_name(packages_.back().name);
+  FileNotes& notes_of(const Package& package) { return draft_.notes.files[package.file]; }
+  Facts& facts_of(ItemIndex item) { return draft_.entries[item].facts; }
+
+  ItemIndex new_item(const std::string& name, std::string_view version,
+                     std::string_view maintainer) {
+    const ItemIndex item =
+        draft_.add_package(name, version, suffix_, maintainer, "maintainer", number_);
+    facts_of(item).ecosystem = "deb";
+    return item;
   }
 
-  Status add(Package package) {
-    if (std::max(package.name.size(), package.version.size()) > kMaxNameBytes) {
-      return bad_input(fmt::format("{} has a Package or Version of more than {} bytes",
-                                   place_of_next(), kMaxNameBytes));
-    }
-    if (!known_.emplace(package.name, package.version).second) {
+  // One that comes again, as for another architecture, adds what it needs and provides.
+  Status add_item(std::size_t index) {
+    Package& package = packages_[index];
+    const bool is_source = package.is_source();
+    const auto [known, is_new] =
+        items_.try_emplace({is_source, package.package, package.version}, Known{});
+    if (is_new) {
+      const std::string name =
+          (is_source && has_binaries_ ? "src:" : "") + std::string(package.package);
+      known->second.item = new_item(name, package.version, package.maintainer);
+      ++notes_of(package).items;
+    } else {
       ++draft_.notes.duplicates;
-      return {};
     }
-    by_name_[package.name].push_back(packages_.size());
-    package.item = static_cast<ItemIndex>(draft_.entries.size());
-    Draft::Entry entry;
-    entry.name = clean_name(fmt::format("{}={}", package.name, package.version));
-    if (is_one_of_many_) entry.name += fmt::format("@{}", number_ + 1);
-    entry.client = draft_.client_named(package.maintainer.empty() ? "(no maintainer)"
-                                                                  : clean_name(package.maintainer));
-    entry.release = number_;
-    draft_.entries.push_back(std::move(entry));
-    packages_.push_back(package);
-    return add_provides(package, packages_.size() - 1);
+    package.item = known->second.item;
+    Facts& facts = facts_of(package.item);
+    const auto [source, source_version] = package.its_source();
+    if (is_new)
+      add_alias(facts.aliases, {"src:" + std::string(source), std::string(source_version)});
+    if (const auto sum = parse_checksum(package.sha256)) add_alias(facts.aliases, *sum);
+    for (const std::string_view uploader : parts_of(package.uploaders, ",")) {
+      add_alias(facts.aliases, {"client:" + std::string(uploader), ""});
+    }
+    if (package.is_removed()) return {};
+    facts.is_essential |= is_same_word(package.essential, "yes");
+    if (!std::exchange(known->second.is_there, true)) {
+      (is_source ? sources_ : binaries_)[package.package].push_back(index);
+      built_of_[package.its_source()].push_back(index);
+    }
+    return add_provides(index);
   }
 
-  Status add_provides(const Package& package, std::size_t index) {
-    Status status;
-    for_each_part(package.provides, ',', [&](std::string_view part) {
-      if (!status) return;
+  // Without binaries, a source stands for those that it makes.
+  Status add_provides(std::size_t index) {
+    const Package& package = packages_[index];
+    if (!has_binaries_) {
+      for (const std::string_view name : parts_of(package.binary, ",")) {
+        providers_[name].push_back({index, package.version});
+        add_alias(facts_of(package.item).aliases,
+                  {std::string(name), std::string(package.version)});
+      }
+    }
+    for (const std::string_view part : parts_of(package.provides, ",")) {
       const auto relation = parse_relation(part);
-      if (!relation) {
-        status = unreadable(package, "Provides", part);
-        return;
-      }
+      if (!relation) return unreadable(package, "Provides", part);
       providers_[relation->name].push_back({index, relation->version});
-    });
-    return status;
+    }
+    return {};
   }
 
-  static Error unreadable(const Package& package, const char* field, std::string_view part) {
-    return bad_input(fmt::format("the {} of {} cannot be read at \"{}\"", field,
-                                 clean_name(package.name), clean_name(part.substr(0, 60))));
-  }
-
-  static Error too_entangled(const Package& package) {
-    return {ErrorCode::kTooLarge,
-            fmt::format("too many packages need and provide the same: given up at {} after {} "
-                        "steps; import fewer files as one release",
-                        clean_name(package.name), kMaxSteps)};
-  }
-
-  Status add_needs(const Package& package, std::string_view field) {
-    Status status;
-    for_each_part(field, ',', [&](std::string_view group) {
-      Draft::Need need;
-      for_each_part(group, '|', [&](std::string_view part) {
-        if (!status) return;
-        const auto relation = parse_relation(part);
-        if (relation) {
-          meet(*relation, need);
-          if (steps_ > kMaxSteps) status = too_entangled(package);
-        } else {
-          status = unreadable(package, "dependencies", part);
-        }
+  void link_versions(Versions Release::*all, const Release* before) {
+    for (auto& [name, versions] : this->*all) {
+      std::sort(versions.begin(), versions.end(), [this](std::size_t a, std::size_t b) {
+        return compare_debian_versions(packages_[a].version, packages_[b].version) < 0;
       });
-      if (!status) return;
-      std::sort(need.begin(), need.end());
-      need.erase(std::unique(need.begin(), need.end()), need.end());
-      if (!need.empty()) {
-        add_need(package, std::move(need));
-      } else if (draft_.notes.unresolved++ == 0) {
-        draft_.notes.unresolved_example =
-            clean_name(fmt::format("{} needs {}", package.name, group.substr(0, 100)));
+      for (std::size_t i = 1; i < versions.size(); ++i) {
+        add_need(packages_[versions[i]], {packages_[versions[i - 1]].item});
       }
-    });
-    return status;
+      if (before == nullptr) continue;
+      const auto older = (before->*all).find(name);
+      if (older == (before->*all).end()) continue;
+      add_need(packages_[versions.front()], {before->packages_[older->second.back()].item});
+    }
   }
 
-  void add_need(const Package& package, Draft::Need need) {
+  Error unreadable(const Package& package, const char* field, std::string_view part) {
+    return bad_input(fmt::format("{}: the {} of {} cannot be read at \"{}\"",
+                                 notes_of(package).name, field, clean_name(package.package),
+                                 clean_name(part.substr(0, 60))));
+  }
+
+  Status check_steps(const Package& package) const {
+    if (steps_ <= kMaxSteps) return {};
+    return Error{ErrorCode::kTooLarge,
+                 fmt::format("too many packages need and provide the same: given up at {} after {} "
+                             "steps; import fewer files as one release",
+                             clean_name(package.package), kMaxSteps)};
+  }
+
+  Status add_needs(const Package& package) {
+    for (const std::string_view field :
+         {package.pre_depends, package.depends, package.build_depends, package.build_depends_arch,
+          package.build_depends_indep}) {
+      for (const std::string_view group : parts_of(field, ",")) {
+        if (Status status = add_group(package, group); !status) return status;
+      }
+    }
+    for (const std::string_view field : {package.built_using, package.static_built_using}) {
+      for (const std::string_view part : parts_of(field, ",")) {
+        const auto source = parse_relation(part);
+        if (!source) return unreadable(package, "Built-Using", part);
+        add_built_using(package, *source);
+        if (Status status = check_steps(package); !status) return status;
+      }
+    }
+    if (package.is_source() || sources_.empty()) return {};
+    const auto [name, version] = package.its_source();
+    const auto source = items_.find({true, name, version});
+    if (source == items_.end()) {
+      give_up(package, "its source");
+    } else {
+      add_need(package, {source->second.item});
+      ++notes_of(package).followed;
+    }
+    return {};
+  }
+
+  Status add_group(const Package& package, std::string_view group) {
+    Need need;
+    for (const std::string_view part : parts_of(group, "|")) {
+      const auto relation = parse_relation(part);
+      if (!relation) return unreadable(package, "dependencies", part);
+      // The version of a binary need not be that of its source.
+      meet(has_binaries_ ? *relation : Relation{relation->name, {}, {}}, need);
+      if (Status status = check_steps(package); !status) return status;
+    }
+    std::sort(need.begin(), need.end());
+    need.erase(std::unique(need.begin(), need.end()), need.end());
+    if (need.empty() && group.find('[') != std::string_view::npos) {
+      ++notes_of(package).skipped["needs on other architectures"];
+    } else if (need.empty()) {
+      give_up(package, group);
+    } else {
+      ++notes_of(package).followed;
+      if (package.is_source()) {
+        for (const ItemIndex item : need) add_need(package, {item});
+      } else {
+        add_need(package, std::move(need));
+      }
+    }
+    return {};
+  }
+
+  void give_up(const Package& package, std::string_view what) {
+    facts_of(package.item).is_incomplete = true;
+    ++notes_of(package).unknown["met by nothing in the files"];
+    if (draft_.notes.unresolved++ > 0) return;
+    draft_.notes.unresolved_example =
+        clean_name(fmt::format("{} needs {}", package.package, what.substr(0, 100)));
+  }
+
+  void add_built_using(const Package& package, const Relation& source) {
+    ++notes_of(package).followed;
+    const auto there = built_of_.find({source.name, source.version});
+    if (there == built_of_.end()) return add_need(package, {gone_source(package, source)});
+    steps_ += there->second.size();
+    for (const std::size_t index : there->second) add_need(package, {packages_[index].item});
+  }
+
+  ItemIndex gone_source(const Package& user, const Relation& source) {
+    const auto [known, is_new] = gone_.try_emplace({source.name, source.version});
+    if (!is_new) return known->second;
+    const std::string version(source.version);
+    std::string_view maintainer;
+    std::string aliases;
+    add_alias(aliases, {std::string(source.name), version});
+    for (auto other = built_of_.lower_bound({source.name, {}});
+         other != built_of_.end() && other->first.first == source.name; ++other) {
+      for (const std::size_t index : other->second) {
+        maintainer = packages_[index].maintainer;
+        add_alias(aliases, {std::string(packages_[index].package), version});
+      }
+    }
+    steps_ += aliases.size() / kBytesOfStep;
+    known->second = new_item("src:" + std::string(source.name), version, maintainer);
+    facts_of(known->second).aliases = std::move(aliases);
+    ++notes_of(user).items;
+    return known->second;
+  }
+
+  void add_need(const Package& package, Need need) {
     draft_.entries[package.item].needs.push_back(std::move(need));
   }
 
   // Adds the newest version that satisfies the relation, of the package itself and of each that
   // provides it.
-  void meet(const Relation& relation, Draft::Need& need) {
+  void meet(const Relation& relation, Need& need) {
     ++steps_;
     if (const Package* named = newest_for(relation)) need.push_back(named->item);
     const auto provided = providers_.find(relation.name);
@@ -278,21 +311,22 @@ class Release {
     std::string_view taken;
     for (const Provider& provider : provided->second) {
       const Package& package = packages_[provider.package];
-      steps_ += 1 + package.name.size() / kBytesOfStep;
+      steps_ += 1 + package.package.size() / kBytesOfStep;
       const bool is_versioned = !provider.version.empty();
-      if (package.name == taken) continue;
+      if (package.package == taken) continue;
       if (!relation.relation.empty() && (!is_versioned || !satisfies(provider.version, relation))) {
         continue;
       }
-      taken = package.name;
+      taken = package.package;
       need.push_back(package.item);
     }
   }
 
   // It is the newest of all, of those up to the relation's version, or of those before that.
   const Package* newest_for(const Relation& relation) {
-    const auto named = by_name_.find(relation.name);
-    if (named == by_name_.end()) return nullptr;
+    const Versions& all = has_binaries_ ? binaries_ : sources_;
+    const auto named = all.find(relation.name);
+    if (named == all.end()) return nullptr;
     for (const std::string_view bound : {"", "<=", "<<"}) {
       const auto end = std::ranges::partition_point(named->second, [&](std::size_t i) {
         return satisfies(packages_[i].version, {relation.name, bound, relation.version});
@@ -310,30 +344,40 @@ class Release {
     return debian_version_satisfies(version, relation.relation, relation.version);
   }
 
+  struct Known {
+    ItemIndex item = 0;
+    bool is_there = false;  // not only as a removed one
+  };
+
+  std::deque<Package> packages_;
   std::uint32_t number_;
+  std::string suffix_;
   Draft& draft_;
-  bool is_one_of_many_;
+  bool has_binaries_ = false;
   std::uint64_t steps_ = 0;
-  std::vector<Package> packages_;
-  std::set<std::pair<std::string_view, std::string_view>> known_;  // names and versions
-  std::map<std::string_view, std::vector<std::size_t>>
-      by_name_;  // versions, once sorted: oldest first
+  // By whether it is a source, name and version.
+  std::map<std::tuple<bool, std::string_view, std::string_view>, Known> items_;
+  Versions binaries_;
+  Versions sources_;
   std::map<std::string_view, std::vector<Provider>> providers_;
+  std::map<NameAndVersion, std::vector<std::size_t>> built_of_;  // by source; with that itself
+  std::map<NameAndVersion, ItemIndex> gone_;                     // sources that are only named
 };
 
 }  // namespace
 
 Result<Draft> read_debian(std::span<const DebianFile> files) {
   Draft draft;
-  if (files.empty()) return draft;
   std::unique_ptr<Release> before;
   for (std::size_t i = 0; i < files.size();) {
     const std::uint32_t number = files[i].release;
-    auto release = std::make_unique<Release>(number, draft, files.back().release > 0);
+    std::deque<Package> packages;
     for (; i < files.size() && files[i].release == number; ++i) {
-      if (Status status = release->add(files[i]); !status) return status.error();
+      if (Status status = read_packages(files[i], draft, packages); !status) return status.error();
     }
-    if (Status status = release->link(before.get()); !status) return status.error();
+    const std::string suffix = files.back().release > 0 ? fmt::format("@{}", number + 1) : "";
+    auto release = std::make_unique<Release>(std::move(packages), number, suffix, draft);
+    if (Status status = release->add(before.get()); !status) return status.error();
     before = std::move(release);
   }
   return draft;

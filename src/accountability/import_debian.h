@@ -1,4 +1,4 @@
-// Debian's package indices (`Packages` files) as a draft of a catalogue.
+// Debian's indices (Packages, Sources, dpkg's status) as a draft of a catalogue.
 //
 // Items are versions of packages, clients their maintainers. What a package has under Depends and
 // Pre-Depends are its needs; "a | b" is one need with two alternatives. A virtual package is
@@ -6,8 +6,13 @@
 // satisfies it. As in the report's study of Red Hat, a version also rests on the next older one
 // of the same release, and the oldest on the newest of the release before.
 //
-// A need that nothing in its release meets is left out and counted. Provides, Depends and
-// Pre-Depends with parts that cannot be read are refused, with the package's name.
+// What is built rests on what it was built of: a binary package on its source; a source on each
+// alternative of its Build-Depends, since nobody knows which was taken; and Built-Using names a
+// source with all its binaries. One that is gone from the release becomes an item, which answers to
+// the names of its binaries.
+//
+// A need that nothing in its release meets makes the package incomplete. A package that dpkg has
+// removed meets no need, and has none. Relations that cannot be read are refused.
 #pragma once
 
 #include <span>
@@ -20,10 +25,11 @@ namespace steward::accountability {
 struct DebianFile {
   std::string name;           // for messages
   std::uint32_t release = 0;  // from 0; files of one release stand together, the oldest first
-  Bytes text;
+  Bytes text;                 // a plain_text()
 };
 
 // Items are called NAME=VERSION, with more than one release NAME=VERSION@RELEASE, counted from 1.
+// Beside binary packages, sources are called src:NAME=VERSION.
 Result<Draft> read_debian(std::span<const DebianFile> files);
 
 }  // namespace steward::accountability

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "accountability/json_excerpt.h"
+#include "accountability/plain_text.h"
 
 namespace steward::accountability {
 namespace {
@@ -23,115 +24,110 @@ struct Line {
 // Room for the most dependencies with the longest names.
 constexpr std::size_t kMaxLineBytes = 2 * kMaxDependencies * kMaxNameBytes;
 
-constexpr const char* kBlanks = " \t\r";
-
-std::vector<std::string> words_of(std::string_view text) {
-  std::vector<std::string> out;
-  while (true) {
-    const std::size_t begin = text.find_first_not_of(kBlanks);
-    if (begin == std::string_view::npos) return out;
-    text.remove_prefix(begin);
-    const std::size_t end = std::min(text.find_first_of(kBlanks), text.size());
-    out.emplace_back(text.substr(0, end));
-    text.remove_prefix(end);
-  }
-}
+// Spreadsheets put a title above the names.
+constexpr std::uint64_t kMostLinesAboveHeader = 20;
 
 std::optional<Timestamp> parse_time(std::string_view text) {
+  if (text.ends_with(".0")) text.remove_suffix(2);  // as a column with gaps is written
   Timestamp out = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), out);
   if (failed != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return out;
 }
 
-Result<std::vector<std::string>> split_csv(std::string_view line) {
-  std::vector<std::string> out(1);
-  bool quoted = false;
-  for (std::size_t i = 0; i < line.size(); ++i) {
-    const char c = line[i];
-    if (quoted && c == '"' && i + 1 < line.size() && line[i + 1] == '"') {
-      out.back() += '"';
-      ++i;
-    } else if (c == '"') {
-      quoted = !quoted;
-    } else if (c == ',' && !quoted) {
-      out.emplace_back();
-    } else {
-      out.back() += c;
-    }
+Status read_cells(std::string_view text, Line& out) {
+  if (text.empty()) return {};
+  for (bool goes_on = true; goes_on;) {
+    goes_on = text.find('|') != std::string_view::npos;
+    const std::vector<std::string_view> ids = parts_of(take_until(text, '|'), " \t\n");
+    if (ids.empty()) return bad_input("an alternative is empty");
+    out.cells.emplace_back(ids.begin(), ids.end());
   }
-  if (quoted) return bad_input("a quotation mark is not closed");
-  return out;
+  return {};
 }
 
-// The columns of a CSV file, by the names in its first line.
+// The columns of a CSV file, by their names.
 struct Columns {
   std::optional<std::size_t> id, client, time, dependencies;
+  std::size_t count = 0;
+  char separator = ',';
 
-  static Result<Columns> parse(std::string_view header) {
-    auto names = split_csv(header);
-    if (!names) return names.error();
-    Columns out;
-    for (std::size_t i = 0; i < names->size(); ++i) {
-      const auto words = words_of((*names)[i]);
-      const std::string name = words.empty() ? std::string() : words.front();
-      if (name == "id") out.id = i;
-      if (name == "client") out.client = i;
-      if (name == "time") out.time = i;
-      if (name == "dependencies") out.dependencies = i;
+  static std::optional<Columns> parse(std::string_view header) {
+    constexpr std::size_t kMaxHeaderBytes = 64 << 10;
+    for (const char separator : {',', ';', '\t', '|'}) {
+      const auto names = fields_of(header.substr(0, kMaxHeaderBytes), separator);
+      Columns out;
+      out.separator = separator;
+      for (; names && out.count < names->size(); ++out.count) {
+        std::string_view words = (*names)[out.count];
+        const std::string name = lower(take_until(words, ' '));
+        if (name == "id") out.id = out.count;
+        if (name == "client") out.client = out.count;
+        if (name == "time") out.time = out.count;
+        if (name == "dependencies") out.dependencies = out.count;
+      }
+      if (out.id && out.client && out.dependencies) return out;
     }
-    if (!out.id || !out.client || !out.dependencies) {
-      return bad_input(
-          "the first line has to name the columns id, client and dependencies (and "
-          "may name time)");
-    }
-    return out;
+    return std::nullopt;
   }
 
-  Result<Line> read(std::string_view text) const {
-    auto fields = split_csv(text);
+  // nullopt: it has nothing but separators, or is the names once more.
+  Result<std::optional<Line>> read(std::string_view text) const {
+    auto fields = fields_of(text, separator);
     if (!fields) return fields.error();
-    const auto at = [&fields](std::optional<std::size_t> column) {
-      if (!column || *column >= fields->size()) return std::string();
-      return (*fields)[*column];
+    // Between bars, further fields are further alternatives.
+    const bool may_go_on = separator == '|' && *dependencies + 1 == count;
+    for (std::size_t i = count; i < fields->size(); ++i) {
+      if ((*fields)[i].empty()) continue;
+      if (!may_go_on) {
+        return bad_input(fmt::format(
+            "has more fields than there are names, from \"{}\" on: put blanks between dependencies",
+            clean_name((*fields)[i].substr(0, 60))));
+      }
+      (*fields)[count - 1] += "|" + (*fields)[i];
+    }
+    fields->resize(count);
+    const auto at = [&](std::optional<std::size_t> column) {
+      return column ? (*fields)[*column] : "";
     };
-    Line out{at(id), at(client), std::nullopt, {}};
-    const std::vector<std::string> when = words_of(at(time));
-    if (!when.empty()) {
-      out.time = parse_time(when.front());
-      if (!out.time) return bad_input("the time \"" + clean_name(at(time)) + "\" is no number");
+    const bool is_header =
+        is_same_word(at(id), "id") && is_same_word(at(dependencies), "dependencies");
+    if (is_header || std::ranges::all_of(*fields, &std::string::empty))
+      return std::optional<Line>();
+    Line out{at(id), at(client), parse_time(at(time)), {}};
+    if (!at(time).empty() && !out.time) {
+      return bad_input("the time \"" + clean_name(at(time)) + "\" is no number: write a whole one");
     }
-    std::string rest = at(dependencies);
-    if (words_of(rest).empty()) return out;
-    for (std::string_view left = rest;;) {
-      const std::size_t bar = left.find('|');
-      out.cells.push_back(words_of(left.substr(0, bar)));
-      if (out.cells.back().empty()) return bad_input("an alternative is empty");
-      if (bar == std::string_view::npos) return out;
-      left.remove_prefix(bar + 1);
-    }
+    if (Status status = read_cells(at(dependencies), out); !status) return status.error();
+    return std::optional(std::move(out));
   }
 };
 
-Result<Line> read_json(std::string_view text) {
-  constexpr std::string_view kMembers[] = {"id", "client", "time", "cells"};
+Result<std::optional<Line>> read_json(std::string_view text) {
+  constexpr std::string_view kMembers[] = {"id", "client", "time", "cells", "dependencies"};
   const auto excerpt = json_excerpt(text, kMembers);
   if (!excerpt) return excerpt.error();
   const json& value = *excerpt;
   if (!value.is_object()) return bad_input("is damaged, or no JSON object");
-  const auto text_at = [&value](const char* name) {
-    const auto found = value.find(name);
-    return found != value.end() && found->is_string() ? found->get<std::string>() : std::string();
+  const auto name_at = [&value](const char* name) {
+    return member(value, name).is_string() ? member(value, name).get<std::string>() : "";
   };
-  Line out{text_at("id"), text_at("client"), std::nullopt, {}};
-  if (const auto time = value.find("time"); time != value.end() && !time->is_null()) {
-    if (!time->is_number_unsigned()) return bad_input("\"time\" is no number from 0 on");
-    out.time = time->get<Timestamp>();
+  Line out{name_at("id"), name_at("client"), std::nullopt, {}};
+  if (const json& time = member(value, "time"); !time.is_null()) {
+    if (!time.is_number_unsigned()) return bad_input("\"time\" is no number from 0 on");
+    out.time = time.get<Timestamp>();
   }
-  const auto cells = value.find("cells");
-  if (cells == value.end()) return out;
-  if (!cells->is_array()) return bad_input("\"cells\" is no list of lists of ids");
-  for (const json& cell : *cells) {
+  // As the column of CSV, or as one cell.
+  const json& plain = member(value, "dependencies");
+  const json cells = value.contains("cells") ? member(value, "cells")
+                     : plain.is_array()      ? json::array({plain})
+                                             : json::array();
+  if (!value.contains("cells")) {
+    if (Status status = read_cells(trim(name_at("dependencies")), out); !status)
+      return status.error();
+  }
+  if (!cells.is_array()) return bad_input("\"cells\" is no list of lists of ids");
+  for (const json& cell : cells) {
     if (!cell.is_array()) return bad_input("\"cells\" is no list of lists of ids");
     std::vector<std::string>& ids = out.cells.emplace_back();
     for (const json& id : cell) {
@@ -139,7 +135,17 @@ Result<Line> read_json(std::string_view text) {
       ids.push_back(id.get<std::string>());
     }
   }
-  return out;
+  return std::optional(std::move(out));
+}
+
+// A quoted field may go on over lines.
+std::string_view take_row(std::string_view& text) {
+  const std::string_view all = text;
+  std::ptrdiff_t quotes = 0;
+  do {
+    quotes += std::ranges::count(take_until(text, '\n'), '"');
+  } while (quotes % 2 != 0 && !text.empty() && all.size() - text.size() <= kMaxLineBytes);
+  return all.substr(0, all.size() - text.size());
 }
 
 class Reader {
@@ -162,10 +168,14 @@ class Reader {
     last_times_[*client] = time;
     nodes_.emplace(line.id, *node);
     out_.items.push_back({clean_name(line.id), *node, *node});
+    for (const Cell& cell : *cells) links_ += cell.size();
     return {};
   }
 
-  Catalogue take() { return std::move(out_); }
+  Catalogue take(const std::string& file, const char* format) {
+    out_.notes.files.push_back({file, format, out_.items.size(), links_, 0, {}, {}});
+    return std::move(out_);
+  }
 
  private:
   Result<Cells> resolve(const Line& line) const {
@@ -199,45 +209,48 @@ class Reader {
   std::map<std::string, Node> nodes_;
   std::map<std::string, Client> clients_;
   std::vector<Timestamp> last_times_;
+  std::uint64_t links_ = 0;
 };
 
 }  // namespace
 
+bool is_log_header(std::string_view line) { return Columns::parse(line).has_value(); }
+
 Result<Catalogue> read_log(const LogFile& file, const ImportProgress& progress) {
-  std::string_view text = file.text;
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // as spreadsheets mark UTF-8
-  const bool is_json = text.find_first_not_of(" \t\r\n") != std::string_view::npos &&
-                       text[text.find_first_not_of(" \t\r\n")] == '{';
+  const bool is_json = trim(file.text).starts_with('{');
   Reader reader;
   std::optional<Columns> columns;
-  std::uint64_t number = 0;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
-    std::string_view content = text.substr(begin, end - begin);
-    if (content.ends_with('\r')) content.remove_suffix(1);
-    begin = end + 1;
-    ++number;
-    const auto wrong = [&file, number](const Error& error) {
-      return Error{error.code, fmt::format("{}, line {}: {}", file.name, number, error.message)};
-    };
-    if (content.size() > kMaxLineBytes) {
+  std::uint64_t number = 1;
+  const auto wrong = [&](const Error& error) {
+    return Error{error.code, fmt::format("{}, line {}: {}", file.name, number, error.message)};
+  };
+  for (std::string_view text = file.text, row; !text.empty();
+       number +=
+       static_cast<std::uint64_t>(std::max<std::ptrdiff_t>(1, std::ranges::count(row, '\n')))) {
+    row = columns ? take_row(text) : take_until(text, '\n');
+    if (row.size() > kMaxLineBytes) {
       return wrong(
           {ErrorCode::kTooLarge,
            fmt::format("is longer than {} MiB; a log has one update a line", kMaxLineBytes >> 20)});
     }
-    if (content.find_first_not_of(kBlanks) == std::string_view::npos) continue;
+    if (trim(row).empty()) continue;
     if (!is_json && !columns) {
-      auto parsed = Columns::parse(content);
-      if (!parsed) return wrong(parsed.error());
-      columns = *parsed;
+      columns = Columns::parse(row);
+      if (!columns && number > kMostLinesAboveHeader) break;
       continue;
     }
-    const auto line = is_json ? read_json(content) : columns->read(content);
+    const auto line = is_json ? read_json(row) : columns->read(row);
     if (!line) return wrong(line.error());
-    if (Status status = reader.add(*line); !status) return wrong(status.error());
-    if (progress && number % 4096 == 0) progress(begin, text.size());
+    if (Status status = *line ? reader.add(**line) : Status(); !status)
+      return wrong(status.error());
+    if (progress && number % 4096 == 0) progress(file.text.size() - text.size(), file.text.size());
   }
-  return reader.take();
+  if (is_json || columns || trim(file.text).empty()) {
+    return reader.take(file.name, is_json ? "log in JSON lines" : "log in CSV");
+  }
+  number = 1;
+  return wrong(bad_input(
+      "the first line has to name the columns id, client and dependencies (and may name time)"));
 }
 
 }  // namespace steward::accountability

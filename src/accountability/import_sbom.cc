@@ -3,294 +3,233 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
-#include <optional>
-#include <utility>
-#include <vector>
+#include <deque>
+#include <set>
 
-#include "accountability/json_excerpt.h"
+#include "accountability/alias.h"
+#include "accountability/sbom_items.h"
+#include "accountability/version.h"
 
 namespace steward::accountability {
 namespace {
 
-using nlohmann::json;
+// Made by matching names across files, of which a few bytes may cause many.
+constexpr std::uint64_t kMaxMatchedLinks = 1 << 25;
 
-// All that field() is asked for: the rest of a document is not kept.
-constexpr std::string_view kSbomMembers[] = {
-    "name", "supplier",
-    // CycloneDX
-    "author", "bom-ref", "bomFormat", "component", "components", "dependencies", "dependsOn",
-    "group", "manufacturer", "metadata", "publisher", "ref", "version",
-    // SPDX
-    "SPDXID", "fileName", "files", "hasFiles", "originator", "packages", "relatedSpdxElement",
-    "relationshipType", "relationships", "spdxElementId", "spdxVersion", "versionInfo"};
-
-const json* field(const json& object, const char* name) {
-  STEWARD_CHECK(std::ranges::find(kSbomMembers, std::string_view(name)) != std::end(kSbomMembers));
-  if (!object.is_object()) return nullptr;
-  const auto found = object.find(name);
-  return found == object.end() ? nullptr : &*found;
+Result<Sbom> read_sbom(Format format, std::string_view text) {
+  if (format == Format::kCycloneDxJson) return read_cyclonedx_json(text);
+  if (format == Format::kCycloneDxXml) return read_cyclonedx_xml(text);
+  if (format == Format::kSpdxJson) return read_spdx_json(text);
+  if (format == Format::kSpdxTagValue) return read_spdx_tag_value(text);
+  if (format == Format::kSpdx3) return read_spdx3(text);
+  if (format == Format::kNpmLock) return read_npm_lock(text);
+  return bad_input("is no SBOM");
 }
 
-std::string text_at(const json& object, const char* name) {
-  const json* value = field(object, name);
-  return value != nullptr && value->is_string() ? clean_name(value->get_ref<const std::string&>())
-                                                : std::string();
-}
-
-// The entries of one document, by what the document calls them.
-class Document {
+// Links within and between files.
+class SbomLinker {
  public:
-  Document(const SbomFile& file, std::uint32_t release, bool is_one_of_many, Draft& draft)
-      : file_(file), release_(release), is_one_of_many_(is_one_of_many), draft_(draft) {}
+  SbomLinker(std::deque<SbomItems>& files, Draft& draft) : files_(files), draft_(draft) {}
 
-  void add(const std::string& reference, const std::string& name, const std::string& version,
-           const std::string& supplier) {
-    if (by_reference_.contains(reference)) {
-      ++draft_.notes.duplicates;
-      return;
+  Status run(bool are_releases) {
+    find_foreign();
+    for (SbomItems& file : files_) {
+      follow_links(file);
+      file.finish();
     }
-    const auto item = static_cast<ItemIndex>(draft_.entries.size());
-    Draft::Entry entry;
-    entry.name = version.empty() ? name : name + "=" + version;
-    // Scanners list a package once for each place where they found it.
-    const auto [known, is_new] = by_full_name_.emplace(entry.name, item);
-    if (!is_new) {
-      ++draft_.notes.duplicates;
-      by_reference_.emplace(reference, known->second);
-      return;
+    if (files_.size() > 1) link_to_products();
+    for (std::size_t i = 1; are_releases && i < files_.size(); ++i) {
+      link_releases(files_[i - 1], files_[i]);
     }
-    if (is_one_of_many_) entry.name += fmt::format("@{}", release_ + 1);
-    entry.client = draft_.client_named(supplier.empty() ? "(no supplier)" : supplier);
-    entry.release = release_;
-    draft_.entries.push_back(std::move(entry));
-    by_reference_.emplace(reference, item);
-    by_name_.emplace(name, item);
+    if (matched_ <= kMaxMatchedLinks) return {};
+    return Error{ErrorCode::kTooLarge,
+                 "too many components of these files are called alike: import fewer at once"};
   }
-
-  void add_need(const std::string& who, const std::string& what) {
-    const auto from = by_reference_.find(who);
-    const auto to = by_reference_.find(what);
-    if (from != by_reference_.end() && to != by_reference_.end()) {
-      draft_.entries[from->second].needs.push_back({to->second});
-    } else if (draft_.notes.unresolved++ == 0) {
-      draft_.notes.unresolved_example = fmt::format("{}: {} needs {}", file_.name, who, what);
-    }
-  }
-
-  void link(const Document& before) {
-    for (const auto& [name, item] : by_name_) {
-      const auto older = before.by_name_.find(name);
-      if (older != before.by_name_.end()) draft_.entries[item].needs.push_back({older->second});
-    }
-  }
-
-  Error wrong(const std::string& what) const { return bad_input(file_.name + ": " + what); }
 
  private:
-  const SbomFile& file_;
-  std::uint32_t release_;
-  bool is_one_of_many_;
+  using Items = std::vector<ItemIndex>;
+
+  static std::string global_name(const Sbom& sbom, const std::string& text) {
+    const std::size_t colon = text.find(':');
+    const auto other = sbom.external.find(text.substr(0, colon));
+    if (other == sbom.external.end()) return text;
+    return other->second +
+           (colon == std::string::npos ? "SPDXRef-DOCUMENT" : text.substr(colon + 1));
+  }
+
+  static std::vector<bool> stand_ins_of(const Sbom& sbom) {
+    std::vector<bool> out(sbom.next_reference);
+    for (const Sbom::Reference reference : sbom.stand_ins) out[reference] = true;
+    return out;
+  }
+
+  // What each file names and does not describe, among what others do.
+  void find_foreign() {
+    for (const bool is_asking : {true, false}) {
+      for (const SbomItems& file : files_) {
+        const Sbom& sbom = file.sbom();
+        const std::vector<bool> is_stand_in = stand_ins_of(sbom);
+        for (const auto& [text, reference] : sbom.references) {
+          const bool is_own = !is_stand_in[reference] && file.describes(reference);
+          if (is_asking && !is_own) foreign_[global_name(sbom, text)];
+          const bool is_global = !sbom.prefix.empty() || (sbom.has_iris && !text.starts_with("_:"));
+          if (is_asking || !is_own || !is_global) continue;
+          const auto asked = foreign_.find(sbom.prefix + text);
+          if (asked == foreign_.end()) continue;
+          std::ranges::copy(file.items_of(reference), std::back_inserter(asked->second));
+        }
+      }
+    }
+  }
+
+  // False for what is of a later release.
+  bool link(ItemIndex who, ItemIndex what) {
+    if (draft_.entries[what].release > draft_.entries[who].release) return false;
+    draft_.entries[who].needs.push_back({what});
+    return true;
+  }
+
+  bool link_all(const Items& who, const Items& what) {
+    matched_ += who.size() * what.size();
+    bool are_all = !who.empty() && !what.empty() && matched_ <= kMaxMatchedLinks;
+    for (std::size_t i = 0; are_all && i < who.size() * what.size(); ++i) {
+      are_all = link(who[i / what.size()], what[i % what.size()]);
+    }
+    return are_all;
+  }
+
+  void follow_links(SbomItems& file) {
+    const Sbom& sbom = file.sbom();
+    std::vector<const std::string*> texts(sbom.next_reference);
+    for (const auto& [text, reference] : sbom.references) texts[reference] = &text;
+    const auto elsewhere = [&](Sbom::Reference one) {
+      return texts[one] == nullptr ? Items() : foreign_[global_name(sbom, *texts[one])];
+    };
+    const auto give_up = [&](const Items& who, const std::string& example) {
+      for (const ItemIndex item : who) draft_.entries[item].facts.is_incomplete = true;
+      ++file.notes().unknown["met by nothing in the files"];
+      if (draft_.notes.unresolved++ == 0) draft_.notes.unresolved_example = clean_name(example);
+    };
+    // What this file says of another's element holds of that, and the other way round.
+    for (const Sbom::Reference one : sbom.stand_ins) {
+      const Items own = file.items_of(one);
+      if (!link_all(own, elsewhere(one)) || !link_all(elsewhere(one), own)) {
+        give_up(own, fmt::format("{}: {} is only named", sbom.notes.name, *texts[one]));
+      }
+    }
+    for (const auto& [who, what] : sbom.links) {
+      if (matched_ > kMaxMatchedLinks) return;
+      const Items from = file.items_of(who);
+      if (link_all(from, file.describes(what) ? file.items_of(what) : elsewhere(what))) {
+        ++file.notes().followed;
+        continue;
+      }
+      const auto name = [&texts](Sbom::Reference one) { return texts[one] ? *texts[one] : "?"; };
+      give_up(from, fmt::format("{}: {} needs {}", sbom.notes.name, name(who), name(what)));
+    }
+  }
+
+  AliasView name_of(ItemIndex item) const {
+    const Draft::Entry& entry = draft_.entries[item];
+    const std::string_view name = entry.name;
+    const std::string_view package = name.substr(0, entry.facts.package_bytes);
+    return {package,
+            name.substr(std::min(name.size(), package.size() + 1), entry.facts.version_bytes)};
+  }
+
+  std::set<AliasView> identifiers_of(ItemIndex item) const {
+    std::set<AliasView> out;
+    for (std::string_view rest = draft_.entries[item].facts.aliases; !rest.empty();) {
+      const AliasView alias = take_alias(rest);
+      const bool is_cpe = alias.name.starts_with("cpe:") && !alias.version.empty();
+      if (alias.identifies() || is_cpe) out.insert(alias);
+    }
+    return out;
+  }
+
+  // By name only where no purl says otherwise. Two files of one product each speak for themselves.
+  void link_to_products() {
+    std::multimap<AliasView, ItemIndex> products;
+    for (const SbomItems& file : files_) {
+      for (const ItemIndex item : file.declared_products()) {
+        for (const AliasView& alias : identifiers_of(item)) products.emplace(alias, item);
+        products.emplace(name_of(item), item);
+      }
+    }
+    for (SbomItems& file : files_) {
+      for (ItemIndex item = file.first(); item < file.end(); ++item) {
+        const Facts& facts = draft_.entries[item].facts;
+        if (file.is_declared_product(item)) continue;
+        std::set<AliasView> names = identifiers_of(item);
+        names.insert(name_of(item));
+        std::set<ItemIndex> found;
+        for (const AliasView& name : names) {
+          auto [next, end] = products.equal_range(name);
+          for (; next != end && ++matched_ <= kMaxMatchedLinks; ++next) {
+            const std::string& ecosystem = draft_.entries[next->second].facts.ecosystem;
+            const bool differs =
+                name == name_of(item) && !ecosystem.empty() && !facts.ecosystem.empty();
+            if (!differs && (next->second < file.first() || next->second >= file.end())) {
+              found.insert(next->second);
+            }
+          }
+        }
+        for (const ItemIndex product : found)
+          file.notes().followed += link(item, product) ? 1U : 0U;
+      }
+    }
+  }
+
+  // On the newest version there that is not newer; after a step back, on the oldest.
+  void link_releases(const SbomItems& before, const SbomItems& file) {
+    std::map<std::string_view, Items> older;
+    for (ItemIndex item = before.first(); item < before.end(); ++item) {
+      older[name_of(item).name].push_back(item);
+    }
+    for (ItemIndex item = file.first(); item < file.end(); ++item) {
+      const auto same = older.find(name_of(item).name);
+      if (same == older.end() || (matched_ += 16 * same->second.size()) > kMaxMatchedLinks)
+        continue;
+      const auto compare = [&](ItemIndex a, ItemIndex b) {
+        return compare_versions(draft_.entries[item].facts.ecosystem, name_of(a).version,
+                                name_of(b).version);
+      };
+      ItemIndex chosen = same->second[0];
+      for (const ItemIndex other : same->second) {
+        const bool is_too_new = compare(chosen, item) > 0;
+        if (is_too_new ? compare(other, chosen) < 0
+                       : compare(other, chosen) > 0 && compare(other, item) <= 0) {
+          chosen = other;
+        }
+      }
+      for (const ItemIndex other : same->second) {
+        if (compare(other, chosen) == 0) (void)link(item, other);
+      }
+    }
+  }
+
+  std::deque<SbomItems>& files_;
   Draft& draft_;
-  std::map<std::string, ItemIndex> by_reference_;
-  std::map<std::string, ItemIndex> by_full_name_;  // with the version
-  std::map<std::string, ItemIndex> by_name_;       // of several versions, the first
+  std::map<std::string, Items> foreign_;  // by their global names
+  std::uint64_t matched_ = 0;
 };
-
-std::string supplier_of(const json& component) {
-  for (const char* who : {"supplier", "manufacturer"}) {
-    const json* organisation = field(component, who);
-    if (organisation == nullptr) continue;
-    if (std::string name = text_at(*organisation, "name"); !name.empty()) return name;
-  }
-  for (const char* name : {"publisher", "author"}) {
-    if (std::string text = text_at(component, name); !text.empty()) return text;
-  }
-  return text_at(component, "group");
-}
-
-// What the document calls it.
-Result<std::string> add_component(Document& document, const json& component) {
-  std::string name = text_at(component, "name");
-  if (name.empty()) return document.wrong("a component has no name");
-  const std::string group = text_at(component, "group");
-  if (!group.empty()) name = group + "/" + name;
-  const std::string version = text_at(component, "version");
-  std::string reference = text_at(component, "bom-ref");
-  if (reference.empty()) reference = name + "=" + version;
-  document.add(reference, name, version, supplier_of(component));
-  return reference;
-}
-
-// Whether the document names anything that `reference` depends on.
-bool has_dependencies(const json& bom, const std::string& reference) {
-  const json* dependencies = field(bom, "dependencies");
-  if (dependencies == nullptr || !dependencies->is_array()) return false;
-  return std::any_of(dependencies->begin(), dependencies->end(), [&](const json& dependency) {
-    const json* list = field(dependency, "dependsOn");
-    return list != nullptr && !list->empty() && text_at(dependency, "ref") == reference;
-  });
-}
-
-// Components may hold components, to any depth, and rest on those. So does what the document is
-// of, unless it says more: scanners list what an image holds and leave it at that.
-Status add_components(Document& document, const json& bom) {
-  std::vector<std::pair<const json*, std::optional<std::string>>> open;  // with what holds it
-  const auto open_inner = [&open](const json& object, const std::optional<std::string>& holder) {
-    const json* list = field(object, "components");
-    if (list == nullptr || !list->is_array()) return;
-    for (const json& component : *list) open.emplace_back(&component, holder);
-  };
-  std::optional<std::string> holder_of_all;
-  const json* metadata = field(bom, "metadata");
-  if (const json* root = metadata == nullptr ? nullptr : field(*metadata, "component")) {
-    auto reference = add_component(document, *root);
-    if (!reference) return reference.error();
-    open_inner(*root, *reference);
-    if (!has_dependencies(bom, *reference)) holder_of_all = *reference;
-  }
-  open_inner(bom, holder_of_all);
-  for (std::size_t next = 0; next < open.size(); ++next) {
-    const auto [component, holder] = open[next];
-    auto reference = add_component(document, *component);
-    if (!reference) return reference.error();
-    if (holder) document.add_need(*holder, *reference);
-    open_inner(*component, *reference);
-  }
-  return {};
-}
-
-Status read_one_cyclonedx(Document& document, const json& bom) {
-  if (text_at(bom, "bomFormat") != "CycloneDX") {
-    return document.wrong("is not a CycloneDX document in JSON (it has no bomFormat)");
-  }
-  if (Status status = add_components(document, bom); !status) return status;
-  const json* dependencies = field(bom, "dependencies");
-  if (dependencies == nullptr || !dependencies->is_array()) return {};
-  for (const json& dependency : *dependencies) {
-    const std::string who = text_at(dependency, "ref");
-    const json* list = field(dependency, "dependsOn");
-    if (list == nullptr || !list->is_array()) continue;
-    for (const json& what : *list) {
-      if (!what.is_string()) return document.wrong("a dependsOn holds what is not text");
-      document.add_need(who, clean_name(what.get_ref<const std::string&>()));
-    }
-  }
-  return {};
-}
-
-enum class Direction { kNone, kForward, kBackward };
-
-// Whether the first element rests on the second, or the second on the first.
-Direction direction_of(const std::string& type) {
-  static const std::map<std::string, Direction> kDirections = {
-      {"DEPENDS_ON", Direction::kForward},
-      {"CONTAINS", Direction::kForward},
-      {"DYNAMIC_LINK", Direction::kForward},
-      {"STATIC_LINK", Direction::kForward},
-      {"GENERATED_FROM", Direction::kForward},
-      {"DESCENDANT_OF", Direction::kForward},
-      {"COPY_OF", Direction::kForward},
-      {"EXPANDED_FROM_ARCHIVE", Direction::kForward},
-      {"HAS_PREREQUISITE", Direction::kForward},
-      {"DEPENDENCY_OF", Direction::kBackward},
-      {"BUILD_DEPENDENCY_OF", Direction::kBackward},
-      {"RUNTIME_DEPENDENCY_OF", Direction::kBackward},
-      {"PROVIDED_DEPENDENCY_OF", Direction::kBackward},
-      {"OPTIONAL_DEPENDENCY_OF", Direction::kBackward},  // it is there, or it would not be listed
-      {"DEV_DEPENDENCY_OF", Direction::kBackward},       // what npm calls tools that build
-      {"BUILD_TOOL_OF", Direction::kBackward},
-      {"CONTAINED_BY", Direction::kBackward},
-      {"GENERATES", Direction::kBackward},
-      {"ANCESTOR_OF", Direction::kBackward},
-      {"PREREQUISITE_FOR", Direction::kBackward},
-  };
-  const auto found = kDirections.find(type);
-  return found == kDirections.end() ? Direction::kNone : found->second;
-}
-
-Status add_spdx_elements(Document& document, const json& bom, const char* list_name,
-                         const char* name_field) {
-  const json* list = field(bom, list_name);
-  if (list == nullptr || !list->is_array()) return {};
-  for (const json& element : *list) {
-    const std::string id = text_at(element, "SPDXID");
-    std::string name = text_at(element, name_field);
-    if (id.empty() || name.empty()) {
-      return document.wrong(
-          fmt::format("an entry of {} has no SPDXID or no {}", list_name, name_field));
-    }
-    std::string supplier = text_at(element, "supplier");
-    if (supplier.empty() || supplier == "NOASSERTION") supplier = text_at(element, "originator");
-    if (supplier == "NOASSERTION") supplier.clear();
-    document.add(id, name, text_at(element, "versionInfo"), supplier);
-  }
-  return {};
-}
-
-// SPDX 2.2 has the files of a package in a list of its own, beside relationships.
-Status add_spdx_files_of_packages(Document& document, const json& bom) {
-  const json* packages = field(bom, "packages");
-  if (packages == nullptr || !packages->is_array()) return {};
-  for (const json& package : *packages) {
-    const json* files = field(package, "hasFiles");
-    if (files == nullptr || !files->is_array()) continue;
-    const std::string id = text_at(package, "SPDXID");
-    for (const json& file : *files) {
-      if (!file.is_string()) return document.wrong("a hasFiles holds what is not text");
-      document.add_need(id, clean_name(file.get_ref<const std::string&>()));
-    }
-  }
-  return {};
-}
-
-Status read_one_spdx(Document& document, const json& bom) {
-  const std::string version = text_at(bom, "spdxVersion");
-  if (!version.starts_with("SPDX-2.")) {
-    return document.wrong("is not an SPDX 2 document in JSON (its spdxVersion is \"" + version +
-                          "\")");
-  }
-  if (Status status = add_spdx_elements(document, bom, "packages", "name"); !status) return status;
-  if (Status status = add_spdx_elements(document, bom, "files", "fileName"); !status) {
-    return status;
-  }
-  if (Status status = add_spdx_files_of_packages(document, bom); !status) return status;
-  const json* relationships = field(bom, "relationships");
-  if (relationships == nullptr || !relationships->is_array()) return {};
-  for (const json& relationship : *relationships) {
-    const Direction direction = direction_of(text_at(relationship, "relationshipType"));
-    if (direction == Direction::kNone) continue;
-    std::string who = text_at(relationship, "spdxElementId");
-    std::string what = text_at(relationship, "relatedSpdxElement");
-    if (what == "NONE" || what == "NOASSERTION") continue;
-    if (direction == Direction::kBackward) std::swap(who, what);
-    document.add_need(who, what);
-  }
-  return {};
-}
-
-template <class ReadOne>
-Result<Draft> read_all(std::span<const SbomFile> files, ReadOne read_one) {
-  Draft draft;
-  std::optional<Document> before;
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    Document document(files[i], static_cast<std::uint32_t>(i), files.size() > 1, draft);
-    const auto bom = json_excerpt(files[i].text, kSbomMembers);
-    if (!bom) return document.wrong(bom.error().message);
-    if (bom->is_discarded()) return document.wrong("is damaged, or not JSON");
-    if (Status status = read_one(document, *bom); !status) return status.error();
-    if (before) document.link(*before);
-    before.emplace(std::move(document));
-  }
-  return draft;
-}
 
 }  // namespace
 
-Result<Draft> read_cyclonedx(std::span<const SbomFile> files) {
-  return read_all(files, read_one_cyclonedx);
+Result<Draft> read_sboms(std::vector<SbomFile> files, bool are_releases) {
+  Draft draft;
+  std::deque<SbomItems> items;
+  for (std::uint32_t i = 0; i < files.size(); ++i) {
+    auto sbom = read_sbom(files[i].format, Bytes(std::move(files[i].text)));
+    if (!sbom) return Error{sbom.error().code, files[i].name + ": " + sbom.error().message};
+    sbom->notes.name = files[i].name;
+    items.emplace_back(std::move(*sbom), files.size() > 1 ? fmt::format("@{}", i + 1) : "",
+                       are_releases ? i : 0, draft);
+  }
+  if (Status status = SbomLinker(items, draft).run(are_releases); !status) return status.error();
+  draft.notes.are_files_numbered = files.size() > 1;
+  for (SbomItems& file : items) draft.notes.files.push_back(std::move(file.notes()));
+  return draft;
 }
-
-Result<Draft> read_spdx(std::span<const SbomFile> files) { return read_all(files, read_one_spdx); }
 
 }  // namespace steward::accountability

@@ -1,31 +1,32 @@
-// Bills of materials as drafts of a catalogue: CycloneDX JSON (1.2 to 1.6) and SPDX JSON
-// (2.2, 2.3).
+// Bills of materials (sbom.h) as a draft of a catalogue.
 //
-// Items are components or packages, clients who supplied them (else who published or wrote them).
-// An item needs all that it is said to depend on, to contain, to be generated from, or to be built
-// with: SBOMs know no alternatives. Each file is a release; what has the same name in the
-// release before is needed too, the report's rule for consecutive distributions. Equal names with
-// equal versions are one item. What a CycloneDX document describes needs all that it lists, unless
-// the document says what.
+// Items are components, clients who supplied them. An item needs all that it is linked to: SBOMs
+// know no alternatives. Within a file, components with equal purls are one item; without purls,
+// those of which all else is equal. Each file has items of its own, since one package may have been
+// given other dependencies in each product. An item rests on the product of another file that it
+// is.
 //
-// Relationships that say nothing about where content came from (DESCRIBES, a test tool, …) are not
-// read. Those that name something which the file does not describe are left out and counted.
+// A product rests on all that its file lists, unless that says that its dependencies are not known.
+// A link to what no file describes makes an item incomplete.
 #pragma once
 
-#include <span>
 #include <string>
+#include <vector>
 
 #include "accountability/catalogue.h"
+#include "accountability/format.h"
 
 namespace steward::accountability {
 
 struct SbomFile {
   std::string name;  // for messages
+  Format format = Format::kUnknown;
   Bytes text;
 };
 
-// Items are called NAME=VERSION or NAME; with several files, with @FILE-NUMBER from 1.
-Result<Draft> read_cyclonedx(std::span<const SbomFile> files);
-Result<Draft> read_spdx(std::span<const SbomFile> files);
+// Items are called NAME=VERSION or NAME; with #1, #2 where a file has several of these, and with
+// @FILE-NUMBER from 1 where there are several files. `are_releases`: each follows the one before
+// it, and a package rests on what it was there, the report's rule for consecutive distributions.
+Result<Draft> read_sboms(std::vector<SbomFile> files, bool are_releases);
 
 }  // namespace steward::accountability

@@ -6,6 +6,7 @@
 #include "accountability/import_debian.h"
 #include "accountability/import_log.h"
 #include "accountability/import_sbom.h"
+#include "accountability/plain_text.h"
 
 namespace steward::accountability {
 namespace {
@@ -78,7 +79,9 @@ TEST(ImportDebian, AlternativesAndVirtualPackagesExonerate) {
   EXPECT_EQ(tainted_if(*catalogue, "libc6=2.36-9").size(), 6U);
   EXPECT_EQ(catalogue->notes.unresolved, 1U);
   EXPECT_EQ(catalogue->notes.unresolved_example, "strict needs absent | gone");
-  EXPECT_EQ(catalogue->clients, (Names{"GNU <a@b>", "Xz <x@y>", "(no maintainer)"}));
+  EXPECT_EQ(catalogue->clients, (Names{"GNU <a@b>", "Xz <x@y>", "(no maintainer: postfix=3.7)",
+                                       "(no maintainer: exim4=4.96)", "(no maintainer: mutt=2.2)",
+                                       "(no maintainer: strict=1)"}));
 }
 
 TEST(ImportDebian, VersionsRestOnOlderOnesAndReleasesOnReleases) {
@@ -121,7 +124,7 @@ TEST(ImportDebian, RefusesWhatIsNoIndex) {
        {"hello", "Package: x\n", "Version: 1\n", "Package: x\nVersion: 1\nDepends: (>= 1)\n",
         "Package: x\nVersion: 1\nDepends: y (>= \n", "Package: x\nVersion: 1\nDepends: y (1)\n",
         "Package: x\nVersion: 1\nProvides: a b\n",
-        "Package: x\r\nVersion: 1\r\n\r\nPackage: y\r\nVersion: 1\r\n"}) {
+        "Package: x\nVersion: 1\nPackage: y\nVersion: 1\n"}) {
     const auto draft = read_debian(std::vector<DebianFile>{{"file", 0, text}});
     ASSERT_FALSE(draft) << text;
     EXPECT_EQ(draft.error().code, ErrorCode::kBadInput);
@@ -133,6 +136,10 @@ TEST(ImportDebian, RefusesWhatIsNoIndex) {
   EXPECT_EQ(read_debian(std::vector<DebianFile>{{"file", 0, "\n\n\n"}})->entries.size(), 0U);
 }
 
+Result<Draft> read_one(Format format, const char* text) {
+  return read_sboms({{"x", format, text}}, false);
+}
+
 TEST(ImportSbom, ReadsCycloneDx) {
   const char* text = R"({"bomFormat": "CycloneDX", "specVersion": "1.5",
     "metadata": {"component": {"bom-ref": "app", "name": "app", "version": "1"}},
@@ -142,21 +149,21 @@ TEST(ImportSbom, ReadsCycloneDx) {
       {"bom-ref": "b", "name": "b", "group": "org"}],
     "dependencies": [{"ref": "app", "dependsOn": ["a", "b"]}, {"ref": "a", "dependsOn": ["inner"]},
                      {"ref": "b", "dependsOn": ["nowhere"]}]})";
-  auto draft = read_cyclonedx(std::vector<SbomFile>{{"bom.json", text}});
+  auto draft = read_one(Format::kCycloneDxJson, text);
   ASSERT_TRUE(draft) << draft.error().message;
   EXPECT_EQ(draft->notes.unresolved, 1U);
   const auto catalogue = build_catalogue(std::move(*draft));
   ASSERT_TRUE(catalogue);
   EXPECT_EQ(tainted_if(*catalogue, "inner"), (Names{"a=2", "app=1", "inner"}));
   EXPECT_EQ(tainted_if(*catalogue, "org/b"), (Names{"app=1", "org/b"}));
-  EXPECT_EQ(catalogue->clients, (Names{"(no supplier)", "A Inc.", "org", "P"}));
+  EXPECT_EQ(catalogue->clients, (Names{"A Inc.", "P", "org", "(no supplier: app=1)"}));
 }
 
-// Nested components are contained in the outer one (docs/accountability.md: "what is contained").
+// Nested components are contained in the outer one.
 TEST(ImportSbom, ACycloneDxComponentRestsOnTheComponentsInIt) {
   const char* text = R"({"bomFormat": "CycloneDX", "components": [
       {"bom-ref": "a", "name": "a", "components": [{"bom-ref": "inner", "name": "inner"}]}]})";
-  auto draft = read_cyclonedx(std::vector<SbomFile>{{"bom.json", text}});
+  auto draft = read_one(Format::kCycloneDxJson, text);
   ASSERT_TRUE(draft) << draft.error().message;
   const auto catalogue = build_catalogue(std::move(*draft));
   ASSERT_TRUE(catalogue);
@@ -173,14 +180,14 @@ TEST(ImportSbom, AnImageRestsOnWhatAScannerFoundInIt) {
       {"bom-ref": "pkg:npm/ms@2.1?package-id=2", "name": "ms", "version": "2.1"},
       {"bom-ref": "pkg:npm/debug@4", "name": "debug", "manufacturer": {"name": "M"}}],
     "dependencies": [{"ref": "pkg:npm/debug@4", "dependsOn": ["pkg:npm/ms@2.1?package-id=2"]}]})";
-  auto draft = read_cyclonedx(std::vector<SbomFile>{{"bom.json", text}});
+  auto draft = read_one(Format::kCycloneDxJson, text);
   ASSERT_TRUE(draft) << draft.error().message;
   EXPECT_EQ(draft->notes.duplicates, 1U);
   EXPECT_EQ(draft->notes.unresolved, 0U);
   const auto catalogue = build_catalogue(std::move(*draft));
   ASSERT_TRUE(catalogue);
   EXPECT_EQ(tainted_if(*catalogue, "ms=2.1"), (Names{"debian:12", "debug", "ms=2.1"}));
-  EXPECT_EQ(catalogue->clients, (Names{"(no supplier)", "M"}));
+  EXPECT_EQ(catalogue->clients, (Names{"(no supplier: ms=2.1)", "M", "(no supplier: debian:12)"}));
 }
 
 TEST(ImportSbom, ReadsSpdxAndLinksReleases) {
@@ -197,7 +204,8 @@ TEST(ImportSbom, ReadsSpdxAndLinksReleases) {
        "relatedSpdxElement": "SPDXRef-1"},
       {"spdxElementId": "SPDXRef-1", "relationshipType": "CONTAINS",
        "relatedSpdxElement": "NOASSERTION"}]})";
-  auto draft = read_spdx(std::vector<SbomFile>{{"1.json", text}, {"2.json", text}});
+  auto draft =
+      read_sboms({{"1.json", Format::kSpdxJson, text}, {"2.json", Format::kSpdxJson, text}}, true);
   ASSERT_TRUE(draft) << draft.error().message;
   EXPECT_EQ(draft->notes.unresolved, 0U);
   const auto catalogue = build_catalogue(std::move(*draft));
@@ -211,7 +219,7 @@ TEST(ImportSbom, ASpdxPackageRestsOnItsFiles) {
   const char* text = R"({"spdxVersion": "SPDX-2.2",
     "packages": [{"SPDXID": "SPDXRef-1", "name": "app", "hasFiles": ["SPDXRef-2"]}],
     "files": [{"SPDXID": "SPDXRef-2", "fileName": "app.c"}]})";
-  auto draft = read_spdx(std::vector<SbomFile>{{"bom.json", text}});
+  auto draft = read_one(Format::kSpdxJson, text);
   ASSERT_TRUE(draft) << draft.error().message;
   const auto catalogue = build_catalogue(std::move(*draft));
   ASSERT_TRUE(catalogue);
@@ -224,18 +232,18 @@ TEST(ImportSbom, RefusesOtherDocuments) {
         "{\"bomFormat\": \"CycloneDX\", \"components\": [{}]}",
         "{\"bomFormat\": \"CycloneDX\", \"components\": [7]}", "{\"spdxVersion\": \"SPDX-3.0\"}",
         "{\"spdxVersion\": \"SPDX-2.3\", \"packages\": [{\"name\": \"x\"}]}"}) {
-    EXPECT_FALSE(read_cyclonedx(std::vector<SbomFile>{{"x", text}})) << text;
-    const auto spdx = read_spdx(std::vector<SbomFile>{{"x", text}});
+    EXPECT_FALSE(read_one(Format::kCycloneDxJson, text)) << text;
+    const auto spdx = read_one(Format::kSpdxJson, text);
     ASSERT_FALSE(spdx) << text;
     EXPECT_EQ(spdx.error().message.rfind("x: ", 0), 0U);
   }
 }
 
 TEST(ImportLog, ReadsCsvAndJsonLinesAlike) {
-  const auto csv = read_log({"log.csv",
-                             "\xef\xbb\xbfid,client,time,dependencies\n"
-                             "a,sensor1,1,\n\"b\",sensor2,,\r\nmap,office,7,\n\n"
-                             "go,office,9,\"a map | b map\"\n"});
+  const auto csv =
+      read_log({"log.csv", plain_text("\xef\xbb\xbfid,client,time,dependencies\n"
+                                      "a,sensor1,1,\n\"b\",sensor2,,\r\nmap,office,7,\n\n"
+                                      "go,office,9,\"a map | b map\"\n")});
   ASSERT_TRUE(csv) << csv.error().message;
   const auto json = read_log({"log.jsonl",
                               "{\"id\": \"a\", \"client\": \"sensor1\", \"time\": 1}\n"
@@ -263,6 +271,7 @@ TEST(ImportLog, RefusesWithFileAndLine) {
       {head + "x,c,5,\ny,c,5,\n", "log, line 3: y: client 0 already has an update of time 5"},
       {head + "x,c,five,\n", "log, line 2: the time \"five\" is no number"},
       {head + "x,c,99999999999999999999,\n", "log, line 2: the time"},
+      {head + "x,c,1,\ny,c,2,x,x\n", "log, line 3: has more fields than there are names"},
       {head + "x,,1,\n", "log, line 2: id or client is missing"},
       {head + "x,c,1,\"a\n", "log, line 2: a quotation mark is not closed"},
       {head + "x,c,1,\ny,c,2,x |\n", "log, line 3: an alternative is empty"},

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <numeric>
 #include <random>
 
 #include "accountability/classification.h"
@@ -42,6 +44,32 @@ TEST(RiskProperty, ManySeedsAtOnceAreEachLikeAClassificationOfItsOwn) {
     const auto radii = blast_radii(graph, seeds, weights);
     for (std::size_t i = 0; i < seeds.size(); ++i) {
       EXPECT_EQ(radii[i], radius(graph, seeds[i])) << "seed " << seed << " of " << i;
+    }
+  }
+}
+
+TEST(RiskProperty, TheLargestAreThoseOfAll) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    std::mt19937_64 random(seed);
+    Graph graph;
+    testing::Naive naive;
+    testing::draw(random, {.nodes = 1500, .max_cells = 1 + seed % 2, .unresolvable = 0.001}, graph,
+                  naive);
+    std::vector<Seed> seeds = {{700, 900}, {}};
+    std::vector<std::uint32_t> weights;
+    for (Node node = graph.end(); node-- > 0;) {
+      seeds.push_back({node});
+      weights.push_back(static_cast<std::uint32_t>(random() % 7));
+    }
+    const auto radii = blast_radii(graph, seeds, weights);
+    std::vector<std::size_t> order(seeds.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::stable_sort(order, std::greater(), [&](std::size_t i) { return radii[i]; });
+    const auto top = largest_radii(graph, seeds, weights, 10 * seed);
+    ASSERT_EQ(top.size(), 10 * seed);
+    for (std::size_t i = 0; i < top.size(); ++i) {
+      EXPECT_EQ(std::pair(top[i].seed, top[i].radius), std::pair(order[i], radii[order[i]]))
+          << seed;
     }
   }
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <sstream>
@@ -43,6 +44,9 @@ Bytes encode(const std::string& cluster, const ExportedUpdates& updates) {
   std::vector<std::string> lines = {std::string(kFormat), cluster};
   for (const auto& one : updates.missing()) {
     lines.push_back(fmt::format("missing {} {} {}", one.node, one.first, one.end));
+  }
+  for (const auto& [node, more] : updates.amended()) {
+    lines.push_back(fmt::format("amended {} {}", node, more));
   }
   for (const std::string& client : updates.clients()) lines.push_back("client " + client);
   return join(lines);
@@ -116,19 +120,22 @@ Status ArchivedGraph::restore(const ImportProgress& progress) {
   cluster_ = lines[1];
   std::vector<std::string> clients;
   std::vector<ExportedUpdates::Missing> missing;
+  ExportedUpdates::Amended amended;
   for (std::size_t i = 2; i < lines.size(); ++i) {
     std::istringstream line(lines[i]);
     std::string kind;
     line >> kind >> std::ws;
     if (kind == "client") {
       clients.emplace_back(std::istreambuf_iterator<char>(line), std::istreambuf_iterator<char>());
+    } else if (Node node = 0, more = 0; kind == "amended") {
+      if (line >> node >> more && more < node && node < end) amended.emplace(node, more);
     } else if (ExportedUpdates::Missing one; line >> one.node >> one.first >> one.end) {
       if (one.node < end) missing.push_back(one);
     }
   }
   if (clients.size() < graph_->clients()) return damaged("the names of its clients are lost");
   clients.resize(graph_->clients());
-  updates_ = ExportedUpdates(end, std::move(clients), std::move(missing));
+  updates_ = ExportedUpdates(end, std::move(clients), std::move(missing), std::move(amended));
   if (end % kPartNodes == 0) return {};
   auto names = names_from(end / kPartNodes * kPartNodes);
   if (!names) return names.error();
@@ -192,6 +199,7 @@ Status ArchivedGraph::for_each_item(
 Result<std::vector<Mark>> ArchivedGraph::find_marks(const std::vector<std::string>& texts) const {
   Catalogue meant;
   meant.clients = updates_.clients();
+  meant.origin = Origin::kCluster;
   const Status read = for_each_item([&](Node node, const std::string& name) {
     for (const std::string& text : texts) {
       const bool has_kind = text.starts_with("corrupt:") || text.starts_with("cleared:");
@@ -204,15 +212,51 @@ Result<std::vector<Mark>> ArchivedGraph::find_marks(const std::vector<std::strin
   return ItemNames(meant).find_marks(texts);
 }
 
+// The second degree as in classification.h, in one more pass.
+Result<std::vector<bool>> ArchivedGraph::find_exposed(const std::set<Mark>& marks) {
+  std::vector<bool> exposed(graph_->end());
+  std::vector<std::optional<Timestamp>> seen_at(graph_->clients());  // by their last updates
+  const auto has_affected = [&](const Cell& cell) {
+    return std::ranges::any_of(cell, [&](Node one) {
+      return one == kUnresolvable || exposed[one] || is_tainted(graph_->label(one));
+    });
+  };
+  for (Node node = 0; node < graph_->end(); ++node) {
+    const auto one = graph_->at(node);
+    if (!one) return one.error();
+    bool has_seen = !one->cells.empty() && std::ranges::all_of(one->cells, has_affected);
+    if (one->client != kGate && is_one_user(updates_.clients()[one->client])) {
+      std::optional<Timestamp>& last = seen_at[one->client];
+      has_seen |= last && marks.upper_bound(restarted(one->client, *last)) ==
+                              marks.upper_bound(restarted(one->client, one->time));
+      last = has_seen ? std::optional(one->time) : std::nullopt;
+    }
+    exposed[node] = has_seen && !is_tainted(graph_->label(node)) && !marks.contains(cleared(node));
+  }
+  return exposed;
+}
+
 Result<WhatIf> ArchivedGraph::what_if(const std::vector<std::string>& marks, std::size_t most) {
   const auto found = find_marks(marks);
   if (!found) return found.error();
+  if (!updates_.amended().empty()) {
+    const auto all = catalogue();
+    if (!all) return all.error();
+    const auto verdicts = Verdicts::of(*all, *found);
+    if (!verdicts) return verdicts.error();
+    return items_by_label(*all, *verdicts, most);
+  }
   for (const Mark& mark : *found) {
+    if (mark.kind == MarkKind::kRestarted) continue;
     if (Status status = graph_->mark(mark); !status) return explained(status.error(), folder_);
   }
+  const auto exposed = find_exposed({found->begin(), found->end()});
+  if (!exposed) return exposed.error();
   WhatIf out;
-  const Status listed = for_each_item(
-      [&](Node node, const std::string& name) { out.add(name, graph_->label(node), most); });
+  out.exposed.emplace();
+  const Status listed = for_each_item([&](Node node, const std::string& name) {
+    out.add(name, (*exposed)[node] ? Label::kExposed : graph_->label(node), most);
+  });
   if (!listed) return listed.error();
   return out;
 }
@@ -220,6 +264,7 @@ Result<WhatIf> ArchivedGraph::what_if(const std::vector<std::string>& marks, std
 Result<Catalogue> ArchivedGraph::catalogue(const ImportProgress& progress) {
   Catalogue out;
   out.clients = updates_.clients();
+  out.origin = Origin::kCluster;
   std::vector<std::string> names;
   for (Node node = 0; node < graph_->end(); ++node) {
     if (node % kPartNodes == 0) {
@@ -234,6 +279,7 @@ Result<Catalogue> ArchivedGraph::catalogue(const ImportProgress& progress) {
                      std::move(names[node % kPartNodes])};
     if (Status status = add_to(out, std::move(one)); !status) return status.error();
   }
+  out.graph.amend(updates_.amendments_for(out.graph));
   return out;
 }
 

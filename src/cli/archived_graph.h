@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,7 +40,8 @@ class ArchivedGraph {
   const std::vector<ExportedUpdates::Missing>& missing() const { return updates_.missing(); }
 
   // If all of `marks`, as ItemNames reads them, is so together. Takes little memory, however long
-  // the archive is. Lists at most so many items of each kind. Once.
+  // the archive is, unless adoptions have amended it. Lists at most so many items of each kind.
+  // Once.
   Result<WhatIf> what_if(const std::vector<std::string>& marks, std::size_t most);
 
   // All of it in memory, for the verbs that ask other questions.
@@ -54,6 +56,7 @@ class ArchivedGraph {
   Status for_each_item(
       const std::function<void(accountability::Node, const std::string& name)>& visit) const;
   Result<std::vector<accountability::Mark>> find_marks(const std::vector<std::string>& texts) const;
+  Result<std::vector<bool>> find_exposed(const std::set<accountability::Mark>& marks);  // by node
   Error damaged(const std::string& what) const;
 
   const std::string folder_;

@@ -98,23 +98,41 @@ TEST_F(ArchivedGraphTest, HoldsWhatTheClusterHad) {
     ASSERT_EQ(catalogue->items[i].own, expected.items[i].own);
   }
   expected.clients = updates.clients();
+  expected.origin = Origin::kCluster;
   ASSERT_EQ(catalogue->clients, expected.clients);
 
   // Also piece by piece, where no question leaves marks behind for the next one.
   using Marks = std::vector<std::string>;
-  for (const Marks& marks :
-       {Marks{"client:gate/eve@9000", "corrupt:SET k3", "cleared:SET k5"}, Marks{"SET k7"}}) {
-    Classification labels(expected.graph);
-    ASSERT_TRUE(labels.mark_all(*ItemNames(expected).find_marks(marks)));
-    const WhatIf wanted = items_by_label(expected, labels, kUpdates);
+  for (const Marks& marks : {Marks{"client:gate/eve@9000", "corrupt:SET k3", "cleared:SET k5"},
+                             Marks{"SET k7", "restarted:ann@5000", "restarted:gate@19000"}}) {
+    const auto verdicts = Verdicts::of(expected, *ItemNames(expected).find_marks(marks));
+    const WhatIf wanted = items_by_label(expected, *verdicts, kUpdates);
     EXPECT_GT(wanted.corrupt.count, 0U);
     open(ArchivedGraph::Use::kAsk);
     const auto found = archive_->what_if(marks, kUpdates);
     ASSERT_TRUE(found) << found.error().message;
     EXPECT_EQ(found->corrupt.names, wanted.corrupt.names);
     EXPECT_EQ(found->suspect.names, wanted.suspect.names);
+    EXPECT_EQ(found->exposed->names, wanted.exposed->names);
     EXPECT_EQ(found->not_affected, wanted.not_affected);
   }
+}
+
+TEST_F(ArchivedGraphTest, TakesWhatAnAdoptionAddsToUpdatesThatItHas) {
+  audit::Answer all = make_history(1, 20);
+  for (audit::UpdateInfo& one : *all.mutable_updates()) {
+    one.clear_cells();
+    one.set_gate(false);
+    one.set_title("SET k" + std::to_string(one.update()));
+  }
+  ASSERT_TRUE(archive_->add(all, kNames));
+  audit::Answer later;
+  later.add_amended(19);
+  later.add_amended_by(3);
+  ASSERT_TRUE(archive_->add(later, kNames));
+  open(ArchivedGraph::Use::kAsk);
+  EXPECT_EQ(archive_->what_if({"SET k3"}, 10)->suspect.names,
+            std::vector<std::string>{"SET k19=19"});
 }
 
 // The cluster had forgotten 0 to 99 at first, and 300 to 399 before they were asked for.

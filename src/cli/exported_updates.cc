@@ -9,8 +9,11 @@ namespace steward::cli {
 using namespace accountability;
 
 ExportedUpdates::ExportedUpdates(Node nodes, std::vector<std::string> clients,
-                                 std::vector<Missing> missing)
-    : nodes_(nodes), clients_(std::move(clients)), missing_(std::move(missing)) {
+                                 std::vector<Missing> missing, Amended amended)
+    : nodes_(nodes),
+      clients_(std::move(clients)),
+      missing_(std::move(missing)),
+      amended_(std::move(amended)) {
   for (Client i = 0; i < clients_.size(); ++i) numbers_.emplace(clients_[i], i);
 }
 
@@ -72,6 +75,20 @@ Result<std::vector<ExportedNode>> ExportedUpdates::take(const audit::Answer& ans
     const std::string title = info.title().empty() ? "update" : info.title();
     out.push_back({client_named(names[info.client()]), info.update(), std::move(*cells),
                    clean_name(fmt::format("{}={}", title, info.update()))});
+  }
+  for (int i = 0; i < std::min(answer.amended_size(), answer.amended_by_size()); ++i) {
+    const Node node = node_of(answer.amended(i));
+    const Node more = node_of(answer.amended_by(i));
+    if (more < node && node < nodes_) amended_.emplace(node, more);
+  }
+  return out;
+}
+
+std::map<Node, Cell> ExportedUpdates::amendments_for(const Graph& graph) const {
+  std::map<Node, Cell> out;
+  for (const auto& [node, more] : amended_) {
+    const auto has = [more = more](Node dependency) { return dependency == more; };
+    if (!graph.at(node).rests_on(has)) out[node].push_back(more);
   }
   return out;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,10 +30,13 @@ class ExportedUpdates {
     accountability::Node end = 0;    // and all before this one
   };
 
+  // Nodes, each with one that an adoption has made it rest on after it was taken.
+  using Amended = std::set<std::pair<accountability::Node, accountability::Node>>;
+
   ExportedUpdates() = default;
   // Goes on where another one had got to.
   ExportedUpdates(accountability::Node nodes, std::vector<std::string> clients,
-                  std::vector<Missing> missing);
+                  std::vector<Missing> missing, Amended amended);
 
   // The next nodes, of an answer to export_from = next(). `names` are those of its clients. An
   // error is final.
@@ -42,6 +46,10 @@ class ExportedUpdates {
   accountability::Node next() const;  // update
   const std::vector<std::string>& clients() const { return clients_; }
   const std::vector<Missing>& missing() const { return missing_; }
+  const Amended& amended() const { return amended_; }
+  // Of these, what the graph lacks.
+  std::map<accountability::Node, accountability::Cell> amendments_for(
+      const accountability::Graph& graph) const;
 
  private:
   Result<accountability::Cells> cells_of(const audit::UpdateInfo& update) const;
@@ -52,6 +60,7 @@ class ExportedUpdates {
   std::vector<std::string> clients_;
   std::map<std::string, accountability::Client> numbers_;
   std::vector<Missing> missing_;  // in order
+  Amended amended_;
 };
 
 // `graph` is a Graph or a DurableGraph.

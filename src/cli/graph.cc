@@ -161,15 +161,17 @@ void add_graph(Verb app, int& exit_code) {
       "graph",
       "The Accountability Graph: who made what and what rests on what; what a bad item or client\n"
       "taints, why, by which way, and what alternatives save. Offline, of what was imported:\n"
-      "  steward graph import --format debian Packages --out g\n"
-      "  steward graph blast --graph g liblzma5\n"
+      "  steward graph import sboms/*.json --out g\n"
+      "  steward graph impact --graph g log4j-core\n"
       "Of the updates of a running cluster that has 'accountability = true':\n"
+      "  steward graph wrote gateway-boston --from 09:00 --to 10:30\n"
       "  steward graph mark client:gateway-boston@17\n"
       "  steward graph affected\n"
       "  steward graph regenerate\n"
       "docs/accountability.md explains the model, the formats and the answers.");
   graph.require_subcommand();
   add_graph_import(graph, exit_code);
+  add_graph_impact(graph, exit_code);
   add_graph_blast(graph, exit_code);
   add_graph_why(graph, exit_code);
   add_graph_path(graph, exit_code);

@@ -15,6 +15,7 @@ namespace steward::cli {
 class ArchivedGraph;
 
 void add_graph_import(Verb graph, int& exit_code);
+void add_graph_impact(Verb graph, int& exit_code);
 void add_graph_blast(Verb graph, int& exit_code);
 void add_graph_why(Verb graph, int& exit_code);
 void add_graph_path(Verb graph, int& exit_code);

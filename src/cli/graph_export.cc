@@ -6,8 +6,10 @@
 
 #include "cli/exit_code.h"
 #include "cli/graph.h"
+#include "cli/graph_picture.h"
 #include "cli/live_graph.h"
 #include "cli/out_file.h"
+#include "cli/xml_text.h"
 
 namespace steward::cli {
 
@@ -49,8 +51,8 @@ struct ExportNode {
 
 class Exporter {
  public:
-  Exporter(const Catalogue& catalogue, const Classification& labels, std::FILE* out)
-      : catalogue_(catalogue), labels_(labels), names_(catalogue), out_(out) {}
+  Exporter(const Catalogue& catalogue, const Verdicts& verdicts, std::FILE* out)
+      : catalogue_(catalogue), verdicts_(verdicts), names_(catalogue), out_(out) {}
 
   template <class Visit>
   void for_each(Visit visit) const {
@@ -58,7 +60,7 @@ class Exporter {
     catalogue_.graph.for_each(0, [&](const NodeView& view) {
       visit(ExportNode{view, names_.describe(view.node),
                        view.is_gate() ? std::string() : catalogue_.clients[view.client],
-                       labels_.label(view.node)});
+                       label_of(view.node)});
       if (show && view.node % 1024 == 0) show(view.node, catalogue_.graph.end());
     });
   }
@@ -109,11 +111,9 @@ class Exporter {
   void dot() const {
     fmt::print(out_, "{}", kDotStart);
     for_each([this](const ExportNode& node) {
-      const char* colour = node.label == Label::kCorrupt   ? "#e08070"
-                           : node.label == Label::kSuspect ? "#f0d080"
-                                                           : "#ffffff";
       fmt::print(out_, "  n{} [label=\"{}\", style=filled, fillcolor=\"{}\"{}];\n", node.view.node,
-                 quoted(node.name), colour, node.view.is_gate() ? ", shape=ellipse" : "");
+                 quoted(node.name), colour_of(node.label),
+                 node.view.is_gate() ? ", shape=ellipse" : "");
       for_each_edge(node.view, [this, &node](Node to, std::size_t cell) {
         fmt::print(out_, "  n{} -> n{} [label=\"{}\"];\n", node.view.node, to, cell);
       });
@@ -127,7 +127,7 @@ class Exporter {
       fmt::print(out_,
                  "<node id=\"n{}\"><data key=\"name\">{}</data><data key=\"client\">{}</data>"
                  "<data key=\"label\">{}</data></node>\n",
-                 node.view.node, escaped(node.name), escaped(node.client), to_string(node.label));
+                 node.view.node, xml_text(node.name), xml_text(node.client), to_string(node.label));
       for_each_edge(node.view, [this, &node](Node to, std::size_t cell) {
         fmt::print(out_,
                    "<edge source=\"n{}\" target=\"n{}\"><data key=\"cell\">{}</data></edge>\n",
@@ -146,24 +146,16 @@ class Exporter {
     return out;
   }
 
-  static std::string escaped(const std::string& text) {
-    std::string out;
-    for (const char c : text) {
-      if (c == '<') {
-        out += "&lt;";
-      } else if (c == '>') {
-        out += "&gt;";
-      } else if (c == '&') {
-        out += "&amp;";
-      } else {
-        out += c;
-      }
-    }
-    return out;
+  // Where nothing is bad, nothing is in doubt.
+  Label label_of(Node node) const {
+    const auto item = names_.item_of(node);
+    const Label label = item ? verdicts_.of_item(*item) : verdicts_.of_node(node);
+    return label == Label::kUnknown && verdicts_.labels().marks().empty() ? Label::kNotAffected
+                                                                          : label;
   }
 
   const Catalogue& catalogue_;
-  const Classification& labels_;
+  const Verdicts& verdicts_;
   ItemNames names_;
   std::FILE* out_;
 };
@@ -183,14 +175,14 @@ int run(const GraphExportFlags& flags) {
   const ItemNames names(*catalogue);
   const auto marks = names.find_marks(flags.marks);
   if (!marks) return report(marks.error());
-  Classification labels(catalogue->graph);
-  if (Status status = labels.mark_all(*marks); !status) return report(status.error());
+  const auto verdicts = Verdicts::of(*catalogue, *marks);
+  if (!verdicts) return report(verdicts.error());
   if (flags.out.empty()) {
-    Exporter(*catalogue, labels, stdout).write(flags.format);
+    Exporter(*catalogue, *verdicts, stdout).write(flags.format);
     return kExitOk;
   }
   const Status written = write_file(flags.out, begins_export, [&](std::FILE* file) {
-    Exporter(*catalogue, labels, file).write(flags.format);
+    Exporter(*catalogue, *verdicts, file).write(flags.format);
   });
   return written ? kExitOk : report(written.error());
 }

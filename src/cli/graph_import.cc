@@ -1,19 +1,19 @@
-#include <fmt/core.h>
-#include <lz4frame.h>
-#include <zlib.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <functional>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "accountability/import_debian.h"
 #include "accountability/import_log.h"
 #include "accountability/import_sbom.h"
+#include "accountability/json_excerpt.h"
+#include "accountability/plain_text.h"
 #include "cli/exit_code.h"
 #include "cli/graph.h"
+#include "cli/graph_input.h"
 #include "cli/memory_limit.h"
 #include "config/units.h"
 
@@ -23,149 +23,121 @@ using namespace accountability;
 
 namespace {
 
-constexpr std::size_t kChunkBytes = 1 << 20;
-
 struct GraphImportFlags {
   std::string format;
   std::vector<std::string> files;
   std::string out;
   std::string memory = "1GiB";
+  bool releases = false;
+  bool json = false;
 };
 
 constexpr const char* kAllowMore = "if that is as it should be, allow more with --memory";
 
-// Is given a file piece by piece; false: enough.
-using TakePiece = std::function<bool(BytesView)>;
+struct InputFile : SbomFile {
+  std::uint32_t group = 0;  // of the arguments
+};
 
-Error damaged(const std::string& path) {
-  return {ErrorCode::kCorrupt, path + " is damaged: it cannot be decompressed"};
+// What --format says counts where the file does not tell, so that its reader says what is wrong.
+Result<Format> format_for(const std::string& path, std::string_view text, const std::string& said) {
+  if (said == "debian") return Format::kDebian;
+  if (said == "csv") return Format::kLog;
+  const Format found = format_of(text);
+  if (found != Format::kUnknown) return found;
+  if (said == "cyclonedx") return Format::kCycloneDxJson;
+  if (said == "spdx") return Format::kSpdxJson;
+  if (said == "npm") return Format::kNpmLock;
+  if (trim(text).starts_with('{')) {
+    constexpr std::string_view kNothing[] = {""};
+    const auto read = json_excerpt(text, kNothing);
+    if (!read) return Error{read.error().code, path + ": " + read.error().message};
+  }
+  return bad_input(path +
+                   (trim(text).empty() ? " holds nothing" : " is in no format that is known") +
+                   ": see `steward graph import --help`, or name it with --format");
 }
 
-// zlib reads plain files as they are, too.
-Status read_plain_or_gzip(const std::string& path, const TakePiece& take) {
-  const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(gzopen(path.c_str(), "rb"), &gzclose);
-  if (file == nullptr) return Error{ErrorCode::kIo, "cannot read " + path};
-  Bytes out(kChunkBytes, '\0');
-  while (true) {
-    const int got = gzread(file.get(), out.data(), kChunkBytes);
-    if (got < 0) return damaged(path);
-    if (!take({out.data(), static_cast<std::size_t>(got)})) return {};
-    if (got > 0) continue;
-    // A file that is cut off reads like one that ends, and says so here only.
-    int state = Z_OK;
-    gzerror(file.get(), &state);
-    if (state != Z_OK && state != Z_STREAM_END) return damaged(path);
-    return {};
-  }
-}
-
-Status read_lz4(const std::string& path, const TakePiece& take) {
-  std::ifstream in(path, std::ios::binary);
-  LZ4F_dctx* raw = nullptr;
-  if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION)) != 0U) {
-    return Error{ErrorCode::kIo, "no memory to decompress " + path};
-  }
-  const std::unique_ptr<LZ4F_dctx, size_t (*)(LZ4F_dctx*)> context(raw,
-                                                                   &LZ4F_freeDecompressionContext);
-  Bytes out(kChunkBytes, '\0');
-  Bytes input(kChunkBytes, '\0');
-  std::size_t wanted = 1;  // 0: at the end of a frame
-  while (in.read(input.data(), kChunkBytes), in.gcount() > 0) {
-    const auto size = static_cast<std::size_t>(in.gcount());
-    for (std::size_t used = 0; used < size;) {
-      std::size_t made = kChunkBytes;
-      std::size_t taken = size - used;
-      wanted =
-          LZ4F_decompress(context.get(), out.data(), &made, input.data() + used, &taken, nullptr);
-      if (LZ4F_isError(wanted) != 0U || (made == 0 && taken == 0)) return damaged(path);
-      if (!take({out.data(), made})) return {};
-      used += taken;
-    }
-  }
-  if (in.bad()) return Error{ErrorCode::kIo, "cannot read " + path};
-  if (wanted != 0) return damaged(path);
-  return {};
-}
-
-// Takes its size, decompressed, from `room`.
-Result<Bytes> read_input(const std::string& path, std::uint64_t& room) {
-  std::error_code failed;
-  if (!std::filesystem::is_regular_file(path, failed)) {
-    return Error{ErrorCode::kNotFound, path + " is not there, or is no file"};
-  }
-  for (const char* suffix : {".xz", ".bz2", ".zst"}) {
-    if (path.ends_with(suffix)) {
-      return bad_input(
-          fmt::format("{} is compressed in a way that is not read here: decompress "
-                      "it first (.gz and .lz4 need not be)",
-                      path));
-    }
-  }
-  const auto read = path.ends_with(".lz4") ? read_lz4 : read_plain_or_gzip;
-  // Measured first: what is too large takes no memory, and the rest no more than its size.
-  std::uint64_t size = 0;
-  Status status = read(path, [&](BytesView piece) { return (size += piece.size()) <= room; });
-  if (!status) return status.error();
-  if (size > room) {
-    return Error{ErrorCode::kTooLarge,
-                 fmt::format("{} holds more text than the {} MiB that there is room for; {}", path,
-                             room >> 20, kAllowMore)};
-  }
-  room -= size;
-  Bytes text;
-  text.reserve(size);
-  status = read(path, [&](BytesView piece) {
-    text += piece.substr(0, size - text.size());
-    return text.size() < size;
-  });
-  if (!status) return status.error();
-  return text;
-}
-
-// A release each, its files with commas between.
-std::vector<std::string> split_at_commas(const std::string& text) {
-  std::vector<std::string> parts;
-  std::size_t begin = 0;
-  for (std::size_t comma = 0; comma != std::string::npos; begin = comma + 1) {
-    comma = text.find(',', begin);
-    parts.push_back(text.substr(begin, comma - begin));
-  }
-  return parts;
-}
-
-Result<Catalogue> import_debian(const GraphImportFlags& flags, std::uint64_t room) {
-  std::vector<DebianFile> files;
-  std::uint32_t release = 0;
-  for (const std::string& group : flags.files) {
-    for (const std::string& path : split_at_commas(group)) {
+Result<std::vector<InputFile>> read_files(const GraphImportFlags& flags, std::uint64_t room) {
+  std::vector<InputFile> files;
+  for (std::uint32_t group = 0; group < flags.files.size(); ++group) {
+    const std::string& given = flags.files[group];
+    std::error_code none;
+    const bool is_one =
+        given.find(',') == std::string::npos || std::filesystem::exists(given, none);
+    for (const std::string_view part :
+         is_one ? std::vector<std::string_view>{given} : parts_of(given, ",")) {
+      const std::string path(part);
       auto text = read_input(path, room);
+      if (!text && text.error().code == ErrorCode::kTooLarge) {
+        return Error{ErrorCode::kTooLarge, text.error().message + "; " + kAllowMore};
+      }
       if (!text) return text.error();
-      files.push_back({path, release, std::move(*text)});
+      const auto format = format_for(path, *text, flags.format);
+      if (!format) return format.error();
+      files.push_back({{path, *format, std::move(*text)}, group});
     }
-    ++release;
   }
-  auto draft = read_debian(files);
+  if (files.empty()) return bad_input("no file is named");
+  return files;
+}
+
+Result<Draft> draft_of(std::vector<InputFile> files, const GraphImportFlags& flags) {
+  if (files[0].format != Format::kDebian) {
+    return read_sboms({std::move_iterator(files.begin()), std::move_iterator(files.end())},
+                      flags.releases);
+  }
+  const bool are_releases = flags.releases || flags.format == "debian";
+  std::vector<DebianFile> lists;
+  for (InputFile& file : files) {
+    lists.push_back({file.name, are_releases ? file.group : 0, std::move(file.text)});
+  }
+  return read_debian(lists);
+}
+
+Result<Catalogue> import_files(const GraphImportFlags& flags, std::uint64_t room) {
+  auto files = read_files(flags, room);
+  if (!files) return files.error();
+  InputFile& first = files->front();
+  for (const InputFile& file : *files) {
+    if (file.format == Format::kLog && files->size() > 1) {
+      return bad_input("a log is one file: its order matters");
+    }
+    if ((file.format == Format::kDebian) != (first.format == Format::kDebian)) {
+      return bad_input(
+          fmt::format("of {} and {} one is a Debian index and one an SBOM: import each "
+                      "into a folder of its own",
+                      first.name, file.name));
+    }
+  }
+  if (first.format == Format::kLog) {
+    return read_log({first.name, std::move(first.text)}, show_graph_progress("reading"));
+  }
+  auto draft = draft_of(std::move(*files), flags);
   if (!draft) return draft.error();
   return build_catalogue(std::move(*draft), show_graph_progress("building"));
 }
 
-Result<Catalogue> import_sbom(const GraphImportFlags& flags, std::uint64_t room) {
-  std::vector<SbomFile> files;
-  for (const std::string& path : flags.files) {
-    auto text = read_input(path, room);
-    if (!text) return text.error();
-    files.push_back({path, std::move(*text)});
-  }
-  auto draft = flags.format == "spdx" ? read_spdx(files) : read_cyclonedx(files);
-  if (!draft) return draft.error();
-  return build_catalogue(std::move(*draft), show_graph_progress("building"));
+using LinksByKind = std::map<std::string, std::uint64_t>;
+
+std::uint64_t sum_of(const LinksByKind& links) {
+  std::uint64_t sum = 0;
+  for (const auto& [kind, count] : links) sum += count;
+  return sum;
 }
 
-Result<Catalogue> import_csv(const GraphImportFlags& flags, std::uint64_t room) {
-  if (flags.files.size() != 1) return bad_input("a log is one file: its order matters");
-  auto text = read_input(flags.files.front(), room);
-  if (!text) return text.error();
-  return read_log({flags.files.front(), std::move(*text)}, show_graph_progress("reading"));
+void print_kinds(const char* what, const LinksByKind& links) {
+  std::vector<std::string> kinds;
+  for (const auto& [kind, count] : links) kinds.push_back(fmt::format("{} {}", count, kind));
+  if (!kinds.empty()) fmt::print("  {}: {}\n", what, fmt::join(kinds, ", "));
+}
+
+void print_file(const FileNotes& file, const std::string& number) {
+  fmt::print("{}{}: {}, {} items; links: {} followed, {} skipped, {} unknown\n", number,
+             clean_name(file.name), file.format.empty() ? "empty" : file.format, file.items,
+             file.followed, sum_of(file.skipped), sum_of(file.unknown));
+  if (file.listed > 0) fmt::print("  {} are only listed, and taken as contained\n", file.listed);
+  print_kinds("skipped", file.skipped);
+  print_kinds("unknown", file.unknown);
 }
 
 void print_notes(const Catalogue& catalogue, const std::string& folder) {
@@ -181,12 +153,37 @@ void print_notes(const Catalogue& catalogue, const std::string& folder) {
         notes.circles, notes.in_circles, notes.largest_circle, notes.dropped_alternatives);
   }
   if (notes.unresolved > 0) {
-    fmt::print("{} needs are met by nothing in the files and left out; the first: {}\n",
-               notes.unresolved, notes.unresolved_example);
+    fmt::print(
+        "{} needs are met by nothing in the files, so what has them is \"unknown\"; the first: "
+        "{}\n",
+        notes.unresolved, notes.unresolved_example);
   }
   if (notes.duplicates > 0) {
     fmt::print("{} items were there before and count once\n", notes.duplicates);
   }
+  // As the names of their items end.
+  const bool are_numbered = notes.are_files_numbered;
+  for (std::size_t i = 0; i < notes.files.size(); ++i) {
+    print_file(notes.files[i], are_numbered ? fmt::format("@{} ", i + 1) : "");
+  }
+}
+
+void print_notes_as_json(const Catalogue& catalogue) {
+  nlohmann::json files = nlohmann::json::array();
+  for (const FileNotes& file : catalogue.notes.files) {
+    files.push_back({{"file", clean_name(file.name)},
+                     {"format", file.format},
+                     {"items", file.items},
+                     {"followed", file.followed},
+                     {"only_listed", file.listed},
+                     {"skipped", file.skipped},
+                     {"unknown", file.unknown}});
+  }
+  const nlohmann::json all = {{"items", catalogue.items.size()},
+                              {"clients", catalogue.clients.size()},
+                              {"circles", catalogue.notes.circles},
+                              {"files", files}};
+  fmt::print("{}\n", all.dump(2));
 }
 
 int run(const GraphImportFlags& flags) {
@@ -197,20 +194,17 @@ int run(const GraphImportFlags& flags) {
       fmt::format("importing {}{} takes more than {} of memory; {}", flags.files.front(),
                   flags.files.size() > 1 ? " and the others" : "", flags.memory, kAllowMore)};
   std::optional<MemoryLimit> limit(std::in_place, *memory, too_much);
-  const std::uint64_t room = *memory / 2;  // for the text of all files
-  auto catalogue = flags.format == "debian" ? import_debian(flags, room)
-                   : flags.format == "csv"  ? import_csv(flags, room)
-                                            : import_sbom(flags, room);
+  auto catalogue = import_files(flags, *memory / 2);
   if (!catalogue) return report(catalogue.error());
   if (catalogue->items.empty()) {
-    return report(bad_input(flags.files.front() + " holds nothing: is it " + flags.format + "?"));
+    return report(bad_input(flags.files.front() + " holds nothing: is it the right file?"));
   }
   const CatalogueImage image = to_image(*catalogue, show_graph_progress("writing"));
   limit.reset();
   if (Status status = save_catalogue(image, flags.out); !status) {
     return report(status.error());
   }
-  print_notes(*catalogue, flags.out);
+  flags.json ? print_notes_as_json(*catalogue) : print_notes(*catalogue, flags.out);
   return kExitOk;
 }
 
@@ -220,21 +214,28 @@ void add_graph_import(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphImportFlags>();
   const Verb verb = graph.add_subcommand(
       "import",
-      "Read files into a folder that the other verbs ask. Plain, .gz or .lz4.\n"
-      "  debian      Packages indices, a release each, the oldest first; the files of one release\n"
-      "              with commas between: old/Packages new/Packages,new-security/Packages\n"
-      "  cyclonedx   SBOMs in JSON, a release each, the oldest first\n"
-      "  spdx        SBOMs in SPDX 2 JSON, likewise\n"
+      "Read files into a folder that the other verbs ask, and say of each how many of its links\n"
+      "were followed, skipped and unknown. Plain, .gz or .lz4; pipes too, and - for standard "
+      "input.\n"
+      "Formats are recognised:\n"
+      "  cyclonedx   SBOMs in JSON or XML\n"
+      "  spdx        SBOMs in SPDX 2, JSON or tag-value; SPDX 3; GitHub's export\n"
+      "  npm         package-lock.json. These three may be mixed, and stand side by side\n"
+      "  debian      Packages, Sources, dpkg's status\n"
       "  csv         a log of updates, CSV or JSON lines, in their order");
-  verb.add_option("--format", flags->format, "debian, cyclonedx, spdx or csv")
-      .one_of({"debian", "cyclonedx", "spdx", "csv"})
-      .required();
+  verb.add_option("--format", flags->format,
+                  "For a file that is not recognised. 'debian' says --release, too")
+      .one_of({"debian", "cyclonedx", "spdx", "npm", "csv"});
   verb.add_option("FILES", flags->files, "What to read").required();
   verb.add_option("--out", flags->out, "The folder; what it held of an earlier import is replaced")
       .required();
+  verb.add_flag("--release", flags->releases,
+                "Each file follows the one before it, and a package rests on what it was there.\n"
+                "Debian's files of one release have commas between: old/Packages new/A,new/B");
   verb.add_option("--memory", flags->memory,
                   "Give up before taking so much; the files, decompressed, may be half of it")
       .show_default();
+  verb.add_flag("--json", flags->json, "The counts as JSON");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

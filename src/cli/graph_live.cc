@@ -10,6 +10,7 @@
 
 #include "cli/exit_code.h"
 #include "cli/graph.h"
+#include "cli/graph_bad.h"
 #include "cli/live_graph.h"
 #include "cli/operator_client.h"
 #include "cli/output.h"
@@ -26,6 +27,7 @@ using Json = nlohmann::json;
 struct GraphLiveFlags {
   LiveOptions live;
   std::vector<std::string> what;
+  std::string list;
   bool suspect = false;
   bool exposed = false;
   std::size_t limit = 50;
@@ -128,10 +130,21 @@ Status check_user(LiveGraph& live, const OperatorOptions& connection, const audi
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return report(live.error());
-  audit::Overview now;
+  auto all = flags.list.empty() ? std::vector<std::string>() : read_list(flags.list);
+  if (!all) return report(all.error());
+  all->insert(all->begin(), flags.what.begin(), flags.what.end());
+  if (all->empty()) return report(bad_input("say what: by its name, or with --list FILE"));
+  auto before = (*live)->overview();
+  if (!before) return report(before.error());
+  audit::Overview now = std::move(*before);
   int exit_code = kExitOk;
-  for (const std::string& text : flags.what) {
+  for (std::size_t i = 0; i < all->size(); ++i) {
+    const std::string& text = (*all)[i];
     auto mark = (*live)->find_mark(text);
+    if (!mark && mark.error().code == ErrorCode::kNotFound && i >= flags.what.size()) {
+      fmt::print("absent: {}\n", clean(text));
+      continue;
+    }
     if (!mark) return report(mark.error());
     if (mark->kind() == audit::MARK_RESTARTED && text.find('@') == std::string::npos) {
       if (withdraw) return report(bad_input("give it as `mark` said it: " + text + "@N"));
@@ -379,12 +392,16 @@ void add_graph_mark(Verb graph, int& exit_code) {
                              "Say what is bad in a running cluster. What rests on it becomes "
                              "suspect, on all servers alike.",
                              flags);
-  mark.add_option("what", flags->what, what).required();
+  const char* const list =
+      "A file of such, one a line; keys and clients that are not there are reported";
+  mark.add_option("what", flags->what, what);
+  mark.add_option("--list", flags->list, list).not_empty();
   mark.callback([flags, &exit_code] { exit_code = run_mark(*flags, false); });
   const auto others = std::make_shared<GraphLiveFlags>();
   const Verb unmark =
       add_verb(graph, "unmark", "Take marks back, as if they had never been.", others);
-  unmark.add_option("what", others->what, what).required();
+  unmark.add_option("what", others->what, what);
+  unmark.add_option("--list", others->list, list).not_empty();
   unmark.callback([others, &exit_code] { exit_code = run_mark(*others, true); });
 }
 

@@ -1,9 +1,10 @@
 #include "cli/graph_names.h"
 
-#include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "cli/output.h"
 
@@ -20,108 +21,199 @@ std::string base_name(const std::string& name) {
   return name.substr(0, name.find_first_of("=@", 1));
 }
 
+// "corrupt:", "client:" and the like, which it takes from `text`; empty: none.
+std::string take_kind(std::string& text) {
+  for (const std::string_view kind : {"client:", "restarted:", "corrupt:", "cleared:"}) {
+    if (!text.starts_with(kind)) continue;
+    text.erase(0, kind.size());
+    return std::string(kind);
+  }
+  return {};
+}
+
+std::string first_of(std::vector<std::string> names) {
+  const std::size_t count = names.size();
+  names.resize(std::min(count, 2 * kSuggestions));
+  return fmt::format("{}{}", fmt::join(names, ", "), names.size() < count ? ", …" : "");
+}
+
 }  // namespace
 
 ItemNames::ItemNames(const Catalogue& catalogue) : catalogue_(catalogue) {
   for (ItemIndex i = 0; i < catalogue.items.size(); ++i) {
     const Item& item = catalogue.items[i];
-    by_name_[item.name].push_back(i);
-    const std::string base = base_name(item.name);
-    if (base != item.name) by_name_[base].push_back(i);
-    const std::string without_release = item.name.substr(0, item.name.rfind('@'));
-    if (without_release != item.name && without_release != base) {
-      by_name_[without_release].push_back(i);
-    }
-    by_node_[item.own] = i;
+    by_node_.emplace_back(item.own, i);
     if (item.own != item.whole) ++circles_.try_emplace(item.whole, Circle{0, i}).first->second.size;
   }
+  std::ranges::sort(by_node_);
 }
 
-Result<ItemIndex> ItemNames::find(const std::string& name) const {
-  const auto found = by_name_.find(name);
-  if (found != by_name_.end()) {
-    std::vector<ItemIndex> items = found->second;
-    const auto in_full = [&](ItemIndex item) { return catalogue_.items[item].name == name; };
-    if (std::any_of(items.begin(), items.end(), in_full)) {
-      std::erase_if(items, [&](ItemIndex item) { return !in_full(item); });
-    }
-    const ItemIndex newest =
-        *std::max_element(items.begin(), items.end(), [this](ItemIndex a, ItemIndex b) {
-          return catalogue_.items[a].own < catalogue_.items[b].own;
-        });
-    if (items.size() > 1) {
-      remark("{}: taking {}, the newest of {}\n", name, catalogue_.items[newest].name,
-             items.size());
-    }
-    return newest;
-  }
-  std::string alike;
-  std::size_t count = 0;
-  for (auto next = by_name_.lower_bound(name); next != by_name_.end() && count < kSuggestions;
-       ++next, ++count) {
-    if (!next->first.starts_with(name.substr(0, 3))) break;
-    alike += (count == 0 ? ". There is: " : ", ") + next->first;
-  }
-  return Error{ErrorCode::kNotFound, "no item is called " + clean_name(name) + alike};
+const PackageIndex& ItemNames::packages() const {
+  return packages_ ? *packages_ : packages_.emplace(catalogue_);
 }
 
-Result<Mark> ItemNames::find_client(const std::string& text) const {
-  const auto& clients = catalogue_.clients;
-  const auto named = [&clients](const std::string& name) {
-    return std::find(clients.begin(), clients.end(), name);
-  };
-  // Names may hold '@', as mail addresses do: a time is only what is a number after the last one.
-  auto client = named(text);
-  Timestamp from = 0;
+const std::map<std::string, ItemNames::Items>& ItemNames::by_name() const {
+  if (!by_name_.empty()) return by_name_;
+  for (const auto& [node, i] : by_node_ | std::views::reverse) {
+    const std::string& name = catalogue_.items[i].name;
+    by_name_[name].push_back(i);
+    const std::string base = base_name(name);
+    if (base != name) by_name_[base].push_back(i);
+    const std::string without_release = name.substr(0, name.rfind('@'));
+    if (without_release != name && without_release != base) by_name_[without_release].push_back(i);
+  }
+  return by_name_;
+}
+
+ItemNames::Items ItemNames::items_called(const std::string& name) const {
+  if (catalogue_.origin == Origin::kPackages) return packages().find(name);
+  const auto found = by_name().find(name);
+  Items items = found == by_name().end() ? Items() : found->second;
+  const auto in_part = [&](ItemIndex item) { return catalogue_.items[item].name != name; };
+  if (!std::ranges::all_of(items, in_part)) std::erase_if(items, in_part);
+  return items;
+}
+
+std::vector<std::string> ItemNames::versions_of(const std::string& name) const {
+  const bool has_facts = catalogue_.origin == Origin::kPackages;
+  std::vector<std::string> names;
+  for (const ItemIndex item :
+       has_facts ? packages().versions_of(name) : items_called(base_name(name))) {
+    names.push_back(catalogue_.items[item].name);
+  }
+  return names;
+}
+
+Error ItemNames::no_item(const std::string& name) const {
+  std::vector<std::string> alike = versions_of(name);
+  if (alike.empty()) {
+    auto next = by_name().lower_bound(name);
+    for (; next != by_name().end() && alike.size() < kSuggestions; ++next) {
+      if (!next->first.starts_with(name.substr(0, 3))) break;
+      alike.push_back(next->first);
+    }
+  }
+  std::string message = "no item is called " + clean_name(name);
+  if (!alike.empty()) message += ". There is: " + first_of(alike);
+  if (const std::size_t count = incomplete_nodes(catalogue_).size(); count > 0) {
+    message +=
+        fmt::format(". It may still be within the {} of which the files do not know all", count);
+  }
+  return {ErrorCode::kNotFound, message};
+}
+
+Result<ItemNames::Items> ItemNames::find(const std::string& name) const {
+  Items items = items_called(name);
+  if (items.empty()) return no_item(name);
+  if (items.size() == 1) return items;
+  std::vector<std::string> names;
+  for (const ItemIndex item : items) names.push_back(catalogue_.items[item].name);
+  if (catalogue_.origin == Origin::kPackages) {
+    remark("{}: there are {}: {}\n", clean_name(name), names.size(), first_of(names));
+    return items;
+  }
+  remark("{}: taking {}, the newest of {}\n", name, names[0], names.size());
+  return Items{items[0]};
+}
+
+// In a cluster a key stands for all its users.
+ItemNames::Marks ItemNames::marks_of_party(MarkKind kind, const std::string& name,
+                                           Timestamp from) const {
+  Marks marks;
+  if (catalogue_.origin == Origin::kPackages) {
+    const PackageIndex::Party party = packages().find_party(name);
+    for (const Client client : party.clients) marks.push_back({kind, 0, client, from});
+    for (const ItemIndex item : party.items) {
+      const Node node = catalogue_.items[item].own;
+      if (kind == MarkKind::kClientFrom && catalogue_.graph.time_of(node) >= from) {
+        marks.push_back(honest_bad(node));
+      }
+    }
+    return marks;
+  }
+  const bool has_users =
+      catalogue_.origin == Origin::kCluster && name.find('/') == std::string::npos;
+  for (Client client = 0; client < catalogue_.clients.size(); ++client) {
+    const std::string& one = catalogue_.clients[client];
+    if (one == name || (has_users && one.starts_with(name + "/")))
+      marks.push_back({kind, 0, client, from});
+  }
+  return marks;
+}
+
+// Names may hold '@', as mail addresses do: a time is only what is a number after the last one.
+ItemNames::Marks ItemNames::marks_of_client(MarkKind kind, const std::string& text) const {
+  const Marks marks = marks_of_party(kind, text, 0);
   const std::size_t at = text.rfind('@');
-  if (client == clients.end() && at != std::string::npos) {
-    const char* const end = text.data() + text.size();
-    const auto [stop, failed] = std::from_chars(text.data() + at + 1, end, from);
-    if (failed == std::errc() && stop == end) client = named(text.substr(0, at));
-  }
-  if (client != clients.end()) {
-    return client_from(static_cast<Client>(client - clients.begin()), from);
-  }
+  if (!marks.empty() || at == std::string::npos) return marks;
+  Timestamp from = 0;
+  const char* const end = text.data() + text.size();
+  const auto [stop, failed] = std::from_chars(text.data() + at + 1, end, from);
+  return failed == std::errc() && stop == end ? marks_of_party(kind, text.substr(0, at), from)
+                                              : marks;
+}
+
+Error ItemNames::no_client(const std::string& text) const {
   std::string alike;
   std::size_t count = 0;
-  for (const std::string& name : clients) {
-    if (name.find(text.substr(0, at)) == std::string::npos || count == kSuggestions) continue;
+  for (const std::string& name : catalogue_.clients) {
+    if (name.find(text.substr(0, text.rfind('@'))) == std::string::npos || count == kSuggestions)
+      continue;
     alike += (count++ == 0 ? ". There is: " : "; ") + name;
   }
   return Error{ErrorCode::kNotFound, "no client is called " + clean_name(text) + alike};
 }
 
-Result<Mark> ItemNames::find_mark(const std::string& text) const {
-  const auto after = [&text](std::string_view prefix) {
-    return text.starts_with(prefix) ? std::optional(text.substr(prefix.size())) : std::nullopt;
-  };
-  if (const auto client = after("client:")) return find_client(*client);
-  const auto corrupt = after("corrupt:");
-  const auto is_clear = after("cleared:");
-  const auto item = find(corrupt ? *corrupt : is_clear ? *is_clear : text);
-  if (!item) return item.error();
-  const Item& it = catalogue_.items[*item];
-  if (corrupt) return corrupt_update(it.own);
-  if (!is_clear) return honest_bad(it.own);
-  if (it.own != it.whole) {
-    remark("{} is in a circle of {}: all of it is cleared\n", it.name, circles_.at(it.whole).size);
+ItemNames::Marks ItemNames::marks_if_there(const std::string& text) const {
+  std::string name = text;
+  const std::string kind = take_kind(name);
+  if (kind == "client:") return marks_of_client(MarkKind::kClientFrom, name);
+  if (kind == "restarted:") return marks_of_client(MarkKind::kRestarted, name);
+  const bool has_facts = catalogue_.origin == Origin::kPackages;
+  Marks marks;
+  for (const ItemIndex index : items_called(name)) {
+    const Item& item = catalogue_.items[index];
+    if (kind == "cleared:") return {cleared(item.whole)};
+    if (!has_facts) return {kind.empty() ? honest_bad(item.own) : corrupt_update(item.own)};
+    marks.push_back(honest_bad(item.own));
+    const NodeView view = catalogue_.graph.at(item.own);
+    if (kind.empty() || view.is_gate()) continue;
+    // The order within a release is no time.
+    const Timestamp release = catalogue_.graph.time_of(item.own) >> kReleaseShift << kReleaseShift;
+    const Marks more =
+        marks_of_party(MarkKind::kClientFrom, catalogue_.clients[view.client], release);
+    marks.insert(marks.end(), more.begin(), more.end());
   }
-  return cleared(it.whole);
+  return marks;
 }
 
-Result<std::vector<Mark>> ItemNames::find_marks(const std::vector<std::string>& texts) const {
-  std::vector<Mark> out;
+Result<ItemNames::Marks> ItemNames::find_marks(const std::vector<std::string>& texts) const {
+  Marks out;
   for (const std::string& text : texts) {
-    const auto mark = find_mark(text);
-    if (!mark) return mark.error();
-    out.push_back(*mark);
+    const Marks marks = marks_if_there(text);
+    out.insert(out.end(), marks.begin(), marks.end());
+    std::string name = text;
+    const std::string kind = take_kind(name);
+    if (kind == "client:" || kind == "restarted:") {
+      if (marks.empty()) return no_client(name);
+      continue;
+    }
+    const auto items = find(name);
+    if (!items) return items.error();
+    if (kind != "cleared:") continue;
+    const Item& item = catalogue_.items[items->front()];
+    if (items->size() > 1) remark("only {} is cleared\n", item.name);
+    if (item.own != item.whole) {
+      remark("{} is in a circle of {}: all of it is cleared\n", item.name,
+             circles_.at(item.whole).size);
+    }
   }
   return out;
 }
 
 std::optional<ItemIndex> ItemNames::item_of(Node node) const {
-  const auto found = by_node_.find(node);
-  if (found == by_node_.end()) return std::nullopt;
+  const auto found = std::ranges::lower_bound(by_node_, std::pair(node, ItemIndex{0}));
+  if (found == by_node_.end() || found->first != node) return std::nullopt;
   return found->second;
 }
 
@@ -163,19 +255,32 @@ std::string ItemNames::describe(Node node) const {
 }
 
 void WhatIf::add(const std::string& name, Label label, std::size_t most) {
-  if (label == Label::kNotAffected) {
-    ++not_affected;
-  } else {
-    (label == Label::kCorrupt ? corrupt : suspect).add(name, most);
-  }
+  if (label == Label::kNotAffected) ++not_affected;
+  if (label == Label::kCorrupt) corrupt.add(name, most);
+  if (label == Label::kSuspect) suspect.add(name, most);
+  if (label == Label::kExposed) exposed->add(name, most);
+  if (label == Label::kUnknown) unknown->add(name, most);
 }
 
-WhatIf items_by_label(const Catalogue& catalogue, const Classification& labels, std::size_t most) {
+WhatIf items_by_label(const Catalogue& catalogue, const Verdicts& verdicts, std::size_t most) {
   WhatIf out;
+  if (catalogue.origin == Origin::kCluster) out.exposed.emplace();
+  if (catalogue.origin == Origin::kPackages) out.unknown.emplace();
   for (ItemIndex i = 0; i < catalogue.items.size(); ++i) {
-    out.add(catalogue.items[i].name, catalogue.label(labels, i), most);
+    const Label label = verdicts.of_item(i);
+    out.add(catalogue.items[i].name, label, most);
+    if (!catalogue.facts.empty() && catalogue.facts[i].is_essential && is_tainted(label)) {
+      out.essential.push_back(catalogue.items[i].name);
+    }
   }
   return out;
+}
+
+void print_essential(const std::vector<std::string>& tainted) {
+  if (tainted.empty()) return;
+  fmt::print(
+      "essential, so that any package may use them without saying so, which is not counted: {}\n",
+      fmt::join(tainted, ", "));
 }
 
 }  // namespace steward::cli

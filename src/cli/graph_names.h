@@ -6,7 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "accountability/catalogue.h"
+#include "accountability/package_index.h"
+#include "accountability/verdicts.h"
 
 namespace steward::cli {
 
@@ -15,18 +16,24 @@ class ItemNames {
  public:
   explicit ItemNames(const accountability::Catalogue& catalogue);
 
-  // NAME=VERSION@RELEASE in full, or the beginning up to '=' or '@': then the one that comes last
-  // in the order, the newest, and standard error says which that is of how many. kNotFound with
-  // names that begin alike.
-  Result<accountability::ItemIndex> find(const std::string& name) const;
+  // Of packages all that may be meant, the newest first (package_index.h). Of updates the one that
+  // is called so in full, or else the last that begins so up to '=' or '@'. Standard error says
+  // which that are, where there was a choice. kNotFound with other versions, and names that begin
+  // alike.
+  Result<std::vector<accountability::ItemIndex>> find(const std::string& name) const;
 
   // What one says that somebody did:
-  //   X                    only this is bad
-  //   corrupt:X            and its client malicious from then on
-  //   client:NAME[@TIME]   the client is malicious, from TIME on
-  //   cleared:X            it was looked at and is right
-  Result<accountability::Mark> find_mark(const std::string& text) const;
+  //   X                       only this is bad
+  //   corrupt:X               and its client malicious from then on
+  //   client:NAME[@TIME]      the client is malicious, from TIME on
+  //   cleared:X               it was looked at and is right; of several the newest
+  //   restarted:NAME[@TIME]   from TIME on the client knows nothing of what it saw before
   Result<std::vector<accountability::Mark>> find_marks(const std::vector<std::string>& texts) const;
+  // The same of one, without a word; none if there is no such item or client.
+  std::vector<accountability::Mark> marks_if_there(const std::string& text) const;
+
+  // The names of what is there of that package, the newest first.
+  std::vector<std::string> versions_of(const std::string& name) const;
 
   // The item whose own node this is; nullopt for gates, that of a circle as a whole included.
   std::optional<accountability::ItemIndex> item_of(accountability::Node node) const;
@@ -35,11 +42,23 @@ class ItemNames {
   std::string describe(accountability::Node node) const;
 
  private:
-  Result<accountability::Mark> find_client(const std::string& text) const;
+  using Items = std::vector<accountability::ItemIndex>;
+  using Marks = std::vector<accountability::Mark>;
+
+  const accountability::PackageIndex& packages() const;
+  const std::map<std::string, Items>& by_name() const;  // full and base names
+  Items items_called(const std::string& name) const;    // the newest first
+  Marks marks_of_client(accountability::MarkKind kind, const std::string& text) const;
+  Marks marks_of_party(accountability::MarkKind kind, const std::string& name,
+                       accountability::Timestamp from) const;
+  Error no_item(const std::string& name) const;
+  Error no_client(const std::string& text) const;
 
   const accountability::Catalogue& catalogue_;
-  std::map<std::string, std::vector<accountability::ItemIndex>> by_name_;  // full and base names
-  std::map<accountability::Node, accountability::ItemIndex> by_node_;
+  // Made when they are first needed.
+  mutable std::optional<accountability::PackageIndex> packages_;
+  mutable std::map<std::string, Items> by_name_;
+  std::vector<std::pair<accountability::Node, accountability::ItemIndex>> by_node_;  // in order
   struct Circle {
     std::uint32_t size = 0;
     accountability::ItemIndex first = 0;
@@ -59,12 +78,18 @@ struct WhatIf {
   };
   Items corrupt;
   Items suspect;
+  std::optional<Items> exposed;  // where there can be any
+  std::optional<Items> unknown;
   std::uint64_t not_affected = 0;
+  std::vector<std::string> essential;  // of the tainted
 
   void add(const std::string& name, accountability::Label label, std::size_t most);
 };
 
 WhatIf items_by_label(const accountability::Catalogue& catalogue,
-                      const accountability::Classification& labels, std::size_t most);
+                      const accountability::Verdicts& verdicts, std::size_t most);
+
+// Says so, if there are any.
+void print_essential(const std::vector<std::string>& tainted);
 
 }  // namespace steward::cli

@@ -29,15 +29,16 @@ Catalogue make_catalogue() {
 class GraphNames : public ::testing::Test {
  protected:
   const Item& item(std::size_t i) const { return catalogue_.items[i]; }
+  Mark mark(const std::string& text) const { return names_.find_marks({text})->at(0); }
 
   Catalogue catalogue_ = make_catalogue();
   ItemNames names_{catalogue_};
 };
 
 TEST_F(GraphNames, FindsTheNewestOrTheOneThatIsNamedInFull) {
-  EXPECT_EQ(*names_.find("lib"), 0U);
-  EXPECT_EQ(*names_.find("lib=1"), 1U);
-  EXPECT_EQ(*names_.find("app"), 2U);
+  EXPECT_EQ(names_.find("lib")->at(0), 0U);
+  EXPECT_EQ(names_.find("lib=1")->at(0), 1U);
+  EXPECT_EQ(names_.find("app")->at(0), 2U);
   const auto missing = names_.find("plug");
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, ErrorCode::kNotFound);
@@ -45,20 +46,19 @@ TEST_F(GraphNames, FindsTheNewestOrTheOneThatIsNamedInFull) {
 }
 
 TEST_F(GraphNames, ReadsMarks) {
-  EXPECT_EQ(*names_.find_mark("lib"), honest_bad(item(0).own));
-  EXPECT_EQ(*names_.find_mark("corrupt:lib=1"), corrupt_update(item(1).own));
-  EXPECT_EQ(*names_.find_mark("cleared:lib"), cleared(item(0).own));
+  EXPECT_EQ(mark("lib"), honest_bad(item(0).own));
+  EXPECT_EQ(mark("corrupt:lib=1"), corrupt_update(item(1).own));
+  EXPECT_EQ(mark("cleared:lib"), cleared(item(0).own));
   // Of a circle, the whole: its items' own nodes rest on nothing.
-  EXPECT_EQ(*names_.find_mark("cleared:app"), cleared(item(2).whole));
+  EXPECT_EQ(mark("cleared:app"), cleared(item(2).whole));
   EXPECT_NE(item(2).whole, item(2).own);
-  EXPECT_EQ(*names_.find_mark("client:Bob"), client_from(1, 0));
-  EXPECT_EQ(*names_.find_mark("client:Bob@7"), client_from(1, 7));
-  EXPECT_EQ(*names_.find_mark("client:Ann <ann@x>"), client_from(0, 0));
-  EXPECT_EQ(*names_.find_mark("client:Ann <ann@x>@18446744073709551615"),
-            client_from(0, ~Timestamp{0}));
+  EXPECT_EQ(mark("client:Bob"), client_from(1, 0));
+  EXPECT_EQ(mark("client:Bob@7"), client_from(1, 7));
+  EXPECT_EQ(mark("client:Ann <ann@x>"), client_from(0, 0));
+  EXPECT_EQ(mark("client:Ann <ann@x>@18446744073709551615"), client_from(0, ~Timestamp{0}));
   for (const char* bad : {"client:Ann", "client:Bob@", "client:Bob@x", "client:Bob@-1",
                           "client:Bob@99999999999999999999", "corrupt:", "cleared:no", ""}) {
-    EXPECT_FALSE(names_.find_mark(bad)) << bad;
+    EXPECT_FALSE(names_.find_marks({bad})) << bad;
   }
   EXPECT_FALSE(names_.find_marks({"lib", "nothing"}));
   EXPECT_EQ(names_.find_marks({"lib", "app"})->size(), 2U);
@@ -76,8 +76,7 @@ TEST_F(GraphNames, DescribesGates) {
 }
 
 TEST_F(GraphNames, ListsByLabel) {
-  Classification labels(catalogue_.graph);
-  ASSERT_TRUE(labels.mark_all({*names_.find_mark("lib"), *names_.find_mark("other")}));
+  const Verdicts labels = Verdicts::of(catalogue_, {mark("lib"), mark("other")}).value();
   using Names = std::vector<std::string>;
   const WhatIf all = items_by_label(catalogue_, labels, 10);
   EXPECT_EQ(all.corrupt.names, (Names{"lib=2", "other=1"}));
@@ -136,7 +135,7 @@ TEST(GraphNamesOfLogs, ANameInFullIsNotTakenForTheBeginningOfAnother) {
   }
   const auto catalogue = build_catalogue(std::move(draft));
   ASSERT_TRUE(catalogue);
-  EXPECT_EQ(*ItemNames(*catalogue).find("map"), 0U);
+  EXPECT_EQ(ItemNames(*catalogue).find("map")->at(0), 0U);
 }
 
 // The names of npm's scoped packages begin with '@'.
@@ -147,7 +146,7 @@ TEST(GraphNamesOfLogs, AScopedPackageIsFoundWithoutItsVersion) {
   ASSERT_TRUE(catalogue);
   const auto found = ItemNames(*catalogue).find("@angular/core");
   ASSERT_TRUE(found) << found.error().message;
-  EXPECT_EQ(*found, 0U);
+  EXPECT_EQ(found->at(0), 0U);
 }
 
 }  // namespace

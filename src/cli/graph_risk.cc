@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <numeric>
 
 #include "accountability/risk.h"
 #include "cli/curve.h"
@@ -41,47 +40,75 @@ std::vector<Seed> client_seeds(const Catalogue& catalogue) {
   return out;
 }
 
+RiskOptions with_progress(const char* what, std::size_t seeds) {
+  RiskOptions options;
+  if (const ImportProgress show = show_graph_progress(what)) {
+    options.progress = [show, seeds](std::size_t done) { show(done, seeds); };
+  }
+  return options;
+}
+
 std::vector<std::uint64_t> radii_of(const Catalogue& catalogue, const std::vector<Seed>& seeds,
                                     bool without_alternatives) {
-  const ImportProgress show =
-      show_graph_progress(without_alternatives ? "without alternatives" : "with alternatives   ");
-  RiskOptions options;
+  RiskOptions options = with_progress(
+      without_alternatives ? "without alternatives" : "with alternatives   ", seeds.size());
   options.without_alternatives = without_alternatives;
-  if (show) options.progress = [&](std::size_t done) { show(done, seeds.size()); };
   return blast_radii(catalogue.graph, seeds, catalogue.weights(), options);
+}
+
+// With all that is incomplete: tainted and unknown together. Nothing if nothing is.
+std::vector<std::uint64_t> radii_at_worst(const Catalogue& catalogue,
+                                          const std::vector<Seed>& seeds) {
+  RiskOptions options = with_progress("what is unknown     ", seeds.size());
+  options.given = incomplete_nodes(catalogue);
+  if (options.given.empty()) return {};
+  const std::vector<std::uint32_t> weights = catalogue.weights();
+  const std::uint64_t anyway =
+      blast_radii(catalogue.graph, std::span(&options.given, 1), weights)[0];
+  std::vector<std::uint64_t> radii = blast_radii(catalogue.graph, seeds, weights, options);
+  for (std::uint64_t& radius : radii) radius += anyway;
+  return radii;
+}
+
+void remark_on_exposure(const Catalogue& catalogue) {
+  if (catalogue.origin != Origin::kCluster) return;
+  remark("exposed updates are not counted here: `steward graph blast` lists them\n");
 }
 
 int rank(const GraphRiskFlags& flags) {
   const auto catalogue = load_catalogue(flags.folder);
   if (!catalogue) return report(catalogue.error());
+  remark_on_exposure(*catalogue);
   const auto seeds = flags.clients ? client_seeds(*catalogue) : item_seeds(*catalogue);
-  const auto radii = radii_of(*catalogue, seeds, false);
-  const auto without = radii_of(*catalogue, seeds, true);
-  std::vector<std::size_t> order(seeds.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::stable_sort(order.begin(), order.end(),
-                   [&radii](std::size_t a, std::size_t b) { return radii[a] > radii[b]; });
-  order.resize(std::min(order.size(), flags.top));
-  const auto name_of = [&](std::size_t i) {
-    return flags.clients ? catalogue->clients[i] : catalogue->items[i].name;
-  };
-  if (flags.json) {
-    nlohmann::json answer = nlohmann::json::array();
-    for (const std::size_t i : order) {
-      answer.push_back({{"name", name_of(i)},
-                        {"tainted", radii[i]},
-                        {"saved_by_alternatives", without[i] - radii[i]}});
+  const std::vector<Ranked> top =
+      largest_radii(catalogue->graph, seeds, catalogue->weights(), flags.top,
+                    with_progress("with alternatives   ", seeds.size()));
+  std::vector<Seed> chosen;
+  for (const Ranked& one : top) chosen.push_back(seeds[one.seed]);
+  const auto without = radii_of(*catalogue, chosen, true);
+  const auto at_worst = radii_at_worst(*catalogue, chosen);
+  nlohmann::json answer = nlohmann::json::array();
+  if (!flags.json) {
+    fmt::print("of {} items\n{:>9}  {:>8}  {:>9}  {}{}\n", catalogue->items.size(), "tainted",
+               "share", "saved", flags.clients ? "if this client is malicious" : "if this is bad",
+               at_worst.empty() ? "" : " (and how many are unknown then)");
+  }
+  for (std::size_t i = 0; i < top.size(); ++i) {
+    const auto& [seed, radius] = top[i];
+    const std::string& name =
+        flags.clients ? catalogue->clients[seed] : catalogue->items[seed].name;
+    const std::uint64_t unknown = at_worst.empty() ? 0 : at_worst[i] - radius;
+    if (flags.json) {
+      answer.push_back(
+          {{"name", name}, {"tainted", radius}, {"saved_by_alternatives", without[i] - radius}});
+      if (catalogue->origin == Origin::kPackages) answer.back()["unknown"] = unknown;
+      continue;
     }
-    fmt::print("{}\n", answer.dump(2));
-    return kExitOk;
+    fmt::print("{:>9}  {:>6.1f} %  {:>9}  {}{}\n", radius,
+               100.0 * static_cast<double>(radius) / static_cast<double>(catalogue->items.size()),
+               without[i] - radius, name, at_worst.empty() ? "" : fmt::format(" ({})", unknown));
   }
-  fmt::print("of {} items\n{:>9}  {:>8}  {:>9}  {}\n", catalogue->items.size(), "tainted", "share",
-             "saved", flags.clients ? "if this client is malicious" : "if this is bad");
-  for (const std::size_t i : order) {
-    fmt::print("{:>9}  {:>6.1f} %  {:>9}  {}\n", radii[i],
-               100.0 * static_cast<double>(radii[i]) / static_cast<double>(catalogue->items.size()),
-               without[i] - radii[i], name_of(i));
-  }
+  if (flags.json) fmt::print("{}\n", answer.dump(2));
   return kExitOk;
 }
 
@@ -101,6 +128,11 @@ int cdf(const GraphRiskFlags& flags) {
   const auto catalogue = load_catalogue(flags.folder);
   if (!catalogue) return report(catalogue.error());
   const auto seeds = flags.clients ? client_seeds(*catalogue) : item_seeds(*catalogue);
+  remark_on_exposure(*catalogue);
+  if (const auto unknown = radii_at_worst(*catalogue, {Seed()}); !unknown.empty()) {
+    remark("{} items are unknown whatever is bad, and counted only where they are tainted\n",
+           unknown[0]);
+  }
   const Curve with = distribution("with alternatives", radii_of(*catalogue, seeds, false));
   const Curve without = distribution("without alternatives", radii_of(*catalogue, seeds, true));
   if (!flags.svg.empty()) {
@@ -130,7 +162,7 @@ void add_graph_rank(Verb graph, int& exit_code) {
   const Verb verb = graph.add_subcommand(
       "rank",
       "The items, or clients, that would taint the most; and how many more without alternatives\n"
-      "(\"saved\"). Exact: every one is tried.");
+      "(\"saved\"). Exact.");
   add_graph_folder_option(verb, flags->folder);
   verb.add_option("--top", flags->top, "How many").show_default();
   verb.add_flag("--clients", flags->clients, "Clients, malicious from their first update on");

@@ -53,6 +53,9 @@ LiveGraph::~LiveGraph() = default;
 
 Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
   const OperatorOptions& connection = options.connection;
+  if (connection.cluster.empty() || connection.keys.empty()) {
+    return bad_input("name a folder with --graph, or a running cluster with --cluster and --keys");
+  }
   auto config = load_cluster_config(connection.cluster);
   if (!config) return config.error();
   if (!config->accountability.enabled) {
@@ -219,6 +222,8 @@ Result<accountability::Catalogue> fetch_catalogue(const LiveOptions& options) {
   });
   if (!fetched) return fetched.error();
   out.clients = updates.clients();
+  out.origin = accountability::Origin::kCluster;
+  out.graph.amend(updates.amendments_for(out.graph));
   return out;
 }
 

@@ -1,9 +1,11 @@
 # `steward graph` as people call it.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME graph.tool
-  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/graph_tool_test.py
-  $<TARGET_FILE:steward>)
-set_tests_properties(graph.tool PROPERTIES TIMEOUT 120)
+foreach(program graph_tool impact links)
+  string(REPLACE graph_ "" name ${program})
+  add_test(NAME graph.${name}
+    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)
+  set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120)
+endforeach()
 
 # What it says of this machine's Debian: true? Skipped where there are no lists of packages; the test
 # says so itself (ctest -V).

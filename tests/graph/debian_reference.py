@@ -1,6 +1,6 @@
 """What rests on what in Debian, read from `Packages` and followed without Steward's help.
 
-The rules are those of docs/accountability.md ("Formats", "Circles"), in the plainest way that takes
+The rules are those of docs/accountability.md ("Files"), in the plainest way that takes
 seconds. Nothing here is taken from the program that it is held against.
 """
 
@@ -9,7 +9,8 @@ from collections import defaultdict
 from functools import lru_cache
 from itertools import chain
 
-FIELD = re.compile(r"^(Package|Version|Depends|Pre-Depends|Provides): *(.*)", re.MULTILINE)
+FIELD = re.compile(r"^(Package|Version|Source|Depends|Pre-Depends|Provides|Built-Using|"
+                   r"Static-Built-Using): *(.*)", re.MULTILINE)
 RELATION = re.compile(r"([^\s:(\[]+)(:\w+)?\s*(?:\(\s*([<>=]+)\s*([^\s)]+)\s*\))?")
 
 
@@ -58,6 +59,10 @@ class Package:
         self.depends = (split_field(fields.get("Pre-Depends", "")) +
                         split_field(fields.get("Depends", "")))
         self.provides = [group[0] for group in split_field(fields.get("Provides", ""))]
+        source, _, version = fields.get("Source", self.name).partition(" ")
+        self.source = (source, version.strip("()") or self.version)
+        self.built_using = [(group[0][0], group[0][3]) for field in ("Built-Using", "Static-Built-Using")
+                            for group in split_field(fields.get(field, ""))]
 
     def meets(self, name, relation, wanted):
         versions = [self.version] if self.name == name else []
@@ -98,6 +103,14 @@ def needs_of(packages):
     for same in versions.values():
         for newer, older in zip(same, same[1:]):
             needs[newer.item].append({older.item})
+    built_of = defaultdict(list)
+    for package in packages.values():
+        built_of[package.source].append(package.item)
+    for package in packages.values():
+        for source in package.built_using:
+            for item in built_of.get(source) or ["src:{}={}".format(*source)]:
+                needs[package.item].append({item})
+                needs.setdefault(item, [])
     return needs
 
 

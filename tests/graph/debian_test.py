@@ -44,7 +44,7 @@ def package_lists():
 
 
 def blasts(steward, texts, items):
-    """{item: (what falls, what an alternative saves)}, as the program says."""
+    """{item: (what falls, what an alternative saves, what is unknown)}, as the program says."""
     with tempfile.TemporaryDirectory() as folder:
         paths = [Path(folder) / str(number) for number in range(len(texts))]
         for path, text in zip(paths, texts):
@@ -53,7 +53,7 @@ def blasts(steward, texts, items):
         print(run(steward, "graph", "import", "--format", "debian", ",".join(map(str, paths)),
                   "--out", graph))
         answers = json.loads(run(steward, "graph", "blast", "--graph", graph, "--json", *items))
-    return {answer["seed"]: (set(answer["tainted"]), set(answer["saved_by_alternatives"]))
+    return {answer["seed"]: [set(answer[name]) for name in ("tainted", "saved_by_alternatives", "unknown")]
             for answer in answers}
 
 
@@ -93,12 +93,12 @@ def main():
 
     wrong, largest, more, fewer = [], 0, 0, 0
     for item in sample:
-        tainted, saved = told[item]
+        tainted, saved, unknown = told[item]
         name = item.partition("=")[0]
         by_apt = reference.closure(apt, name)
         for what, found, expected in (
                 ("what falls", tainted, taint.of(item)),
-                ("without alternatives", tainted | saved, taint.without_alternatives(item)),
+                ("without alternatives", tainted | saved, taint.without_alternatives(item) - unknown),
                 ("by apt's rules", reference.closure(as_apt, name), by_apt)):
             if found != expected:
                 wrong.append(f"{item}, {what}: {len(found)} and not {len(expected)}, such as "
@@ -108,7 +108,7 @@ def main():
         fewer += len(by_apt - names_of(tainted | saved))
     print(f"{len(sample)} of the {len(candidates)} items on which others rest, drawn by seed "
           f"{options.seed}; on one rest {largest}")
-    print(f"virtual packages and NAME:any add {more} names to what apt-cache rdepends says, and "
+    print(f"virtual packages, NAME:any and Built-Using add {more} names to what apt-cache rdepends says, and "
           f"versions take {fewer} away")
     print("\n".join(wrong) or "all alike")
     return 1 if wrong or not sample else 0

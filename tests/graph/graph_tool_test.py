@@ -4,13 +4,11 @@ import gzip
 import json
 import os
 import subprocess
-import sys
-import tempfile
 import unittest
 import xml.etree.ElementTree as xml
 from pathlib import Path
 
-STEWARD = sys.argv.pop(1)
+from graph_case import BAD_INPUT, ERROR, STEWARD, GraphCase
 
 LOG = """id,client,time,dependencies
 a,sensor1,1,
@@ -36,36 +34,11 @@ Version: 9.2
 Depends: libelogind0 | libsystemd0
 """
 
-BAD_INPUT, ERROR = 3, 1
-
 WRITERS = [("cdf", "--svg"),
            *(("export", "--format", format, "--out") for format in ("json", "dot", "graphml"))]
 
 
-class GraphTool(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        self.graph = str(self.folder / "g")
-
-    def run_tool(self, *arguments, code=0):
-        result = subprocess.run([STEWARD, "graph", *arguments], capture_output=True, text=True)
-        self.assertEqual(result.returncode, code, result.stderr)
-        return result.stderr if code else result.stdout
-
-    def ask(self, verb, *arguments, code=0):
-        return self.run_tool(verb, "--graph", self.graph, *arguments, code=code)
-
-    def ask_json(self, verb, *arguments):
-        return json.loads(self.ask(verb, *arguments, "--json"))
-
-    def import_text(self, format, text, name="file", code=0):
-        path = self.folder / name
-        path.write_bytes(text if isinstance(text, bytes) else text.encode())
-        return self.run_tool("import", "--format", format, str(path), "--out", self.graph,
-                             code=code)
-
+class GraphTool(GraphCase):
     def test_a_log(self):
         self.assertIn("5 items of 4 clients", self.import_text("csv", LOG))
         [blast] = self.ask_json("blast", "a")
@@ -137,7 +110,7 @@ class GraphTool(unittest.TestCase):
         self.refuse_import("csv", gzip.compress(b"," * 1_000_000) * 700, "than the 512 MiB")
         self.refuse_import("csv", gzip.compress(b"," * 1_000_000) * 40, "line 1: is longer than")
         self.refuse_import("debian", gzip.compress(b"x" * 1_000_000) * 20, "longer than 16 MiB")
-        self.refuse_import("spdx", b'{"packages": [' + b"{}," * 5_000_000,
+        self.refuse_import("spdx", b'{"packages": [' + b'{"SPDXID":"a","name":"a"},' * 2_000_000,
                            "more than 128MiB of memory", "--memory", "128MiB")
         self.refuse_import("csv", LOG.encode(), "with its unit", "--memory", "much")
         for format in "csv", "spdx", "cyclonedx":
@@ -226,8 +199,8 @@ class GraphTool(unittest.TestCase):
 
     def test_what_is_not_utf8_can_be_told(self):
         self.import_text("csv", LOG.encode() + b"J\xfcrgen,\xff,,\n")
-        self.assertIn("J?rgen", [item["name"] for item in self.ask_json("rank")])
-        self.assertIn("?", [client["name"] for client in self.ask_json("rank", "--clients")])
+        self.assertIn("Jürgen", [item["name"] for item in self.ask_json("rank")])
+        self.assertIn("ÿ", [client["name"] for client in self.ask_json("rank", "--clients")])
 
     def test_a_damaged_folder(self):
         self.import_text("csv", LOG)

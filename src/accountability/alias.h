@@ -1,0 +1,55 @@
+// What else an item answers to, in one spelling for each identifier however a file writes it:
+//
+//   pkg:npm/@scope/name   a package URL without qualifiers; distributions are no namespace
+//   cpe:vendor:product    a CPE 2.2 or 2.3
+//   sum:HEX               a checksum, of whichever algorithm
+//   src:NAME              the Debian source package
+//   client:NAME           somebody else who had a hand in it
+//   anything else         an SPDX id, or another name
+//
+// each with a version, which may be empty.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace steward::accountability {
+
+struct Alias {
+  std::string name;
+  std::string version;
+};
+
+struct PackageUrl {
+  std::string type;
+  std::string package;  // with its namespace
+  std::string version;
+
+  std::string last_name() const { return package.substr(package.rfind('/') + 1); }
+  Alias alias() const { return {"pkg:" + type + "/" + package, version}; }
+};
+
+std::optional<PackageUrl> parse_purl(std::string_view text);
+std::optional<Alias> parse_cpe(std::string_view text);
+// HEX, ALGORITHM:HEX, or npm's ALGORITHM-BASE64. Not what is too short to mean one thing.
+std::optional<Alias> parse_checksum(std::string_view text);
+
+std::string percent_decoded(std::string_view text);
+
+// Aliases are kept as one text: a line each, with a tab before the version.
+void add_alias(std::string& aliases, const Alias& alias);
+
+struct AliasView {
+  std::string_view name;
+  std::string_view version;
+
+  // Two items that have it are the same thing.
+  bool identifies() const {
+    return name.starts_with("sum:") || (name.starts_with("pkg:") && !version.empty());
+  }
+  auto operator<=>(const AliasView&) const = default;
+};
+AliasView take_alias(std::string_view& aliases);
+
+}  // namespace steward::accountability

@@ -1,0 +1,23 @@
+// What a file is, by what it holds.
+#pragma once
+
+#include <string_view>
+
+namespace steward::accountability {
+
+enum class Format {
+  kUnknown,
+  kDebian,
+  kLog,
+  kCycloneDxJson,
+  kCycloneDxXml,
+  kSpdxJson,
+  kSpdxTagValue,
+  kSpdx3,
+  kNpmLock,
+};
+
+// Of a plain_text(). Looks no further than it has to, so the file may still be damaged.
+Format format_of(std::string_view text);
+
+}  // namespace steward::accountability

@@ -1,0 +1,218 @@
+#include "accountability/package_index.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "accountability/plain_text.h"
+#include "accountability/version.h"
+
+namespace steward::accountability {
+namespace {
+
+constexpr std::uint32_t kOwnName = ~std::uint32_t{0};
+
+// PyPI takes these three for one, and people do.
+char folded(char c) {
+  return c == '_' || c == '.' ? '-' : c >= 'A' && c <= 'Z' ? static_cast<char>(c + 'a' - 'A') : c;
+}
+
+std::uint64_t hash_of(std::string_view name) {
+  std::uint64_t sum = 0xcbf29ce484222325;
+  for (const char c : name) sum = (sum ^ static_cast<unsigned char>(folded(c))) * 0x100000001b3;
+  return sum;
+}
+
+// "Organization: Acme (a@acme.org)", "Ann <ann@example.org>", or either part alone.
+struct Person {
+  std::string_view name;
+  std::string_view mail;
+
+  explicit Person(std::string_view text) {
+    for (const std::string_view kind : {"Organization:", "Person:", "Tool:"}) {
+      if (text.starts_with(kind)) text.remove_prefix(kind.size());
+    }
+    name = text = trim(text);
+    const std::size_t open = text.find_last_of("<(");
+    if (text.starts_with("(no ")) return;
+    if (open != std::string_view::npos && (text.ends_with('>') || text.ends_with(')'))) {
+      const std::string_view inside = text.substr(open + 1, text.size() - open - 2);
+      if (!inside.empty() && inside.find('@') == std::string_view::npos) return;
+      name = trim(text.substr(0, open));
+      mail = inside;
+    } else if (text.find('@') != std::string_view::npos && text[0] != '@') {
+      mail = text;
+    }
+  }
+
+  bool is(const Person& other) const {
+    if (!mail.empty() && !other.mail.empty()) return is_same_word(mail, other.mail);
+    return !name.empty() && is_same_word(name, other.name);
+  }
+};
+
+}  // namespace
+
+PackageIndex::PackageIndex(const Catalogue& catalogue) : catalogue_(catalogue) {
+  for (ItemIndex item = 0; item < catalogue.facts.size(); ++item) {
+    entries_.push_back({hash_of(catalogue.package(item)), item, kOwnName});
+    const std::string& all = catalogue.facts[item].aliases;
+    for (std::string_view rest = all; !rest.empty();) {
+      const auto offset = static_cast<std::uint32_t>(all.size() - rest.size());
+      entries_.push_back({hash_of(take_alias(rest).name), item, offset});
+    }
+  }
+  std::ranges::sort(entries_, {}, &Entry::hash);
+}
+
+AliasView PackageIndex::alias_of(const Entry& entry) const {
+  if (entry.offset == kOwnName)
+    return {catalogue_.package(entry.item), catalogue_.version(entry.item)};
+  std::string_view rest =
+      std::string_view(catalogue_.facts[entry.item].aliases).substr(entry.offset);
+  return take_alias(rest);
+}
+
+std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view text) {
+  std::vector<Wanted> out = {{{std::string(text), ""}}};
+  if (const auto url = parse_purl(text)) {
+    out.push_back({url->alias()});
+    out.push_back({{url->package, url->version}, url->type});
+    if (url->type == "maven") out.push_back({{url->last_name(), url->version}, url->type});
+    // Advisories name the source, with that qualifier or without.
+    if (url->type == "deb") out.push_back({{"src:" + url->package, url->version}});
+    return out;
+  }
+  for (const auto& alias : {parse_cpe(text), parse_checksum(text)}) {
+    if (alias) out.push_back({*alias});
+  }
+  if (const std::size_t id = text.rfind("#SPDXRef-"); id != std::string_view::npos) {
+    out.push_back({{std::string(text.substr(id + 1)), ""}});
+  }
+  for (const std::size_t end : {text.find('='), text.rfind('@')}) {
+    if (end == std::string_view::npos || end == 0) continue;
+    const std::size_t begin = std::min(text.size(), text.find_first_not_of("=@ ", end));
+    out.push_back({{std::string(trim(text.substr(0, end))), std::string(text.substr(begin))}});
+  }
+  for (std::size_t i = 0, others = out.size(); i < others; ++i) {
+    const Alias given = out[i].alias;
+    const std::vector<std::string_view> maven = parts_of(given.name, ":");
+    if (maven.size() < 2 || maven[0].find('.') == std::string_view::npos) continue;
+    const std::string version(maven.size() > 2 ? maven.back() : given.version);
+    out.push_back({{std::string(maven[0]) + "/" + std::string(maven[1]), version}});
+    out.push_back({{std::string(maven[1]), version}, "maven"});
+  }
+  return out;
+}
+
+// A version without its distribution's revision means each packaging, unless one is called just so.
+void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const {
+  const auto& [name, version] = wanted.alias;
+  std::vector<ItemIndex> packagings;
+  std::set<std::string_view> exact;  // ecosystems
+  for (const Entry& entry : std::ranges::equal_range(entries_, hash_of(name), {}, &Entry::hash)) {
+    const AliasView has = alias_of(entry);
+    const Facts& facts = catalogue_.facts[entry.item];
+    const bool is_same = facts.ecosystem == "pypi"
+                             ? std::ranges::equal(has.name, name, {}, folded, folded)
+                             : is_same_word(has.name, name);
+    if (!is_same || has.name.starts_with("client:")) continue;
+    if (wanted.ecosystem) {
+      const bool has_purl = facts.aliases.find("pkg:") != std::string::npos;
+      if (has_purl || (!facts.ecosystem.empty() && facts.ecosystem != *wanted.ecosystem)) continue;
+    }
+    if (version.empty() || has.version == version ||
+        (!has.version.empty() && compare_versions(facts.ecosystem, has.version, version) == 0)) {
+      to.push_back(entry.item);
+      exact.insert(facts.ecosystem);
+    } else if (is_packaging_of(facts.ecosystem, has.version, version)) {
+      packagings.push_back(entry.item);
+    }
+  }
+  std::ranges::copy_if(packagings, std::back_inserter(to), [&](ItemIndex item) {
+    return !exact.contains(catalogue_.facts[item].ecosystem);
+  });
+}
+
+std::vector<ItemIndex> PackageIndex::with_their_like(std::vector<ItemIndex> items) const {
+  std::set<AliasView> identifiers;
+  for (const ItemIndex item : items) {
+    for (std::string_view rest = catalogue_.facts[item].aliases; !rest.empty();) {
+      if (const AliasView alias = take_alias(rest); alias.identifies()) identifiers.insert(alias);
+    }
+  }
+  std::string_view done;
+  for (const AliasView& one : identifiers) {
+    if (std::exchange(done, one.name) == one.name) continue;
+    for (const Entry& entry :
+         std::ranges::equal_range(entries_, hash_of(one.name), {}, &Entry::hash)) {
+      if (identifiers.contains(alias_of(entry))) items.push_back(entry.item);
+    }
+  }
+  return items;
+}
+
+std::vector<ItemIndex> PackageIndex::newest_first(std::vector<ItemIndex> items) const {
+  std::ranges::sort(items);
+  items.erase(std::unique(items.begin(), items.end()), items.end());
+  if (items.empty()) return items;
+  const std::string& ecosystem = catalogue_.facts[items[0]].ecosystem;
+  const auto release_of = [this](ItemIndex item) {
+    return catalogue_.graph.time_of(catalogue_.items[item].own) >> kReleaseShift;
+  };
+  std::ranges::stable_sort(items, [&](ItemIndex a, ItemIndex b) {
+    if (release_of(a) != release_of(b)) return release_of(a) > release_of(b);
+    return compare_versions(ecosystem, catalogue_.version(a), catalogue_.version(b)) > 0;
+  });
+  return items;
+}
+
+std::vector<ItemIndex> PackageIndex::find(std::string_view text) const {
+  std::vector<ItemIndex> items;
+  // Of one file, or one of several there.
+  if (const std::size_t suffix = text.find_last_not_of("0123456789@#") + 1; suffix > 0) {
+    const std::size_t begin = std::min(text.size(), text.find_first_of("@#", suffix));
+    const std::string_view end = text.substr(begin);
+    if (!end.empty()) items = find(text.substr(0, begin));
+    std::erase_if(items, [&](ItemIndex item) {
+      const std::string& name = catalogue_.items[item].name;
+      const std::size_t own = catalogue_.package(item).size() + catalogue_.version(item).size();
+      const std::string its = name.substr(std::min(name.size(), name.find_first_of("@#", own)));
+      return !its.ends_with(end) && !(its + "@").starts_with(std::string(end) + "@");
+    });
+    // NAME@1 is a version, too.
+    if (text.substr(0, begin).find('=') == std::string_view::npos) {
+      std::erase_if(items, [&](ItemIndex item) { return !catalogue_.version(item).empty(); });
+    }
+    if (!items.empty()) return newest_first(std::move(items));
+  }
+  for (const Wanted& wanted : readings_of(text)) add_matches(wanted, items);
+  return newest_first(with_their_like(std::move(items)));
+}
+
+std::vector<ItemIndex> PackageIndex::versions_of(std::string_view text) const {
+  std::vector<ItemIndex> items;
+  for (Wanted& wanted : readings_of(text)) {
+    wanted.alias.version.clear();
+    add_matches(wanted, items);
+  }
+  return newest_first(std::move(items));
+}
+
+PackageIndex::Party PackageIndex::find_party(std::string_view text) const {
+  constexpr std::string_view kPrefix = "client:";
+  const Person wanted(text);
+  Party out;
+  for (Client client = 0; client < catalogue_.clients.size(); ++client) {
+    if (wanted.is(Person(catalogue_.clients[client]))) out.clients.push_back(client);
+  }
+  for (const Entry& entry : entries_) {
+    const std::string_view name = entry.offset == kOwnName ? "" : alias_of(entry).name;
+    if (name.starts_with(kPrefix) && wanted.is(Person(name.substr(kPrefix.size())))) {
+      out.items.push_back(entry.item);
+    }
+  }
+  return out;
+}
+
+}  // namespace steward::accountability

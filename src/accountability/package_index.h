@@ -1,0 +1,56 @@
+// Finds packages by what people and advisories call them: NAME, NAME=VERSION (or with @, ==, or
+// Maven's colons), a purl, a CPE, an SPDX id, a checksum, src:NAME; letters in either case.
+//
+// Thread-safe.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "accountability/alias.h"
+#include "accountability/catalogue.h"
+
+namespace steward::accountability {
+
+class PackageIndex {
+ public:
+  // The catalogue has facts, and outlives it.
+  explicit PackageIndex(const Catalogue& catalogue);
+
+  // All that may be meant, in all files, and what is the same by its purl or checksum; the newest
+  // first. With #N or @N at its end an item's name means that one alone.
+  std::vector<ItemIndex> find(std::string_view text) const;
+
+  // The same, of whichever version.
+  std::vector<ItemIndex> versions_of(std::string_view text) const;
+
+  // Clients with this name or mail address, and the items in which such a one had a hand besides.
+  struct Party {
+    std::vector<Client> clients;
+    std::vector<ItemIndex> items;
+  };
+  Party find_party(std::string_view text) const;
+
+ private:
+  struct Entry {
+    std::uint64_t hash;
+    ItemIndex item;
+    std::uint32_t offset;  // into its aliases; kOwnName: its package and version
+  };
+  struct Wanted {
+    Alias alias;
+    std::optional<std::string> ecosystem =
+        {};  // only items without a purl, that may be of this one
+  };
+
+  static std::vector<Wanted> readings_of(std::string_view text);
+  AliasView alias_of(const Entry& entry) const;
+  void add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const;
+  std::vector<ItemIndex> with_their_like(std::vector<ItemIndex> items) const;
+  std::vector<ItemIndex> newest_first(std::vector<ItemIndex> items) const;
+
+  const Catalogue& catalogue_;
+  std::vector<Entry> entries_;  // by hash of the name
+};
+
+}  // namespace steward::accountability

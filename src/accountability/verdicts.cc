@@ -1,0 +1,48 @@
+#include "accountability/verdicts.h"
+
+namespace steward::accountability {
+
+bool is_one_user(std::string_view client) {
+  const std::size_t slash = client.find('/');
+  return slash == std::string_view::npos || client.substr(slash + 1) != kApartUser;
+}
+
+std::vector<Node> incomplete_nodes(const Catalogue& catalogue) {
+  std::vector<Node> nodes;
+  for (ItemIndex item = 0; item < catalogue.facts.size(); ++item) {
+    if (catalogue.facts[item].is_incomplete) nodes.push_back(catalogue.items[item].own);
+  }
+  return nodes;
+}
+
+Result<Verdicts> Verdicts::of(const Catalogue& catalogue, const std::vector<Mark>& marks) {
+  Verdicts out(catalogue);
+  if (Status status = out.labels_.mark_all(marks); !status) return status.error();
+  if (catalogue.origin == Origin::kCluster) {
+    out.labels_.follow_exposure(
+        [&catalogue](Client client) { return is_one_user(catalogue.clients[client]); });
+  }
+  std::vector<Mark> worst;
+  for (ItemIndex i = 0; i < catalogue.facts.size(); ++i) {
+    const Item& item = catalogue.items[i];
+    if (catalogue.facts[i].is_incomplete &&
+        !out.labels_.is_marked(item.whole, MarkKind::kCleared)) {
+      worst.push_back(honest_bad(item.own));
+    }
+  }
+  if (!worst.empty()) STEWARD_CHECK(out.at_worst_.emplace(out.labels_).mark_all(worst).ok());
+  return out;
+}
+
+Label Verdicts::of_item(ItemIndex item) const {
+  const Label label = catalogue_.label(labels_, item);
+  if (is_affected(label) || !at_worst_) return label;
+  return is_affected(catalogue_.label(*at_worst_, item)) ? Label::kUnknown : label;
+}
+
+Label Verdicts::of_node(Node node) const {
+  const Label label = labels_.label(node);
+  return !is_affected(label) && is_affected(at_worst().label(node)) ? Label::kUnknown : label;
+}
+
+}  // namespace steward::accountability

@@ -1,0 +1,141 @@
+#include "accountability/version.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "accountability/debian_version.h"
+#include "accountability/plain_text.h"
+
+namespace steward::accountability {
+namespace {
+
+// A version is a row of these, and behind them the plain release without end.
+struct Piece {
+  int rank = 0;            // 0: the release itself
+  std::size_t digits = 0;  // of a number, which is without leading zeros
+  std::string text;
+
+  auto operator<=>(const Piece&) const = default;
+};
+using Pieces = std::vector<Piece>;
+
+constexpr int kNumberRank = 9;
+
+bool is_decimal(char c) { return c >= '0' && c <= '9'; }
+bool is_alphabetic(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+bool is_zero(const Piece& piece) { return piece.rank == kNumberRank && piece.digits == 0; }
+
+Piece number_piece(std::string_view digits, int rank = kNumberRank) {
+  digits.remove_prefix(std::min(digits.size(), digits.find_first_not_of('0')));
+  return {rank, digits.size(), std::string(digits)};
+}
+
+// A run of digits, or of letters, or one other character.
+std::string_view take_run(std::string_view& text) {
+  const auto is_alike = is_decimal(text[0]) ? is_decimal : is_alphabetic;
+  const auto size =
+      std::max<std::ptrdiff_t>(1, std::ranges::find_if_not(text, is_alike) - text.begin());
+  const std::string_view run = text.substr(0, static_cast<std::size_t>(size));
+  text.remove_prefix(run.size());
+  return run;
+}
+
+// The first piece; 0 where there is none.
+Piece take_epoch(std::string_view& text) {
+  const std::size_t end = text.find_first_not_of("0123456789");
+  if (end == std::string_view::npos || (text[end] != ':' && text[end] != '!')) {
+    return number_piece("");
+  }
+  return number_piece(take_until(text, text[end]));
+}
+
+Piece word_piece(std::string_view ecosystem, const std::string& word) {
+  if (ecosystem == "gem") return {-1, 0, word};
+  constexpr std::pair<std::string_view, int> kRanks[] = {
+      {"dev", -6},       {"alpha", -5},   {"a", -5},   {"beta", -4},   {"b", -4},
+      {"milestone", -3}, {"m", -3},       {"rc", -2},  {"c", -2},      {"cr", -2},
+      {"pre", -2},       {"preview", -2}, {"ga", 0},   {"release", 0}, {"snapshot", -1},
+      {"final", 0},      {"sp", 1},       {"post", 1}, {"rev", 1},     {"r", 1}};
+  // Elsewhere a letter counts patches, as in OpenSSL's 1.1.1b.
+  const bool knows_letters = ecosystem == "pypi" || ecosystem == "maven" || word == "r";
+  for (const auto& [known, rank] : kRanks) {
+    if (word == known && (word.size() > 1 || knows_letters)) return {rank, 0, {}};
+  }
+  return {2, 0, word};
+}
+
+// 1.0 is 1.0.0, and 1.0-rc is 1-rc.
+Pieces common_pieces(std::string_view ecosystem, std::string_view text) {
+  if (text.size() > 1 && (text[0] == 'v' || text[0] == 'V') && is_decimal(text[1])) {
+    text.remove_prefix(1);
+  }
+  Pieces out = {take_epoch(text)};
+  const auto drop_zeros = [&out] {
+    while (out.size() > 1 && is_zero(out.back())) out.pop_back();
+  };
+  while (!text.empty()) {
+    const std::string_view run = take_run(text);
+    if (is_decimal(run[0])) out.push_back(number_piece(run));
+    if (!is_alphabetic(run[0]) && run != "~") continue;
+    drop_zeros();
+    out.push_back(run == "~" ? Piece{-7, 0, {}} : word_piece(ecosystem, lower(run)));
+  }
+  drop_zeros();
+  return out;
+}
+
+Pieces semantic_pieces(std::string_view text) {
+  text = text.substr(0, text.find('+'));
+  Pieces out = common_pieces("", take_until(text, '-'));
+  if (!text.empty()) out.push_back({-1, 0, {}});
+  for (const std::string_view part : parts_of(text, ".")) {
+    const bool is_number = std::ranges::all_of(part, is_decimal);
+    out.push_back(is_number ? number_piece(part, 1) : Piece{2, 0, std::string(part)});
+  }
+  return out;
+}
+
+Pieces rpm_pieces(std::string_view text) {
+  Pieces out = {take_epoch(text)};
+  while (!text.empty()) {
+    const bool begins_release = text.rfind('-') == 0;
+    const std::string_view run = take_run(text);
+    if (begins_release) out.emplace_back();
+    if (is_decimal(run[0])) out.push_back(number_piece(run));
+    if (is_alphabetic(run[0])) out.push_back({2, 0, std::string(run)});
+    if (run == "~" || run == "^") out.push_back({run == "~" ? -1 : 1, 0, {}});
+  }
+  return out;
+}
+
+Pieces pieces_of(std::string_view ecosystem, std::string_view text) {
+  constexpr std::string_view kSemantic[] = {"npm", "cargo", "golang", "nuget", "hex", "pub"};
+  if (ecosystem == "rpm") return rpm_pieces(text);
+  if (std::ranges::count(kSemantic, ecosystem) > 0) return semantic_pieces(text);
+  return common_pieces(ecosystem, text);
+}
+
+}  // namespace
+
+int compare_versions(std::string_view ecosystem, std::string_view a, std::string_view b) {
+  if (ecosystem == "deb") return compare_debian_versions(a, b);
+  Pieces left = pieces_of(ecosystem, a);
+  Pieces right = pieces_of(ecosystem, b);
+  left.resize(std::max(left.size(), right.size()));
+  right.resize(left.size());
+  return left < right ? -1 : left == right ? 0 : 1;
+}
+
+bool is_packaging_of(std::string_view ecosystem, std::string_view version,
+                     std::string_view upstream) {
+  if (ecosystem != "deb" && ecosystem != "rpm" && ecosystem != "apk") return false;
+  (void)take_epoch(version);
+  (void)take_epoch(upstream);
+  if (!version.starts_with(upstream)) return false;
+  version.remove_prefix(upstream.size());
+  return version.empty() || version[0] == '-' || version[0] == '+';
+}
+
+}  // namespace steward::accountability

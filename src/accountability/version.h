@@ -1,0 +1,22 @@
+// Versions, compared by the rules of their ecosystem, which is a type of package URLs:
+//
+//   deb                                   Debian Policy
+//   rpm                                   rpmvercmp, with epoch and release
+//   npm, cargo, golang, nuget, hex, pub   Semantic Versioning
+//   pypi, maven, gem, apk, all others     numbers, and the words for what comes before a release
+//                                         (dev, alpha, beta, milestone, rc, snapshot) or after it
+#pragma once
+
+#include <string_view>
+
+namespace steward::accountability {
+
+// Negative, zero or positive, as `a` is older than, the same as, or newer than `b`. Any text has a
+// place in the order.
+int compare_versions(std::string_view ecosystem, std::string_view a, std::string_view b);
+
+// Whether `version` is a distribution's packaging of `upstream`: 1:5.6.0-2 of 5.6.0, or of 5.6.0-2.
+bool is_packaging_of(std::string_view ecosystem, std::string_view version,
+                     std::string_view upstream);
+
+}  // namespace steward::accountability
