@@ -45,8 +45,12 @@ std::string percent_decoded(std::string_view text) {
 
 std::optional<PackageUrl> parse_purl(std::string_view text) {
   if (!is_same_word(take_until(text, ':'), "pkg")) return std::nullopt;
-  text = text.substr(0, text.find_first_of("?#"));
+  std::string_view qualifiers = take_until(text, '#');
+  text = take_until(qualifiers, '?');
   PackageUrl out;
+  for (std::string_view value : parts_of(qualifiers, "&")) {
+    if (take_until(value, '=') == "upstream") out.upstream = percent_decoded(value);
+  }
   // npm's scopes are written with a bare '@', too.
   const std::size_t at = text.rfind('@');
   if (at != std::string_view::npos && at > 0 && text[at - 1] != '/') {
@@ -56,8 +60,7 @@ std::optional<PackageUrl> parse_purl(std::string_view text) {
   const std::vector<std::string_view> parts = parts_of(text, "/");
   if (parts.size() < 2) return std::nullopt;
   out.type = lower(parts[0]);
-  const bool is_of_distribution = out.type == "deb" || out.type == "rpm" || out.type == "apk";
-  for (std::size_t i = is_of_distribution ? parts.size() - 1 : 1; i < parts.size(); ++i) {
+  for (std::size_t i = out.is_of_distribution() ? parts.size() - 1 : 1; i < parts.size(); ++i) {
     out.package += (out.package.empty() ? "" : "/") + lower(percent_decoded(parts[i]));
   }
   if (out.type == "pypi") {

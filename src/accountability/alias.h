@@ -3,7 +3,7 @@
 //   pkg:npm/@scope/name   a package URL without qualifiers; distributions are no namespace
 //   cpe:vendor:product    a CPE 2.2 or 2.3
 //   sum:HEX               a checksum, of whichever algorithm
-//   src:NAME              the Debian source package
+//   src:NAME              a distribution's source package
 //   client:NAME           somebody else who had a hand in it
 //   anything else         an SPDX id, or another name
 //
@@ -25,7 +25,9 @@ struct PackageUrl {
   std::string type;
   std::string package;  // with its namespace
   std::string version;
+  std::string upstream;  // the qualifier by which scanners name a distribution's source package
 
+  bool is_of_distribution() const { return type == "deb" || type == "rpm" || type == "apk"; }
   std::string last_name() const { return package.substr(package.rfind('/') + 1); }
   Alias alias() const { return {"pkg:" + type + "/" + package, version}; }
 };

@@ -249,6 +249,7 @@ void Classification::label_from(Node first_new) {
 }
 
 Status Classification::check(const Mark& mark) const {
+  STEWARD_CHECK(mark.kind != MarkKind::kDoubtful);
   if (is_of_client(mark)) {
     if (mark.client < clients_.size()) return {};
     return Error{ErrorCode::kNotFound,

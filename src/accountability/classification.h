@@ -57,12 +57,14 @@ inline bool is_affected(Label label) { return is_tainted(label) || label == Labe
 
 const char* to_string(Label label);
 
+// Nor does one take kDoubtful, which says that an item may be the bad one.
 enum class MarkKind : std::uint8_t {
   kCorruptUpdate,
   kClientFrom,
   kHonestBad,
   kCleared,
-  kRestarted
+  kRestarted,
+  kDoubtful
 };
 
 struct Mark {
@@ -84,6 +86,7 @@ inline bool is_malice(const Mark& mark) {
 
 constexpr Mark corrupt_update(Node node) { return {MarkKind::kCorruptUpdate, node, 0, 0}; }
 constexpr Mark honest_bad(Node node) { return {MarkKind::kHonestBad, node, 0, 0}; }
+constexpr Mark doubtful(Node node) { return {MarkKind::kDoubtful, node, 0, 0}; }
 constexpr Mark cleared(Node node) { return {MarkKind::kCleared, node, 0, 0}; }
 constexpr Mark client_from(Client client, Timestamp from) {
   return {MarkKind::kClientFrom, 0, client, from};

@@ -22,7 +22,8 @@ constexpr std::string_view kXmlLists[] = {"ancestors",    "assemblies",
                                           "formulation",  "hashes",
                                           "patches",      "services",
                                           "variants",     "externalReferences",
-                                          "workflows",    "vulnerabilities"};
+                                          "workflows",    "vulnerabilities",
+                                          "properties",   "datasets"};
 
 class XmlExcerpt {
  public:

@@ -17,6 +17,7 @@ constexpr std::pair<std::string_view, std::string_view Paragraph::*> kFields[] =
     {"Status", &Paragraph::status},
     {"Essential", &Paragraph::essential},
     {"SHA256", &Paragraph::sha256},
+    {"Architecture", &Paragraph::architecture},
     {"Source", &Paragraph::source},
     {"Binary", &Paragraph::binary},
     {"Provides", &Paragraph::provides},

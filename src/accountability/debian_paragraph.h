@@ -23,6 +23,7 @@ inline constexpr std::string_view kSkippedFields[] = {"Recommends",
 // Views of the text; empty where there is no such field.
 struct Paragraph {
   std::string_view package, version, maintainer, uploaders, status, essential, sha256;
+  std::string_view architecture;
   std::string_view source, binary, provides;
   std::string_view pre_depends, depends, built_using, static_built_using;
   std::string_view build_depends, build_depends_arch, build_depends_indep;

@@ -50,11 +50,13 @@ void Impact::link_packages() {
   for (const ItemIndex index : affected_) {
     const Item& item = catalogue_.items[index];
     for (const Need& need : catalogue_.facts[index].needs) {
-      const bool fails = std::ranges::all_of(need, is_hit);
+      const auto is_within = [&](ItemIndex one) {
+        return catalogue_.items[one].whole == item.whole;
+      };
+      const bool fails = std::ranges::none_of(need, is_within) && std::ranges::all_of(need, is_hit);
       for (const ItemIndex one : need) {
-        const Item& other = catalogue_.items[one];
-        if (one != index && is_hit(one) && (fails || other.whole == item.whole)) {
-          rests_on_[item.own].push_back(other.own);
+        if (one != index && is_hit(one) && (fails || is_within(one))) {
+          rests_on_[item.own].push_back(catalogue_.items[one].own);
         }
       }
     }
@@ -140,6 +142,11 @@ void Impact::find_products() {
   });
 }
 
+bool Impact::may_list(std::size_t steps) const {
+  steps_left_ -= std::min(steps, steps_left_);
+  return steps_left_ > 0;
+}
+
 // Depth first. False: there are more than `most`, or may be.
 bool Impact::walk(Node from, std::size_t most, std::vector<Way>& found) const {
   Way way;
@@ -147,7 +154,7 @@ bool Impact::walk(Node from, std::size_t most, std::vector<Way>& found) const {
   const auto enter = [&](Node node) {
     is_on_way_[way.emplace_back(node)] = true;
     tried.push_back(0);
-    if (is_corrupt(node)) found.push_back(way);
+    if (is_corrupt(node) && may_list(way.size())) found.push_back(way);
   };
   enter(from);
   const std::size_t most_steps = (std::min(most, std::size_t{kFar}) + 1) * kStepsForEachWay;
@@ -163,7 +170,7 @@ bool Impact::walk(Node from, std::size_t most, std::vector<Way>& found) const {
     }
   }
   for (const Node node : way) is_on_way_[node] = false;
-  return way.empty();
+  return way.empty() && steps_left_ > 0;
 }
 
 Impact::Ways Impact::ways(ItemIndex item, std::size_t most) const {
@@ -171,7 +178,7 @@ Impact::Ways Impact::ways(ItemIndex item, std::size_t most) const {
   Ways out;
   if (is_corrupt(from)) out.ways.push_back({from});
   for (const Node direct : rests_on_[from]) {
-    if (distance_[direct] == kFar) break;
+    if (distance_[direct] == kFar || !may_list(distance_[direct] + 2)) break;
     Way way = {from, direct};
     while (!is_corrupt(way.back()) && way.back() != from) way.push_back(rests_on_[way.back()][0]);
     if (way.back() != from) out.ways.push_back(std::move(way));

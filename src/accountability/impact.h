@@ -34,6 +34,8 @@ class Impact {
   };
   // The shortest through each of rests_on(), and others until there are `most`: their number may
   // double with each item.
+  // All calls together give so many steps at most.
+  static constexpr std::size_t kMostSteps = 4 << 20;
   Ways ways(ItemIndex item, std::size_t most) const;
 
  private:
@@ -46,6 +48,7 @@ class Impact {
   void measure();
   void find_levels();
   void find_products();
+  bool may_list(std::size_t steps) const;
   bool walk(Node from, std::size_t most, std::vector<Way>& found) const;
 
   const Catalogue& catalogue_;
@@ -58,6 +61,7 @@ class Impact {
   bool are_products_declared_ = false;
   std::vector<std::vector<ItemIndex>> levels_;
   mutable std::vector<bool> is_on_way_;
+  mutable std::size_t steps_left_ = kMostSteps;
 };
 
 }  // namespace steward::accountability

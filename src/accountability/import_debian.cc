@@ -6,6 +6,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <tuple>
 
 #include "accountability/alias.h"
@@ -151,6 +152,7 @@ class Release {
       add_alias(facts.aliases, {"client:" + std::string(uploader), ""});
     }
     if (package.is_removed()) return {};
+    if (!is_source && package.architecture != "all") architectures_.insert(package.architecture);
     facts.is_essential |= is_same_word(package.essential, "yes");
     if (!std::exchange(known->second.is_there, true)) {
       (is_source ? sources_ : binaries_)[package.package].push_back(index);
@@ -245,7 +247,7 @@ class Release {
     }
     std::sort(need.begin(), need.end());
     need.erase(std::unique(need.begin(), need.end()), need.end());
-    if (need.empty() && group.find('[') != std::string_view::npos) {
+    if (need.empty() && !may_apply(group)) {
       ++notes_of(package).skipped["needs on other architectures"];
     } else if (need.empty()) {
       give_up(package, group);
@@ -258,6 +260,20 @@ class Release {
       }
     }
     return {};
+  }
+
+  // Unless each alternative is for other architectures than the release has binaries of.
+  bool may_apply(std::string_view group) const {
+    for (std::string_view part : parts_of(group, "|")) {
+      (void)take_until(part, '[');
+      const std::vector<std::string_view> listed = parts_of(take_until(part, ']'), " ");
+      if (listed.empty() || architectures_.empty() || listed[0].starts_with('!')) return true;
+      for (std::string_view one : listed) {
+        if (one.starts_with("any-") || one.starts_with("linux-")) (void)take_until(one, '-');
+        if (one == "any" || architectures_.contains(one)) return true;
+      }
+    }
+    return false;
   }
 
   void give_up(const Package& package, std::string_view what) {
@@ -357,6 +373,7 @@ class Release {
   std::uint64_t steps_ = 0;
   // By whether it is a source, name and version.
   std::map<std::tuple<bool, std::string_view, std::string_view>, Known> items_;
+  std::set<std::string_view> architectures_;
   Versions binaries_;
   Versions sources_;
   std::map<std::string_view, std::vector<Provider>> providers_;

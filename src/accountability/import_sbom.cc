@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
 #include <set>
 
 #include "accountability/alias.h"
+#include "accountability/plain_text.h"
 #include "accountability/sbom_items.h"
 #include "accountability/version.h"
 
@@ -15,6 +17,7 @@ namespace {
 
 // Made by matching names across files, of which a few bytes may cause many.
 constexpr std::uint64_t kMaxMatchedLinks = 1 << 25;
+constexpr std::uint64_t kStepsOfComparison = 4;  // of two versions
 
 Result<Sbom> read_sbom(Format format, std::string_view text) {
   if (format == Format::kCycloneDxJson) return read_cyclonedx_json(text);
@@ -137,45 +140,52 @@ class SbomLinker {
             name.substr(std::min(name.size(), package.size() + 1), entry.facts.version_bytes)};
   }
 
-  std::set<AliasView> identifiers_of(ItemIndex item) const {
-    std::set<AliasView> out;
+  // All that says which thing it is, with the names in lower case.
+  std::set<std::pair<std::string, std::string_view>> names_of(ItemIndex item) const {
+    std::set<std::pair<std::string, std::string_view>> out = {
+        {lower(name_of(item).name), name_of(item).version}};
     for (std::string_view rest = draft_.entries[item].facts.aliases; !rest.empty();) {
       const AliasView alias = take_alias(rest);
-      const bool is_cpe = alias.name.starts_with("cpe:") && !alias.version.empty();
-      if (alias.identifies() || is_cpe) out.insert(alias);
+      const bool is_of_one = !alias.version.empty() && !alias.name.starts_with("src:");
+      if (alias.identifies() || is_of_one) out.emplace(lower(alias.name), alias.version);
     }
     return out;
   }
 
-  // By name only where no purl says otherwise. Two files of one product each speak for themselves.
+  using Products = std::multimap<std::string, std::pair<std::string_view, ItemIndex>>;  // by name
+
+  // By a plain name only where no purl says otherwise.
+  std::set<ItemIndex> products_that_are(ItemIndex item, const Products& products) {
+    const std::string& ecosystem = draft_.entries[item].facts.ecosystem;
+    std::set<ItemIndex> found;
+    for (const auto& [name, version] : names_of(item)) {
+      const bool is_plain =
+          !name.starts_with("pkg:") && !name.starts_with("cpe:") && !name.starts_with("sum:");
+      for (auto [next, end] = products.equal_range(name); next != end; ++next) {
+        if ((matched_ += kStepsOfComparison) > kMaxMatchedLinks) return {};
+        const auto& [its_version, product] = next->second;
+        if (is_plain && !ecosystem.empty() && !draft_.entries[product].facts.ecosystem.empty())
+          continue;
+        if (compare_versions(ecosystem, version, its_version) == 0) found.insert(product);
+      }
+    }
+    return found;
+  }
+
+  // Two files of one product each speak for themselves.
   void link_to_products() {
-    std::multimap<AliasView, ItemIndex> products;
+    Products products;
     for (const SbomItems& file : files_) {
       for (const ItemIndex item : file.declared_products()) {
-        for (const AliasView& alias : identifiers_of(item)) products.emplace(alias, item);
-        products.emplace(name_of(item), item);
+        for (const auto& [name, version] : names_of(item)) products.insert({name, {version, item}});
       }
     }
     for (SbomItems& file : files_) {
       for (ItemIndex item = file.first(); item < file.end(); ++item) {
-        const Facts& facts = draft_.entries[item].facts;
         if (file.is_declared_product(item)) continue;
-        std::set<AliasView> names = identifiers_of(item);
-        names.insert(name_of(item));
-        std::set<ItemIndex> found;
-        for (const AliasView& name : names) {
-          auto [next, end] = products.equal_range(name);
-          for (; next != end && ++matched_ <= kMaxMatchedLinks; ++next) {
-            const std::string& ecosystem = draft_.entries[next->second].facts.ecosystem;
-            const bool differs =
-                name == name_of(item) && !ecosystem.empty() && !facts.ecosystem.empty();
-            if (!differs && (next->second < file.first() || next->second >= file.end())) {
-              found.insert(next->second);
-            }
-          }
+        for (const ItemIndex product : products_that_are(item, products)) {
+          if (!file.is_declared_product(product) && link(item, product)) ++file.notes().followed;
         }
-        for (const ItemIndex product : found)
-          file.notes().followed += link(item, product) ? 1U : 0U;
       }
     }
   }
@@ -188,7 +198,8 @@ class SbomLinker {
     }
     for (ItemIndex item = file.first(); item < file.end(); ++item) {
       const auto same = older.find(name_of(item).name);
-      if (same == older.end() || (matched_ += 16 * same->second.size()) > kMaxMatchedLinks)
+      if (same == older.end() ||
+          (matched_ += 4 * kStepsOfComparison * same->second.size()) > kMaxMatchedLinks)
         continue;
       const auto compare = [&](ItemIndex a, ItemIndex b) {
         return compare_versions(draft_.entries[item].facts.ecosystem, name_of(a).version,
@@ -222,6 +233,12 @@ Result<Draft> read_sboms(std::vector<SbomFile> files, bool are_releases) {
   for (std::uint32_t i = 0; i < files.size(); ++i) {
     auto sbom = read_sbom(files[i].format, Bytes(std::move(files[i].text)));
     if (!sbom) return Error{sbom.error().code, files[i].name + ": " + sbom.error().message};
+    const auto is_long = [](const std::string& name) { return name.size() > kMaxNameBytes; };
+    if (is_long(sbom->prefix) ||
+        std::ranges::any_of(sbom->external | std::views::values, is_long)) {
+      return bad_input(
+          fmt::format("{}: names a document by more than {} bytes", files[i].name, kMaxNameBytes));
+    }
     sbom->notes.name = files[i].name;
     items.emplace_back(std::move(*sbom), files.size() > 1 ? fmt::format("@{}", i + 1) : "",
                        are_releases ? i : 0, draft);

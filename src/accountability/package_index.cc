@@ -80,7 +80,7 @@ std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view tex
     out.push_back({{url->package, url->version}, url->type});
     if (url->type == "maven") out.push_back({{url->last_name(), url->version}, url->type});
     // Advisories name the source, with that qualifier or without.
-    if (url->type == "deb") out.push_back({{"src:" + url->package, url->version}});
+    if (url->is_of_distribution()) out.push_back({{"src:" + url->package, url->version}});
     return out;
   }
   for (const auto& alias : {parse_cpe(text), parse_checksum(text)}) {
@@ -105,33 +105,49 @@ std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view tex
   return out;
 }
 
-// A version without its distribution's revision means each packaging, unless one is called just so.
-void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const {
-  const auto& [name, version] = wanted.alias;
-  std::vector<ItemIndex> packagings;
-  std::set<std::string_view> exact;  // ecosystems
+std::vector<PackageIndex::Entry> PackageIndex::namesakes(const Wanted& wanted) const {
+  const std::string& name = wanted.alias.name;
+  std::vector<Entry> out;
   for (const Entry& entry : std::ranges::equal_range(entries_, hash_of(name), {}, &Entry::hash)) {
-    const AliasView has = alias_of(entry);
+    const std::string_view has = alias_of(entry).name;
     const Facts& facts = catalogue_.facts[entry.item];
     const bool is_same = facts.ecosystem == "pypi"
-                             ? std::ranges::equal(has.name, name, {}, folded, folded)
-                             : is_same_word(has.name, name);
-    if (!is_same || has.name.starts_with("client:")) continue;
+                             ? std::ranges::equal(has, name, {}, folded, folded)
+                             : is_same_word(has, name);
+    if (!is_same || has.starts_with("client:")) continue;
     if (wanted.ecosystem) {
       const bool has_purl = facts.aliases.find("pkg:") != std::string::npos;
       if (has_purl || (!facts.ecosystem.empty() && facts.ecosystem != *wanted.ecosystem)) continue;
     }
-    if (version.empty() || has.version == version ||
-        (!has.version.empty() && compare_versions(facts.ecosystem, has.version, version) == 0)) {
+    out.push_back(entry);
+  }
+  return out;
+}
+
+void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const {
+  const std::string& version = wanted.alias.version;
+  for (const Entry& entry : namesakes(wanted)) {
+    const std::string_view has = alias_of(entry).version;
+    const std::string& ecosystem = catalogue_.facts[entry.item].ecosystem;
+    if (version.empty() || has == version || is_packaging_of(ecosystem, has, version) ||
+        (is_plain_version(has) && compare_versions(ecosystem, has, version) == 0)) {
       to.push_back(entry.item);
-      exact.insert(facts.ecosystem);
-    } else if (is_packaging_of(facts.ecosystem, has.version, version)) {
-      packagings.push_back(entry.item);
     }
   }
-  std::ranges::copy_if(packagings, std::back_inserter(to), [&](ItemIndex item) {
-    return !exact.contains(catalogue_.facts[item].ecosystem);
-  });
+}
+
+std::vector<ItemIndex> PackageIndex::may_be(std::string_view text) const {
+  std::set<ItemIndex> vague;
+  std::set<ItemIndex> plain;  // by any of their names
+  for (const Wanted& wanted : readings_of(text)) {
+    if (wanted.alias.version.empty()) continue;
+    for (const Entry& entry : namesakes(wanted)) {
+      (is_plain_version(alias_of(entry).version) ? plain : vague).insert(entry.item);
+    }
+  }
+  std::vector<ItemIndex> out;
+  std::ranges::set_difference(vague, plain, std::back_inserter(out));
+  return out;
 }
 
 std::vector<ItemIndex> PackageIndex::with_their_like(std::vector<ItemIndex> items) const {
@@ -187,7 +203,10 @@ std::vector<ItemIndex> PackageIndex::find(std::string_view text) const {
     if (!items.empty()) return newest_first(std::move(items));
   }
   for (const Wanted& wanted : readings_of(text)) add_matches(wanted, items);
-  return newest_first(with_their_like(std::move(items)));
+  items = newest_first(with_their_like(std::move(items)));
+  std::ranges::stable_partition(items,
+                                [&](ItemIndex one) { return catalogue_.items[one].name == text; });
+  return items;
 }
 
 std::vector<ItemIndex> PackageIndex::versions_of(std::string_view text) const {

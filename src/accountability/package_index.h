@@ -17,11 +17,14 @@ class PackageIndex {
   // The catalogue has facts, and outlives it.
   explicit PackageIndex(const Catalogue& catalogue);
 
-  // All that may be meant, in all files, and what is the same by its purl or checksum; the newest
-  // first. With #N or @N at its end an item's name means that one alone.
+  // All that may be meant, in all files, and what is the same by its purl or checksum: the one that
+  // is called just so, then the newest. With #N or @N at its end an item's name means that alone.
   std::vector<ItemIndex> find(std::string_view text) const;
 
-  // The same, of whichever version.
+  // Where a version is asked for: those of that name whose file gives none, or a range.
+  std::vector<ItemIndex> may_be(std::string_view text) const;
+
+  // As find(), of whichever version.
   std::vector<ItemIndex> versions_of(std::string_view text) const;
 
   // Clients with this name or mail address, and the items in which such a one had a hand besides.
@@ -45,6 +48,7 @@ class PackageIndex {
 
   static std::vector<Wanted> readings_of(std::string_view text);
   AliasView alias_of(const Entry& entry) const;
+  std::vector<Entry> namesakes(const Wanted& wanted) const;
   void add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const;
   std::vector<ItemIndex> with_their_like(std::vector<ItemIndex> items) const;
   std::vector<ItemIndex> newest_first(std::vector<ItemIndex> items) const;

@@ -18,6 +18,17 @@ void Component::add_purl(std::string_view text) {
     add_alias(aliases, {url->package, its_version});
   }
   if (url->type == "maven") add_alias(aliases, {url->last_name(), its_version});
+  add_source(url->upstream);
+}
+
+void Component::add_source(std::string_view text) {
+  const std::vector<std::string_view> parts = parts_of(text, "@ ");
+  if (parts.empty()) return;
+  std::string_view name = parts[0];
+  for (int i = 0; i < 2 && parts[0].ends_with(".src.rpm"); ++i)
+    name = name.substr(0, name.rfind('-'));
+  add_alias(aliases,
+            {"src:" + std::string(name), parts.size() > 1 ? std::string(parts[1]) : version});
 }
 
 void Component::add_cpe(std::string_view text) {
@@ -38,6 +49,10 @@ void Component::add_party(std::string_view name) {
   } else if (name != supplier) {
     add_alias(aliases, {"client:" + std::string(name), ""});
   }
+  // "Ann <ann@example.org>, Bo <bo@example.org>"
+  const std::vector<std::string_view> several = parts_of(name, ",");
+  if (several.size() < 2 || name.find('@') == std::string_view::npos) return;
+  for (const std::string_view one : several) add_alias(aliases, {"client:" + std::string(one), ""});
 }
 
 Sbom::Reference Sbom::reference(std::string_view text) {

@@ -25,6 +25,8 @@ struct Component {
 
   // After package and version. What is none of these does nothing.
   void add_purl(std::string_view text);
+  void add_source(
+      std::string_view text);  // NAME, NAME@VERSION, NAME VERSION, or an RPM's file name
   void add_cpe(std::string_view text);
   void add_checksum(std::string_view text);
   void add_party(std::string_view name);  // the first is its supplier
@@ -49,7 +51,7 @@ struct Sbom {
   std::vector<Reference> incomplete;  // may be `self`
   std::vector<Reference> open;        // of these, those whose dependencies are what is not known
   std::vector<Reference> stand_ins;   // components that were made up for what is only named
-  bool lists_dependencies = false;    // what is listed is there because the product needs it
+  bool lists_dependencies = false;    // a product that names none depends on all that is listed
 
   std::string name;    // of the document
   Reference self = 0;  // the document as a whole

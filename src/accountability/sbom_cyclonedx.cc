@@ -56,7 +56,12 @@ constexpr std::string_view kCycloneMembers[] = {"name",
                                                 "tools",
                                                 "bomFormat",
                                                 "serialNumber",
-                                                "predicate"};
+                                                "predicate",
+                                                "properties",
+                                                "value",
+                                                "modelCard",
+                                                "modelParameters",
+                                                "datasets"};
 
 constexpr std::string_view kCycloneLists[] = {"components",   "services",    "dependencies",
                                               "compositions", "formulation", "vulnerabilities"};
@@ -125,7 +130,9 @@ class CycloneDx {
       for (const json& one : list_at(from, role)) {
         if (one.is_string()) to.add_party(trim(one.get_ref<const std::string&>()));
         const std::string name = text_at(one, "name");
-        to.add_party(name.empty() ? text_at(one, "email") : name);
+        const std::string mail = text_at(one, "email");
+        to.add_party(name.empty() || mail.empty() ? name + mail
+                                                  : fmt::format("{} <{}>", name, mail));
       }
     };
     for (const char* role : {"supplier", "manufacturer", "manufacture", "provider", "publisher"}) {
@@ -153,6 +160,11 @@ class CycloneDx {
     for (const json& hash : list_at(from, "hashes")) {
       one.add_checksum(hash.is_string() ? hash.get<std::string>() : text_at(hash, "content"));
     }
+    for (const json& property : list_at(from, "properties")) {
+      const std::string value = text_at(property, property.contains("value") ? "value" : "content");
+      one.add_cpe(value);
+      if (text_at(property, "name").ends_with(":SrcName")) one.add_source(value);
+    }
     if (!group.empty() && group[0] != '@') add_alias(one.aliases, {name, one.version});
     add_parties(from, one);
     add_parties(metadata, one);
@@ -164,6 +176,14 @@ class CycloneDx {
                                                           : reference(own);
     sbom_.components.push_back(std::move(one));
     add_external(from, added);
+    for (const json& data :
+         list_at(member(member(from, "modelCard"), "modelParameters"), "datasets")) {
+      if (data.is_string() || data.contains("ref")) {
+        sbom_.link(added, reference_in(data));
+      } else {
+        sbom_.skip("datasets that are no components");
+      }
+    }
     if (Status status = add_parts(from, added); !status) return status.error();
     if (Status status = add_pedigree(member(from, "pedigree"), added); !status)
       return status.error();

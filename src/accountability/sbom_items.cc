@@ -8,6 +8,8 @@
 #include <tuple>
 
 #include "accountability/alias.h"
+#include "accountability/plain_text.h"
+#include "accountability/version.h"
 
 namespace steward::accountability {
 namespace {
@@ -26,6 +28,16 @@ auto identity_of(const Component& one) {
   return std::tuple<View, View, View, View, View>(
       one.purl, one.version, has_purl ? View() : one.package, has_purl ? View() : aliases,
       has_purl ? View() : one.supplier);
+}
+
+// Of one that is called GROUP:NAME.
+void add_maven_aliases(Component& one) {
+  const std::vector<std::string_view> parts = parts_of(one.package, ":");
+  if (parts.size() != 2 || parts[0].find('.') == std::string_view::npos || one.is_file) return;
+  if (is_plain_version(parts[1]) || parts[0].find('/') != std::string_view::npos)
+    return;  // an image
+  add_alias(one.aliases, {fmt::format("{}/{}", parts[0], parts[1]), one.version});
+  add_alias(one.aliases, {std::string(parts[1]), one.version});
 }
 
 }  // namespace
@@ -123,7 +135,6 @@ void SbomItems::add_items(const std::string& suffix, std::uint32_t release) {
                                 "supplier", release);
       draft_.entries[item].facts.ecosystem = clean_name(one.ecosystem);
       is_listed_.push_back(false);
-      is_file_.push_back(one.is_file);
     } else {
       ++draft_.notes.duplicates;
     }
@@ -131,6 +142,7 @@ void SbomItems::add_items(const std::string& suffix, std::uint32_t release) {
     if (all[i].supplier != one.supplier && !all[i].supplier.empty()) {
       add_alias(all[i].aliases, {"client:" + all[i].supplier, ""});
     }
+    add_maven_aliases(all[i]);
     merge(all[i], item);
   }
 }
@@ -158,24 +170,15 @@ std::vector<ItemIndex> SbomItems::items_of(Sbom::Reference reference) const {
 }
 
 // Within the file; by item from `first_` on.
-std::vector<bool> SbomItems::reached(std::vector<ItemIndex> from, bool backwards) const {
-  std::vector<std::pair<ItemIndex, ItemIndex>> steps;
-  for (ItemIndex item = first_; item < end_; ++item) {
-    for (const Need& need : draft_.entries[item].needs) {
-      if (need[0] < first_ || need[0] >= end_) continue;
-      steps.push_back(backwards ? std::pair(need[0], item) : std::pair(item, need[0]));
-    }
-  }
-  std::ranges::sort(steps);
+std::vector<bool> SbomItems::reached(std::vector<ItemIndex> from) const {
   std::vector<bool> out(end_ - first_);
   while (!from.empty()) {
     const ItemIndex item = from.back();
     from.pop_back();
     if (out[item - first_]) continue;
     out[item - first_] = true;
-    for (const auto& step :
-         std::ranges::equal_range(steps, item, {}, [](auto one) { return one.first; })) {
-      from.push_back(step.second);
+    for (const Need& need : draft_.entries[item].needs) {
+      if (need[0] >= first_ && need[0] < end_) from.push_back(need[0]);
     }
   }
   return out;
@@ -194,7 +197,7 @@ std::vector<ItemIndex> SbomItems::tops_of(const std::vector<bool>& among) const 
   for (ItemIndex item = first_; item < end_; ++item) {
     if (is_top[item - first_]) tops.push_back(item);
   }
-  const std::vector<bool> below = reached(tops, false);
+  const std::vector<bool> below = reached(tops);
   for (ItemIndex item = first_; item < end_; ++item) {
     if (among[item - first_] && !below[item - first_]) tops.push_back(item);
   }
@@ -202,23 +205,16 @@ std::vector<ItemIndex> SbomItems::tops_of(const std::vector<bool>& among) const 
 }
 
 void SbomItems::contain_what_is_listed(ItemIndex product) {
-  const std::vector<bool> below = reached({product}, false);
-  const std::vector<bool> above = reached({product}, true);
-  std::vector<bool> loose(is_listed_);
-  for (std::size_t i = 0; i < loose.size(); ++i) {
-    const bool is_made_of_it = above[i] && !(sbom_.lists_dependencies && is_listed_[i]);
-    loose[i] = loose[i] && !below[i] && !is_made_of_it;
-  }
-  bool has_package = false;
+  std::vector<bool> loose = reached({product});
+  for (std::size_t i = 0; i < loose.size(); ++i) loose[i] = is_listed_[i] && !loose[i];
   for (const ItemIndex item : tops_of(loose)) {
     draft_.entries[product].needs.push_back({item});
-    has_package |= !is_file_[item - first_];
     ++sbom_.notes.listed;
     ++sbom_.notes.followed;
   }
   // Of several that a document describes, any may hold it.
   for (const ItemIndex other : products_) {
-    if (other == product || !has_package) continue;
+    if (other == product || sbom_.notes.listed == 0) continue;
     draft_.entries[other].facts.is_incomplete = true;
     ++sbom_.notes.unknown["which product holds what is only listed"];
   }

@@ -40,7 +40,7 @@ class SbomItems {
   void choose_products();
   void add_items(const std::string& suffix, std::uint32_t release);
   void merge(Component& component, ItemIndex item);
-  std::vector<bool> reached(std::vector<ItemIndex> from, bool backwards) const;
+  std::vector<bool> reached(std::vector<ItemIndex> from) const;
   std::vector<ItemIndex> tops_of(const std::vector<bool>& among) const;
   void contain_what_is_listed(ItemIndex product);
 
@@ -51,7 +51,6 @@ class SbomItems {
   std::vector<ItemIndex> items_;     // by reference
   std::vector<ItemIndex> products_;  // each once, in order
   std::vector<bool> is_listed_;      // from `first_` on
-  std::vector<bool> is_file_;
 };
 
 }  // namespace steward::accountability

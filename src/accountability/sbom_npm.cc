@@ -1,6 +1,8 @@
 // npm's package-lock.json. A package is referred to by the folder that it is installed in, and
 // finds what it needs as Node.js does: in node_modules there, or in the nearest folder above.
 
+#include <algorithm>
+
 #include "accountability/json_excerpt.h"
 #include "accountability/plain_text.h"
 #include "accountability/sbom.h"
@@ -68,9 +70,11 @@ class NpmLock {
     Component one;
     one.reference = sbom_.reference(folder);
     one.package = text_at(package, "name");
-    const std::size_t modules = folder.rfind(kModules);
-    if (one.package.empty()) {
-      one.package = folder.substr(modules == std::string::npos ? 0 : modules + kModules.size());
+    if (one.package.empty()) {  // as its folder, which may be in that of a scope
+      const std::size_t scope = folder.rfind("/@");
+      const bool is_scoped =
+          scope != std::string::npos && std::ranges::count(folder.substr(scope), '/') == 2;
+      one.package = folder.substr((is_scoped ? scope : folder.rfind('/')) + 1);
     }
     if (one.package.empty()) one.package = "(project)";
     one.version = text_at(package, "version");

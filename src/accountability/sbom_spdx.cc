@@ -41,7 +41,8 @@ constexpr std::string_view kSpdxMembers[] = {"SPDXID",
                                              "documentNamespace",
                                              "spdxVersion",
                                              "sbom",
-                                             "predicate"};
+                                             "predicate",
+                                             "sourceInfo"};
 
 constexpr std::string_view kSpdxLists[] = {"packages", "files", "snippets", "relationships"};
 
@@ -69,7 +70,7 @@ constexpr std::string_view kSpdxBackward[] = {
     "PACKAGE_OF",       "PATCH_APPLIED",          "PATCH_FOR",
     "PREREQUISITE_FOR", "PROVIDED_DEPENDENCY_OF", "RUNTIME_DEPENDENCY_OF",
     "TEST_CASE_OF",     "TEST_DEPENDENCY_OF",     "TEST_OF",
-    "TEST_TOOL_OF"};
+    "TEST_TOOL_OF",     "EXPANDED_FROM_ARCHIVE"};
 
 class Spdx2 {
  public:
@@ -97,6 +98,11 @@ class Spdx2 {
     for (const json& other : list_at(bom, "externalDocumentRefs")) {
       sbom_.external[text_at(other, "externalDocumentId")] = text_at(other, "spdxDocument") + "#";
     }
+    for (const auto& [id, prefix] : sbom_.external) {
+      const auto used = sbom_.references.lower_bound(id + ":");
+      if (used != sbom_.references.end() && used->first.starts_with(id + ":")) continue;
+      if (!sbom_.references.contains(id)) sbom_.skip("other documents that no relationship names");
+    }
     sbom_.name = text_at(bom, "name");
     const std::string space = text_at(bom, "documentNamespace");
     if (!space.empty()) sbom_.prefix = space + "#";
@@ -123,6 +129,9 @@ class Spdx2 {
       one.add_purl(locator);
       one.add_cpe(locator);
     }
+    constexpr std::string_view kBuiltFrom = "built package from:";  // as Trivy says it
+    const std::string source = text_at(element, "sourceInfo");
+    if (source.starts_with(kBuiltFrom)) one.add_source(source.substr(kBuiltFrom.size()));
     for (const json& sum : list_at(element, "checksums")) {
       one.add_checksum(text_at(sum, "checksumValue"));
     }
@@ -221,7 +230,8 @@ class TagValue {
         {"packageversion", "versionInfo"},
         {"packagesupplier", "supplier"},
         {"packageoriginator", "originator"},
-        {"snippetfromfilespdxid", "snippetFromFile"}};
+        {"snippetfromfilespdxid", "snippetFromFile"},
+        {"packagesourceinfo", "sourceInfo"}};
     const Status begun = tag == "packagename"     ? begin("packages")
                          : tag == "filename"      ? begin("files")
                          : tag == "snippetspdxid" ? begin("snippets")

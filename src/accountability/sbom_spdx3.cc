@@ -63,7 +63,8 @@ constexpr std::string_view kSpdx3Forward[] = {"contains",
                                               "patchedBy",
                                               "testedOn",
                                               "trainedOn",
-                                              "usesTool"};
+                                              "usesTool",
+                                              "expandsTo"};
 constexpr std::string_view kSpdx3Backward[] = {
     "ancestorOf", "configures", "copiedTo",  "expandsTo", "generates", "hasDistributionArtifact",
     "hasOutput",  "hasVariant", "packagedBy"};

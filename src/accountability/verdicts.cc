@@ -17,12 +17,18 @@ std::vector<Node> incomplete_nodes(const Catalogue& catalogue) {
 
 Result<Verdicts> Verdicts::of(const Catalogue& catalogue, const std::vector<Mark>& marks) {
   Verdicts out(catalogue);
-  if (Status status = out.labels_.mark_all(marks); !status) return status.error();
+  out.has_marks_ = !marks.empty();
+  std::vector<Mark> sure;
+  std::vector<Mark> worst;
+  for (const Mark& mark : marks) {
+    mark.kind == MarkKind::kDoubtful ? worst.push_back(honest_bad(mark.node))
+                                     : sure.push_back(mark);
+  }
+  if (Status status = out.labels_.mark_all(sure); !status) return status.error();
   if (catalogue.origin == Origin::kCluster) {
     out.labels_.follow_exposure(
         [&catalogue](Client client) { return is_one_user(catalogue.clients[client]); });
   }
-  std::vector<Mark> worst;
   for (ItemIndex i = 0; i < catalogue.facts.size(); ++i) {
     const Item& item = catalogue.items[i];
     if (catalogue.facts[i].is_incomplete &&

@@ -128,14 +128,25 @@ int compare_versions(std::string_view ecosystem, std::string_view a, std::string
   return left < right ? -1 : left == right ? 0 : 1;
 }
 
+bool is_plain_version(std::string_view text) {
+  if (text.starts_with('v')) text.remove_prefix(1);
+  return !text.empty() && is_decimal(text[0]) &&
+         text.find_first_of(" *,|<>[]") == std::string_view::npos &&
+         text.find("–") == std::string_view::npos && !text.ends_with('+') &&
+         !lower(text).ends_with(".x");
+}
+
 bool is_packaging_of(std::string_view ecosystem, std::string_view version,
                      std::string_view upstream) {
-  if (ecosystem != "deb" && ecosystem != "rpm" && ecosystem != "apk") return false;
+  if (!ecosystem.empty() && ecosystem != "deb" && ecosystem != "rpm" && ecosystem != "apk")
+    return false;
   (void)take_epoch(version);
   (void)take_epoch(upstream);
   if (!version.starts_with(upstream)) return false;
   version.remove_prefix(upstream.size());
-  return version.empty() || version[0] == '-' || version[0] == '+';
+  // Beyond a revision, all but a new build may be the repair.
+  if (version.empty() || version.starts_with("+b")) return true;
+  return upstream.find('-') == std::string_view::npos && (version[0] == '-' || version[0] == '+');
 }
 
 }  // namespace steward::accountability

@@ -15,7 +15,11 @@ namespace steward::accountability {
 // place in the order.
 int compare_versions(std::string_view ecosystem, std::string_view a, std::string_view b);
 
-// Whether `version` is a distribution's packaging of `upstream`: 1:5.6.0-2 of 5.6.0, or of 5.6.0-2.
+// One version: no range, pattern or word such as "latest".
+bool is_plain_version(std::string_view text);
+
+// Whether `version` is a distribution's packaging of `upstream`: 1:5.6.0-2+b1 of 5.6.0, or of
+// 5.6.0-2.
 bool is_packaging_of(std::string_view ecosystem, std::string_view version,
                      std::string_view upstream);
 

@@ -42,6 +42,8 @@ TEST(Versions, AreEqualHoweverTheyAreSpelled) {
   EXPECT_EQ(compare_versions("golang", "v1.2.3", "1.2.3"), 0);
   EXPECT_TRUE(is_packaging_of("deb", "1:5.6.0-0.2", "5.6.0"));
   EXPECT_FALSE(is_packaging_of("deb", "5.6.01-1", "5.6.0"));
+  EXPECT_TRUE(is_packaging_of("deb", "5.6.0-2+b1", "5.6.0-2"));
+  EXPECT_FALSE(is_packaging_of("deb", "5.6.0-2+deb12u1", "5.6.0-2"));
   EXPECT_FALSE(is_packaging_of("npm", "5.6.0-1", "5.6.0"));
 }
 

@@ -9,7 +9,7 @@ add_library(steward_verbs OBJECT
   archived_graph.cc backup.cc curve.cc cut.cc exported_updates.cc gateway.cc graph.cc
   graph_archive.cc graph_ask.cc graph_export.cc graph_import.cc memory_limit.cc out_file.cc
   graph_live.cc live_graph.cc graph_names.cc graph_progress.cc graph_risk.cc graph_wrote.cc
-  graph_bad.cc graph_impact.cc graph_input.cc graph_picture.cc graph_why.cc time_of_day.cc
+  advisory.cc graph_bad.cc graph_impact.cc graph_input.cc graph_picture.cc graph_why.cc time_of_day.cc
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
   maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc
@@ -34,5 +34,6 @@ steward_test(cli SOURCES archived_graph.cc archived_graph_test.cc cluster_keys_t
   exported_updates.cc graph_names.cc graph_names_test.cc health.cc
   health_test.cc key_shares.cc key_shares_test.cc options_test.cc reach.cc reach_test.cc witnesses.cc
   presentable.cc presentable_test.cc time_of_day.cc time_of_day_test.cc
+  advisory.cc advisory_test.cc
   DEPS steward_cli_server steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)

@@ -250,7 +250,8 @@ int impact(const GraphImpactFlags& flags) {
   if (!verdicts) return report(verdicts.error());
   const ImpactReport answer(*catalogue, names, *verdicts, *bad, flags);
   if (!flags.svg.empty()) {
-    if (Status written = write_file(flags.svg, begins_impact, answer.draw()); !written) {
+    const std::string picture = ImpactReport(answer).draw();  // with steps of its own
+    if (Status written = write_file(flags.svg, begins_impact, picture); !written) {
       return report(written.error());
     }
     if (is_standard_output(flags.svg)) return kExitOk;

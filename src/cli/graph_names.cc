@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <ranges>
+#include <set>
 
 #include "cli/output.h"
 
@@ -66,7 +67,7 @@ const std::map<std::string, ItemNames::Items>& ItemNames::by_name() const {
 }
 
 ItemNames::Items ItemNames::items_called(const std::string& name) const {
-  if (catalogue_.origin == Origin::kPackages) return packages().find(name);
+  if (are_of_packages()) return packages().find(name);
   const auto found = by_name().find(name);
   Items items = found == by_name().end() ? Items() : found->second;
   const auto in_part = [&](ItemIndex item) { return catalogue_.items[item].name != name; };
@@ -75,10 +76,9 @@ ItemNames::Items ItemNames::items_called(const std::string& name) const {
 }
 
 std::vector<std::string> ItemNames::versions_of(const std::string& name) const {
-  const bool has_facts = catalogue_.origin == Origin::kPackages;
   std::vector<std::string> names;
   for (const ItemIndex item :
-       has_facts ? packages().versions_of(name) : items_called(base_name(name))) {
+       are_of_packages() ? packages().versions_of(name) : items_called(base_name(name))) {
     names.push_back(catalogue_.items[item].name);
   }
   return names;
@@ -108,7 +108,7 @@ Result<ItemNames::Items> ItemNames::find(const std::string& name) const {
   if (items.size() == 1) return items;
   std::vector<std::string> names;
   for (const ItemIndex item : items) names.push_back(catalogue_.items[item].name);
-  if (catalogue_.origin == Origin::kPackages) {
+  if (are_of_packages()) {
     remark("{}: there are {}: {}\n", clean_name(name), names.size(), first_of(names));
     return items;
   }
@@ -120,7 +120,7 @@ Result<ItemNames::Items> ItemNames::find(const std::string& name) const {
 ItemNames::Marks ItemNames::marks_of_party(MarkKind kind, const std::string& name,
                                            Timestamp from) const {
   Marks marks;
-  if (catalogue_.origin == Origin::kPackages) {
+  if (are_of_packages()) {
     const PackageIndex::Party party = packages().find_party(name);
     for (const Client client : party.clients) marks.push_back({kind, 0, client, from});
     for (const ItemIndex item : party.items) {
@@ -169,21 +169,31 @@ ItemNames::Marks ItemNames::marks_if_there(const std::string& text) const {
   const std::string kind = take_kind(name);
   if (kind == "client:") return marks_of_client(MarkKind::kClientFrom, name);
   if (kind == "restarted:") return marks_of_client(MarkKind::kRestarted, name);
-  const bool has_facts = catalogue_.origin == Origin::kPackages;
+  if (are_of_packages() && kind != "cleared:") return marks_of_packages(name, !kind.empty());
+  const Items items = items_called(name);
+  if (items.empty()) return {};
+  const Item& item = catalogue_.items[items[0]];
+  if (kind == "cleared:") return {cleared(item.whole)};
+  return {kind.empty() ? honest_bad(item.own) : corrupt_update(item.own)};
+}
+
+ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with_clients) const {
   Marks marks;
-  for (const ItemIndex index : items_called(name)) {
-    const Item& item = catalogue_.items[index];
-    if (kind == "cleared:") return {cleared(item.whole)};
-    if (!has_facts) return {kind.empty() ? honest_bad(item.own) : corrupt_update(item.own)};
-    marks.push_back(honest_bad(item.own));
-    const NodeView view = catalogue_.graph.at(item.own);
-    if (kind.empty() || view.is_gate()) continue;
+  std::set<std::pair<std::string_view, Timestamp>> clients;
+  for (const ItemIndex item : packages().find(name)) {
+    const Node node = catalogue_.items[item].own;
+    marks.push_back(honest_bad(node));
+    if (!with_clients || catalogue_.client_of(item).empty()) continue;
     // The order within a release is no time.
-    const Timestamp release = catalogue_.graph.time_of(item.own) >> kReleaseShift << kReleaseShift;
-    const Marks more =
-        marks_of_party(MarkKind::kClientFrom, catalogue_.clients[view.client], release);
-    marks.insert(marks.end(), more.begin(), more.end());
+    clients.emplace(catalogue_.client_of(item),
+                    catalogue_.graph.time_of(node) >> kReleaseShift << kReleaseShift);
   }
+  for (const auto& [client, from] : clients) {
+    std::ranges::copy(marks_of_party(MarkKind::kClientFrom, std::string(client), from),
+                      std::back_inserter(marks));
+  }
+  for (const ItemIndex item : packages().may_be(name))
+    marks.push_back(doubtful(catalogue_.items[item].own));
   return marks;
 }
 
@@ -198,6 +208,7 @@ Result<ItemNames::Marks> ItemNames::find_marks(const std::vector<std::string>& t
       if (marks.empty()) return no_client(name);
       continue;
     }
+    if (!marks.empty() && marks[0].kind == MarkKind::kDoubtful) continue;
     const auto items = find(name);
     if (!items) return items.error();
     if (kind != "cleared:") continue;

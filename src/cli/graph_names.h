@@ -32,6 +32,8 @@ class ItemNames {
   // The same of one, without a word; none if there is no such item or client.
   std::vector<accountability::Mark> marks_if_there(const std::string& text) const;
 
+  bool are_of_packages() const { return catalogue_.origin == accountability::Origin::kPackages; }
+
   // The names of what is there of that package, the newest first.
   std::vector<std::string> versions_of(const std::string& name) const;
 
@@ -48,6 +50,7 @@ class ItemNames {
   const accountability::PackageIndex& packages() const;
   const std::map<std::string, Items>& by_name() const;  // full and base names
   Items items_called(const std::string& name) const;    // the newest first
+  Marks marks_of_packages(const std::string& name, bool with_clients) const;
   Marks marks_of_client(accountability::MarkKind kind, const std::string& text) const;
   Marks marks_of_party(accountability::MarkKind kind, const std::string& name,
                        accountability::Timestamp from) const;

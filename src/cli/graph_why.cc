@@ -31,7 +31,7 @@ const char* reason_of(Cause cause, Label label) {
     case Cause::kNone:
       return "is not affected";
     case Cause::kMarked:
-      return label == Label::kUnknown ? "is incomplete" : "is marked as bad";
+      return label == Label::kUnknown ? "is not known in full" : "is marked as bad";
     case Cause::kClient:
       return "is corrupt: its client is malicious";
     case Cause::kDependencies:
@@ -184,7 +184,8 @@ int path(const GraphWhyFlags& flags) {
     if (!flags.json) fmt::print("{}\n", fmt::join(steps, "\n"));
     return kExitOk;
   }
-  std::vector<Mark> marks;
+  std::vector<Mark> marks = names.marks_if_there(flags.names.front());
+  std::erase_if(marks, [](const Mark& mark) { return mark.kind != MarkKind::kDoubtful; });
   for (const ItemIndex item : *to) marks.push_back(honest_bad(catalogue->items[item].own));
   const Verdicts verdicts = Verdicts::of(*catalogue, marks).value();
   const ItemIndex item = worst_of(*from, verdicts);

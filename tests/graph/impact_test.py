@@ -59,6 +59,14 @@ class Impact(GraphCase):
         [product] = self.ask_json("impact", "a59", "--ways", "50")["products"]
         self.assertEqual((len(product["ways"]), product["all_ways"]), (50, False))
 
+    def test_long_ways_of_which_there_are_many_are_cut(self):
+        ring = [f"p{number}" for number in range(20_000)]
+        self.take(cyclonedx(component("app"), [component(name) for name in ring],
+                            {name: [ring[number - 1]] for number, name in enumerate(ring)}))
+        said = self.ask("impact", "p0")
+        self.assertIn("… and other ways", said)
+        self.assertLess(len(said), 60_000_000)
+
     def test_an_alternative_that_holds_is_no_way(self):
         self.take(self.write("P", "Package: xz\nVersion: 1\n\nPackage: gz\nVersion: 1\n\n"
                                   "Package: lib\nVersion: 1\nDepends: xz\n\n"

@@ -29,11 +29,15 @@ class Debian(GraphCase):
             self.assertEqual(self.tainted(bad), ["shell=2.0-1", "xz=5.0-1"])
 
     def test_binaries_rest_on_their_sources_and_these_on_each_alternative(self):
-        self.take(self.write("S", "Package: sh\nBinary: dash\nVersion: 1\n"
+        sources, _ = self.take(
+                  self.write("S", "Package: sh\nBinary: dash\nVersion: 1\n"
                                   "Build-Depends-Arch: gcc | clang <!stage1>, hurd [hurd-any]\n"),
                   self.write("P", "Package: dash\nSource: sh (1)\nVersion: 1+b1\n\n"
-                                  "Package: gcc\nVersion: 1\n\nPackage: clang\nVersion: 1\n"))
+                                  "Package: gcc\nVersion: 1\nArchitecture: amd64\n\nPackage: clang\nVersion: 1\n"))
         self.assertEqual(self.tainted("clang"), ["clang=1", "dash=1+b1", "src:sh=1"])
+        self.assertEqual((sources["skipped"], sources["unknown"]), ({"needs on other architectures": 1}, {}))
+        self.take(self.write("S", "Package: sh\nVersion: 1\nBuild-Depends: x [linux-any]\n"), self.folder / "P")
+        self.assertIn("dash=1+b1", self.unknown("gcc"))
 
     def test_what_is_removed_saves_nobody(self):
         selected = "\nPackage: wanted\nStatus: install ok not-installed\nArchitecture: all\n"
@@ -130,7 +134,7 @@ class Spdx(GraphCase):
         DEV_DEPENDENCY_OF OPTIONAL_DEPENDENCY_OF PROVIDED_DEPENDENCY_OF TEST_DEPENDENCY_OF
         RUNTIME_DEPENDENCY_OF GENERATES ANCESTOR_OF PATCH_FOR PATCH_APPLIED FILE_ADDED FILE_MODIFIED
         DATA_FILE_OF TEST_CASE_OF BUILD_TOOL_OF DEV_TOOL_OF TEST_OF TEST_TOOL_OF OPTIONAL_COMPONENT_OF
-        METAFILE_OF PACKAGE_OF PREREQUISITE_FOR""".split()
+        METAFILE_OF PACKAGE_OF PREREQUISITE_FOR EXPANDED_FROM_ARCHIVE""".split()
     COUNTED = """DESCRIBES DESCRIBED_BY EXAMPLE_OF FILE_DELETED DOCUMENTATION_OF AMENDS
         REQUIREMENT_DESCRIPTION_FOR SPECIFICATION_FOR OTHER OF_A_LATER_VERSION""".split()
 
@@ -144,6 +148,10 @@ class Spdx(GraphCase):
     def test_a_document_that_describes_itself_holds_all(self):
         self.take("spdx-image-is-no-item.json")
         self.assertEqual(self.tainted("lib"), ["lib=1", "registry.example.org/shop:1"])
+
+    def test_a_product_contains_what_it_lists_whichever_way_a_link_points(self):
+        self.take(spdx(["app", "junit"], ["DOCUMENT DESCRIBES app", "app TEST_DEPENDENCY_OF junit"]))
+        self.assertEqual(self.tainted("junit"), ["app", "junit"])
 
     def test_of_several_products_any_may_hold_what_is_only_listed(self):
         self.take(spdx("abc", ["DOCUMENT DESCRIBES a", "b DESCRIBED_BY DOCUMENT"]))
@@ -199,7 +207,7 @@ class Npm(GraphCase):
         [file] = self.take({"lockfileVersion": 3, "packages": {
             "": {"name": "app", "devDependencies": {"ui": "*"}},
             "node_modules/ui": {"link": True, "resolved": "packages/ui"},
-            "packages/ui": {"name": "ui", "dependencies": {"nick": "npm:real@1", "lost": "*"},
+            "packages/ui": {"dependencies": {"nick": "npm:real@1", "lost": "*"},
                             "optionalDependencies": {"fsevents": "*"}},
             "node_modules/nick": {"name": "real", "version": "1"}}})
         self.assertEqual(self.tainted("real"), ["app", "real=1", "ui"])
@@ -222,6 +230,14 @@ class Unknown(GraphCase):
             self.take(cyclonedx(component("app"), [component("a")],
                                 compositions=[{"aggregate": "incomplete", part: ["app"]}]))
             self.assertEqual(self.tainted("a"), ["a=1", "app=1"])
+
+    def test_a_package_without_a_version_may_be_the_bad_one(self):
+        self.take(*(cyclonedx(component(name), [component("debug", version)])
+                    for name, version in (("a", "4.4.2"), ("b", "^4.4.0"), ("c", ""), ("d", "4.4.1"))))
+        found = self.ask_json("impact", "pkg:npm/debug@4.4.2")
+        self.assertEqual(([one["name"] for one in found["products"]], found["unknown_products"]),
+                         (["a=1@1"], ["b=1@2", "c=1@3"]))
+        self.assertEqual(self.ask_json("impact", "debug@4.4.3")["unknown_products"], ["b=1@2", "c=1@3"])
 
     def test_in_every_verb(self):
         self.take("incomplete-composition.json")
@@ -274,6 +290,28 @@ class Identity(GraphCase):
             self.assertEqual(len(self.tainted("util=1")), 4)
         self.take(spdx([{"SPDXID": f"SPDXRef-{id}", "name": "main"} for id in "xy"], []))
         self.assertEqual(self.tainted("SPDXRef-y"), ["main#2"])
+
+    def test_what_scanners_say_besides(self):
+        lzma = "pkg:deb/debian/liblzma5@5.6.0-2%2Bb1?arch=amd64&upstream=xz-utils"
+        self.take(cyclonedx(None, [
+            component("liblzma5", "5.6.0-2+b1", purl=lzma),
+            component("xz-libs", "5.6.0-1.fc40", purl="pkg:rpm/fedora/xz-libs?upstream=xz-utils-5.6.0-1.fc40.src.rpm"),
+            component("org.x:log", author="Ann <a@x.org>, Jo <j@x.org>, Bo <b@x.org>",
+                      properties=[{"name": "syft:cpe23", "value": "cpe:2.3:a:x:logger:1:*:*"}]),
+            component("data", authors=[{"name": "Jo", "email": "j@x.org"}]),
+            component("model", modelCard={"modelParameters": {"datasets": [{"ref": "data"}]}})]))
+        self.assertEqual(self.tainted("src:xz-utils=5.6.0"), ["liblzma5=5.6.0-2+b1", "xz-libs=5.6.0-1.fc40"])
+        self.assertIn("liblzma5=5.6.0-2+b1", self.tainted("pkg:deb/debian/xz-utils@5.6.0-2?arch=source"))
+        for bad in "log", "pkg:maven/org.x/log@1", "cpe:/a:x:logger:1":
+            self.assertEqual(self.tainted(bad), ["org.x:log=1"])
+        self.assertEqual(self.tainted("client:j@x.org"), ["data=1", "model=1", "org.x:log=1"])
+
+    def test_a_component_is_the_product_of_another_file(self):
+        for used, made in (({"purl": "pkg:golang/x.org/svc@v1.0.0"}, {"purl": "pkg:golang/x.org/svc@1.0.0"}),
+                           ({"purl": "pkg:maven/com.a/svc@1", "group": "com.a"}, {})):
+            self.take(cyclonedx(component("image"), [component("svc", **used)]),
+                      cyclonedx(component("svc", **made), [component("log")]))
+            self.assertIn("image=1@1", self.tainted("log"))
 
     def test_two_names_may_be_one_thing(self):
         hashes = [{"alg": "MD5", "content": "AB" * 16}]

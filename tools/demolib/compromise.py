@@ -267,7 +267,7 @@ class Compromise:
         if suspect:
             key = self.history.keys[max(suspect)]
             path = step("explain one plan", lambda: json.loads(graph("explain", key, "--json")))
-            if path[0]["client"] != INTRUDER or path[-1]["what"].split()[1] != key:
+            if not path[0]["client"].startswith(INTRUDER) or path[-1]["what"].split()[1] != key:
                 raise ClusterError(f"the way to {key} does not lead from the intruder: {path}")
         made = step("make the clean state", lambda: json.loads(graph("regenerate", "--json")))
         affected = corrupt | suspect | exposed

@@ -24,6 +24,7 @@ bool is_corrupt(const Naive& naive, Node node) {
                update.time >= naive.updates[mark.node].time;
       case MarkKind::kCleared:
       case MarkKind::kRestarted:
+      case MarkKind::kDoubtful:
         return false;
     }
     return false;
