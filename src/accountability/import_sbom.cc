@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <ranges>
 #include <set>
 
 #include "accountability/alias.h"
@@ -233,9 +232,8 @@ Result<Draft> read_sboms(std::vector<SbomFile> files, bool are_releases) {
   for (std::uint32_t i = 0; i < files.size(); ++i) {
     auto sbom = read_sbom(files[i].format, Bytes(std::move(files[i].text)));
     if (!sbom) return Error{sbom.error().code, files[i].name + ": " + sbom.error().message};
-    const auto is_long = [](const std::string& name) { return name.size() > kMaxNameBytes; };
-    if (is_long(sbom->prefix) ||
-        std::ranges::any_of(sbom->external | std::views::values, is_long)) {
+    const auto is_long = [](const auto& other) { return other.second.size() > kMaxNameBytes; };
+    if (sbom->prefix.size() > kMaxNameBytes || std::ranges::any_of(sbom->external, is_long)) {
       return bad_input(
           fmt::format("{}: names a document by more than {} bytes", files[i].name, kMaxNameBytes));
     }

@@ -65,6 +65,12 @@ PackageIndex::PackageIndex(const Catalogue& catalogue) : catalogue_(catalogue) {
   std::ranges::sort(entries_, {}, &Entry::hash);
 }
 
+std::span<const PackageIndex::Entry> PackageIndex::hashed_like(std::string_view name) const {
+  const std::uint64_t hash = hash_of(name);
+  return {std::ranges::lower_bound(entries_, hash, {}, &Entry::hash),
+          std::ranges::upper_bound(entries_, hash, {}, &Entry::hash)};
+}
+
 AliasView PackageIndex::alias_of(const Entry& entry) const {
   if (entry.offset == kOwnName)
     return {catalogue_.package(entry.item), catalogue_.version(entry.item)};
@@ -108,7 +114,7 @@ std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view tex
 std::vector<PackageIndex::Entry> PackageIndex::namesakes(const Wanted& wanted) const {
   const std::string& name = wanted.alias.name;
   std::vector<Entry> out;
-  for (const Entry& entry : std::ranges::equal_range(entries_, hash_of(name), {}, &Entry::hash)) {
+  for (const Entry& entry : hashed_like(name)) {
     const std::string_view has = alias_of(entry).name;
     const Facts& facts = catalogue_.facts[entry.item];
     const bool is_same = facts.ecosystem == "pypi"
@@ -160,8 +166,7 @@ std::vector<ItemIndex> PackageIndex::with_their_like(std::vector<ItemIndex> item
   std::string_view done;
   for (const AliasView& one : identifiers) {
     if (std::exchange(done, one.name) == one.name) continue;
-    for (const Entry& entry :
-         std::ranges::equal_range(entries_, hash_of(one.name), {}, &Entry::hash)) {
+    for (const Entry& entry : hashed_like(one.name)) {
       if (identifiers.contains(alias_of(entry))) items.push_back(entry.item);
     }
   }
@@ -204,8 +209,8 @@ std::vector<ItemIndex> PackageIndex::find(std::string_view text) const {
   }
   for (const Wanted& wanted : readings_of(text)) add_matches(wanted, items);
   items = newest_first(with_their_like(std::move(items)));
-  std::ranges::stable_partition(items,
-                                [&](ItemIndex one) { return catalogue_.items[one].name == text; });
+  std::stable_partition(items.begin(), items.end(),
+                        [&](ItemIndex one) { return catalogue_.items[one].name == text; });
   return items;
 }
 

@@ -4,6 +4,7 @@
 // Thread-safe.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,7 @@ class PackageIndex {
   };
 
   static std::vector<Wanted> readings_of(std::string_view text);
+  std::span<const Entry> hashed_like(std::string_view name) const;
   AliasView alias_of(const Entry& entry) const;
   std::vector<Entry> namesakes(const Wanted& wanted) const;
   void add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const;

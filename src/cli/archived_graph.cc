@@ -253,7 +253,7 @@ Result<WhatIf> ArchivedGraph::what_if(const std::vector<std::string>& marks, std
   const auto exposed = find_exposed({found->begin(), found->end()});
   if (!exposed) return exposed.error();
   WhatIf out;
-  out.exposed.emplace();
+  out.exposed = WhatIf::Items();
   const Status listed = for_each_item([&](Node node, const std::string& name) {
     out.add(name, (*exposed)[node] ? Label::kExposed : graph_->label(node), most);
   });

@@ -79,8 +79,8 @@ Result<Bad> find_bad(const ItemNames& names, const BadFlags& flags) {
   if (done.empty()) return bad_input(flags.list + " lists nothing");
   out.listed = done.size();
   // Those first of which other versions are there.
-  std::ranges::stable_partition(out.absent,
-                                [](const Bad::Absent& one) { return !one.versions.empty(); });
+  std::stable_partition(out.absent.begin(), out.absent.end(),
+                        [](const Bad::Absent& one) { return !one.versions.empty(); });
   return out;
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <ranges>
 #include <set>
 
 #include "cli/output.h"
@@ -55,7 +54,8 @@ const PackageIndex& ItemNames::packages() const {
 
 const std::map<std::string, ItemNames::Items>& ItemNames::by_name() const {
   if (!by_name_.empty()) return by_name_;
-  for (const auto& [node, i] : by_node_ | std::views::reverse) {
+  for (auto newest = by_node_.rbegin(); newest != by_node_.rend(); ++newest) {
+    const ItemIndex i = newest->second;
     const std::string& name = catalogue_.items[i].name;
     by_name_[name].push_back(i);
     const std::string base = base_name(name);
@@ -275,8 +275,8 @@ void WhatIf::add(const std::string& name, Label label, std::size_t most) {
 
 WhatIf items_by_label(const Catalogue& catalogue, const Verdicts& verdicts, std::size_t most) {
   WhatIf out;
-  if (catalogue.origin == Origin::kCluster) out.exposed.emplace();
-  if (catalogue.origin == Origin::kPackages) out.unknown.emplace();
+  if (catalogue.origin == Origin::kCluster) out.exposed = WhatIf::Items();
+  if (catalogue.origin == Origin::kPackages) out.unknown = WhatIf::Items();
   for (ItemIndex i = 0; i < catalogue.items.size(); ++i) {
     const Label label = verdicts.of_item(i);
     out.add(catalogue.items[i].name, label, most);

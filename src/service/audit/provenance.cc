@@ -1,7 +1,6 @@
 #include "service/audit/provenance.h"
 
 #include <algorithm>
-#include <ranges>
 #include <set>
 
 #include "wire/limits.h"
@@ -54,7 +53,7 @@ void Provenance::Summary::add(const Summary& other) {
 }
 
 void Provenance::widen(std::optional<Broad>& broad, const Summary& more) {
-  if (!broad) broad.emplace();
+  if (!broad) broad = Broad();
   broad->of.add(more);
   broad->at = ++now_;
 }
@@ -97,7 +96,8 @@ void Provenance::name_in(Request& update) const {
   if (older_) broad.add(older_->of);
   if (records_) broad.add(records_->of);
   if (records_ && !has_records) cell.add_all_of()->set_records(true);
-  for (const auto& [number, read] : read_ | std::views::reverse) {
+  for (auto newest = read_.rbegin(); newest != read_.rend(); ++newest) {
+    const auto& [number, read] = *newest;
     if (named.size() >= kMostNamed) {
       if (!named.contains(number)) broad.add({number + 1, read.adoptions});
     } else if (named.insert(number).second) {

@@ -1,7 +1,6 @@
 #include "service/audit/questions.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "accountability/explanation.h"
 #include "service/audit/regeneration.h"
@@ -117,7 +116,8 @@ void export_all(Node from, const Account& account, Listing& listing, Answer& out
       dependencies += cell.size();
     }
   }
-  for (const auto& [update, more] : account.amended() | std::views::reverse) {
+  for (auto newest = account.amended().rbegin(); newest != account.amended().rend(); ++newest) {
+    const auto& [update, more] = *newest;
     for (const Node writer : more) {
       if (out.amended_size() == kMostAmended) return;
       out.add_amended(update);
