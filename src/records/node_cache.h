@@ -1,6 +1,7 @@
-// Nodes that were read and checked, by address and digest, up to so many bytes. Each has one slot
-// that it may stand in; room is made by a clock's hand, which spares what was used since it last
-// came by. Not thread-safe.
+// Holds nodes that were read and checked, up to a number of bytes. A node is identified by its
+// whole address and digest; a hash of the two only chooses the one slot in which it may stand.
+// Eviction uses the clock algorithm, which spares what was used since the hand last passed. Not
+// thread-safe.
 #pragma once
 
 #include "records/node.h"
@@ -22,14 +23,17 @@ class NodeCache {
   std::size_t bytes() const { return bytes_ + slots_.size() * sizeof(Slot); }
 
  private:
-  struct Slot {
-    std::uint64_t name = 0;
+  struct Entry {
+    std::uint64_t address = 0;
+    crypto::Digest digest;
     std::shared_ptr<Node> node;
     std::uint32_t bytes = 0;
     bool used = false;
   };
+  using Slot = std::unique_ptr<Entry>;
 
-  Slot& slot_of(std::uint64_t name);
+  static bool holds(const Slot& slot, const Link& link);
+  Slot& slot_of(std::uint64_t address, const crypto::Digest& digest);
   std::shared_ptr<Node> empty(Slot& slot);
 
   const std::size_t capacity_;
