@@ -2,7 +2,7 @@
 // are not there, gets an answer within the limits; queries change nothing; and the pages that the
 // service hands out bring back the same account.
 // Inputs that start with an odd byte are such pages themselves.
-#include "common/rules.h"
+#include "common/features.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/audit/audited_service.h"

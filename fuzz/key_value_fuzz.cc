@@ -1,7 +1,7 @@
 // service/kv: requests of any bytes against the store get an answer within the limits, queries
 // change nothing, and the pages that it hands out bring it back.
 // Inputs that start with an odd byte are such pages themselves.
-#include "common/rules.h"
+#include "common/features.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/kv/kv_store.h"

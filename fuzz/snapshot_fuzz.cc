@@ -2,7 +2,7 @@
 // the client table, lists of groups and of pages. Pages of any content are refused, or taken; what
 // was taken is handed out again and taken again. A machine is not run from there: pages count only
 // when a quorum certified their digest, so that what they say is a state that a correct server had.
-#include "common/rules.h"
+#include "common/features.h"
 #include "crypto/ideal.h"
 #include "fuzz/input.h"
 #include "replica/client_table.h"
@@ -20,7 +20,7 @@ class NoApplication : public site::Application {
   void execute(Sequence /*sequence*/, const wire::BatchPtr& /*batch*/) override {}
   crypto::Digest checkpoint() override { return {}; }
   bool settled(const site::UpdateKey& /*key*/) const override { return false; }
-  std::uint32_t rules() const override { return kNewestRules; }
+  Rules rules() const override { return Rules::newest(); }
   void install(Sequence /*sequence*/) override {}
 };
 

@@ -56,8 +56,9 @@ class StateMachine {
  public:
   virtual ~StateMachine() = default;
 
-  // How the services that come with Steward are to compute the state from here on (common/rules.h):
-  // called first, and later between updates. Others have no rules but their own.
+  // How the services that come with Steward are to compute the state from here on
+  // (common/features.h): called first, and later between updates. Others have no rules but their
+  // own.
   virtual void set_rules(std::uint32_t /*rules*/) {}
 
   // Executes one update. Never fails: a malformed payload gets a result that says so. The result

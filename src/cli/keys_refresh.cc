@@ -12,6 +12,7 @@
 #include "cli/operator_client.h"
 #include "cli/output.h"
 #include "cli/reach.h"
+#include "common/features.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
@@ -105,7 +106,7 @@ class Refresh {
           "counts until it takes part: renew again when all are back\n",
           servers_.size() - left.size(), servers_.size(), list(left));
     }
-    if (before.rules >= 2) return;
+    if (Rules(static_cast<std::uint32_t>(before.rules)).has(Feature::kFreshDealKeys)) return;
     remark(
         "under rules {} a stolen site.share opens all later deals: run 'steward rules --raise', "
         "and renew again\n",

@@ -1,5 +1,3 @@
-#include "common/rules.h"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include "cli/output.h"
 #include "cli/presentable.h"
 #include "cli/site_client.h"
+#include "common/features.h"
 
 namespace steward::cli {
 namespace {
@@ -51,7 +50,7 @@ Status make_all_ready(const OperatorOptions& connection, const ClusterConfig& co
   const auto known = ask_ready(connection, config, 0);
   if (!known) return known.error();
   for (const auto& [id, reply] : *known) {
-    if (reply.newest() >= kNewestRules) continue;
+    if (Rules(reply.newest()).includes(Rules::newest())) continue;
     return bad_input(
         fmt::format("server {} knows rules up to {} only: start this version of steward "
                     "there, then try again",
@@ -60,7 +59,7 @@ Status make_all_ready(const OperatorOptions& connection, const ClusterConfig& co
   const auto ready = ask_ready(connection, config, kNewestRules);
   if (!ready) return ready.error();
   for (const auto& [id, reply] : *ready) {
-    if (reply.ready() >= kNewestRules) continue;
+    if (Rules(reply.ready()).includes(Rules::newest())) continue;
     return Error{ErrorCode::kIo,
                  fmt::format("server {} could not mark its data: see its log", to_string(id))};
   }
@@ -83,7 +82,7 @@ Result<std::uint64_t> ask_unmoved(const SiteClientOptions& options, const Cluste
     std::vector<std::uint64_t> said;
     for (const auto& [id, answer] : heard->answers) {
       const wire::StatusReply& status = answer.status_reply();
-      if (id.site == options.site && status.rules() >= kNewestRules)
+      if (id.site == options.site && Rules(status.rules()).includes(Rules::newest()))
         said.push_back(status.unmoved_bytes());
     }
     std::ranges::sort(said);

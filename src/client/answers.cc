@@ -17,13 +17,13 @@ std::optional<Answer> repeated(const Answers& answers, std::uint32_t times, Sequ
 
 }  // namespace
 
-std::optional<Answer> believe_update(const Answers& answers, const Rules& rules) {
-  return repeated(answers, rules.one_correct, 0);
+std::optional<Answer> believe_update(const Answers& answers, const Thresholds& thresholds) {
+  return repeated(answers, thresholds.one_correct, 0);
 }
 
-std::optional<Answer> believe_query(const Answers& answers, const Rules& rules,
+std::optional<Answer> believe_query(const Answers& answers, const Thresholds& thresholds,
                                     Sequence min_sequence) {
-  if (auto answer = repeated(answers, rules.one_correct, min_sequence)) return answer;
+  if (auto answer = repeated(answers, thresholds.one_correct, min_sequence)) return answer;
   for (const auto& [server, answer] : answers) {
     std::vector<Sequence> claimed;
     for (const auto& [other, same] : answers) {
@@ -31,17 +31,17 @@ std::optional<Answer> believe_query(const Answers& answers, const Rules& rules,
         claimed.push_back(same.sequence);
       }
     }
-    if (claimed.size() < rules.quorum) continue;
+    if (claimed.size() < thresholds.quorum) continue;
     std::sort(claimed.begin(), claimed.end());
-    return Answer{claimed[rules.one_correct - 1], wire::OUTCOME_EXECUTED, answer.result};
+    return Answer{claimed[thresholds.one_correct - 1], wire::OUTCOME_EXECUTED, answer.result};
   }
   return std::nullopt;
 }
 
-std::uint64_t believe_number(std::vector<std::uint64_t> claims, const Rules& rules) {
-  if (claims.size() < rules.one_correct) return 0;
+std::uint64_t believe_number(std::vector<std::uint64_t> claims, const Thresholds& thresholds) {
+  if (claims.size() < thresholds.one_correct) return 0;
   std::sort(claims.rbegin(), claims.rend());
-  return claims[rules.one_correct - 1];
+  return claims[thresholds.one_correct - 1];
 }
 
 }  // namespace steward::client

@@ -48,11 +48,11 @@ Answer abridged(Sequence sequence, const Bytes& result) {
 
 template <class Said>
 std::uint64_t believe_field(const std::map<ServerIndex, Said>& said, std::uint64_t Said::*field,
-                            const Rules& rules) {
+                            const Thresholds& thresholds) {
   std::vector<std::uint64_t> claims;
   claims.reserve(said.size());
   for (const auto& [server, one] : said) claims.push_back(one.*field);
-  return believe_number(std::move(claims), rules);
+  return believe_number(std::move(claims), thresholds);
 }
 
 }  // namespace
@@ -188,7 +188,7 @@ void Client::not_sent(RequestId update, ServerIndex to) {
 }
 
 void Client::update_is_late(RequestId id, Request& request, Output& out) {
-  if (request.refusals.size() >= options_.rules.one_correct) {
+  if (request.refusals.size() >= options_.thresholds.one_correct) {
     // Who had its result would have said so.
     const auto executed = std::count_if(request.refusals.begin(), request.refusals.end(),
                                         [](const auto& one) { return one.second.executed; });
@@ -196,7 +196,8 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
                      "it was executed, but its answer was lost and too large to be kept"};
     skip_sessions(request);
     return complete(
-        id, executed >= options_.rules.one_correct ? gone : unknown("the session expired"), 0, out);
+        id, executed >= options_.thresholds.one_correct ? gone : unknown("the session expired"), 0,
+        out);
   }
   if (!request.signed_message) return;
   ++request.waits;
@@ -218,7 +219,7 @@ bool Client::is_under_way(const Request& request, Output& out) {
   if (std::any_of(request.sent_to.begin(), request.sent_to.end(), spoke)) return true;
   probe(out);
   const auto& all = servers_.connected();
-  return std::count_if(all.begin(), all.end(), spoke) < options_.rules.one_correct;
+  return std::count_if(all.begin(), all.end(), spoke) < options_.thresholds.one_correct;
 }
 
 wire::ClientMessage Client::query_message(RequestId id, const Request& request) {
@@ -264,9 +265,10 @@ bool Client::round_is_over(const Request& request) const {
   for (ServerIndex server = 0; server < options_.servers; ++server) {
     if (request.answers.contains(server) || probed_[server] > request.probes) ++done;
   }
-  if (done >= std::max(options_.rules.quorum, options_.servers / 2 + 1)) return true;
+  if (done >= std::max(options_.thresholds.quorum, options_.servers / 2 + 1)) return true;
   const bool long_ago = options_.query_timeout * request.waits >= options_.retry * kMaxPatience;
-  return done >= options_.rules.one_correct && (long_ago || done >= servers_.connected().size());
+  return done >= options_.thresholds.one_correct &&
+         (long_ago || done >= servers_.connected().size());
 }
 
 void Client::query_is_late(RequestId id, Request& request, Output& out) {
@@ -305,7 +307,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
     update_is_late(id, request, out);
-  } else if (servers_.connected().size() >= options_.rules.one_correct &&
+  } else if (servers_.connected().size() >= options_.thresholds.one_correct &&
              ++request.waits >= kProbeAttempts) {
     begin(out);
   } else {
@@ -339,7 +341,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   Request& request = requests_.at(id);
   request.answers[from] = {reply.sequence(), reply.outcome(), reply.result()};
   request.refusals.erase(from);
-  const auto accepted = believe_update(request.answers, options_.rules);
+  const auto accepted = believe_update(request.answers, options_.thresholds);
   if (!accepted) return;
   count_lies(request, *accepted);
   session->second.request.reset();
@@ -364,7 +366,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
                             reply.next_session()};
   const auto agree = std::count_if(request.refusals.begin(), request.refusals.end(),
                                    [](const auto& one) { return one.second.repeatable; });
-  if (agree < options_.rules.one_correct) {
+  if (agree < options_.thresholds.one_correct) {
     if (request.refuser || !request.sent_to.contains(from)) return;
     // It has not passed the update on, so the others say nothing unless they are asked.
     request.refuser = from;
@@ -380,7 +382,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
 
 // To an id that can still be opened, by the word of a correct server.
 void Client::skip_sessions(const Request& request) {
-  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.rules));
+  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.thresholds));
 }
 
 void Client::skip_to(std::uint64_t session) {
@@ -422,7 +424,7 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
 
 // What can be believed by now, with its result in full.
 std::optional<Answer> Client::judge_read(Request& request) {
-  auto accepted = believe_query(request.answers, options_.rules, request.min_sequence);
+  auto accepted = believe_query(request.answers, options_.thresholds, request.min_sequence);
   if (!accepted) return std::nullopt;
   std::vector<ServerIndex> right;
   for (const auto& [server, answer] : request.answers) {
@@ -433,7 +435,7 @@ std::optional<Answer> Client::judge_read(Request& request) {
   if (request.in_brief && giver == right.end()) return std::nullopt;
   count_lies(request, *accepted);
   if (request.in_brief) accepted->result = std::move(request.results.at(*giver));
-  right.resize(options_.rules.one_correct);
+  right.resize(options_.thresholds.one_correct);
   if (request.few.empty()) servers_.were_quickest(std::move(right));
   return accepted;
 }
@@ -443,7 +445,8 @@ std::optional<Answer> Client::judge_read(Request& request) {
 void Client::count_lies(const Request& request, const Answer& accepted) {
   const Answers& answers = request.answers;
   const auto equal = [&accepted](const auto& entry) { return entry.second == accepted; };
-  if (std::count_if(answers.begin(), answers.end(), equal) < options_.rules.one_correct) return;
+  if (std::count_if(answers.begin(), answers.end(), equal) < options_.thresholds.one_correct)
+    return;
   for (const auto& [server, answer] : answers) {
     if (request.is_query && answer.sequence != accepted.sequence) continue;
     if (answer != accepted) ++lies_[server];
@@ -466,7 +469,7 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
 void Client::connected(ServerIndex server, Output& out) {
   if (server >= options_.servers || !servers_.connect(server)) return;
   if (!uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
-  const bool needed = servers_.connected().size() <= options_.rules.quorum;
+  const bool needed = servers_.connected().size() <= options_.thresholds.quorum;
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
       out.sends.push_back({{server}, query_message(id, request)});
@@ -515,13 +518,15 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   if (number > probes_) return;
   probed_[from] = std::max(probed_[from], number);
   said_rules_[from] = reply.rules();
-  believed_rules_ = believe_number(said_rules_, options_.rules);
+  believed_rules_ =
+      Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.thresholds)));
   if (uninformed_.empty()) return;
   const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
   standings_[from] = said;
   const auto alike = std::count_if(standings_.begin(), standings_.end(),
                                    [&said](const auto& one) { return one.second == said; });
-  if (alike >= options_.rules.one_correct || standings_.size() >= options_.rules.quorum) begin(out);
+  if (alike >= options_.thresholds.one_correct || standings_.size() >= options_.thresholds.quorum)
+    begin(out);
 }
 
 void Client::await_standings(RequestId id, Output& out) {
@@ -536,11 +541,12 @@ void Client::await_standings(RequestId id, Output& out) {
 
 void Client::begin(Output& out) {
   const auto believed = [this](std::uint64_t Standing::*field) {
-    return believe_field(standings_, field, options_.rules);
+    return believe_field(standings_, field, options_.thresholds);
   };
   const std::uint64_t next = believed(&Standing::next_session);
   const bool first = !std::exchange(begun_, true);
-  if (first && next > 0 && believed(&Standing::rules) >= wire::kRulesOfOrigins) next_session_ = 0;
+  const Rules rules(static_cast<std::uint32_t>(believed(&Standing::rules)));
+  if (first && next > 0 && rules.has(Feature::kSessionOwners)) next_session_ = 0;
   skip_to(next);
   seen_ = std::max(seen_, believed(&Standing::sequence));
   informed_ = true;

@@ -19,6 +19,7 @@
 #include "client/answers.h"
 #include "client/servers.h"
 #include "common/bytes.h"
+#include "common/features.h"
 #include "common/ids.h"
 #include "common/result.h"
 #include "common/time.h"
@@ -35,7 +36,7 @@ using TimerId = std::uint64_t;
 struct Options {
   Bytes client;               // public key
   std::uint32_t servers = 1;  // of the site
-  Rules rules;
+  Thresholds thresholds;
   Duration retry{2'000'000};        // T0
   Duration query_pause{50'000};     // before servers that disagreed are asked again
   Duration query_timeout{500'000};  // for answers to a read, before servers are probed
@@ -102,7 +103,7 @@ class Client {
   // Asks where the servers stand, unless that was just done; and the rules that a correct one of
   // them follows, as far as they have answered.
   void probe(Output& out);
-  std::uint64_t rules() const { return believed_rules_; }
+  Rules rules() const { return believed_rules_; }
 
   void update_signed(RequestId request, wire::SignedUpdate update, Output& out);
   void received(ServerIndex from, const wire::ClientMessage& message, Output& out);
@@ -210,7 +211,7 @@ class Client {
   bool just_probed_ = false;
   std::vector<std::uint64_t> probed_;      // the last that each server has answered
   std::vector<std::uint64_t> said_rules_;  // in that answer
-  std::uint64_t believed_rules_ = 0;
+  Rules believed_rules_ = Rules::oldest();
   bool informed_;                   // of where the servers stand, lately
   bool begun_ = false;              // was so once
   std::set<RequestId> uninformed_;  // updates that wait for it

@@ -22,16 +22,17 @@ class EchoSigner : public crypto::Signer {
 // A client of one site of four servers, of which one may lie; signs and collects what comes out.
 class ClientTest : public testing::Test {
  protected:
-  explicit ClientTest(Rules rules = {2, 3}, std::uint32_t servers = 4, const Bytes& origin = {})
-      : servers_(servers), client_(options(rules, servers, origin)) {
+  explicit ClientTest(Thresholds thresholds = {2, 3}, std::uint32_t servers = 4,
+                      const Bytes& origin = {})
+      : servers_(servers), client_(options(thresholds, servers, origin)) {
     for (ServerIndex i = 0; i < servers_; ++i) client_.connected(i, out_);
   }
 
-  static Options options(Rules rules, std::uint32_t servers, const Bytes& origin) {
+  static Options options(Thresholds thresholds, std::uint32_t servers, const Bytes& origin) {
     Options out;
     out.client = "key";
     out.servers = servers;
-    out.rules = rules;
+    out.thresholds = thresholds;
     out.max_outstanding = 3;
     out.sessions_apart = kApart;
     out.origin = origin;

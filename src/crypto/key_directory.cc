@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/features.h"
+
 namespace steward::crypto {
 namespace {
 
@@ -52,7 +54,8 @@ Digest KeyDirectory::cluster_id() const {
     append_framed(keys, client);
     append_u8(keys, is_operator(client) ? 1 : 0);
   }
-  if (rules == 0) return sha256_parts({"steward/cluster-id", keys});
+  if (!Rules(rules).has(Feature::kRulesInClusterId))
+    return sha256_parts({"steward/cluster-id", keys});
   append_u32(keys, rules);
   for (const std::string& name : client_names) append_framed(keys, name);
   if (!covered_name) return sha256_parts({"steward/cluster-id-1", keys});

@@ -30,7 +30,7 @@ struct KeyDirectory {
   std::vector<Bytes> clients;  // public keys of clients (gateways, operators) that may connect
   std::vector<std::string> client_names;  // parallel to them, where they have names
   std::vector<Bytes> operators;  // those of `clients` that may also give orders about the cluster
-  std::uint32_t rules = 0;       // with which the cluster began (common/rules.h)
+  std::uint32_t rules = 0;       // with which the cluster began (common/features.h)
   std::shared_ptr<const SignatureVerifier> signatures;
   std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "crypto/key_document.h"
 #include "crypto/key_file_io.h"
 #include "crypto/site_scheme.h"
@@ -58,9 +58,11 @@ Status read_covered(const json& entry, SiteKeys& site) {
   return bad_input("a site's share keys are neither those of the ceremony nor signed by the site");
 }
 
+bool covers_rules(std::uint32_t number) { return Rules(number).has(Feature::kRulesInClusterId); }
+
 const char* format_of(const KeyDirectory& directory) {
   if (directory.covered_name) return kClusterFormatCovered;
-  return directory.rules == 0 ? kClusterFormat : kClusterFormatWithRules;
+  return covers_rules(directory.rules) ? kClusterFormatWithRules : kClusterFormat;
 }
 
 Status read_clients(const json& entries, ClusterKeys& keys) {
@@ -197,8 +199,8 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   }
   if (has_rules) {
     const std::optional<std::uint32_t> rules = number_at(value, "rules");
-    if (!rules || *rules == 0) return malformed(path, "it needs \"rules\"");
-    if (*rules > kNewestRules) {
+    if (!rules || !covers_rules(*rules)) return malformed(path, "it needs \"rules\"");
+    if (!Rules(*rules).is_known()) {
       return malformed(path, "its cluster follows rules " + std::to_string(*rules) +
                                  ", and this program knows those up to " +
                                  std::to_string(kNewestRules) + ": use a newer one");
@@ -284,7 +286,7 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
                  {"cluster_id", directory.cluster_id().hex()},
                  {"sites", sites},
                  {"clients", clients}};
-  if (directory.rules > 0) object["rules"] = directory.rules;
+  if (covers_rules(directory.rules)) object["rules"] = directory.rules;
   return write_new_file(path, object.dump(2) + "\n", kPublicFileMode);
 }
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "common/features.h"
 #include "common/ids.h"
 #include "common/result.h"
-#include "common/rules.h"
 #include "crypto/secret_file.h"
 #include "crypto/site_scheme.h"
 

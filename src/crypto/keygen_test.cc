@@ -104,7 +104,8 @@ TEST_F(KeyFiles, TheIdCoversWhatOnlyPeopleRead) {
 TEST_F(KeyFiles, EarlierFormatsKeepTheirId) {
   ClusterKeys cluster = load();
   cluster.directory.covered_name.reset();
-  for (cluster.directory.rules = 0; cluster.directory.rules <= 2; ++cluster.directory.rules) {
+  for (const std::uint32_t number : {0U, 1U, 2U}) {
+    cluster.directory.rules = number;
     const std::string path = base_ + "/" + std::to_string(cluster.directory.rules);
     ASSERT_TRUE(write_cluster_keys(path, cluster).ok());
     EXPECT_EQ(load_cluster_keys(path).value().directory.cluster_id(),

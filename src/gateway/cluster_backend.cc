@@ -23,7 +23,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   out.client = options.signer->public_key();
   out.servers = quorums.peers;
   // Servers that only crash do not lie: one answer will do.
-  out.rules = {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
+  out.thresholds = {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
   out.retry = options.config.timeouts.client_retry;
   out.few_timeout = 10ms;
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
@@ -68,7 +68,7 @@ class ClusterBackend::Impl {
   bool is_wide() const { return options_.config.sites.size() > 1; }
 
   bool takes_packs() {
-    if (client_.rules() >= wire::kRulesOfPacks) return true;
+    if (client_.rules().has(Feature::kPacks)) return true;
     const auto now = std::chrono::steady_clock::now();
     if (now < next_look_) return false;
     next_look_ = now + 5s;

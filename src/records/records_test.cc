@@ -164,7 +164,7 @@ TEST(Records, ACopyGoesItsOwnWay) {
   EXPECT_EQ(other.bytes(), 3U);
 }
 
-// Another digest takes other rules (common/rules.h).
+// Another digest takes other rules (common/features.h).
 TEST(Records, HaveTheDigestOfRules4) {
   Records records = Records::in_memory();
   for (std::size_t i = 0; i < 1500; ++i)

@@ -83,7 +83,7 @@ void ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {
   reply->set_sequence(execution_.executed());
   if (wire::is_probe(query)) {
     reply->set_next_session(execution_.table().next_session(query.client()));
-    reply->set_rules(execution_.rules());
+    reply->set_rules(execution_.rules().number());
   } else {
     Bytes result = execution_.query(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));

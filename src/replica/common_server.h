@@ -27,7 +27,7 @@ class CommonServer : public Server, protected Outbox {
   Output start() final;
   Output step(Input input) final;
   bool voting() const final { return readmission_->voting(); }
-  void expect_rules(std::uint32_t rules) final { expected_rules_ = rules; }
+  void expect_rules(Rules rules) final { expected_rules_ = rules; }
   crypto::Digest state_digest() final { return execution_.digest(); }
   Sequence executed() const final { return execution_.executed(); }
 
@@ -82,7 +82,7 @@ class CommonServer : public Server, protected Outbox {
   Transit transit_;
   site::UpdateWindow window_;
   bool replaying_ = false;
-  std::uint32_t expected_rules_ = 0;
+  Rules expected_rules_ = Rules::oldest();
 
   std::optional<Readmission> readmission_;  // from open on
   std::vector<Outgoing> held_back_;         // said once this server may

@@ -1,7 +1,7 @@
 #include "replica/execution.h"
 
 #include "common/check.h"
-#include "common/rules.h"
+#include "common/features.h"
 #include "records/tree.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
@@ -11,8 +11,7 @@
 namespace steward::replica {
 namespace {
 
-constexpr std::uint32_t kRulesOfRecords = 4;
-constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // part of them
+constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // part of Feature::kRecords
 
 wire::Reply reply_to(const site::UpdateKey& key) {
   wire::Reply reply;
@@ -38,21 +37,21 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys)
     : keys_(std::move(keys)), service_(std::move(service)), pages_(pages) {
-  set_rules(keys_ == nullptr ? 0 : keys_->rules);
+  set_rules(keys_ == nullptr ? Rules::oldest() : Rules(keys_->rules));
 }
 
 // Servers mark their stores before an operator's order is given, so that no program executes one
 // that it does not know.
-void Execution::set_rules(std::uint32_t rules) {
-  STEWARD_CHECK(rules <= kNewestRules);
-  service_->set_rules(rules);
-  if (std::exchange(rules_, rules) < kRulesOfRecords && rules >= kRulesOfRecords) {
+void Execution::set_rules(Rules rules) {
+  STEWARD_CHECK(rules.is_known());
+  service_->set_rules(rules.number());
+  if (!std::exchange(rules_, rules).has(Feature::kRecords) && rules.has(Feature::kRecords)) {
     service_->use_records(Records(records::Tree(pages_.forest())));
   }
 }
 
 std::uint64_t Execution::unmoved_bytes() const {
-  return rules_ < kRulesOfRecords ? 0 : service_->unmoved_bytes();
+  return rules_.has(Feature::kRecords) ? service_->unmoved_bytes() : 0;
 }
 
 void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
@@ -77,7 +76,7 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
   if (!update.ParseFromString(outer.update())) return;
   const site::UpdateKey key{update.client(), update.session(), update.timestamp()};
   const BytesView owner =
-      rules_ >= wire::kRulesOfOrigins ? wire::owner_of(update.origin()) : BytesView();
+      rules_.has(Feature::kSessionOwners) ? wire::owner_of(update.origin()) : BytesView();
   // Not answered here: that would go to the owner too, which may be an older program.
   if (table_.taken(key, owner)) return;
   if (table_.judge(key) == ClientTable::Verdict::kExecute) {
@@ -97,13 +96,14 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 // some that are executed again.
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
-  if (is_operator && update.raise_rules() > 0) {
-    if (update.raise_rules() > rules_) set_rules(update.raise_rules());
-    orders_.add(executed_, update.client(), "rules " + std::to_string(rules_), rules_);
+  if (is_operator && wire::raises_rules(update)) {
+    const Rules raised(update.raise_rules());
+    if (!rules_.includes(raised)) set_rules(raised);
+    orders_.add(executed_, update.client(), "rules " + std::to_string(rules_.number()), rules_);
     ++updates_;
-    return std::to_string(rules_);
+    return std::to_string(rules_.number());
   }
-  if (!update.packed() || rules_ < wire::kRulesOfPacks) {
+  if (!update.packed() || !rules_.has(Feature::kPacks)) {
     return serve({update.client(), signed_part, is_operator}, update.payload());
   }
   const crypto::Digest whole = crypto::sha256(signed_part);
@@ -163,7 +163,7 @@ void Execution::add_status(wire::StatusReply& reply) {
   reply.set_updates_executed(updates_);
   reply.set_sessions(table_.sessions());
   reply.set_keys(records());
-  reply.set_rules(rules_);
+  reply.set_rules(rules_.number());
   const MemoryFigures memory = service_->memory();
   reply.set_stored_bytes(memory.used);
   reply.set_max_stored_bytes(memory.limit);
@@ -213,7 +213,7 @@ void Execution::flush() {
   wire::ExecutionPage page;
   page.set_sequence(executed_);
   page.set_updates(updates_);
-  page.set_rules(rules_);
+  page.set_rules(rules_.number());
   pages_.apply({{kExecutionPage, page.SerializeAsString()}}, 0);
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
@@ -222,7 +222,7 @@ void Execution::flush() {
 }
 
 std::vector<Records*> Execution::service_records() {
-  if (rules_ < kRulesOfRecords) return {};
+  if (!rules_.has(Feature::kRecords)) return {};
   std::vector<Records*> all = service_->records_of_state();
   STEWARD_CHECK(all.size() <= 1U << kGroupBits);
   return all;
@@ -254,9 +254,10 @@ bool Execution::load(const Pages* before) {
   digest_.reset();
   executed_ = page.sequence();
   updates_ = page.updates();
-  if (page.rules() > kNewestRules) return false;
-  if (page.rules() != rules_) {
-    set_rules(page.rules());
+  const Rules stored(page.rules());
+  if (!stored.is_known()) return false;
+  if (!stored.is(rules_)) {
+    set_rules(stored);
     before = nullptr;  // that is not what the service holds any more
   }
   if (!table_.load(pages_.range(kTablePages, kRecordsPages), executed_)) return false;

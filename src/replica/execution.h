@@ -48,7 +48,7 @@ class Execution : public site::Application {
 
   Sequence executed() const { return executed_; }
   std::uint64_t updates() const { return updates_; }
-  std::uint32_t rules() const override { return rules_; }
+  Rules rules() const override { return rules_; }
   const ClientTable& table() const { return table_; }
   std::uint64_t records() const { return service_->size(); }
   std::uint64_t unmoved_bytes() const;  // of the service, on their way from pages to records
@@ -80,7 +80,7 @@ class Execution : public site::Application {
   void execute_update(Sequence sequence, BytesView signed_update);
   Bytes apply(const wire::Update& update, BytesView signed_part);
   Bytes serve(const Author& author, BytesView payload);
-  void set_rules(std::uint32_t rules);
+  void set_rules(Rules rules);
   std::vector<Records*> service_records();
   void flush_records();
   bool load_records();
@@ -92,7 +92,7 @@ class Execution : public site::Application {
   OrderTrace orders_;
   Sequence executed_ = 0;
   std::uint64_t updates_ = 0;
-  std::uint32_t rules_ = 0;
+  Rules rules_ = Rules::oldest();
   std::optional<std::pair<Sequence, crypto::Digest>> digest_;  // the last that was computed
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
   std::optional<std::pair<Sequence, Pages>> held_;

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "replica/client_answers.h"
 #include "replica/page_set.h"
 #include "replica/testing/memory_store.h"
@@ -123,15 +123,15 @@ TEST_F(RaisedRules, ApplyFromAnOperatorsOrderOnAndStandInTheState) {
   PageSet pages;
   Execution execution(std::make_unique<testing::Notebook>(), pages, directory_);
   execution.execute(1, wire::make_batch({order(*keys_.other_client, 1)}));
-  EXPECT_EQ(execution.rules(), 0U) << "of somebody who is no operator";
+  EXPECT_EQ(execution.rules().number(), 0U) << "of somebody who is no operator";
   execution.execute(2, wire::make_batch({order(*keys_.client, 1)}));
-  EXPECT_EQ(execution.rules(), kNewestRules);
+  EXPECT_EQ(execution.rules().number(), kNewestRules);
   EXPECT_EQ(execution.take_replies().back().result(), std::to_string(kNewestRules));
   execution.flush();
   Execution other(std::make_unique<testing::Notebook>(), pages, directory_);
-  EXPECT_EQ(other.rules(), 0U);
+  EXPECT_EQ(other.rules().number(), 0U);
   ASSERT_TRUE(other.load());
-  EXPECT_EQ(other.rules(), kNewestRules);
+  EXPECT_EQ(other.rules().number(), kNewestRules);
   EXPECT_EQ(other.digest(), execution.digest());
 }
 

@@ -4,12 +4,12 @@
 
 namespace steward::replica {
 
-void OrderTrace::add(Sequence sequence, BytesView client, BytesView words, std::uint32_t rules) {
+void OrderTrace::add(Sequence sequence, BytesView client, BytesView words, Rules rules) {
   std::string line =
       "order of " + to_hex(client) + " at sequence " + std::to_string(sequence) + ": ";
   for (const char c : words.substr(0, kMostBytes)) line += c < ' ' || c > '~' ? '?' : c;
   lines_.push_back(line);
-  if (rules < 3) return;
+  if (!rules.has(Feature::kAdminLog)) return;
   if (kept_.size() == kMostKept) kept_.pop_front();
   kept_.push_back(std::move(line));
   ++count_;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/features.h"
 #include "common/ids.h"
 #include "crypto/key_directory.h"
 #include "steward/state_machine.h"
@@ -19,7 +20,7 @@ class OrderTrace {
   static constexpr std::size_t kMostKept = 256;
   static constexpr std::size_t kMostBytes = 400;  // of the words for one
 
-  void add(Sequence sequence, BytesView client, BytesView words, std::uint32_t rules);
+  void add(Sequence sequence, BytesView client, BytesView words, Rules rules);
 
   // For the log, since the last call. Clients are their keys, in hexadecimal: see with_names().
   std::vector<std::string> take_lines() { return std::exchange(lines_, {}); }

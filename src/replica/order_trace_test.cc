@@ -10,7 +10,7 @@ TEST(OrderTrace, IsTextWithNamesAndNoStateUnderOlderRules) {
   keys.clients = {"olga's", "eve's"};
   keys.client_names = {"olga", "eve"};
   OrderTrace trace;
-  trace.add(7, "olga's", "mark client:" + to_hex("eve's") + "/\n\x9b", 2);
+  trace.add(7, "olga's", "mark client:" + to_hex("eve's") + "/\n\x9b", Rules(2));
   EXPECT_EQ(with_names(trace.take_lines().at(0), keys),
             "order of olga at sequence 7: mark client:eve/" + std::string(2, '?'));
   EXPECT_TRUE(trace.collect().empty());
@@ -20,19 +20,20 @@ TEST(OrderTrace, WhoTakesTheStateTellsWhatHeMissed) {
   OrderTrace ahead;
   OrderTrace behind;
   for (OrderTrace* one : {&ahead, &behind}) {
-    one->add(1, "o", "first", 3);
+    one->add(1, "o", "first", Rules::newest());
     (void)one->take_lines();
   }
-  ahead.add(2, "o", "second", 3);
+  ahead.add(2, "o", "second", Rules::newest());
   ASSERT_TRUE(behind.load({{0, *ahead.collect().at(0)}}));
   EXPECT_EQ(behind.take_lines(), ahead.take_lines());
 
-  for (Sequence i = 0; i < OrderTrace::kMostKept + 5; ++i) ahead.add(3 + i, "o", "more", 3);
+  for (Sequence i = 0; i < OrderTrace::kMostKept + 5; ++i)
+    ahead.add(3 + i, "o", "more", Rules::newest());
   ASSERT_TRUE(behind.load({{0, *ahead.collect().at(0)}}));
   const auto lines = behind.take_lines();
   ASSERT_EQ(lines.size(), OrderTrace::kMostKept + 1);
   EXPECT_TRUE(lines[0].starts_with("5 orders that this server missed"));
-  for (OrderTrace* one : {&ahead, &behind}) one->add(1000, "o", "last", 3);
+  for (OrderTrace* one : {&ahead, &behind}) one->add(1000, "o", "last", Rules::newest());
   EXPECT_EQ(behind.collect(), ahead.collect());
   EXPECT_FALSE(behind.load({{0, "short\n"}}));
 }

@@ -52,7 +52,7 @@ ComposedServer::ComposedServer(Options options)
       proposals_(false, site_.servers.size(), evidence_, *this),
       site_proposals_(true, config_.sites.size(), evidence_, *this),
       queue_(queue_limits(config_), self_.site),
-      keeper_(self_.server, std::move(options.share)),
+      keeper_(self_.server, std::move(options.share), execution_.rules()),
       forwarder_(config_, self_) {
   queue_.hold_back_unless([this](const wire::SiteData& data) { return is_ready(data); });
 }

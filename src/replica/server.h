@@ -16,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/features.h"
 #include "crypto/key_directory.h"
 #include "records/forest.h"
 #include "replica/inbound.h"
@@ -154,7 +155,7 @@ class Server {
   virtual bool voting() const = 0;
 
   // Its store is marked for these rules, so an operator may have raised them at other sites.
-  virtual void expect_rules(std::uint32_t rules) = 0;
+  virtual void expect_rules(Rules rules) = 0;
 
   // Aborts when an invariant of this server or a core in it does not hold.
   virtual void check_invariants() const = 0;

@@ -11,7 +11,6 @@
 namespace steward::replica {
 namespace {
 
-constexpr std::uint32_t kRulesOfStarts = 2;
 constexpr Duration kRepeatDoubt = 100ms;
 // So often another site is asked twice in a `retransmit`; then it is away, and asked less often.
 constexpr std::uint32_t kQuickGreetings = 32;
@@ -34,8 +33,8 @@ bool ComposedServer::doubts() const {
   // One site alone may have executed the order to raise them, and cannot show it before it is
   // answered.
   const std::uint32_t enough =
-      expected_rules_ >= kRulesOfStarts ? 1 : config_.quorums().one_correct();
-  return execution_.rules() >= kRulesOfStarts || machine_.memory().starts() > 0 ||
+      expected_rules_.has(Feature::kRestartHandshake) ? 1 : config_.quorums().one_correct();
+  return execution_.rules().has(Feature::kRestartHandshake) || machine_.memory().starts() > 0 ||
          start_.asking_sites.size() >= enough;
 }
 

@@ -5,7 +5,7 @@
 #include <deque>
 #include <set>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "replica/verifier_parts.h"
 #include "site/machine_timers.h"
 #include "wire/limits.h"
@@ -258,8 +258,8 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   if (!update) return update.error();
   if (!keys_->is_client(update->client())) return bad_input("an update of an unknown client");
   // Of others it is an update like any other, as to the first release, which may have ordered some.
-  if (update->raise_rules() > 0 && keys_->is_operator(update->client())) {
-    const bool good = update->payload().empty() && update->raise_rules() <= kNewestRules;
+  if (wire::raises_rules(*update) && keys_->is_operator(update->client())) {
+    const bool good = update->payload().empty() && Rules(update->raise_rules()).is_known();
     if (!good) return bad_input("an order of rules that are not known here");
   }
   work.bytes += encoded.size();

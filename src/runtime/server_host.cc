@@ -8,8 +8,8 @@
 #include <ctime>
 #include <utility>
 
+#include "common/features.h"
 #include "common/log.h"
-#include "common/rules.h"
 #include "crypto/secret.h"
 #include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
@@ -404,14 +404,14 @@ void ServerHost::tell_changes() {
   last_look_ = now;
   const wire::StatusReply status = server_->status();
   keep_older_programs_out(status.rules());
-  server_->expect_rules(ready_);
+  server_->expect_rules(Rules(ready_));
   standstill_.look(status, now);
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
 }
 
 // A program that does not know what the state follows would part from the others.
 void ServerHost::keep_older_programs_out(std::uint32_t rules) {
-  if (rules <= ready_) return;
+  if (Rules(ready_).includes(Rules(rules))) return;
   if (const Status status = options_.store->require_rules(rules); !status)
     return fail(status.error());
   ready_ = rules;
@@ -419,7 +419,7 @@ void ServerHost::keep_older_programs_out(std::uint32_t rules) {
 
 replica::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
                                          const wire::ReadyRequest& request) {
-  if (request.rules() <= kNewestRules) keep_older_programs_out(request.rules());
+  if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
   replica::ToClient done{connection, {}, {}};
   wire::ReadyReply& reply = *done.message.mutable_ready_reply();
   reply.set_id(request.id());

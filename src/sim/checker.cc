@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/features.h"
 #include "sim/steward_words.h"
 #include "wire/client.pb.h"
 #include "wire/offence.h"
@@ -181,7 +182,7 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
   const auto apply = [&](BytesView one) {
     return reference_->apply_from({update.client(), outer.update()}, one);
   };
-  const bool packed = update.packed() && keys_->rules >= wire::kRulesOfPacks;
+  const bool packed = update.packed() && Rules(keys_->rules).has(Feature::kPacks);
   Bytes result = packed ? Bytes() : apply(update.payload());
   for (const BytesView part : wire::parts_of(packed ? BytesView(update.payload()) : BytesView())) {
     append_framed(result, apply(part));

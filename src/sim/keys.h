@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "common/features.h"
 #include "common/result.h"
-#include "common/rules.h"
 #include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 

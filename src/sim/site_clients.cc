@@ -18,7 +18,7 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   client::Options options;
   options.client = env.keys.clients[site]->public_key();
   options.servers = quorums.peers;
-  options.rules = {quorums.one_correct(), quorums.quorum()};
+  options.thresholds = {quorums.one_correct(), quorums.quorum()};
   options.retry = env.config.timeouts.client_retry;
   options.max_outstanding = workload.users + kMostOperators;
   if (workload.as_gateway) options.few_timeout = 10ms;

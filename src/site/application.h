@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/features.h"
 #include "common/ids.h"
 #include "crypto/sha256.h"
 #include "wire/batch.h"
@@ -30,8 +31,8 @@ class Application {
   // Has this update been executed, or can it never be any more?
   virtual bool settled(const UpdateKey& key) const = 0;
 
-  // By which the state follows here, and the machine takes its steps (common/rules.h).
-  virtual std::uint32_t rules() const = 0;
+  // By which the state follows here, and the machine takes its steps (common/features.h).
+  virtual Rules rules() const = 0;
 
   // Digest of the state after the last executed sequence; equal at every site.
   virtual crypto::Digest checkpoint() = 0;

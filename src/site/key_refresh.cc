@@ -22,11 +22,12 @@ wire::DealEntry to_entry(crypto::ShareEpoch epoch, const crypto::Deal& deal) {
 }  // namespace
 
 KeyRefresh::KeyRefresh(crypto::SitePublicKeyPtr dealt, Quorums site, wire::Domain domain,
-                       SiteId self)
+                       SiteId self, Rules rules)
     : site_(site),
       domain_(std::move(domain)),
       self_(self),
       renewable_(dynamic_cast<const crypto::RenewableSiteKey*>(dealt.get())),
+      rules_(rules),
       key_(std::move(dealt)) {}
 
 Bytes KeyRefresh::context(std::uint64_t share_epoch) const {
@@ -55,7 +56,7 @@ const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
 // Deals that were taken back make an epoch, too, and no share new.
 bool KeyRefresh::renewed_since(crypto::ShareEpoch epoch) const {
   if (epoch == key_->epoch()) return false;
-  if (rules_ == 0 || !transcripts_.contains(epoch + 1)) return true;
+  if (!rules_.has(Feature::kCheckedComplaints) || !transcripts_.contains(epoch + 1)) return true;
   return renewed_epoch() > epoch;
 }
 
@@ -75,7 +76,7 @@ crypto::ShareEpoch KeyRefresh::renewed_epoch(ServerIndex server) const {
 
 const char* KeyRefresh::on_interval() {
   if (!possible() || phase_ != Phase::kIdle) return "refresh order: under way already";
-  begin(rules_ >= 2 ? Phase::kOffering : Phase::kDealing);
+  begin(rules_.has(Feature::kFreshDealKeys) ? Phase::kOffering : Phase::kDealing);
   return nullptr;
 }
 
@@ -85,7 +86,8 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
   if (message.has_complaint()) return on_complaint(from, message.complaint());
   if (message.has_done()) return on_done(from, message.done());
   if (message.has_offer()) return on_offer(from, message.offer());
-  if (message.has_note() && rules_ >= 2) return on_note(from, message.note());
+  if (message.has_note() && rules_.has(Feature::kShareEpochRecovery))
+    return on_note(from, message.note());
   return "refresh: empty";
 }
 
@@ -157,7 +159,7 @@ const char* KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshCompla
 
 const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshComplaint& in,
                                          const crypto::Deal& deal) const {
-  if (rules_ == 0) return nullptr;
+  if (!rules_.has(Feature::kCheckedComplaints)) return nullptr;
   if (in.deal_digest() != crypto::sha256(deal.deal).view()) {
     return "refresh: complaint about another deal";
   }

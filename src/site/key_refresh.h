@@ -46,8 +46,8 @@
 #include <tuple>
 #include <vector>
 
+#include "common/features.h"
 #include "common/quorum.h"
-#include "common/rules.h"
 #include "crypto/share_renewal.h"
 #include "steward/state_machine.h"
 #include "wire/signing.h"
@@ -61,13 +61,14 @@ class KeyRefresh {
   static constexpr std::uint64_t kKeptEpochs = 16;
 
   // `dealt`: the site's key as the servers were started with; its epoch 0 need not be the latest.
-  KeyRefresh(crypto::SitePublicKeyPtr dealt, Quorums site, wire::Domain domain, SiteId self);
+  KeyRefresh(crypto::SitePublicKeyPtr dealt, Quorums site, wire::Domain domain, SiteId self,
+             Rules rules);
 
   // Has the site a key whose shares can be renewed?
   bool possible() const { return renewable_ != nullptr; }
 
-  // Before events: by which they count (common/rules.h).
-  void set_rules(std::uint32_t rules) { rules_ = rules; }
+  // Before events: by which they count (common/features.h).
+  void set_rules(Rules rules) { rules_ = rules; }
 
   // Events. Those that do not fit the state are no-ops; the reason is returned, null when it fits.
   const char* on_order(std::uint64_t share_epoch);
@@ -157,7 +158,7 @@ class KeyRefresh {
   const wire::Domain domain_;
   const SiteId self_;
   const crypto::RenewableSiteKey* renewable_;  // key_, when it is one
-  std::uint32_t rules_ = kNewestRules;
+  Rules rules_;
 
   crypto::SitePublicKeyPtr key_;
   Phase phase_ = Phase::kIdle;

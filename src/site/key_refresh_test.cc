@@ -276,7 +276,7 @@ TEST(KeyRefresh, SixteenServersWithFiveLiars) {
 TEST(KeyRefresh, AKeyThatCannotBeRenewedSaysSo) {
   const crypto::SiteKeySpec spec{"ed25519-multi", 4, 3, 0};
   const auto deal = crypto::deal_site_key(spec).value();
-  KeyRefresh refresh(deal.key, {4, 1, true}, {"cluster", 0}, 0);
+  KeyRefresh refresh(deal.key, {4, 1, true}, {"cluster", 0}, 0, Rules::newest());
   EXPECT_FALSE(refresh.possible());
   EXPECT_NE(refresh.on_order(0), nullptr);
   PageChanges changes;

@@ -77,7 +77,7 @@ LogicalMachine::LogicalMachine(const ClusterConfig& config, wire::Domain domain,
       self_(self),
       application_(application),
       wide_(fresh_wide_core(config, self)),
-      refresh_(std::move(key), config.sites[self].quorums(), domain_, self),
+      refresh_(std::move(key), config.sites[self].quorums(), domain_, self, application.rules()),
       memory_(self, config.quorums(), config.ordering.wide_checkpoint_interval),
       pending_(self) {
   for (SiteId site = 0; site < config.sites.size(); ++site) {
@@ -246,8 +246,10 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
 
 // A start shows that the cluster has rules 2, which a site that has forgotten them cannot learn
 // before it signs.
-std::uint32_t LogicalMachine::refresh_rules() const {
-  return std::max(application_.rules(), memory_.starts() > 0 ? 2U : 0U);
+Rules LogicalMachine::refresh_rules() const {
+  const Rules known = application_.rules();
+  if (memory_.starts() == 0 || known.has(Feature::kRestartHandshake)) return known;
+  return Rules::first_with(Feature::kRestartHandshake);
 }
 
 void LogicalMachine::on_refresh(const Bytes& signed_header, LmOutputs& out) {

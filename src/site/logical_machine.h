@@ -86,7 +86,7 @@ class LogicalMachine {
   agreement::Progress wide() const { return wide_->progress(); }
   const agreement::Core& wide_core() const { return *wide_; }
   const KeyRefresh& key_refresh() const { return refresh_; }
-  std::uint32_t refresh_rules() const;  // by which that takes the next batch
+  Rules refresh_rules() const;  // by which that takes the next batch
   const SiteMemory& memory() const { return memory_; }
   // Does it take the messages of this site now?
   bool listens_to(SiteId site) const { return !memory_.asks() && !memory_.closed(site); }

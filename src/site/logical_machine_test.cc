@@ -154,10 +154,12 @@ TEST_P(BothProtocols, NobodyWaitsForAnUpdateWhoseSessionHasExpired) {
       application.expire(*update_key(update));
     });
     sites.expire(1, kPendingTimer);
-    EXPECT_EQ(sites.machine(1).pending_updates().empty(), rules > 0);
+    EXPECT_EQ(sites.machine(1).pending_updates().empty(),
+              Rules(rules).has(Feature::kExpiredUpdatesDropped));
     const auto timers = sites.machine(1).armed_timers();
     const auto waits = [](const LmTimerArm& arm) { return arm.timer == kPendingTimer; };
-    EXPECT_EQ(std::none_of(timers.begin(), timers.end(), waits), rules > 0);
+    EXPECT_EQ(std::none_of(timers.begin(), timers.end(), waits),
+              Rules(rules).has(Feature::kExpiredUpdatesDropped));
   }
 }
 

@@ -108,7 +108,7 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
     std::vector<Bytes> items = pending_.take(config_.ordering.max_batch_items, max_bytes);
     step_wide(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
-  while (application_.rules() >= 3 && may_propose() &&
+  while (application_.rules().has(Feature::kWideLogLimit) && may_propose() &&
          wide_->bytes_since_checkpoint() >= kMaxWideLogBytes) {
     step_wide(agreement::Propose{wire::make_batch({})}, out);
   }
@@ -116,7 +116,8 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
 
 // Links lose nothing: a copy would only stand behind it. For what is asked for again if need be.
 bool LogicalMachine::under_way(SiteId to, const Bytes& body, std::size_t bytes) const {
-  if (application_.rules() < 3 || bytes < wire::kBulkBytes) return false;
+  if (!application_.rules().has(Feature::kNoRepeatedLargeMessages) || bytes < wire::kBulkBytes)
+    return false;
   return std::ranges::any_of(links_.at(to).unacknowledged(),
                              [&body](const blink::OutMessage& one) { return one.body == body; });
 }
@@ -149,7 +150,7 @@ void LogicalMachine::on_pending_timer(LmOutputs& out) {
   const agreement::Progress wide = wide_->progress();
   if (wide.changing || wide.leader == self_) return;
   // The leader site does not order what has expired; nobody is to wait for it.
-  if (application_.rules() > 0) {
+  if (application_.rules().has(Feature::kExpiredUpdatesDropped)) {
     pending_.forget_if([this](const UpdateKey& key) { return application_.settled(key); });
   }
   const Duration tick = wide_view_change(config_) / kPendingPart;

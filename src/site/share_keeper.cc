@@ -4,8 +4,8 @@
 
 namespace steward::site {
 
-void ShareKeeper::set_rules(std::uint32_t rules) {
-  if (std::exchange(rules_, rules) != rules) trimmed_ = 0;
+void ShareKeeper::set_rules(Rules rules) {
+  if (!std::exchange(rules_, rules).is(rules)) trimmed_ = 0;
 }
 
 void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
@@ -36,14 +36,16 @@ void ShareKeeper::trim(const KeyRefresh& refresh, KeeperActions& actions) {
   if (std::exchange(trimmed_, refresh.round()) == refresh.round()) return;
   const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
   crypto::Needed needed = refresh.needed_by(self_);
-  if (rules_ >= 2) needed.note = refresh.note();
+  if (rules_.has(Feature::kShareEpochRecovery)) needed.note = refresh.note();
   crypto::SiteKeySharePtr less = key.trimmed(share_, needed);
   if (less != share_) keep(std::move(less), actions);
 }
 
 // It cannot tell whether all of the site has forgotten, or it is behind alone.
 void ShareKeeper::remind(const KeyRefresh& refresh, KeeperActions& actions) {
-  if (rules_ < 2 || !refresh.possible() || std::exchange(reminded_, true)) return;
+  if (!rules_.has(Feature::kShareEpochRecovery) || !refresh.possible() ||
+      std::exchange(reminded_, true))
+    return;
   wire::RefreshMessage message;
   message.set_note(dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key()).note_of(*share_));
   if (!message.note().empty() && !settled(refresh, message)) say(std::move(message), actions);

@@ -36,11 +36,11 @@ struct KeeperActions {
 class ShareKeeper {
  public:
   // `share` may be of any epoch of the key.
-  ShareKeeper(ServerIndex self, crypto::SiteKeySharePtr share)
-      : self_(self), share_(std::move(share)) {}
+  ShareKeeper(ServerIndex self, crypto::SiteKeySharePtr share, Rules rules)
+      : self_(self), share_(std::move(share)), rules_(rules) {}
 
-  // Before `follow`: by which the site's next events count (common/rules.h).
-  void set_rules(std::uint32_t rules);
+  // Before `follow`: by which the site's next events count (common/features.h).
+  void set_rules(Rules rules);
   // The site's state has changed or may have. Call it first once the state has been rebuilt.
   void follow(const KeyRefresh& refresh, KeeperActions& actions);
   void on_result(const KeyRefresh& refresh, const SigningResult& result, KeeperActions& actions);
@@ -69,7 +69,7 @@ class ShareKeeper {
   bool checked_ = false;  // against the key of its epoch
   SigningKeysPtr keys_;   // last handed out
 
-  std::uint32_t rules_ = kNewestRules;
+  Rules rules_;
   bool reminded_ = false;
   std::uint64_t trimmed_ = 0;  // last in this round
 

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <map>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "storage/content_sum.h"
 #include "storage/rocks_store.h"
 #include "storage/seal.h"

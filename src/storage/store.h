@@ -33,8 +33,8 @@ class Store {
   // is final: the caller stops the server, it never goes on after a failed sync.
   virtual Status write(const WriteBatch& batch, bool sync) = 0;
 
-  // From now on a program opens it only if it knows these rules (common/rules.h). Durable when it
-  // returns ok; never lowered. One in memory has no other programs to keep out.
+  // From now on a program opens it only if it knows these rules (common/features.h). Durable when
+  // it returns ok; never lowered. One in memory has no other programs to keep out.
   virtual Status require_rules(std::uint32_t /*rules*/) { return {}; }
   virtual std::uint32_t required_rules() const { return 0; }  // not while it is written to
 

@@ -1,7 +1,7 @@
 #include "storage/store_marker.h"
 
 #include "common/bytes.h"
-#include "common/rules.h"
+#include "common/features.h"
 #include "storage/content_sum.h"
 
 namespace steward::storage {
@@ -65,7 +65,7 @@ rocksdb::Status StoreMarker::read(rocksdb::Env& env, const std::string& file, Co
     if (bytes.size() < slot * kSlotDistance) break;
     const auto one = BytesView(bytes).substr(slot * kSlotDistance, kSlotBytes);
     if (!is_sound(one)) continue;
-    if (rules_of(one) > kNewestRules) {
+    if (!Rules(rules_of(one)).is_known()) {
       return rocksdb::Status::NotSupported(
           "its format is " + std::to_string(one[kMagic.size()] - '0') +
           ", and this version knows those up to " + std::to_string(kFormat - '0' + kNewestRules));
@@ -87,7 +87,7 @@ rocksdb::Status StoreMarker::open(rocksdb::Env& env, const std::string& file,
 }
 
 rocksdb::Status StoreMarker::require_rules(std::uint32_t rules) {
-  if (rules <= content_.rules) return rocksdb::Status::OK();
+  if (Rules(content_.rules).includes(Rules(rules))) return rocksdb::Status::OK();
   content_.rules = rules;
   return write_slots();
 }

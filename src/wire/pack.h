@@ -8,7 +8,6 @@
 
 namespace steward::wire {
 
-inline constexpr std::uint32_t kRulesOfPacks = 5;
 inline constexpr std::size_t kMaxParts = 256;
 inline constexpr std::size_t kEnoughResultBytes = 256 << 10;  // no further part begins then
 

@@ -5,18 +5,23 @@
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "common/features.h"
 #include "crypto/sha256.h"
 #include "wire/client.pb.h"
 
 namespace steward::wire {
 
 inline constexpr std::size_t kOriginBytes = 16;
-inline constexpr std::uint32_t kRulesOfOrigins = 3;
 
 // Whose the session of an update with this origin is. Never empty, which is nobody's, nor large:
 // older programs name none, and order updates with anything in that field.
 inline BytesView owner_of(BytesView origin) {
   return origin.size() == kOriginBytes ? origin : BytesView("-");
+}
+
+// Zero is the absence of the field: no cluster is raised to the oldest rules.
+inline bool raises_rules(const Update& update) {
+  return !Rules(update.raise_rules()).is(Rules::oldest());
 }
 
 // A probe asks where a server stands, and nothing of the service. To older programs it is a read.

@@ -43,7 +43,8 @@ class Move : public WorldCase, public testing::WithParamInterface<NamedCluster> 
     wire::Update update;
     update.set_raise_rules(4);
     give({0, 0}, *make_keys(config_, Crypto::kIdeal, 1, 0, 0)->clients[0], 0, update);
-    for (int i = 0; i < 1000 && status({0, 0}).rules() < 4; ++i) world_->run_for(5ms);
+    for (int i = 0; i < 1000 && !Rules(status({0, 0}).rules()).has(Feature::kRecords); ++i)
+      world_->run_for(5ms);
   }
 };
 

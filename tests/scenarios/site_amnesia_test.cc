@@ -262,7 +262,7 @@ TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByThoseThatExpectThem) {
   ASSERT_EQ(status(1).rules(), 2U);
   EXPECT_FALSE(comes_to(2, wire::SITE_ASKS, 5s)) << "one site may lie";
   EXPECT_EQ(status(2).rules(), 1U);
-  for (const SiteId site : {2U, 3U}) world_->machine({site, 0}).server().expect_rules(2);
+  for (const SiteId site : {2U, 3U}) world_->machine({site, 0}).server().expect_rules(Rules(2));
   world_->start_clients();
   EXPECT_TRUE(serves(3));
   EXPECT_EQ(status(3).rules(), 2U);

@@ -69,9 +69,10 @@ std::uint64_t short_digest(BytesView bytes) {
   return first == 0 ? 1 : first;
 }
 
-Account::Account(std::uint64_t graph_bytes)
+Account::Account(std::uint64_t graph_bytes, Rules rules)
     : graph_bytes_(graph_bytes), graph_(Causality::kDeclared, segment_bits_for(graph_bytes)) {
   labels_.emplace(graph_);
+  set_rules(rules);
 }
 
 // --- updates
@@ -168,7 +169,7 @@ Node Account::add(const Author& author, const Request& request, const std::vecto
   entry.set_digest(short_digest(author.update));
   entry.set_makes_or_deletes(makes_or_deletes);
   for (const Node writer : read) entry.add_read(distance_to(writer));
-  if (rules_ >= kRulesOfExposure) fill_segment(entry);
+  if (rules_.has(Feature::kExposure)) fill_segment(entry);
   const Node node = enter(entry);
   ++updates_;
   if (since_then_.size() >= kMostApart) (void)records();
@@ -380,7 +381,7 @@ AccountFigures Account::figures() const {
   for (const std::uint64_t figure : {updates_, graph_.horizon(), counts.suspect, counts.corrupt}) {
     append_u64(all, figure);
   }
-  if (rules_ >= kRulesOfExposure) append_u64(all, counts.exposed);
+  if (rules_.has(Feature::kExposure)) append_u64(all, counts.exposed);
   AccountFigures out{updates_, counts.suspect, counts.corrupt, marks_.size(),
                      crypto::sha256(all).str()};
   out.exposed = counts.exposed;

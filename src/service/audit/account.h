@@ -33,6 +33,7 @@
 #include <vector>
 
 #include "accountability/classification.h"
+#include "common/features.h"
 #include "crypto/sha256.h"
 #include "service/audit/audit.pb.h"
 #include "service/audit/paged_log.h"
@@ -47,7 +48,6 @@ using accountability::Label;
 using accountability::Node;
 
 inline constexpr std::size_t kClientKeyBytes = 32;
-inline constexpr std::uint32_t kRulesOfExposure = 6;
 
 // What an update did when it was executed again, beyond what the graph has of it.
 struct Amendment {
@@ -64,7 +64,7 @@ bool is_user_name(BytesView name);  // others are never told apart
 class Account {
  public:
   // `graph_bytes`: what the graph may take.
-  explicit Account(std::uint64_t graph_bytes);
+  Account(std::uint64_t graph_bytes, Rules rules);
   Account(const Account&) = delete;
   Account& operator=(const Account&) = delete;
 
@@ -92,8 +92,8 @@ class Account {
   std::uint64_t adoptions() const { return adoptions_; }  // from rules 6 on
   const std::map<Node, accountability::Cell>& amended() const { return amended_; }  // and held
 
-  // At first 0, by which what pages say depends on when somebody asked for them.
-  void set_rules(std::uint32_t rules);
+  // Without Feature::kOrderedGraphPages, what pages say depends on when somebody asked for them.
+  void set_rules(Rules rules);
   // After each update: the pages follow from the order alone.
   void settle();
 
@@ -119,7 +119,7 @@ class Account {
   BytesView key_of(Node update) const;   // of the client of one that is held
   BytesView user_of(Node update) const;  // that key, and the name if he has one
   bool has_named_users(BytesView key) const;
-  std::uint32_t rules() const { return rules_; }
+  Rules rules() const { return rules_; }
   std::uint64_t updates() const { return updates_; }
   Dependency dependency(Node update) const;
   std::vector<GraphMark> marks() const;
@@ -208,7 +208,7 @@ class Account {
   PagedLog::Place read_;  // up to which the graph has been made from them
   PagedText inheritance_;
   bool inheritance_is_old_ = false;
-  std::uint32_t rules_ = 0;
+  Rules rules_ = Rules::oldest();
 };
 
 // The first 64 bits of the SHA-256, never 0.

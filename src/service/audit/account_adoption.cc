@@ -84,7 +84,7 @@ void Account::note_adoption(const std::vector<Amendment>& amendments, const IsLe
     if (auto one = amendment(found.update, found.read, found.makes_or_deletes))
       all[one->update] = *one;
   }
-  for (Node node = graph_.horizon(); past_ && rules_ >= kRulesOfExposure && node < graph_.end();
+  for (Node node = graph_.horizon(); past_ && rules_.has(Feature::kExposure) && node < graph_.end();
        ++node) {
     for (const Node writer : forgotten_writers(node, is_left_out, keeps_forgotten_taint)) {
       all[node].update = node;
@@ -95,7 +95,7 @@ void Account::note_adoption(const std::vector<Amendment>& amendments, const IsLe
   const Node first = to_amend_.empty() ? graph_.end() : to_amend_.begin()->first;
   amend_graph();
   labels_->relabel(first);
-  if (rules_ >= kRulesOfExposure) ++adoptions_;
+  if (rules_.has(Feature::kExposure)) ++adoptions_;
   records_ = all_ = left_out_ = std::nullopt;
   all_end_ = 0;
   find_records(is_left_out);

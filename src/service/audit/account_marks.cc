@@ -67,7 +67,7 @@ bool Account::MarkOrder::operator()(const GraphMark& a, const GraphMark& b) cons
 }
 
 Status Account::check(const GraphMark& mark) const {
-  const bool is_too_new = mark.kind() == MARK_RESTARTED && rules_ < kRulesOfExposure;
+  const bool is_too_new = mark.kind() == MARK_RESTARTED && !rules_.has(Feature::kExposure);
   if (!MarkKind_IsValid(mark.kind()) || is_too_new) return bad_input("there is no such mark");
   const std::string last = std::to_string(graph_.end());
   if (names_client(mark)) {
@@ -77,7 +77,7 @@ Status Account::check(const GraphMark& mark) const {
     }
     if (mark.from() > graph_.end()) return bad_input("there are only " + last + " updates so far");
     const Bytes user = mark.client().substr(kClientKeyBytes);
-    if (rules_ >= 3 && !user.empty() &&
+    if (rules_.has(Feature::kCheckedUserMarks) && !user.empty() &&
         !tells_apart(mark.client().substr(0, kClientKeyBytes), user)) {
       return bad_input("this user is not told apart: a client has up to " +
                        std::to_string(limits::kMaxUsersPerClient) +
@@ -99,7 +99,9 @@ Status Account::check(const GraphMark& mark) const {
 
 // A user who is marked before he writes gets his name at once, while there is one.
 void Account::keep_name(const Bytes& client) {
-  if (rules_ < 3 || client.size() <= kClientKeyBytes || numbers_.contains(client)) return;
+  if (!rules_.has(Feature::kCheckedUserMarks) || client.size() <= kClientKeyBytes ||
+      numbers_.contains(client))
+    return;
   add_client(client);
   labels_->catch_up();
   if (cover(numbers_.at(client))) accuse();

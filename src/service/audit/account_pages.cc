@@ -23,8 +23,8 @@ std::vector<Node> read_steps(const google::protobuf::RepeatedField<std::uint64_t
 }
 
 // Servers whose pages differ have the same ones after it.
-void Account::set_rules(std::uint32_t rules) {
-  if (std::exchange(rules_, rules) != rules) {
+void Account::set_rules(Rules rules) {
+  if (!std::exchange(rules_, rules).is(rules)) {
     inheritance_is_old_ = true;
     follow_exposure();
   }
@@ -32,14 +32,14 @@ void Account::set_rules(std::uint32_t rules) {
 }
 
 void Account::follow_exposure() {
-  if (rules_ < kRulesOfExposure) return labels_->follow_exposure(nullptr);
+  if (!rules_.has(Feature::kExposure)) return labels_->follow_exposure(nullptr);
   labels_->follow_exposure([this](Client client) {
     return BytesView(clients_[client]).substr(kClientKeyBytes) != kApartUser;
   });
 }
 
 void Account::settle() {
-  if (rules_ > 0 && std::exchange(inheritance_is_old_, false)) {
+  if (rules_.has(Feature::kOrderedGraphPages) && std::exchange(inheritance_is_old_, false)) {
     inheritance_.set(encode_inheritance());
   }
 }
@@ -195,7 +195,7 @@ bool Account::load_marks(const Inheritance& inheritance) {
     if (!std::is_sorted(before->nodes.begin(), before->nodes.end())) return false;
   }
   labels_.emplace(graph_, std::move(legacy));
-  if (rules_ >= kRulesOfExposure) follow_exposure();
+  if (rules_.has(Feature::kExposure)) follow_exposure();
   marks_.clear();
   for (const Accusation& accusation : inheritance.accusations()) {
     Covers& covers = marks_[accusation.mark()];

@@ -92,7 +92,7 @@ Bytes encode(const Response& response) {
 
 AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options)
     : options_(std::move(options)),
-      account_(std::make_unique<Account>(options_.memory_bytes / 2)),
+      account_(std::make_unique<Account>(options_.memory_bytes / 2, rules_)),
       history_(std::make_unique<History>(
           fresh->clone(),
           History::Limits{options_.history, options_.memory_bytes / 2 / kCopiesOfPayloads})) {
@@ -100,11 +100,10 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
 }
 
 void AuditedService::set_rules(std::uint32_t rules) {
-  if (std::exchange(rules_, rules) < kRulesOfExposure && rules >= kRulesOfExposure) {
-    history_->begin_exposure();
-  }
+  const Rules before = std::exchange(rules_, Rules(rules));
+  if (!before.has(Feature::kExposure) && rules_.has(Feature::kExposure)) history_->begin_exposure();
   live_.service->set_rules(rules);
-  account_->set_rules(rules);
+  account_->set_rules(rules_);
 }
 
 // --- updates
@@ -135,7 +134,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   took_long_ = live_.service->took_long();
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
   std::optional<AcceptedPart> accepted;
-  if (rules_ >= 3 && writes_any(touched)) {
+  if (rules_.has(Feature::kRefusedWritesIgnored) && writes_any(touched)) {
     accepted = live_.service->accepted(request.service(), response.service());
   }
   if (accepted) keep_writes(live_.service->footprint(accepted->payload), touched);
@@ -143,7 +142,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
   const std::vector<Node> read = writers_read(request, touched);
-  if (rules_ >= kRulesOfExposure) {
+  if (rules_.has(Feature::kExposure)) {
     name(live_.writers.writers(touched.tells_of, *account_), response);
     response.set_adoptions(account_->adoptions());
   }
@@ -163,7 +162,7 @@ std::vector<Node> AuditedService::writers_read(const Request& request, const Foo
     if (node) read.push_back(*node);
   };
   if (touched.reads_all) add(account_->records());
-  if (rules_ < kRulesOfExposure) return read;
+  if (!rules_.has(Feature::kExposure)) return read;
   if (request.read_before() > 0) {
     const auto is_left_out = [this](Node update) { return history_->is_left_out(update); };
     add(account_->all_before(request.read_before(), is_left_out));
@@ -189,7 +188,7 @@ void AuditedService::forget() {
     const auto blurred = account_->labels().blurred_until();
     account_->forget();
     // Labels have changed under servers that are making a view.
-    if (rules_ >= kRulesOfExposure && blurred != account_->labels().blurred_until()) {
+    if (rules_.has(Feature::kExposure) && blurred != account_->labels().blurred_until()) {
       history_->give_up_views();
     }
   }
@@ -212,7 +211,7 @@ void AuditedService::follow(const Author& author, const Order& order, Response& 
   }
   account_->note(order);
   *response.mutable_answer()->mutable_overview() = overview(*account_, history_->base());
-  if (rules_ < 3 || !order.has_mark()) return;
+  if (!rules_.has(Feature::kCheckedUserMarks) || !order.has_mark()) return;
   const auto first = history_->beginning(VIEW_CLEAN, *account_);
   Overview& now = *response.mutable_answer()->mutable_overview();
   now.set_told_apart(order.mark().client().size() > kClientKeyBytes);
@@ -252,7 +251,7 @@ Status AuditedService::follow(const Order& order) {
 Status AuditedService::adopt(const Adoption& adoption) {
   auto adopted = history_->adopt(adoption, *account_);
   if (!adopted) return adopted.error();
-  adopted->state.service->set_rules(rules_);
+  adopted->state.service->set_rules(rules_.number());
   adopted->state.service->set_memory_limit(memory().limit);
   live_ = std::move(adopted->state);
   account_->note_adoption(
@@ -324,7 +323,7 @@ void AuditedService::name(const std::vector<Node>& read, Response& response) con
   for (std::size_t i = read.size() - named; i < read.size(); ++i) {
     *response.add_read() = account_->dependency(read[i]);
   }
-  if (rules_ >= kRulesOfExposure && named < read.size()) {
+  if (rules_.has(Feature::kExposure) && named < read.size()) {
     response.set_read_before(read[read.size() - named - 1] + 1);
   }
 }
@@ -405,8 +404,7 @@ PageChanges AuditedService::collect() {
 }
 
 bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
-  account_ = std::make_unique<Account>(options_.memory_bytes / 2);
-  account_->set_rules(rules_);
+  account_ = std::make_unique<Account>(options_.memory_bytes / 2, rules_);
   State& base = history_->base_state();
   for (Reserve& reserve : history_->reserves()) {
     const ReserveKeys& at = kReserves[reserve.of()];

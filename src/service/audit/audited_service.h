@@ -68,7 +68,7 @@ class AuditedService final : public StateMachine {
   bool load_head(const Bytes& encoded);
 
   const AuditOptions options_;
-  std::uint32_t rules_ = 0;
+  Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   State live_;
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;

@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "service/audit/testing/audited_service_case.h"
 
 namespace steward::audit {

@@ -10,7 +10,7 @@ namespace {
 
 class Exposure : public AuditedServiceTest {
  protected:
-  Exposure() { service_->set_rules(kRulesOfExposure); }
+  Exposure() { service_->set_rules(kNewestRules); }
 
   Node write(User& user, std::vector<Bytes> command) {
     run(user, std::move(command));
@@ -114,7 +114,7 @@ TEST_F(Exposure, BeginsWithTheRulesAlsoForWhatIsHeld) {
 
 TEST_F(Exposure, OutlastsWhatIsForgotten) {
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kRulesOfExposure);
+  service_->set_rules(kNewestRules);
   mark_client(eve_.key, 0);
   run(eve_, {"SET", "rate", "9"});
   read(ann_, "rate");
@@ -144,7 +144,7 @@ TEST_F(Exposure, ReadsBeyondWhatAWriteCanNameCount) {
 
 TEST_F(Exposure, WhatWasReadBeforeAnAdoptionCountsAfterIt) {
   service_ = make_service(10'000);
-  service_->set_rules(kRulesOfExposure);
+  service_->set_rules(kNewestRules);
   const std::vector<Bytes> keys = write_many();
   for (const std::vector<Bytes>& command : {keys, {"KEYS", "*"}}) {
     User before{Bytes(32, command[0][0]), {}, "before"};
@@ -218,7 +218,7 @@ TEST_F(Exposure, WhatAnAdoptionExecutesOnOtherWritersRestsOnThese) {
 
 TEST_F(Exposure, AlsoOnWritersThatAreForgotten) {
   service_ = make_service(10, 1 << 20);
-  service_->set_rules(kRulesOfExposure);
+  service_->set_rules(kNewestRules);
   run(ann_, {"SET", "k", "5"});
   while (service_->graph().graph().horizon() == 0) run(bob_, {"SET", "x", "1"});
   const Node bad = write(eve_, {"SET", "k", "7"});
@@ -234,7 +234,7 @@ TEST_F(Exposure, AlsoOnWritersThatAreForgotten) {
 // Its gate does not fit into the segment of 64 any more, and later it is the first that is held.
 TEST_F(Exposure, AnUpdateThatReadsManyRestsOnTheSameAfterARestart) {
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kRulesOfExposure);
+  service_->set_rules(kNewestRules);
   while (last_ < 126) {
     run(ann_, {"SET", std::to_string(service_->graph().updates()), "1"});
     if (last_ == 10) mark(MARK_HONEST_BAD, 10);
@@ -250,7 +250,7 @@ TEST_F(Exposure, AnUpdateThatReadsManyRestsOnTheSameAfterARestart) {
     if (content) pages[key] = *content;
   }
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kRulesOfExposure);
+  service_->set_rules(kNewestRules);
   ASSERT_TRUE(service_->load(pages));
   EXPECT_EQ(label(sum), Label::kSuspect);
 }
@@ -265,7 +265,7 @@ class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
 
   static std::unique_ptr<AuditedService> begin() {
     auto service = make_service(60, GetParam() % 2 == 0 ? 1 << 30 : 24 << 10);
-    service->set_rules(kRulesOfExposure);
+    service->set_rules(kNewestRules);
     return service;
   }
   std::uint64_t below(std::uint64_t end) { return random_() % end; }

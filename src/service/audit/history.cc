@@ -16,7 +16,7 @@ constexpr std::uint64_t kShares = 6;
 constexpr std::uint64_t kSharesOfHistory = kShares - 2;
 
 std::span<const View> views_of(const Account& account) {
-  return std::span(kViews).first(account.rules() < kRulesOfExposure ? 2 : 3);
+  return std::span(kViews).first(account.rules().has(Feature::kExposure) ? 3 : 2);
 }
 
 void follow_with(Reserve& reserve, std::size_t bytes, const Account& account) {
@@ -88,7 +88,8 @@ void History::add_figures(AccountFigures& figures) const {
 // --- the base
 
 std::uint64_t History::most_bytes(const Account& account) const {
-  return account.rules() < 3 ? limits_.bytes : limits_.bytes / kShares * kSharesOfHistory;
+  return account.rules().has(Feature::kHistoryReserve) ? limits_.bytes / kShares * kSharesOfHistory
+                                                       : limits_.bytes;
 }
 
 bool History::is_long(unsigned times, const Account& account) const {
@@ -129,7 +130,8 @@ std::size_t History::pass_one(const Account& account) {
   const Executed one = *Executed::decode(*record);
   if (!is_left_out(one.update)) {
     for (Reserve& reserve : reserves_) {
-      if (account.rules() >= 3 && reserve.owner() != reserve.client_of(one.update, account) &&
+      if (account.rules().has(Feature::kHistoryReserve) &&
+          reserve.owner() != reserve.client_of(one.update, account) &&
           is_pushed_by_its_client(reserve, one.update, account)) {
         reserve.open(base_, one.update, account);
       }

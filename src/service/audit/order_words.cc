@@ -5,8 +5,8 @@
 namespace steward::audit {
 namespace {
 
-std::string mark_in_words(const GraphMark& mark, std::uint32_t rules) {
-  const bool restarted = mark.kind() == MARK_RESTARTED && rules >= kRulesOfExposure;
+std::string mark_in_words(const GraphMark& mark, Rules rules) {
+  const bool restarted = mark.kind() == MARK_RESTARTED && rules.has(Feature::kExposure);
   if (mark.kind() == MARK_CLIENT_FROM || restarted) {
     const Bytes key = mark.client().substr(0, kClientKeyBytes);
     const Bytes user = mark.client().substr(key.size());
@@ -19,14 +19,14 @@ std::string mark_in_words(const GraphMark& mark, std::uint32_t rules) {
   return kind + std::to_string(mark.update());
 }
 
-std::string flag_of(View view, std::uint32_t rules) {
-  if (view == VIEW_CLEAN_AND_EXPOSED && rules >= kRulesOfExposure) return " --exposed";
+std::string flag_of(View view, Rules rules) {
+  if (view == VIEW_CLEAN_AND_EXPOSED && rules.has(Feature::kExposure)) return " --exposed";
   return view == VIEW_CLEAN_AND_SUSPECT ? " --suspect" : "";
 }
 
 }  // namespace
 
-std::string in_words(const Order& order, std::uint32_t rules) {
+std::string in_words(const Order& order, Rules rules) {
   switch (order.order_case()) {
     case Order::kMark:
       return "mark " + mark_in_words(order.mark(), rules);

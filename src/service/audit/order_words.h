@@ -4,10 +4,11 @@
 
 #include <string>
 
+#include "common/features.h"
 #include "service/audit/audit.pb.h"
 
 namespace steward::audit {
 
-std::string in_words(const Order& order, std::uint32_t rules);
+std::string in_words(const Order& order, Rules rules);
 
 }  // namespace steward::audit

@@ -143,7 +143,7 @@ Overview overview(const Account& account, Node base) {
   out.set_suspect(counts.suspect);
   out.set_corrupt(counts.corrupt);
   out.set_exposed(counts.exposed);
-  out.set_follows_exposure(account.rules() >= kRulesOfExposure);
+  out.set_follows_exposure(account.rules().has(Feature::kExposure));
   out.set_base(base);
   out.set_first(account.graph().horizon());
   out.set_unbounded(account.labels().unbounded());

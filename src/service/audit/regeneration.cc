@@ -15,7 +15,7 @@ constexpr std::size_t kMostDifferentNamed = 100;
 Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
   const Footprint touched = state.service->footprint(payload);
-  if (amendments != nullptr && account.rules() >= kRulesOfExposure) {
+  if (amendments != nullptr && account.rules().has(Feature::kExposure)) {
     auto more = account.amendment(update, state.writers.writers(touched.reads, account),
                                   touched.makes_or_deletes);
     if (more) amendments->push_back(std::move(*more));

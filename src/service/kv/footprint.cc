@@ -90,7 +90,9 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   std::vector<int> kept;
   for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
     if (response.values(i).has_error() || searches(request.commands(i))) continue;
-    if (rules_ < 6 || !was_declined(request.commands(i), response.values(i))) kept.push_back(i);
+    if (!rules_.has(Feature::kDeclinedWritesIgnored) ||
+        !was_declined(request.commands(i), response.values(i)))
+      kept.push_back(i);
   }
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
       !response.has_memory()) {

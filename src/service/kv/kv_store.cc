@@ -120,7 +120,8 @@ Bytes KvStore::apply_from(const Author& author, BytesView payload) {
   order_.reset();
   work_ = 0;
   return run_request(payload, [&](const Request& request, Response& response) {
-    if (rules_ < 3) return run_commands(map_, request, kAnyWork, work_, response);
+    if (!rules_.has(Feature::kWorkBudget))
+      return run_commands(map_, request, kAnyWork, work_, response);
     if (request.has_new_maxmemory() && request.commands_size() == 0) {
       order_maxmemory(author, request.new_maxmemory(), *response.add_values());
     } else {

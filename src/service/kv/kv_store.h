@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/features.h"
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "steward/state_machine.h"
@@ -21,7 +22,7 @@ class KvStore final : public TraceableService {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
-  void set_rules(std::uint32_t rules) override { rules_ = rules; }
+  void set_rules(std::uint32_t rules) override { rules_ = Rules(rules); }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
@@ -52,7 +53,7 @@ class KvStore final : public TraceableService {
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
 
   Keyspace map_;
-  std::uint32_t rules_ = 0;
+  Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   std::optional<Bytes> order_;
   mutable std::uint64_t work_ = 0;  // of the searches of the last request
 };

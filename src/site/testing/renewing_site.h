@@ -30,7 +30,7 @@ class Site {
   }
   void set_rules(std::uint32_t rules) {
     log_.emplace_back([rules](KeyRefresh& refresh) -> const char* {
-      refresh.set_rules(rules);
+      refresh.set_rules(Rules(rules));
       return nullptr;
     });
   }
@@ -152,9 +152,9 @@ class Site {
 
   std::unique_ptr<Server> fresh_server(ServerIndex self, crypto::SiteKeySharePtr share,
                                        crypto::SecretBytes file) {
-    return std::make_unique<Server>(Server{KeyRefresh(deal_.key, quorums_, domain_, 0),
-                                           ShareKeeper(self, std::move(share)), std::move(file),
-                                           nullptr});
+    return std::make_unique<Server>(
+        Server{KeyRefresh(deal_.key, quorums_, domain_, 0, Rules::newest()),
+               ShareKeeper(self, std::move(share), Rules::newest()), std::move(file), nullptr});
   }
 
   void apply(ServerIndex self, KeeperActions actions) {

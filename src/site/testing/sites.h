@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/rules.h"
+#include "common/features.h"
 #include "crypto/ideal.h"
 #include "crypto/key_directory.h"
 #include "site/logical_machine.h"
@@ -108,8 +108,8 @@ class RecordingApplication : public Application {
   }
   crypto::Digest checkpoint() override { return state_; }
   bool settled(const UpdateKey& key) const override { return keys_.contains(key); }
-  std::uint32_t rules() const override { return rules_; }
-  void set_rules(std::uint32_t rules) { rules_ = rules; }
+  Rules rules() const override { return rules_; }
+  void set_rules(std::uint32_t rules) { rules_ = Rules(rules); }
   // Its session has been given up.
   void expire(const UpdateKey& key) { keys_.insert(key); }
   // What another one has executed.
@@ -128,7 +128,7 @@ class RecordingApplication : public Application {
   std::vector<crypto::Digest> executed_;
   std::vector<Bytes> updates_;
   std::set<UpdateKey> keys_;
-  std::uint32_t rules_ = kNewestRules;
+  Rules rules_ = Rules::newest();
   crypto::Digest state_;
   std::shared_ptr<RecordingApplication> held_;
 };

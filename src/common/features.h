@@ -1,0 +1,108 @@
+// The table of named features, and the only place that compares rules numbers (cluster versions).
+//
+// What an ordered update does to the replicated state may change between releases. Servers that
+// restart execute their logs again and stop at different positions, so such a change must apply
+// from one ordered position on: where an operator raises the rules number. Code asks for a feature
+// by name. A release adds at most one number. See docs/protocols/cluster-versions.md.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace steward {
+
+enum class Feature : std::uint8_t {
+  kOrderedGraphPages,
+  kExpiredUpdatesDropped,
+  kCheckedComplaints,
+  kRulesInClusterId,
+  kRestartHandshake,
+  kShareEpochRecovery,
+  kFreshDealKeys,
+  kNameInClusterId,
+  kWorkBudget,
+  kSessionOwners,
+  kHistoryReserve,
+  kRefusedWritesIgnored,
+  kCheckedUserMarks,
+  kAdminLog,
+  kNoRepeatedLargeMessages,
+  kWideLogLimit,
+  kRecords,
+  kPacks,
+  kExposure,
+  kDeclinedWritesIgnored,
+  kCount,
+};
+
+struct FeatureRow {
+  Feature feature;
+  std::uint32_t since;  // the first rules number that has it
+  std::string_view effect;
+};
+
+// Rules 0 are those of the first release. The rows are in the order of `Feature`.
+inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount)> kFeatures = {{
+    {Feature::kOrderedGraphPages, 1,
+     "The pages of the Accountability Graph follow from the order of updates alone."},
+    {Feature::kExpiredUpdatesDropped, 1, "A site waits for no update whose session has expired."},
+    {Feature::kCheckedComplaints, 1,
+     "A complaint in a key renewal names its deal, and an epoch that only retracts deals does not "
+     "count as a renewal."},
+    {Feature::kRulesInClusterId, 1, "The id of a new cluster covers its rules and client names."},
+    {Feature::kRestartHandshake, 2,
+     "A site whose servers all restart asks the other sites whether it has lost state."},
+    {Feature::kShareEpochRecovery, 2,
+     "A site that has lost the epoch of its key shares takes it from its servers."},
+    {Feature::kFreshDealKeys, 2, "A key renewal begins with new encryption keys for its deals."},
+    {Feature::kNameInClusterId, 2, "The id of a new cluster covers its name and first share keys."},
+    {Feature::kWorkBudget, 3,
+     "A request has a budget of work, and operators can limit the bytes that clients store."},
+    {Feature::kSessionOwners, 3, "A session belongs to the process that opened it."},
+    {Feature::kHistoryReserve, 3,
+     "The provenance log keeps a reserve against a client that floods its history."},
+    {Feature::kRefusedWritesIgnored, 3, "A refused command is not the last writer of its keys."},
+    {Feature::kCheckedUserMarks, 3, "Only users whom the servers tell apart can be marked."},
+    {Feature::kAdminLog, 3, "The last admin commands are part of the replicated state."},
+    {Feature::kNoRepeatedLargeMessages, 3,
+     "A site does not resend a large message that is still on a link."},
+    {Feature::kWideLogLimit, 3, "The leader site forces a checkpoint when its log is large."},
+    {Feature::kRecords, 4, "Keys, values and their last writers are records on disk."},
+    {Feature::kPacks, 5, "An update may be a batch of requests under one signature."},
+    {Feature::kExposure, 6,
+     "What a user writes after reading tainted data is exposed, and no read is lost through DEL, "
+     "a long list of reads or a switch to the regenerated state."},
+    {Feature::kDeclinedWritesIgnored, 6, "A command whose condition does not hold is no write."},
+}};
+
+// New clusters begin with these rules.
+inline constexpr std::uint32_t kNewestRules = kFeatures.back().since;
+
+// A rules number. It has no comparison operators, so that behaviour is chosen by `has` alone.
+class Rules {
+ public:
+  constexpr explicit Rules(std::uint32_t number) : number_(number) {}
+
+  static constexpr Rules oldest() { return Rules(0); }
+  static constexpr Rules newest() { return Rules(kNewestRules); }
+  static constexpr Rules first_with(Feature feature) {
+    return Rules(kFeatures.at(static_cast<std::size_t>(feature)).since);
+  }
+
+  constexpr bool has(Feature feature) const { return includes(first_with(feature)); }
+
+  // These three serve the code that raises, stores and loads the number.
+  constexpr bool is_known() const { return newest().includes(*this); }
+  constexpr bool includes(Rules other) const { return number_ >= other.number_; }
+  constexpr bool is(Rules other) const { return number_ == other.number_; }
+
+  // For messages, files and people.
+  constexpr std::uint32_t number() const { return number_; }
+
+ private:
+  std::uint32_t number_;
+};
+
+}  // namespace steward
