@@ -2,12 +2,12 @@
 // are not there, gets an answer within the limits; queries change nothing; and the pages that the
 // service hands out bring back the same account.
 // Inputs that start with an odd byte are such pages themselves.
-#include "common/features.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/audit/audited_service.h"
 #include "service/audit/provenance.h"
 #include "service/kv/kv_store.h"
+#include "service/testing/as_a_server.h"
 #include "wire/limits.h"
 
 using namespace steward;
@@ -24,7 +24,7 @@ std::unique_ptr<audit::AuditedService> fresh() {
   auto service = std::make_unique<audit::AuditedService>(
       std::make_unique<kv::KvStore>(kv::HashKey{1, 2, 3}),
       audit::AuditOptions{{kClients.back()}, kHistory, kMemoryBytes});
-  service->set_rules(kNewestRules);
+  follow_rules(*service);
   return service;
 }
 
@@ -35,7 +35,7 @@ class Run {
     const std::uint8_t what = in.u8() % 8;
     if (what == 6) return reload();
     const Bytes payload = what == 7 ? Bytes(in.framed()) : request(what, in).SerializeAsString();
-    (void)collect();
+    saved_.save(*service_);
     check(service_->query_from(client, payload));
     STEWARD_CHECK(service_->collect().empty());
     check(service_->apply_from({client, payload}, payload));
@@ -43,7 +43,8 @@ class Run {
 
   void reload() {
     auto copy = fresh();
-    STEWARD_CHECK(copy->load(collect()));
+    saved_.save(*service_);
+    STEWARD_CHECK(saved_.load_into(*copy));
     STEWARD_CHECK(copy->account()->digest == service_->account()->digest);
     STEWARD_CHECK(copy->collect().empty());
     service_ = std::move(copy);
@@ -133,19 +134,8 @@ class Run {
     STEWARD_CHECK(provenance_.size() <= limits::kMaxDependencies);
   }
 
-  const std::map<PageKey, Bytes>& collect() {
-    for (auto& [key, content] : service_->collect()) {
-      if (content) {
-        pages_[key] = *content;
-      } else {
-        pages_.erase(key);
-      }
-    }
-    return pages_;
-  }
-
   std::unique_ptr<audit::AuditedService> service_ = fresh();
-  std::map<PageKey, Bytes> pages_;
+  SavedState saved_;
   audit::Provenance provenance_;
 };
 

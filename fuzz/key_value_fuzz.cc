@@ -1,10 +1,10 @@
 // service/kv: requests of any bytes against the store get an answer within the limits, queries
 // change nothing, and the pages that it hands out bring it back.
 // Inputs that start with an odd byte are such pages themselves.
-#include "common/features.h"
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/kv/kv_store.h"
+#include "service/testing/new_store.h"
 #include "wire/limits.h"
 
 using namespace steward;
@@ -13,27 +13,16 @@ namespace {
 
 constexpr kv::HashKey kHashKey{1, 2, 3};
 
-std::map<PageKey, Bytes> all_pages(kv::KvStore& store, std::map<PageKey, Bytes> pages) {
-  for (const auto& [key, content] : store.collect()) {
-    if (content) {
-      pages[key] = *content;
-    } else {
-      pages.erase(key);
-    }
-  }
-  return pages;
-}
-
 void check_answer(const Bytes& answer) {
   kv::Response response;
   STEWARD_CHECK(answer.size() <= limits::kMaxResultBytes);
   STEWARD_CHECK(response.ParseFromString(answer));
 }
 
-void run_requests(fuzz::Input& in) {
-  kv::KvStore store(kHashKey);
-  store.set_rules(kNewestRules);
-  std::map<PageKey, Bytes> pages;
+void run_requests(fuzz::Input in, Rules rules) {
+  kv::KvStore store = kv::new_store(rules, kHashKey);
+  SavedState saved(rules);
+  saved.save(store);
   while (!in.empty()) {
     const std::uint8_t how = in.u8();
     const BytesView bytes = in.framed();
@@ -43,10 +32,10 @@ void run_requests(fuzz::Input& in) {
     STEWARD_CHECK(store.collect().empty());
     if ((how & 4) != 0) store.set_memory_limit(how >> 3);
     check_answer(store.apply(payload));
-    pages = all_pages(store, std::move(pages));
+    saved.save(store);
   }
-  kv::KvStore copy(kHashKey);
-  STEWARD_CHECK(copy.load(pages));
+  kv::KvStore copy = kv::new_store(rules, kHashKey);
+  STEWARD_CHECK(saved.load_into(copy));
   STEWARD_CHECK(copy.size() == store.size() && copy.collect().empty());
   STEWARD_CHECK(copy.memory().used == store.memory().used);
 }
@@ -82,7 +71,8 @@ void load_pages(fuzz::Input& in) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   fuzz::Input in(data, size);
   if ((in.u8() & 1) == 0) {
-    run_requests(in);
+    run_requests(in, Rules::newest());
+    run_requests(in, Rules(3));  // the last with buckets
   } else {
     load_pages(in);
   }

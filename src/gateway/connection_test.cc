@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "service/kv/kv_store.h"
+#include "service/testing/new_store.h"
 
 namespace steward::gateway {
 namespace {
@@ -29,7 +30,7 @@ class ConnectionTest : public testing::Test {
                                         : store_.query(request.payload));
   }
 
-  kv::KvStore store_{kv::HashKey{}};
+  kv::KvStore store_ = kv::new_store();
   Shared shared_;
   Connection connection_{shared_, "1.2.3.4:5", "6.7.8.9:10"};
 };

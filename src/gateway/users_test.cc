@@ -15,7 +15,6 @@ class GatewayUsers : public audit::AuditedServiceTest {
  protected:
   GatewayUsers() {
     shared_.accountability = true;
-    service_->set_rules(kNewestRules);
     run(eve_, {"SET", "rate", "9"});
     mark(audit::MARK_HONEST_BAD, last_);
   }

@@ -37,7 +37,7 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys)
     : keys_(std::move(keys)), service_(std::move(service)), pages_(pages) {
-  set_rules(keys_ == nullptr ? Rules::oldest() : Rules(keys_->rules));
+  set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
 
 // Servers mark their stores before an operator's order is given, so that no program executes one

@@ -21,7 +21,8 @@ namespace steward::replica {
 class Execution : public site::Application {
  public:
   // `pages` receives the state's pages, under kTablePages and kServicePages; it outlives this.
-  // `keys` say with which rules the cluster began, and who may raise them; without: 0, and nobody.
+  // `keys` say with which rules the cluster began, and who may raise them. Without keys
+  // the newest rules apply.
   Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
             std::shared_ptr<const crypto::KeyDirectory> keys = nullptr);
 

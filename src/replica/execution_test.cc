@@ -101,6 +101,7 @@ class RaisedRules : public ExecutionTest {
  protected:
   RaisedRules() {
     auto directory = std::make_shared<crypto::KeyDirectory>(*keys_.directory);
+    directory->rules = 0;
     directory->operators = {keys_.client->public_key()};
     directory_ = std::move(directory);
   }
@@ -164,8 +165,9 @@ class Origins : public RaisedRules {
 
 TEST_F(Origins, OwnTheirSessionsFromRules3On) {
   EXPECT_EQ(run(a_, 5, 1).at(0).origin(), "");
-  execute({update(5, 1, "x")});
-  EXPECT_EQ(own_.digest(), execution_.digest()) << "as if there were none";
+  Execution plain(std::make_unique<testing::Notebook>(), pages_, directory_);
+  plain.execute(1, wire::make_batch({update(5, 1, "x")}));
+  EXPECT_EQ(own_.digest(), plain.digest()) << "as if there were none";
   run(order(*keys_.client, 1));
   EXPECT_EQ(run(a_, 5, 2).at(0).origin(), a_);
   EXPECT_TRUE(run(b_, 5, 3).empty());

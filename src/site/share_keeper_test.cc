@@ -40,12 +40,12 @@ int most_stolen(Site& site) {
   return most;
 }
 
-TEST(ShareKeeper, FilesStolenInThreeEpochsDoNotAddUp) {
+TEST(ShareKeeper, FilesStolenInThreeEpochsAddUpUnderOlderRulesOnly) {
   Site site(4, 1);
   site.set_rules(1);
   EXPECT_EQ(most_stolen(site), 3);
   EXPECT_TRUE(secrets_in(site.stored(0)).offered.empty());
-  site.set_rules(2);
+  site.set_rules(kNewestRules);
   EXPECT_EQ(most_stolen(site), 1);
   site.away = {3};
   EXPECT_EQ(most_stolen(site), 1);
@@ -134,7 +134,7 @@ TEST(ShareKeeper, RulesRiseInMidRenewalAndItsDealsCanStillBeTakenBack) {
   site.away = {2};
   site.order(0);
   site.run();
-  site.set_rules(2);
+  site.set_rules(kNewestRules);
   site.settle();
   site.renew();
   ASSERT_EQ(site.epoch(0), 2U);
@@ -167,7 +167,7 @@ TEST(ShareKeeper, NothingIsTakenBackAfterAllWereDone) {
 }
 
 // A liar may have had it ordered by a program that knew no offers.
-TEST(ShareKeeper, RubbishInThePlaceOfAnOfferVoidsNoDeal) {
+TEST(ShareKeeper, RubbishInThePlaceOfAnOfferUnderOlderRulesVoidsNoDeal) {
   Site site(4, 1);
   site.set_rules(0);
   site.tamper = [](ServerIndex, wire::RefreshMessage message) {
@@ -248,7 +248,7 @@ TEST(ShareKeeper, NotesOfTooFewOrUnderOlderRulesChangeNoKey) {
   lie.set_note(page.SerializeAsString());
   site.set_rules(1);
   for (const ServerIndex from : {0U, 1U, 2U}) site.say(from, lie);
-  site.set_rules(2);
+  site.set_rules(kNewestRules);
   for (const ServerIndex from : {2U, 3U, 3U}) site.say(from, lie);
   site.run();
   EXPECT_EQ(site.refresh().key()->epoch(), 0U);

@@ -9,7 +9,7 @@ VALUE = b"precious" * 250
 KEYS = {b"filled:%d" % number for number in range(12_000)}  # more than a start checks
 
 
-class Records(LoadedCase):
+class MoveFromOlderRules(LoadedCase):
     local = "pbft"
     sites = 1
     keygen = ("--rules=0",)

@@ -66,11 +66,7 @@ class Pair {
 
  private:
   RawClient redis_;
-  kv::KvStore store_ = [] {
-    kv::KvStore store{kv::HashKey{}};
-    store.use_records(Records::in_memory());
-    return store;
-  }();
+  kv::KvStore store_ = kv::new_store();
   LocalConnection local_{store_};
 };
 

@@ -10,6 +10,7 @@
 #include "gateway/backend.h"
 #include "gateway/connection.h"
 #include "service/kv/kv_store.h"
+#include "service/testing/new_store.h"
 
 namespace steward::test {
 
@@ -83,7 +84,7 @@ class LocalBackend final : public gateway::Backend {
   }
 
   boost::asio::io_context& context_;
-  kv::KvStore store_{kv::HashKey{}};
+  kv::KvStore store_ = kv::new_store();
   Sequence sequence_ = 0;
 };
 

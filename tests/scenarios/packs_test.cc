@@ -51,14 +51,14 @@ class Packs : public WorldCase {
 };
 
 TEST_F(Packs, AnUnluckyPartSpoilsNoNeighbour) {
-  begin(5);
+  begin(kNewestRules);
   EXPECT_EQ(order(wire::pack_of({count_, "\xff", command({"INCR"}), count_})),
             (Numbers{1, 0, 0, 2}));
   EXPECT_EQ(status({0, 1}).updates_executed(), 4U);
 }
 
 TEST_F(Packs, EndAfterASearchOrALongResultAndLeaveTheRestUndone) {
-  begin(5);
+  begin(kNewestRules);
   const Bytes large = command({"SET", "large", Bytes(wire::kEnoughResultBytes, 'x')});
   EXPECT_EQ(order(wire::pack_of({count_, command({"KEYS", "*"}), count_})), (Numbers{1, 0}));
   EXPECT_EQ(order(wire::pack_of({large, count_, command({"GET", "large"}), count_})),
@@ -67,7 +67,7 @@ TEST_F(Packs, EndAfterASearchOrALongResultAndLeaveTheRestUndone) {
 }
 
 TEST_F(Packs, OneThatIsCutOffOrTooLongDoesNothing) {
-  begin(5);
+  begin(kNewestRules);
   EXPECT_EQ(order(wire::pack_of({count_}) + "x"), Numbers{});
   EXPECT_EQ(order(wire::pack_of(std::vector<BytesView>(wire::kMaxParts + 1, count_))), Numbers{});
   EXPECT_EQ(status({0, 1}).keys(), 0U);

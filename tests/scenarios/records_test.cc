@@ -41,14 +41,14 @@ class Move : public WorldCase, public testing::WithParamInterface<NamedCluster> 
 
   void raise() {
     wire::Update update;
-    update.set_raise_rules(4);
+    update.set_raise_rules(kNewestRules);
     give({0, 0}, *make_keys(config_, Crypto::kIdeal, 1, 0, 0)->clients[0], 0, update);
     for (int i = 0; i < 1000 && !Rules(status({0, 0}).rules()).has(Feature::kRecords); ++i)
       world_->run_for(5ms);
   }
 };
 
-TEST_P(Move, EndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay) {
+TEST_P(Move, FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay) {
   const bool plain =
       !config_.accountability.enabled;  // else the checker knows users' commands only
   plain ? fill() : world_->run_for(3s);
@@ -69,7 +69,7 @@ TEST_P(Move, EndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay) {
   EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   EXPECT_GT(status({2, 3}).transfer().fetched_bytes(), 0U);
   for (const ServerId id : {ServerId{1, 1}, ServerId{2, 3}}) {
-    EXPECT_EQ(status(id).rules(), 4U);
+    EXPECT_EQ(status(id).rules(), kNewestRules);
     EXPECT_EQ(status(id).unmoved_bytes(), 0U);
     EXPECT_GT(status(id).keys(), plain ? kKeys : 0);
     EXPECT_EQ(server(id).state_digest(), server({0, 0}).state_digest());

@@ -309,7 +309,7 @@ TEST_F(StewardLiveness, WhoSaysToSomeThatItWaitsHasNobodyReplaced) {
 }
 
 // One server of each site takes an update that reaches nobody else before its session expires.
-TEST_F(StewardLiveness, WhatHasExpiredIsWaitedForByNobody) {
+TEST_F(StewardLiveness, WhatHasExpiredUnderOlderRulesIsWaitedForByNobody) {
   WorldOptions options;
   options.rules = 2;  // by which two updates expire sessions, and it does not take thousands
   options.workload = {.users = 1, .think = 50ms};

@@ -347,17 +347,8 @@ TEST_F(AuditedServiceTest, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
     const std::uint64_t memory_bytes = forgets ? 10 << 10 : 1 << 30;
     service_ = make_service(40, memory_bytes);
     auto other = make_service(40, memory_bytes);
-    std::map<PageKey, Bytes> pages;
-    std::map<PageKey, Bytes> seen;  // by the other
-    const auto save = [&](StateMachine& from, std::map<PageKey, Bytes>& into) {
-      for (auto& [key, content] : from.collect()) {
-        if (content) {
-          into[key] = *content;
-        } else {
-          into.erase(key);
-        }
-      }
-    };
+    SavedState saved;
+    SavedState seen;  // by the other
     User* users[] = {&eve_, &ann_, &bob_};
     for (User* user : users) user->provenance.forget();
     for (int i = 0; i < 300; ++i) {
@@ -387,29 +378,29 @@ TEST_F(AuditedServiceTest, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
         }
       }
       if (below(30) != 0) continue;
-      save(*service_, pages);
-      save(*other, seen);
+      saved.save(*service_);
+      seen.save(*other);
       PageChanges changes;
-      for (const auto& [page, content] : seen) {
-        if (!pages.contains(page)) changes[page] = std::nullopt;
+      for (const auto& [page, content] : seen.pages()) {
+        if (!saved.pages().contains(page)) changes[page] = std::nullopt;
       }
-      for (const auto& [page, content] : pages) {
-        const auto old = seen.find(page);
-        if (old == seen.end() || old->second != content) changes[page] = content;
+      for (const auto& [page, content] : saved.pages()) {
+        const auto old = seen.pages().find(page);
+        if (old == seen.pages().end() || old->second != content) changes[page] = content;
       }
       if (below(2) == 0) {
-        ASSERT_TRUE(other->load(pages));
-      } else if (!other->load_changes(changes)) {
+        ASSERT_TRUE(saved.load_into(*other));
+      } else if (!saved.load_changes_into(*other, changes)) {
         // One that was away for too long has nothing left to go on from.
-        ASSERT_TRUE(forgets && other->load(pages));
+        ASSERT_TRUE(forgets && saved.load_into(*other));
         ++too_old;
       }
-      seen = pages;
+      seen = saved;
       ASSERT_EQ(other->account()->digest, service_->account()->digest);
       ASSERT_EQ(labels_of(*other), labels_of(*service_));
       ASSERT_EQ(other->base(), service_->base());
       if (below(2) == 0) std::swap(other, service_);
-      std::swap(pages, seen);
+      std::swap(saved, seen);
     }
     EXPECT_EQ(service_->graph().graph().horizon() > 0, forgets);
   }
@@ -421,25 +412,14 @@ TEST_F(AuditedServiceTest, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
 // one takes from the others what differs.
 class Checkpoints : public AuditedServiceTest {
  protected:
-  using Pages = std::map<PageKey, Bytes>;
   struct Server {
     std::unique_ptr<AuditedService> service;
-    Pages pages;
+    SavedState saved;
   };
 
-  static void save(Server& server) {
-    for (auto& [key, content] : server.service->collect()) {
-      if (content) {
-        server.pages[key] = *content;
-      } else {
-        server.pages.erase(key);
-      }
-    }
-  }
-  Server begin() const {
-    Server server{make_service(40, 10 << 10), {}};
-    server.service->set_rules(kNewestRules);
-    return server;
+  static void save(Server& server) { server.saved.save(*server.service); }
+  static Server begin(Rules rules = Rules::newest()) {
+    return {make_service(40, 10 << 10, rules), SavedState(rules)};
   }
   void execute(Server& server, std::size_t from) const {
     for (std::size_t i = from; i < updates_since_.size(); ++i) {
@@ -486,7 +466,7 @@ TEST_F(Checkpoints, AreEqualWhoeverIsAskedOrRestarted) {
   for (int i = 0; i < 4; ++i) servers_.push_back(begin());
   for (int checkpoint = 0; checkpoint < 60; ++checkpoint) {
     updates_since_.clear();
-    const Pages before = servers_[0].pages;
+    const SavedState before = servers_[0].saved;
     for (int i = 0; i < 16; ++i) {
       draw_update();
       for (const std::size_t server : {0U, 1U, 2U})
@@ -495,17 +475,17 @@ TEST_F(Checkpoints, AreEqualWhoeverIsAskedOrRestarted) {
     }
     if (checkpoint > 0) {
       servers_[2] = begin();
-      servers_[2].pages = before;
-      ASSERT_TRUE(servers_[2].service->load(before));
+      servers_[2].saved = before;
+      ASSERT_TRUE(before.load_into(*servers_[2].service));
       execute(servers_[2], 0);
     }
     for (const std::size_t server : {0U, 1U, 2U}) save(servers_[server]);
-    ASSERT_TRUE(servers_[1].pages == servers_[0].pages) << "one was asked, " << checkpoint;
-    ASSERT_TRUE(servers_[2].pages == servers_[0].pages) << "one was restarted, " << checkpoint;
-    ASSERT_TRUE(servers_[3].service->load(servers_[0].pages));
-    servers_[3].pages = servers_[0].pages;
+    ASSERT_TRUE(servers_[1].saved == servers_[0].saved) << "one was asked, " << checkpoint;
+    ASSERT_TRUE(servers_[2].saved == servers_[0].saved) << "one was restarted, " << checkpoint;
+    ASSERT_TRUE(servers_[0].saved.load_into(*servers_[3].service));
+    servers_[3].saved = servers_[0].saved;
     save(servers_[3]);
-    ASSERT_TRUE(servers_[3].pages == servers_[0].pages) << "one was sent the state, " << checkpoint;
+    ASSERT_TRUE(servers_[3].saved == servers_[0].saved) << "one was sent the state, " << checkpoint;
     std::swap(servers_[3], servers_[1]);
   }
   EXPECT_GT(servers_[0].service->graph().graph().horizon(), 0U) << "some were forgotten";
@@ -521,15 +501,14 @@ TEST_F(Checkpoints, AreEqualWithoutAnyMarkOnceMemoryIsFull) {
     if (i % 32 == 18) save(servers_[1]);
     if (i % 32 != 0) continue;
     for (Server& server : servers_) save(server);
-    ASSERT_TRUE(servers_[0].pages == servers_[1].pages) << i;
+    ASSERT_TRUE(servers_[0].saved == servers_[1].saved) << i;
   }
   EXPECT_GT(servers_[0].service->graph().graph().horizon(), 0U) << "some were forgotten";
 }
 
 // What servers of the first rules made of the same updates differs until an operator raises them.
-TEST_F(Checkpoints, ThatDifferAreMendedByNewRules) {
-  for (int i = 0; i < 2; ++i) servers_.push_back(begin());
-  for (Server& server : servers_) server.service->set_rules(0);
+TEST_F(Checkpoints, ThatDifferUnderOlderRulesAreMendedByNewOnes) {
+  for (int i = 0; i < 2; ++i) servers_.push_back(begin(Rules::oldest()));
   Order out;
   out.mutable_mark()->set_kind(MARK_CLIENT_FROM);
   out.mutable_mark()->set_client(eve_.key);
@@ -539,10 +518,10 @@ TEST_F(Checkpoints, ThatDifferAreMendedByNewRules) {
   while (updates_since_.size() < 10) draw_update();
   for (Server& server : servers_) execute(server, 1);
   for (Server& server : servers_) save(server);
-  EXPECT_FALSE(servers_[0].pages == servers_[1].pages);
-  for (Server& server : servers_) server.service->set_rules(kNewestRules);
+  EXPECT_FALSE(servers_[0].saved == servers_[1].saved);
+  for (Server& server : servers_) follow_rules(*server.service);
   for (Server& server : servers_) save(server);
-  EXPECT_TRUE(servers_[0].pages == servers_[1].pages);
+  EXPECT_TRUE(servers_[0].saved == servers_[1].saved);
 }
 
 }  // namespace

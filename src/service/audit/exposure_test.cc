@@ -10,8 +10,6 @@ namespace {
 
 class Exposure : public AuditedServiceTest {
  protected:
-  Exposure() { service_->set_rules(kNewestRules); }
-
   Node write(User& user, std::vector<Bytes> command) {
     run(user, std::move(command));
     return last_;
@@ -95,9 +93,8 @@ TEST_F(Exposure, EndsWhereTheUserWasRestarted) {
   EXPECT_EQ(label(after), Label::kExposed);
 }
 
-TEST_F(Exposure, BeginsWithTheRulesAlsoForWhatIsHeld) {
-  service_ = make_service();
-  service_->set_rules(5);
+TEST_F(Exposure, AlsoCoversWhatIsHeldFromOlderRules) {
+  service_ = make_service(1000, 1 << 30, Rules(5));
   mark(MARK_HONEST_BAD, write(eve_, {"SET", "rate", "9"}));
   read(ann_, "rate");
   run(ann_, {"SET", "lastseen", "now"});
@@ -107,14 +104,13 @@ TEST_F(Exposure, BeginsWithTheRulesAlsoForWhatIsHeld) {
   EXPECT_EQ(regenerate(VIEW_CLEAN_AND_EXPOSED).error(), "ERR there is no such view");
   regenerate(VIEW_CLEAN);
   const Regenerated with_bill = regenerated();
-  service_->set_rules(6);
+  service_->set_rules(kNewestRules);
   EXPECT_EQ(label(bill), Label::kExposed);
   EXPECT_TRUE(adopt(with_bill).has_error());
 }
 
 TEST_F(Exposure, OutlastsWhatIsForgotten) {
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kNewestRules);
   mark_client(eve_.key, 0);
   run(eve_, {"SET", "rate", "9"});
   read(ann_, "rate");
@@ -144,7 +140,6 @@ TEST_F(Exposure, ReadsBeyondWhatAWriteCanNameCount) {
 
 TEST_F(Exposure, WhatWasReadBeforeAnAdoptionCountsAfterIt) {
   service_ = make_service(10'000);
-  service_->set_rules(kNewestRules);
   const std::vector<Bytes> keys = write_many();
   for (const std::vector<Bytes>& command : {keys, {"KEYS", "*"}}) {
     User before{Bytes(32, command[0][0]), {}, "before"};
@@ -218,7 +213,6 @@ TEST_F(Exposure, WhatAnAdoptionExecutesOnOtherWritersRestsOnThese) {
 
 TEST_F(Exposure, AlsoOnWritersThatAreForgotten) {
   service_ = make_service(10, 1 << 20);
-  service_->set_rules(kNewestRules);
   run(ann_, {"SET", "k", "5"});
   while (service_->graph().graph().horizon() == 0) run(bob_, {"SET", "x", "1"});
   const Node bad = write(eve_, {"SET", "k", "7"});
@@ -234,7 +228,6 @@ TEST_F(Exposure, AlsoOnWritersThatAreForgotten) {
 // Its gate does not fit into the segment of 64 any more, and later it is the first that is held.
 TEST_F(Exposure, AnUpdateThatReadsManyRestsOnTheSameAfterARestart) {
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kNewestRules);
   while (last_ < 126) {
     run(ann_, {"SET", std::to_string(service_->graph().updates()), "1"});
     if (last_ == 10) mark(MARK_HONEST_BAD, 10);
@@ -245,13 +238,10 @@ TEST_F(Exposure, AnUpdateThatReadsManyRestsOnTheSameAfterARestart) {
   const Node sum = apply(bob_.key, request).written().update();
   ASSERT_EQ(sum, 129U);
   while (service_->graph().graph().horizon() < 128) run(ann_, {"SET", "x", "1"});
-  std::map<PageKey, Bytes> pages;
-  for (const auto& [key, content] : service_->collect()) {
-    if (content) pages[key] = *content;
-  }
+  SavedState saved;
+  saved.save(*service_);
   service_ = make_service(10, 10 << 10);
-  service_->set_rules(kNewestRules);
-  ASSERT_TRUE(service_->load(pages));
+  ASSERT_TRUE(saved.load_into(*service_));
   EXPECT_EQ(label(sum), Label::kSuspect);
 }
 
@@ -260,13 +250,11 @@ class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
  protected:
   struct Server {
     std::unique_ptr<AuditedService> service;
-    std::map<PageKey, Bytes> pages;
+    SavedState saved;
   };
 
   static std::unique_ptr<AuditedService> begin() {
-    auto service = make_service(60, GetParam() % 2 == 0 ? 1 << 30 : 24 << 10);
-    service->set_rules(kNewestRules);
-    return service;
+    return make_service(60, GetParam() % 2 == 0 ? 1 << 30 : 24 << 10);
   }
   std::uint64_t below(std::uint64_t end) { return random_() % end; }
 
@@ -321,22 +309,19 @@ class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
   }
 
   std::mt19937_64 random_{GetParam()};
-  Server servers_[3] = {{begin(), {}}, {begin(), {}}, {begin(), {}}};
+  Server servers_[3] = {{begin(), SavedState()}, {begin(), SavedState()}, {begin(), SavedState()}};
 };
 
 TEST_P(ExposureOfServers, IsTheSameAtAll) {
   for (int checkpoint = 0; checkpoint < 40; ++checkpoint) {
     for (int i = 0; i < 15; ++i) step();
     for (Server& server : servers_) {
-      for (const auto& [key, content] : server.service->collect()) {
-        server.pages.erase(key);
-        if (content) server.pages[key] = *content;
-      }
-      ASSERT_TRUE(server.pages == servers_[0].pages) << checkpoint;
+      server.saved.save(*server.service);
+      ASSERT_TRUE(server.saved == servers_[0].saved) << checkpoint;
       ASSERT_EQ(server.service->account()->digest, servers_[0].service->account()->digest);
     }
     servers_[2].service = begin();
-    ASSERT_TRUE(servers_[2].service->load(servers_[2].pages));
+    ASSERT_TRUE(servers_[2].saved.load_into(*servers_[2].service));
   }
   EXPECT_GT(servers_[0].service->graph().adoptions(), 0U);
 }

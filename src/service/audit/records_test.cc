@@ -4,26 +4,16 @@
 namespace steward::audit {
 namespace {
 
-class AccountOfRecords : public AuditedServiceTest {
- protected:
-  void begin(std::uint64_t history, std::uint64_t memory_bytes = 1 << 30) {
-    service_ = make_service(history, memory_bytes);
-    service_->set_rules(3);
-  }
-  void raise() {
-    service_->set_rules(4);
-    service_->use_records(Records::in_memory());
-  }
-};
+using AccountOfRecords = AuditedServiceTest;
 
-TEST_F(AccountOfRecords, TaintOutlastsTheMoveAndIsLeftOutAfterIt) {
-  begin(200);
+TEST_F(AccountOfRecords, TaintOutlastsTheMoveFromOlderRulesAndIsLeftOutAfterIt) {
+  service_ = make_service(200, 1 << 30, Rules(3));
   for (int i = 0; i < 220; ++i) run(i % 2 == 0 ? ann_ : bob_, {"SET", std::to_string(i % 20), "1"});
   run(eve_, {"SET", "0", "1000"});
   run(eve_, {"DEL", "1"});
   mark_client(eve_.key, 0);
   ASSERT_FALSE(regenerate(VIEW_CLEAN).has_error());
-  raise();
+  follow_rules(*service_, Rules::newest(), Rules(3));
   EXPECT_EQ(overview().regenerated_size(), 0);
   EXPECT_TRUE(regenerate(VIEW_CLEAN).has_error());
   while (service_->unmoved_bytes() > 0) {
@@ -46,8 +36,7 @@ TEST_F(AccountOfRecords, TaintOutlastsTheMoveAndIsLeftOutAfterIt) {
 }
 
 TEST_F(AccountOfRecords, AReserveHoldsAgainstAFlood) {
-  begin(50);
-  raise();
+  service_ = make_service(50);
   run(ann_, {"SET", "a", "1"});
   for (int i = 0; i < 500; ++i) run(eve_, {"INCR", "a"});
   mark_client(eve_.key, 0);
@@ -58,8 +47,7 @@ TEST_F(AccountOfRecords, AReserveHoldsAgainstAFlood) {
 }
 
 TEST_F(AccountOfRecords, SettledDeletionsGo) {
-  begin(50, 1 << 19);
-  raise();
+  service_ = make_service(50, 1 << 19);
   for (int i = 0; i < 30'000; ++i) run(ann_, {"DEL", std::to_string(i)});
   for (const Records* records : service_->records_of_state()) EXPECT_LT(records->size(), 15'000U);
 }

@@ -7,8 +7,6 @@ namespace {
 
 class RefusedWrites : public AuditedServiceTest {
  protected:
-  RefusedWrites() { service_->set_rules(3); }
-
   void limit(std::uint64_t bytes) {
     kv::Request inner;
     inner.set_new_maxmemory(bytes);
@@ -48,13 +46,10 @@ TEST_F(RefusedWrites, StayRefusedAndTheLimitStaysWhenAStateIsAdopted) {
   EXPECT_EQ(service_->memory().used, 211U) << "early and small";
   EXPECT_EQ(service_->memory().limit, 50U);
 
-  std::map<PageKey, Bytes> pages;
-  for (const auto& [key, content] : service_->collect()) {
-    if (content) pages[key] = *content;
-  }
+  SavedState saved;
+  saved.save(*service_);
   const auto other = make_service();
-  other->set_rules(3);
-  ASSERT_TRUE(other->load(pages));
+  ASSERT_TRUE(saved.load_into(*other));
   EXPECT_EQ(other->memory().limit, 50U);
   limit(0);
   EXPECT_TRUE(pipeline({{"SET", "more", large_}}).has_written());
@@ -72,7 +67,7 @@ TEST_F(RefusedWrites, SearchesTaintAndAreNotExecutedAgain) {
 }
 
 TEST_F(RefusedWrites, AnOrderedReadOfOlderRulesHasNoBudget) {
-  service_->set_rules(2);
+  service_ = make_service(1000, 1 << 30, Rules(2));
   for (int i = 0; i < 300; ++i) run(ann_, {"SET", Bytes(1000, 'a') + std::to_string(i), ""});
   const std::vector<Bytes> search = {"KEYS", Bytes(1000, 'b')};
   kv::Response response;

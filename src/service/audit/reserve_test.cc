@@ -10,25 +10,12 @@ namespace {
 
 class SharesTest : public AuditedServiceTest {
  protected:
-  using AllPages = std::map<PageKey, Bytes>;
   static constexpr std::uint64_t kMemoryBytes = 2 << 20;
 
-  SharesTest() { service_ = make(3); }
+  SharesTest() { service_ = make(); }
 
-  static std::unique_ptr<AuditedService> make(std::uint32_t rules) {
-    auto service = make_service(1000, kMemoryBytes);
-    service->set_rules(rules);
-    return service;
-  }
-
-  static PageChanges save(AuditedService& service, AllPages& pages) {
-    PageChanges differences;
-    for (auto& [key, content] : service.collect()) {
-      const bool differs =
-          content ? std::exchange(pages[key], *content) != *content : pages.erase(key) > 0;
-      if (differs) differences[key] = content;
-    }
-    return differences;
+  static std::unique_ptr<AuditedService> make(Rules rules = Rules::newest()) {
+    return make_service(1000, kMemoryBytes, rules);
   }
 
   // Several times what the history holds.
@@ -45,9 +32,9 @@ class SharesTest : public AuditedServiceTest {
   }
 
   void restart() {
-    save(*service_, saved_);
-    service_ = make(3);
-    ASSERT_TRUE(service_->load(saved_));
+    saved_.save(*service_);
+    service_ = make();
+    ASSERT_TRUE(saved_.load_into(*service_));
   }
 
   Node intrude() {
@@ -77,7 +64,7 @@ class SharesTest : public AuditedServiceTest {
     EXPECT_EQ(service_->account()->clients_out_of_history, 0U);
   }
 
-  AllPages saved_;
+  SavedState saved_;
 };
 
 TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
@@ -86,8 +73,8 @@ TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
   EXPECT_GT(service_->base(), first);
   EXPECT_EQ(service_->account()->clients_out_of_history, 1U);
   EXPECT_EQ(service_->account()->updates_before_history, service_->base());
-  AllPages pages;
-  save(*service_, pages);
+  SavedState pages;
+  pages.save(*service_);
   std::size_t bytes = 0;
   for (const auto& [key, content] : pages) bytes += content.size();
   EXPECT_LT(bytes, kMemoryBytes / 3);
@@ -103,7 +90,7 @@ TEST_F(SharesTest, NorThatOfOneUserOfAGateway) {
 
 TEST_F(SharesTest, NorOfAUserOfTheOnlyBusyGateway) {
   for (const auto& [honest, intruder] : {std::pair("", "eve"), {"app", "eve"}, {"app", ""}}) {
-    service_ = make(3);
+    service_ = make();
     saved_.clear();
     ann_ = bob_ = {ann_.key, {}, honest};
     eve_ = {ann_.key, {}, intruder};
@@ -143,7 +130,7 @@ TEST_F(SharesTest, NorOfManyNamesAndSmallUpdates) {
 }
 
 TEST_F(SharesTest, OlderRulesHaveNoReserve) {
-  service_ = make(2);
+  service_ = make(Rules(2));
   EXPECT_EQ(mark_client(eve_.key, intrude()).answer().overview().no_clean_state(), "");
   EXPECT_NE(regenerate(VIEW_CLEAN).error().find("would have to be left out"), Bytes::npos);
 }
@@ -160,10 +147,10 @@ TEST_F(SharesTest, WhatIsNotKeptIsNeverLostInSilence) {
 
 // Floods of changing clients, until the graph has forgotten much.
 TEST_F(SharesTest, PagesFollowFromTheOrderAlone) {
-  auto restarted = make(3);
-  const auto lagging = make(3);
-  AllPages pages;
-  AllPages others;
+  auto restarted = make();
+  const auto lagging = make();
+  SavedState pages;
+  SavedState others;
   const auto both = [&](const Bytes& key, const Request& request) {
     const Bytes payload = request.SerializeAsString();
     const Bytes result = service_->apply_from({key, payload}, payload);
@@ -188,12 +175,13 @@ TEST_F(SharesTest, PagesFollowFromTheOrderAlone) {
       request.mutable_order()->set_regenerate(VIEW_CLEAN);
       both(kOperator, request);
     }
-    const PageChanges differences = save(*service_, pages);
-    save(*restarted, others);
+    const PageChanges differences = pages.save(*service_);
+    others.save(*restarted);
     ASSERT_TRUE(pages == others) << round;
-    restarted = make(3);
-    ASSERT_TRUE(restarted->load(others));
-    ASSERT_TRUE((round > 0 && lagging->load_changes(differences)) || lagging->load(pages));
+    restarted = make();
+    ASSERT_TRUE(others.load_into(*restarted));
+    ASSERT_TRUE((round > 0 && pages.load_changes_into(*lagging, differences)) ||
+                pages.load_into(*lagging));
     EXPECT_EQ(lagging->account()->updates_before_history,
               service_->account()->updates_before_history);
     if (overview().regenerated().empty()) continue;
@@ -233,10 +221,10 @@ TEST_F(SharesTest, AUserWhoIsNotToldApartCannotBeMarked) {
 }
 
 TEST_F(SharesTest, AMarkOfOlderRulesKeepsNoName) {
-  service_ = make(2);
+  service_ = make(Rules(2));
   use_up_names();
   EXPECT_FALSE(mark_client(eve_.key + eve_.name, 0).has_error());
-  service_->set_rules(3);
+  follow_rules(*service_, Rules::newest(), Rules(2));
   run(eve_, {"SET", "k", "2"});
   EXPECT_NE(mark_client(eve_.key + eve_.name, 0).error().find("not told apart"), Bytes::npos);
 }

@@ -6,6 +6,7 @@
 
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
+#include "service/testing/new_store.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -62,7 +63,7 @@ class KvStoreTest : public testing::Test {
  protected:
   std::string run(const Words& words) { return texts_of(store_.apply(request_of({words}))).at(0); }
 
-  KvStore store_{HashKey{}};
+  KvStore store_ = new_store();
 };
 
 TEST_F(KvStoreTest, CommandsOfOneRequestRunInOrder) {
@@ -175,18 +176,16 @@ TEST_F(KvStoreTest, HostilePayloadsGetAnError) {
 
 TEST_F(KvStoreTest, StateMovesBetweenServers) {
   for (int i = 0; i < 500; ++i) run({"set", "k" + std::to_string(i), std::to_string(i)});
-  std::map<PageKey, Bytes> pages;
-  for (auto& [key, page] : store_.collect()) pages[key] = *page;
-  KvStore other{HashKey{}};
-  ASSERT_TRUE(other.load(pages));
+  SavedState saved;
+  saved.save(store_);
+  KvStore other = new_store();
+  ASSERT_TRUE(saved.load_into(other));
   EXPECT_EQ(other.size(), 500U);
   EXPECT_EQ(texts_of(other.query(request_of({{"get", "k77"}}))), (std::vector<std::string>{"77"}));
 }
 
 class KvBoundsTest : public KvStoreTest {
  protected:
-  KvBoundsTest() { store_.set_rules(3); }
-
   // So many searches, each beyond the budget by itself, and a write.
   std::vector<Words> slow(std::size_t searches) {
     for (int i = 0; i < 500; ++i) run({"set", Bytes(1000, 'a') + std::to_string(i), ""});
@@ -217,7 +216,7 @@ TEST_F(KvBoundsTest, SearchesBeyondTheBudgetAreRefusedAndNothingElse) {
 }
 
 TEST_F(KvBoundsTest, OlderRulesHaveABudgetForQueriesOnlyAndNoLimit) {
-  store_.set_rules(2);
+  store_ = new_store(Rules(2));
   const Bytes request = request_of(slow(2), true);
   EXPECT_EQ(texts_of(store_.apply(request)), (Words{"[]", "[]", "+OK"}));
   EXPECT_TRUE(texts_of(store_.query(request)).at(1).starts_with("-ERR too much work"));
@@ -264,11 +263,19 @@ TEST_F(KvBoundsTest, WhatAddsNothingGoesOnWhenItIsFull) {
   EXPECT_EQ(store_.memory().limit, 1U);
 }
 
-// Against a store without a limit, and one that only sees the pages.
-TEST_F(KvBoundsTest, ATransactionFitsWholeOrLeavesNothing) {
+// Rules 3 keep the state in buckets, which undo a transaction in their own way.
+class KvTransactionTest : public KvBoundsTest, public testing::WithParamInterface<std::uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(NewestRules, KvTransactionTest, testing::Values(kNewestRules));
+INSTANTIATE_TEST_SUITE_P(OlderRules, KvTransactionTest, testing::Values(3));
+
+// Against a store without a limit, and one that only sees the checkpoints.
+TEST_P(KvTransactionTest, FitsWholeOrLeavesNothing) {
+  const Rules rules(GetParam());
+  store_ = new_store(rules);
+  SavedState saved(rules);
   std::mt19937 random(1);
   const Bytes look = request_of({{"mget", "a", "b", "c", "d"}, {"keys", "*"}, {"dbsize"}});
-  KvStore follower{HashKey{}};
+  KvStore follower = new_store(rules);
   for (int round = 0; round < 500; ++round) {
     const std::uint64_t limit = random() % 60;
     order(limit);
@@ -288,7 +295,8 @@ TEST_F(KvBoundsTest, ATransactionFitsWholeOrLeavesNothing) {
     const Bytes expected = (fits ? unlimited : store_).query(look);
     ASSERT_EQ(texts_of(store_.apply(request_of(commands, true))), fits ? replies : Words(6, oom_));
     ASSERT_EQ(store_.query(look), expected);
-    ASSERT_TRUE(follower.load_changes(store_.collect()));
+    const PageChanges changes = saved.save(store_);
+    ASSERT_TRUE(saved.load_changes_into(follower, changes));
     ASSERT_EQ(follower.query(look), expected);
     ASSERT_EQ(follower.memory().used, store_.memory().used);
     ASSERT_EQ(follower.memory().limit, limit);
@@ -308,9 +316,12 @@ TEST(CommandTable, RowsAreConsistent) {
   EXPECT_EQ(find_command("watch"), nullptr);
 }
 
-using KvMoveTest = KvBoundsTest;
+class KvMoveFromOlderRules : public KvBoundsTest {
+ protected:
+  KvMoveFromOlderRules() { store_ = new_store(Rules(3)); }
+};
 
-TEST_F(KvMoveTest, AnswersAreThoseOfAStoreThatStaysInMemory) {
+TEST_F(KvMoveFromOlderRules, AnswersAreThoseOfAStoreThatStaysInMemory) {
   std::mt19937 random(1);
   const auto key = [&] { return std::to_string(random() % 600); };
   const auto value = [&] { return Bytes(random() % 9 == 0 ? 9000 : random() % 5, '1'); };
@@ -318,7 +329,7 @@ TEST_F(KvMoveTest, AnswersAreThoseOfAStoreThatStaysInMemory) {
   KvStore staying = store_;
   int discarded = 0;
   for (int step = 0; step < 6000; ++step) {
-    if (step == 2000) store_.use_records(Records::in_memory());
+    if (step == 2000) follow_rules(store_, Rules::newest(), Rules(3));
     if (step > 2000 && step % 8 == 0) store_.move_to_records(1);
     const Words all[] = {{"set", key(), value(), "get"},
                          {"mset", key(), value(), key(), value()},
@@ -343,15 +354,15 @@ TEST_F(KvMoveTest, AnswersAreThoseOfAStoreThatStaysInMemory) {
 }
 
 // The move overtakes the scan, or the scan the move.
-TEST_F(KvMoveTest, AScanSeesEachKeyThatStaysOnce) {
+TEST_F(KvMoveFromOlderRules, AScanSeesEachKeyThatStaysOnce) {
   for (const std::uint64_t moved : {20U, 2000U}) {
-    store_ = KvStore(HashKey{});
+    store_ = new_store(Rules(3));
     std::multiset<std::string> staying;
     for (int i = 0; i < 5000; ++i) run({"set", *staying.insert("stays" + std::to_string(i)), ""});
     std::multiset<std::string> seen;
     std::string cursor = "0";
     for (int call = 0; call == 0 || cursor != "0"; ++call) {
-      if (call == 50) store_.use_records(Records::in_memory());
+      if (call == 50) follow_rules(store_, Rules::newest(), Rules(3));
       if (call >= 50) store_.move_to_records(moved);
       run({"set", std::to_string(call), Bytes(900, 'x')});
       run({"del", std::to_string(call - 30)});
@@ -367,8 +378,7 @@ TEST_F(KvMoveTest, AScanSeesEachKeyThatStaysOnce) {
   }
 }
 
-TEST_F(KvMoveTest, AScanOfRecordsEndsWithItsBudget) {
-  store_.use_records(Records::in_memory());
+TEST_F(KvBoundsTest, AScanOfRecordsEndsWithItsBudget) {
   const std::string pattern = slow(1)[0][1];
   EXPECT_FALSE(run({"scan", "0", "match", pattern, "count", "1000000"}).starts_with("[0 "));
 }

@@ -57,6 +57,7 @@ inline Keys make_keys(const ClusterConfig& config) {
   const crypto::IdealAuthority authority(7);
   Keys keys;
   auto directory = std::make_shared<crypto::KeyDirectory>();
+  directory->rules = kNewestRules;
   directory->signatures = authority.verifier();
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     const SiteConfig& each = config.sites[site];

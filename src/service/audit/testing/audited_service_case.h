@@ -10,6 +10,7 @@
 #include "service/audit/audited_service.h"
 #include "service/audit/provenance.h"
 #include "service/kv/kv_store.h"
+#include "service/testing/as_a_server.h"
 
 namespace steward::audit {
 
@@ -25,9 +26,12 @@ inline Bytes kv_request(std::initializer_list<std::vector<Bytes>> commands) {
 }
 
 inline std::unique_ptr<AuditedService> make_service(std::uint64_t history = 1000,
-                                                    std::uint64_t memory_bytes = 1 << 30) {
-  return std::make_unique<AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{}),
-                                          AuditOptions{{kOperator}, history, memory_bytes});
+                                                    std::uint64_t memory_bytes = 1 << 30,
+                                                    Rules rules = Rules::newest()) {
+  auto service = std::make_unique<AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{}),
+                                                  AuditOptions{{kOperator}, history, memory_bytes});
+  follow_rules(*service, rules);
+  return service;
 }
 
 // One server, and users with keys of their own.

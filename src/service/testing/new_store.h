@@ -1,0 +1,15 @@
+// The key-value service as a server of a new cluster has it, for tests.
+#pragma once
+
+#include "service/kv/kv_store.h"
+#include "service/testing/as_a_server.h"
+
+namespace steward::kv {
+
+inline KvStore new_store(Rules rules = Rules::newest(), const HashKey& hash_key = {}) {
+  KvStore store(hash_key);
+  follow_rules(store, rules);
+  return store;
+}
+
+}  // namespace steward::kv
