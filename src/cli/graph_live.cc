@@ -313,7 +313,7 @@ void print_made(const audit::Regenerated& made, std::uint64_t exposed,
       flags.suspect   ? " --suspect"
       : flags.exposed ? " --exposed"
                       : "",
-      to_hex(made.digest()).substr(0, 16));
+      to_hex(made.digest()));
 }
 
 int run_regenerate(const GraphLiveFlags& flags) {
