@@ -34,6 +34,7 @@ enum class Feature : std::uint8_t {
   kPacks,
   kExposure,
   kDeclinedWritesIgnored,
+  kKeyHashCollisions,
   kCount,
 };
 
@@ -75,6 +76,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "What a user writes after reading tainted data is exposed, and no read is lost through DEL, "
      "a long list of reads or a switch to the regenerated state."},
     {Feature::kDeclinedWritesIgnored, 6, "A command whose condition does not hold is no write."},
+    {Feature::kKeyHashCollisions, 7,
+     "A write depends on the last writer of any other key that has the same 64-bit hash."},
 }};
 
 // New clusters begin with these rules.

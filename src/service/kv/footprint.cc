@@ -54,18 +54,22 @@ Footprint KvStore::footprint(BytesView payload) const {
     if (check_call(command)) continue;
     const CommandSpec& spec = *find_command(command.args(0));
     const bool writes = spec.write != nullptr;
-    const bool reads = !writes || !is_blind(spec, command);
+    const bool blind = writes && is_blind(spec, command);
     if (spec.first_key == 0) {
       (writes ? touched.writes_all : touched.reads_all) = true;  // FLUSHALL; DBSIZE, KEYS, SCAN
       touched.makes_or_deletes |= writes;
     }
     for_each_key(spec, command, [&](const Bytes& key) {
       const std::uint64_t record = map_.buckets().hash(key);
+      if (writes) touched.makes_or_deletes |= map_.length(key).has_value() == deletes(spec);
+      // A record is named by 64 bits, so a client can find two keys with one name. A write of one
+      // then counts as a read too, or it would hide who wrote the other.
+      const bool reads =
+          !blind || (rules_.has(Feature::kKeyHashCollisions) && map_.shares_hash(key));
       if (reads) touched.reads.push_back(record);
       if (!reads && deletes(spec)) touched.tells_of.push_back(record);
       if (!writes) return;
       touched.writes.push_back(record);
-      touched.makes_or_deletes |= map_.length(key).has_value() == deletes(spec);
       if (deletes(spec)) {
         deleted.insert(record);
       } else if (!deleted.empty()) {
