@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Shows Steward at work on this machine: starts a cluster whose sites are 50 ms apart, loads the
-Debian package index through Redis connections at every site while servers are killed and a site is
-cut off, and checks every value afterwards. The exit code is 0 only if every check held."""
+"""Runs a Steward cluster on this machine, with an emulated delay of 50 ms between its sites. The
+demo writes the Debian package index through Redis connections at every site. Meanwhile it kills
+servers and cuts off a site, and at the end it verifies every value. The exit code is 0 only if
+every check passes."""
 
 import argparse
 import collections
@@ -489,20 +490,21 @@ def keep_running(cluster, screen):
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="./demo", description=__doc__)
     parser.add_argument("--quick", action="store_true",
-                        help="2,000 records instead of 10,000: under a minute")
+                        help="write 2,000 records instead of 10,000, which takes under a minute")
     parser.add_argument("--keep", action="store_true",
-                        help="leave the cluster up afterwards, until Ctrl-C")
+                        help="keep the cluster running after the demo, until you press Ctrl-C")
     parser.add_argument("--composition", metavar="WIDE/LOCAL", default="paxos/pbft",
-                        help="wide protocol (paxos, pbft) over local protocol (pbft, paxos, "
-                             "single; or different ones, site after site: pbft+paxos+single), or "
-                             "steward, the integrated one, whose leaders are lost as well; "
-                             "default %(default)s")
+                        help="the protocol between sites (paxos or pbft) and the protocol within "
+                             "a site (pbft, paxos or single). To give each site its own protocol, "
+                             "join them with +, as in paxos/pbft+paxos+single. The value "
+                             "'steward' selects the integrated protocol; the demo then also kills "
+                             "a leader and cuts off the leader site (default: %(default)s)")
     parser.add_argument("--scheme", default="auto",
                         choices=["auto", "rsa-shoup", "bls12-381", "ed25519-multi"],
-                        help="of the sites' signatures; default %(default)s: ed25519-multi for "
-                             "sites of this size")
+                        help="the signature scheme of the sites (default: %(default)s, which "
+                             "selects ed25519-multi for sites of this size)")
     parser.add_argument("--steward", metavar="FILE", default="build/release/src/cli/steward",
-                        help="the program (default %(default)s)")
+                        help="the steward program to run (default: %(default)s)")
     options = parser.parse_args()
     options.wide, _, options.local = options.composition.partition("/")
     if options.composition == "steward":

@@ -134,10 +134,12 @@ void add_backup(Verb app, int& exit_code) {
   auto options = std::make_shared<SiteClientOptions>();
   const Verb verb = app.add_subcommand(
       "backup",
-      "Write every key and value to standard output, as the Redis commands that set them. Any\n"
-      "cluster takes them back, and any Redis: redis-cli -p PORT --pipe < FILE. Each value is one\n"
-      "that enough servers agree on, and no older than the start. While clients write, the values\n"
-      "are not all of one moment. Whole only when the exit code is 0.");
+      "Write all keys and values to standard output as Redis commands.\n"
+      "To restore them into a Steward cluster or a Redis server, run:\n"
+      "  redis-cli -p PORT --pipe < FILE\n"
+      "Each value is confirmed by enough servers to be trusted, and is at least as\n"
+      "recent as the start of the backup. If clients write meanwhile, the backup is not\n"
+      "a snapshot of one moment. It is complete only if the exit code is 0.");
   add_site_client_options(verb, *options);
   verb.callback([options, &exit_code] { exit_code = run(*options); });
 }

@@ -56,13 +56,14 @@ void add_cut(Verb app, int& exit_code) {
   auto flags = std::make_shared<CutFlags>();
   const Verb verb = app.add_subcommand(
       "cut",
-      "Cut a site off from all others, or heal it: for demonstrations and tests, on clusters "
-      "whose\n"
-      "wide-area links are emulated (topology.shape). Connections stay up; messages are dropped.\n"
-      "For operators only.");
+      "Simulate a network partition that isolates one site, or end it.\n"
+      "This is for demonstrations and tests. It needs an operator's key and a cluster\n"
+      "whose wide-area links are emulated (topology.shape). The connections stay open,\n"
+      "and the servers drop the messages.");
   add_operator_options(verb, flags->connection);
-  verb.add_option("--site", flags->site, "Number of the site, from 0").required();
-  verb.add_flag("--heal", flags->heal, "Connect it again");
+  verb.add_option("--site", flags->site, "Number of the site to isolate, counted from 0")
+      .required();
+  verb.add_flag("--heal", flags->heal, "End the partition and reconnect the site");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

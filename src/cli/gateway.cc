@@ -89,15 +89,18 @@ void add_access_options(Verb verb, gateway::AccessFiles& access) {
     return verb.add_option(flag, file, help).envname(variable).not_empty();
   };
   add("--password-file", access.passwords,
-      "File of passwords, one a line: clients must say one of them (AUTH)",
+      "File with one password per line. Clients must send one of them with\n"
+      "AUTH",
       "STEWARD_PASSWORD_FILE");
   const Option certificate =
       add("--tls-cert", access.tls.certificate,
-          "Speak TLS, with the certificate in this file (PEM)", "STEWARD_TLS_CERT");
-  const Option key =
-      add("--tls-key", access.tls.key, "File with the key of --tls-cert (PEM)", "STEWARD_TLS_KEY");
+          "Require TLS, and use the certificate in this file (PEM)", "STEWARD_TLS_CERT");
+  const Option key = add("--tls-key", access.tls.key,
+                         "File with the private key for --tls-cert (PEM)", "STEWARD_TLS_KEY");
   add("--tls-ca", access.tls.authority,
-      "Let in only clients with a certificate that one in this file signed (PEM)", "STEWARD_TLS_CA")
+      "Accept only clients whose certificate is signed by a certificate\n"
+      "authority in this file (PEM)",
+      "STEWARD_TLS_CA")
       .needs(certificate);
   certificate.needs(key);
   key.needs(certificate);
@@ -109,27 +112,32 @@ void add_gateway(Verb app, int& exit_code) {
   auto flags = std::make_shared<GatewayFlags>();
   const Verb verb = app.add_subcommand(
       "gateway",
-      "Run a verifying gateway, until SIGTERM or SIGINT: Redis clients in front (RESP2 and "
-      "RESP3),\n"
-      "the servers of one site behind. It signs what its clients write, and believes only answers\n"
-      "that f+1 servers agree on. Run it where its clients are, never on a server's machine.");
+      "Run a gateway, which connects Redis clients to the servers of one site.\n"
+      "The gateway speaks RESP2 and RESP3. It signs its clients' writes, and accepts an\n"
+      "answer only when enough servers agree on it (f+1 in a PBFT site). Clients trust\n"
+      "their gateway, so run it on their machine and never on a server's. It runs until\n"
+      "it receives SIGTERM or SIGINT.");
   OperatorOptions& connection = flags->client.connection;
   add_cluster_option(verb, connection.cluster);
   add_keys_option(verb, connection.keys);
   add_unlock_options(verb, connection.unlock);
-  verb.add_option("--site", flags->client.site, "Number of the site whose servers it asks")
+  verb.add_option("--site", flags->client.site, "Number of the site to connect to, counted from 0")
       .required();
-  verb.add_option("--client", connection.client, "Name of the client whose key it signs with")
+  verb.add_option("--client", connection.client, "Name of the client key that signs the requests")
       .envname("STEWARD_CLIENT")
       .required();
-  verb.add_option("--host", flags->host, "Address to listen at (default: the cluster file's)");
-  verb.add_option("--port", flags->port, "Port to listen at (default: the cluster file's)")
+  verb.add_option("--host", flags->host,
+                  "Address to listen on (default: gateway_host in the cluster file)");
+  verb.add_option("--port", flags->port,
+                  "Port to listen on (default: gateway_port in the cluster file)")
       .envname("STEWARD_GATEWAY_PORT");
   verb.add_flag("--linearizable", flags->linearizable,
-                "Order reads like writes, unless a client says CONFIG SET steward-read local");
+                "Make reads linearizable by ordering them like writes. A client can\n"
+                "opt out with CONFIG SET steward-read local");
   verb.add_flag("--unnamed-apart", flags->unnamed_apart,
-                "For the Accountability Graph: connections without a name know nothing of what\n"
-                "others have read. Wrong for programs that keep a pool of connections");
+                "In the Accountability Graph, treat each connection without a name as\n"
+                "a separate user. Do not use this with connection pools, where a\n"
+                "program reads on one connection and writes on another");
   add_access_options(verb, flags->access);
   add_log_options(verb, flags->log);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

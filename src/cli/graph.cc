@@ -151,7 +151,7 @@ Result<Catalogue> load_catalogue(const std::string& folder) {
 }
 
 void add_graph_folder_option(Verb verb, std::string& folder) {
-  verb.add_option("--graph", folder, "Folder that `steward graph import` or `archive` made")
+  verb.add_option("--graph", folder, "Graph folder written by `steward graph import` or `archive`")
       .envname("STEWARD_GRAPH")
       .required();
 }
@@ -159,16 +159,18 @@ void add_graph_folder_option(Verb verb, std::string& folder) {
 void add_graph(Verb app, int& exit_code) {
   const Verb graph = app.add_subcommand(
       "graph",
-      "The Accountability Graph: who made what and what rests on what; what a bad item or client\n"
-      "taints, why, by which way, and what alternatives save. Offline, of what was imported:\n"
+      "Trace what a bad package, update or client has affected.\n"
+      "The Accountability Graph records who made each item and what it depends on. An\n"
+      "item is tainted if it is bad or depends on something that is. To analyse\n"
+      "software packages offline:\n"
       "  steward graph import sboms/*.json --out g\n"
       "  steward graph impact --graph g log4j-core\n"
-      "Of the updates of a running cluster that has 'accountability = true':\n"
+      "To analyse and repair a running cluster that has 'accountability = true':\n"
       "  steward graph wrote gateway-boston --from 09:00 --to 10:30\n"
       "  steward graph mark client:gateway-boston@17\n"
       "  steward graph affected\n"
       "  steward graph regenerate\n"
-      "docs/accountability.md explains the model, the formats and the answers.");
+      "docs/accountability.md explains the subcommands and their output.");
   graph.require_subcommand();
   add_graph_import(graph, exit_code);
   add_graph_impact(graph, exit_code);

@@ -97,12 +97,13 @@ void add_graph_archive(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphArchiveFlags>();
   const Verb verb = graph.add_subcommand(
       "archive",
-      "Copy what is new in the graph of a running cluster into a folder, before the cluster "
-      "forgets\nit. Goes on where it stopped the last time, also if it was killed. The offline "
-      "verbs ask the\nfolder with --graph.");
+      "Copy the graph of a running cluster to a folder before the cluster prunes it.\n"
+      "Each run continues where the previous one stopped, even if that one was killed.\n"
+      "To query the archive, pass the folder to an offline subcommand with --graph.");
   add_site_client_options(verb, flags->live);
-  verb.add_option("--out", flags->folder, "The folder; made if it is not there").required();
-  verb.add_flag("--follow", flags->follow, "Go on until it is stopped");
+  verb.add_option("--out", flags->folder, "The archive folder. It is created if it does not exist")
+      .required();
+  verb.add_flag("--follow", flags->follow, "Keep copying new updates until the command is stopped");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -131,11 +131,14 @@ void add_graph_blast(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphAskFlags>();
   const Verb verb = graph.add_subcommand(
       "blast",
-      "What is tainted if X is bad, for each X on its own; and what would be, had nothing an\n"
-      "alternative.");
+      "Show the blast radius of each X separately.\n"
+      "The output lists the items that are tainted if X is bad, and the items that are\n"
+      "spared only because they have an alternative dependency.");
   add_graph_folder_option(verb, flags->folder);
   add_listing_options(verb, *flags);
-  verb.add_option("X", flags->bad.names, "As for what-if, but for cleared:X").required();
+  verb.add_option("X", flags->bad.names,
+                  "What is bad, written as for what-if. cleared:X is not allowed")
+      .required();
   verb.callback([flags, &exit_code] { exit_code = blast(*flags); });
 }
 
@@ -143,7 +146,10 @@ void add_graph_what_if(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphAskFlags>();
   const Verb verb = graph.add_subcommand(
       "what-if",
-      "What is corrupt, suspect, exposed, unknown and not affected if all of this is so together.");
+      "Label every item, assuming that all the given marks hold together.\n"
+      "The labels are corrupt (marked as bad), suspect (depends on a tainted item),\n"
+      "exposed (written by a user who had read tainted data), unknown (the dependency\n"
+      "data is incomplete) and not affected.");
   add_graph_folder_option(verb, flags->folder);
   add_listing_options(verb, *flags);
   add_bad_options(verb, flags->bad);

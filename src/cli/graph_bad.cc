@@ -32,8 +32,8 @@ bool is_one_name(const ItemNames& names, const std::string& line) {
 void add_bad_options(Verb verb, BadFlags& flags) {
   verb.add_option("X", flags.names, kMarkHelp);
   verb.add_option("--list", flags.list,
-                  "A file of such, one a line, or a table of names and versions; - for standard "
-                  "input.\nThose that are not in the graph are reported")
+                  "File with one mark per line, or a table of names and versions. Use -\n"
+                  "for standard input. Entries that are not in the graph are reported")
       .not_empty();
 }
 

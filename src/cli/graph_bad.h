@@ -11,9 +11,12 @@
 namespace steward::cli {
 
 inline constexpr const char* kMarkHelp =
-    "X: only this is bad (NAME: all its versions, NAME=VERSION, a purl, CPE, SPDX id or checksum); "
-    "corrupt:X: and its client from then on; client:NAME[@TIME]; cleared:X: it was looked at and "
-    "is right";
+    "What is bad. Each mark has one of these forms:\n"
+    "X marks only that item, given as NAME (all versions), NAME=VERSION,\n"
+    "a purl, a CPE, an SPDX id or a checksum.\n"
+    "corrupt:X marks X and everything that its client made afterwards.\n"
+    "client:NAME[@TIME] marks everything that a client made from TIME on.\n"
+    "cleared:X states that X was inspected and is correct.";
 
 struct BadFlags {
   std::vector<std::string> names;

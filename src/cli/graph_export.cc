@@ -192,16 +192,19 @@ void add_graph_export(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphExportFlags>();
   const Verb verb = graph.add_subcommand(
       "export",
-      "Write the graph for other tools. Edges lead from what rests to what it rests on and carry\n"
-      "the number of their cell; gates are nodes without a client. Without --graph it is that of "
-      "a\n"
-      "running cluster, named by --cluster; 'folder' makes one that the offline verbs can ask.");
+      "Export the graph for other tools.\n"
+      "An edge leads from an item to its dependency and carries the number of its cell\n"
+      "(one set of dependencies among alternatives). Nodes without a client are gates,\n"
+      "which express nested alternatives. Without --graph, the command exports the\n"
+      "graph of the running cluster given by --cluster.");
   add_graph_source_options(verb, flags->live, flags->folder);
-  verb.add_option("--format", flags->format, "graphml, dot, json or folder")
+  verb.add_option("--format", flags->format,
+                  "Output format. 'folder' writes a graph folder for use with --graph")
       .one_of({"graphml", "dot", "json", "folder"})
       .required();
-  verb.add_option("--out", flags->out, "File to write, or folder; without it, standard output");
-  verb.add_option("--if", flags->marks, "Labels as if this were so; as for what-if");
+  verb.add_option("--out", flags->out, "File or folder to write (default: standard output)");
+  verb.add_option("--if", flags->marks,
+                  "Label the nodes according to these marks, written as for what-if");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

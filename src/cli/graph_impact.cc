@@ -266,19 +266,21 @@ void add_graph_impact(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphImpactFlags>();
   const Verb verb = graph.add_subcommand(
       "impact",
-      "If all of this is bad: which products contain it and by which ways, each from the direct\n"
-      "dependency on; in which order to rebuild; and whom to tell.\n"
+      "Show which products contain a bad item, and how to repair them.\n"
+      "The output gives the dependency paths from each product to the bad items, the\n"
+      "order in which to rebuild, and the suppliers to notify. Examples:\n"
       "  steward graph impact --graph g liblzma5\n"
       "  steward graph impact --graph g --list advisory.csv --svg impact.svg\n"
-      "Without --graph it asks about the updates of a running cluster, and marks nothing there.");
+      "Without --graph, the command analyses the updates of a running cluster. It does\n"
+      "not mark anything in that cluster.");
   add_graph_source_options(verb, flags->live, flags->folder);
   add_bad_options(verb, flags->bad);
   add_listing_options(verb, *flags);
   verb.add_option("--ways", flags->ways,
-                  "How many ways to list of a product; the shortest through each direct dependency "
-                  "always is");
+                  "Number of paths to list for each product. The shortest path through\n"
+                  "each direct dependency is always listed");
   verb.add_option("--svg", flags->svg,
-                  "Draw the ways to the first --top products into this file, too");
+                  "Also draw the paths of the first --top products in this SVG file");
   verb.callback([flags, &exit_code] { exit_code = impact(*flags); });
 }
 

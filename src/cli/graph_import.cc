@@ -214,28 +214,32 @@ void add_graph_import(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphImportFlags>();
   const Verb verb = graph.add_subcommand(
       "import",
-      "Read files into a folder that the other verbs ask, and say of each how many of its links\n"
-      "were followed, skipped and unknown. Plain, .gz or .lz4; pipes too, and - for standard "
-      "input.\n"
-      "Formats are recognised:\n"
-      "  cyclonedx   SBOMs in JSON or XML\n"
-      "  spdx        SBOMs in SPDX 2, JSON or tag-value; SPDX 3; GitHub's export\n"
-      "  npm         package-lock.json. These three may be mixed, and stand side by side\n"
-      "  debian      Packages, Sources, dpkg's status\n"
-      "  csv         a log of updates, CSV or JSON lines, in their order");
+      "Build a graph folder from SBOMs, package lists or an update log.\n"
+      "For each file, the command reports how many links it followed, skipped and could\n"
+      "not resolve. An input can be a plain, .gz or .lz4 file, a pipe, or - for\n"
+      "standard input. These formats are detected automatically:\n"
+      "  cyclonedx   CycloneDX SBOMs in JSON or XML\n"
+      "  spdx        SPDX 2 in JSON or tag-value form, SPDX 3, and GitHub's export\n"
+      "  npm         package-lock.json\n"
+      "  debian      Packages and Sources lists, and dpkg's status file\n"
+      "  csv         an ordered log of updates, as CSV or JSON lines\n"
+      "One import can mix files of the first three formats.");
   verb.add_option("--format", flags->format,
-                  "For a file that is not recognised. 'debian' says --release, too")
+                  "Format of files that are not detected. 'debian' implies --release")
       .one_of({"debian", "cyclonedx", "spdx", "npm", "csv"});
-  verb.add_option("FILES", flags->files, "What to read").required();
-  verb.add_option("--out", flags->out, "The folder; what it held of an earlier import is replaced")
+  verb.add_option("FILES", flags->files, "The files to import").required();
+  verb.add_option("--out", flags->out,
+                  "The graph folder to write. An earlier import in it is replaced")
       .required();
   verb.add_flag("--release", flags->releases,
-                "Each file follows the one before it, and a package rests on what it was there.\n"
-                "Debian's files of one release have commas between: old/Packages new/A,new/B");
+                "Treat the arguments as successive releases, oldest first, in which a\n"
+                "package depends on its previous version. Join the Debian files of\n"
+                "one release with commas: old/Packages new/A,new/B");
   verb.add_option("--memory", flags->memory,
-                  "Give up before taking so much; the files, decompressed, may be half of it")
+                  "Stop with an error before using this much memory. The decompressed\n"
+                  "input may be up to half of this size")
       .show_default();
-  verb.add_flag("--json", flags->json, "The counts as JSON");
+  verb.add_flag("--json", flags->json, "Print the counts as JSON");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -22,9 +22,9 @@ struct ListingFlags {
 };
 
 inline void add_listing_options(Verb verb, ListingFlags& flags) {
-  verb.add_option("--top", flags.top, "How many to list").show_default();
-  verb.add_flag("--all", flags.all, "List all");
-  verb.add_flag("--json", flags.json, "The answer as JSON, with everything listed");
+  verb.add_option("--top", flags.top, "Number of entries to print in each list").show_default();
+  verb.add_flag("--all", flags.all, "Print all entries");
+  verb.add_flag("--json", flags.json, "Print the result as JSON, with all entries");
 }
 
 inline WhatIf::Items named(const accountability::Catalogue& catalogue,

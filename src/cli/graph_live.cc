@@ -384,22 +384,31 @@ Verb add_verb(Verb graph, const std::string& name, const std::string& help, cons
 
 void add_graph_mark(Verb graph, int& exit_code) {
   const char* const what =
-      "N or KEY (only that update, or the last one that wrote KEY), corrupt:N (and all that its "
-      "client did from then on), client:NAME[/USER][@N or KEY], cleared:N, "
-      "restarted:NAME[/USER][@N] (it knows nothing of what it saw before N, or before now)";
+      "The marks. N is an update number; KEY stands for the last update\n"
+      "that wrote that key.\n"
+      "N or KEY marks only that update.\n"
+      "corrupt:N marks it and all later updates of its client.\n"
+      "client:NAME[/USER][@N or KEY] marks all updates of a client or user,\n"
+      "from that update on.\n"
+      "cleared:N states that the update was inspected and is correct.\n"
+      "restarted:NAME[/USER][@N] states that the client or user has\n"
+      "forgotten what it read before N (default: before now).";
   const auto flags = std::make_shared<GraphLiveFlags>();
-  const Verb mark = add_verb(graph, "mark",
-                             "Say what is bad in a running cluster. What rests on it becomes "
-                             "suspect, on all servers alike.",
-                             flags);
+  const Verb mark =
+      add_verb(graph, "mark",
+               "Mark updates or clients of a running cluster as bad.\n"
+               "Every server then labels the updates that depend on them as suspect. Marking\n"
+               "does not change any key or value; use `regenerate` and `adopt` for that.",
+               flags);
   const char* const list =
-      "A file of such, one a line; keys and clients that are not there are reported";
+      "File with one mark per line. Keys and clients that do not exist are\n"
+      "reported";
   mark.add_option("what", flags->what, what);
   mark.add_option("--list", flags->list, list).not_empty();
   mark.callback([flags, &exit_code] { exit_code = run_mark(*flags, false); });
   const auto others = std::make_shared<GraphLiveFlags>();
   const Verb unmark =
-      add_verb(graph, "unmark", "Take marks back, as if they had never been.", others);
+      add_verb(graph, "unmark", "Withdraw marks, and recompute the labels without them.", others);
   unmark.add_option("what", others->what, what);
   unmark.add_option("--list", others->list, list).not_empty();
   unmark.callback([others, &exit_code] { exit_code = run_mark(*others, true); });
@@ -407,10 +416,12 @@ void add_graph_mark(Verb graph, int& exit_code) {
 
 void add_graph_forgive(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
-  const Verb verb = add_verb(graph, "forgive",
-                             "Say that the state is right as far as it comes from updates that a "
-                             "running cluster has\nforgotten: somebody has looked at it.",
-                             flags);
+  const Verb verb =
+      add_verb(graph, "forgive",
+               "Declare that the updates a running cluster has pruned are not tainted.\n"
+               "Use this only after you have inspected the state and repaired what those updates\n"
+               "damaged.",
+               flags);
   verb.callback([flags, &exit_code] { exit_code = run_forgive(*flags); });
 }
 
@@ -418,25 +429,26 @@ void add_graph_affected(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
   const Verb verb =
       add_verb(graph, "affected",
-               "List the updates of a running cluster that are corrupt, suspect (they rest on "
-               "taint) or\nexposed (their user had seen some), in their order, each with the one "
-               "that it came by.",
+               "List the affected updates of a running cluster, in order.\n"
+               "An update is corrupt if it is marked, suspect if it depends on a tainted update,\n"
+               "and exposed if its user had read tainted data earlier. Each entry names the\n"
+               "update through which it was affected.",
                flags);
-  verb.add_option("--limit", flags->limit, "How many at most").show_default();
-  verb.add_flag("--json", flags->live.json, "As JSON");
+  verb.add_option("--limit", flags->limit, "Maximum number of updates to list").show_default();
+  verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] { exit_code = run_affected(*flags); });
 }
 
 void add_graph_explain(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
-  const Verb verb = add_verb(graph, "explain",
-                             "Show the shortest way by which the taint came to an update of a "
-                             "running cluster.",
-                             flags);
-  verb.add_option("what", flags->what, "N, or KEY for the last update that wrote it")
+  const Verb verb = add_verb(
+      graph, "explain",
+      "Show the shortest path by which an update of a running cluster was tainted.", flags);
+  verb.add_option("what", flags->what,
+                  "An update number, or a key to select the last update that wrote it")
       .required()
       .expected(1);
-  verb.add_flag("--json", flags->live.json, "As JSON");
+  verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] { exit_code = run_explain(*flags); });
 }
 
@@ -444,29 +456,33 @@ void add_graph_regenerate(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
   const Verb verb =
       add_verb(graph, "regenerate",
-               "Have a running cluster make its state without what is tainted, beside "
-               "the live one.",
+               "Compute the state of a running cluster without the tainted updates.\n"
+               "The servers build this state next to the live one and keep serving clients. The\n"
+               "command prints the digest that `steward graph adopt` needs.",
                flags);
-  verb.add_flag("--exposed", flags->exposed, "Keep what was written by somebody who had seen taint")
+  verb.add_flag("--exposed", flags->exposed,
+                "Keep exposed updates, and leave out only corrupt and suspect ones")
       .excludes(verb.add_flag("--suspect", flags->suspect,
-                              "Leave out only what is corrupt, not what is suspect or exposed"));
-  verb.add_flag("--json", flags->live.json, "As JSON");
+                              "Keep suspect and exposed updates, and leave out only corrupt ones"));
+  verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] { exit_code = run_regenerate(*flags); });
 }
 
 void add_graph_adopt(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphLiveFlags>();
-  const Verb verb = add_verb(graph, "adopt",
-                             "Make a regenerated state the live one. Updates that came since are "
-                             "kept, but for tainted ones.\nIf it reaches back before the history, "
-                             "nothing else that old can be left out afterwards.",
-                             flags);
-  verb.add_option("digest", flags->what, "As `steward graph regenerate` gave it")
+  const Verb verb =
+      add_verb(graph, "adopt",
+               "Replace the live state with a regenerated state.\n"
+               "Updates that arrived after the regeneration are kept unless they are tainted. If\n"
+               "the state leaves out updates older than the retained history, no other update\n"
+               "that old can be left out afterwards, so mark everything bad first.",
+               flags);
+  verb.add_option("digest", flags->what, "The digest that `steward graph regenerate` printed")
       .required()
       .expected(1);
-  verb.add_flag("--exposed", flags->exposed, "The state that was made with --exposed")
-      .excludes(
-          verb.add_flag("--suspect", flags->suspect, "The state that was made with --suspect"));
+  verb.add_flag("--exposed", flags->exposed, "Adopt the state that was regenerated with --exposed")
+      .excludes(verb.add_flag("--suspect", flags->suspect,
+                              "Adopt the state that was regenerated with --suspect"));
   verb.callback([flags, &exit_code] { exit_code = run_adopt(*flags); });
 }
 

@@ -161,12 +161,14 @@ void add_graph_rank(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphRiskFlags>();
   const Verb verb = graph.add_subcommand(
       "rank",
-      "The items, or clients, that would taint the most; and how many more without alternatives\n"
-      "(\"saved\"). Exact.");
+      "Rank items or clients by how many items they would taint.\n"
+      "The column \"saved\" counts the further items that would be tainted if they had no\n"
+      "alternative dependencies. The counts are exact.");
   add_graph_folder_option(verb, flags->folder);
-  verb.add_option("--top", flags->top, "How many").show_default();
-  verb.add_flag("--clients", flags->clients, "Clients, malicious from their first update on");
-  verb.add_flag("--json", flags->json, "The answer as JSON");
+  verb.add_option("--top", flags->top, "Number of entries to print").show_default();
+  verb.add_flag("--clients", flags->clients,
+                "Rank clients, each assumed malicious from its first update on");
+  verb.add_flag("--json", flags->json, "Print the result as JSON");
   verb.callback([flags, &exit_code] { exit_code = rank(*flags); });
 }
 
@@ -174,11 +176,13 @@ void add_graph_cdf(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphRiskFlags>();
   const Verb verb = graph.add_subcommand(
       "cdf",
-      "Which share of the items, or clients, taints at most how many items: the cumulative\n"
-      "distribution, as CSV or as a picture.");
+      "Print the cumulative distribution of the blast radius as CSV.\n"
+      "For each number of items, the output gives the fraction of items or clients that\n"
+      "would taint at most that many.");
   add_graph_folder_option(verb, flags->folder);
-  verb.add_flag("--clients", flags->clients, "Of clients, malicious from their first update on");
-  verb.add_option("--svg", flags->svg, "Draw it into this file instead");
+  verb.add_flag("--clients", flags->clients,
+                "Count by client, each assumed malicious from its first update on");
+  verb.add_option("--svg", flags->svg, "Draw the distribution in this SVG file instead");
   verb.callback([flags, &exit_code] { exit_code = cdf(*flags); });
 }
 

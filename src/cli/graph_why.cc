@@ -209,23 +209,25 @@ void add_graph_why(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphWhyFlags>();
   const Verb verb = graph.add_subcommand(
       "why",
-      "Why ITEM is tainted if what follows it is so: the shortest way, and each alternative that\n"
-      "failed. With nothing after it: everything that taints it alone.");
+      "Explain why the given marks taint ITEM.\n"
+      "The output shows the shortest dependency path and each alternative that is also\n"
+      "tainted. Without marks, it lists every item that would taint ITEM on its own.");
   add_graph_folder_option(verb, flags->folder);
   add_listing_options(verb, *flags);
-  verb.add_option("ITEM", flags->target, "Whose taint is to be explained").required();
+  verb.add_option("ITEM", flags->target, "The item to explain").required();
   verb.add_option("X", flags->names, kMarkHelp);
   verb.callback([flags, &exit_code] { exit_code = why(*flags); });
 }
 
 void add_graph_path(Verb graph, int& exit_code) {
   auto flags = std::make_shared<GraphWhyFlags>();
-  const Verb verb = graph.add_subcommand(
-      "path", "The shortest chain by which A rests on B, alternatives counting as dependencies.");
+  const Verb verb = graph.add_subcommand("path",
+                                         "Show the shortest dependency path from A to B.\n"
+                                         "Alternative dependencies count as ordinary ones.");
   add_graph_folder_option(verb, flags->folder);
-  verb.add_option("A", flags->target, "What rests").required();
-  verb.add_option("B", flags->names, "On what").required().expected(1);
-  verb.add_flag("--json", flags->json, "The answer as JSON");
+  verb.add_option("A", flags->target, "The dependent item").required();
+  verb.add_option("B", flags->names, "The item that A may depend on").required().expected(1);
+  verb.add_flag("--json", flags->json, "Print the result as JSON");
   verb.callback([flags, &exit_code] { exit_code = path(*flags); });
 }
 

@@ -193,16 +193,22 @@ void add_graph_wrote(Verb graph, int& exit_code) {
   const auto flags = std::make_shared<GraphWroteFlags>();
   const Verb verb = graph.add_subcommand(
       "wrote",
-      "What a client wrote to a running cluster between two times, as one server saw it pass:\n"
+      "List the updates that a client wrote between two times.\n"
+      "The times are those at which one server executed the updates. Example:\n"
       "  steward graph wrote gateway-boston/alice --from 09:00 --to 10:30\n"
-      "With --graph: what it made of the items in that folder, whose times are numbers.");
+      "With --graph, the command lists the client's items in that folder, and the times\n"
+      "are the numeric timestamps of the items.");
   add_graph_source_options(verb, flags->live, flags->folder);
-  verb.add_option("CLIENT", flags->client, "NAME, with all its users; or NAME/USER").required();
-  verb.add_option("--from", flags->from, "09:00, 2026-03-29 or 2026-03-29T09:00:00Z");
-  verb.add_option("--to", flags->to, "The same; that second is included");
-  verb.add_option("--server", flags->server, "Whose clock counts, of the servers of --site")
+  verb.add_option("CLIENT", flags->client,
+                  "NAME for a client with all its users, or NAME/USER for one user")
+      .required();
+  verb.add_option("--from", flags->from,
+                  "Start time, such as 09:00, 2026-03-29 or 2026-03-29T09:00:00Z");
+  verb.add_option("--to", flags->to, "End time, inclusive, in the same form as --from");
+  verb.add_option("--server", flags->server,
+                  "Number of the server in --site whose clock gives the times")
       .show_default();
-  verb.add_flag("--json", flags->live.json, "As JSON");
+  verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] {
     exit_code = flags->folder.empty() ? wrote_to_cluster(*flags) : wrote_to_folder(*flags);
   });

@@ -145,31 +145,38 @@ void add_init(Verb app, int& exit_code) {
   auto flags = std::make_shared<InitFlags>();
   const Verb verb = app.add_subcommand(
       "init",
-      "Make a new cluster: one archive for each of its machines.\n"
-      "It holds the cluster file, that machine's keys only, and which units of systemd run there.\n"
-      "Without --site or --cluster it asks. Run it on a machine that you trust. Examples:\n"
+      "Create a new cluster, as one archive for each of its machines.\n"
+      "An archive contains the cluster file, the keys of that machine only, and the\n"
+      "list of systemd units that run there. Run this on a machine that you trust.\n"
+      "Without --site or --cluster, it asks you for the sites. Examples:\n"
       "  steward init --site home=10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4\n"
       "  steward init --site ams=a1,a2,a3,a4 --site bos=b1,b2,b3,b4 --site maa=c1,c2,c3,c4");
   NewCluster& cluster = flags->cluster;
   const Option site =
       verb.add_option("--site", cluster.sites,
-                      "NAME=HOST[:PORT],… of four servers or more; three sites survive a lost one");
+                      "A site and its servers, as NAME=HOST[:PORT],… Repeat the option for\n"
+                      "each site. A site needs at least four servers, and a cluster needs\n"
+                      "three sites to survive the loss of one");
   const Option name = verb.add_option("--name", cluster.name, "Name of the cluster").show_default();
   const Option port =
-      verb.add_option("--port", cluster.port, "Of servers; further ones on a host count up")
+      verb.add_option("--port", cluster.port,
+                      "Port of the servers. Further servers on the same host use the\n"
+                      "following ports")
           .between(1, 65535)
           .show_default();
-  verb.add_option("--gateway-port", cluster.gateway_port, "Of the first site; the others count up")
+  verb.add_option("--gateway-port", cluster.gateway_port,
+                  "Port of the first site's gateway. The gateways of the other sites\n"
+                  "use the following ports")
       .between(1, 65000)
       .show_default();
-  verb.add_option("--cluster", flags->file,
-                  "A cluster file of your own, for all else that it can say")
+  verb.add_option("--cluster", flags->file, "Use this cluster file instead of generating one")
       .excludes(site)
       .excludes(name)
       .excludes(port);
   verb.add_option("--client", flags->clients,
-                  "Name of one more client, such as a program with the library");
-  verb.add_option("--out", flags->out, "Directory to make").show_default();
+                  "Name of an additional client, such as a program that uses the C++\n"
+                  "library. Clients cannot be added later");
+  verb.add_option("--out", flags->out, "Directory to create for the archives").show_default();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -104,29 +104,37 @@ void add_keygen(Verb app, int& exit_code) {
   auto flags = std::make_shared<KeygenFlags>();
   const Verb verb = app.add_subcommand(
       "keygen",
-      "Make all keys of a cluster, once, on a machine you trust: the key ceremony.\n"
-      "Writes a folder for each server (server-SITE-SERVER) and each client (client-NAME) with "
-      "all\n"
-      "that it needs and nothing of anybody else's; and for everybody cluster.pub, each site's\n"
-      "public key as PEM where its scheme has one, and fingerprints.txt to be printed.\n"
-      "Clients are 'operator', one 'gateway-SITE' a site, and those given. A pbft site gets a key\n"
-      "of which any quorum of its servers signs and fewer cannot, of the scheme in the cluster\n"
-      "file. RSA searches safe primes: seconds at 2048 bits, minutes at 4096.");
+      "Generate all keys of a cluster (the key ceremony).\n"
+      "Run this once, on a machine that you trust. It writes a folder for each server\n"
+      "(server-SITE-SERVER) and each client (client-NAME), which contains only that\n"
+      "party's secrets. It also writes the public files: cluster.pub, fingerprints.txt\n"
+      "for you to print, and each site's public key as PEM if its scheme has that form.\n"
+      "The clients are 'operator', one 'gateway-SITE' for each site, and those that you\n"
+      "name. A PBFT site gets a key that only a quorum of its servers can sign with;\n"
+      "the cluster file selects the scheme. Generating an RSA key takes seconds at 2048\n"
+      "bits and minutes at 4096.");
   add_cluster_option(verb, flags->cluster);
-  verb.add_option("--out", flags->out, "Directory to make; one that is not empty is refused")
+  verb.add_option("--out", flags->out,
+                  "Directory to create for the keys. If it exists, it must be empty")
       .required();
-  verb.add_option("--client", flags->clients, "Name of one more client that may connect");
-  verb.add_option("--operator", flags->operators, "Name of one more client that may give orders");
+  verb.add_option("--client", flags->clients, "Name of an additional client");
+  verb.add_option("--operator", flags->operators,
+                  "Name of an additional client that may run admin commands");
   verb.add_option("--rules", flags->rules,
-                  "Rules that the cluster begins with; 0 for servers of the first release")
+                  "Cluster version to start with (see `steward rules`). Use 0 for\n"
+                  "servers of the first release")
       .between(0, int{kNewestRules})
       .show_default();
   const Option ask = verb.add_flag("--passphrase", flags->ask_passphrase,
-                                   "Protect all secret files with a passphrase asked for twice");
-  const Option file = verb.add_option("--passphrase-file", flags->passphrase_file,
-                                      "… or with the first line of this file (mode 0600)");
-  const Option keyfile = verb.add_option(
-      "--keyfile", flags->keyfile, "… or with the bytes of this file (mode 0600, at least 32)");
+                                   "Ask for a passphrase and encrypt all secret files with it");
+  const Option file =
+      verb.add_option("--passphrase-file", flags->passphrase_file,
+                      "Encrypt all secret files with the passphrase on the first line of\n"
+                      "this file (mode 0600)");
+  const Option keyfile =
+      verb.add_option("--keyfile", flags->keyfile,
+                      "Encrypt all secret files with the contents of this file (mode 0600,\n"
+                      "at least 32 bytes)");
   ask.excludes(file).excludes(keyfile);
   file.excludes(keyfile);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

@@ -101,12 +101,14 @@ void add_keys_show(Verb keys, int& exit_code) {
   auto path = std::make_shared<std::string>();
   const Verb verb = keys.add_subcommand(
       "show",
-      "Say what a folder or a file of keys is: its cluster, fingerprints, schemes, how many of "
-      "how\n"
-      "many sign, epochs of shares, whether it is protected. Never shows a secret, and needs no\n"
-      "passphrase. Compare the cluster id with that of the printed fingerprints.txt: it covers\n"
-      "every key.");
-  verb.add_option("PATH", *path, "A party's folder, the ceremony's directory, or one file")
+      "Describe a key folder or a key file.\n"
+      "The output shows the cluster, fingerprints, signature schemes and thresholds,\n"
+      "the epochs of key shares, and whether the files are encrypted. It never includes\n"
+      "a secret, and no passphrase is needed. To check that you received the right\n"
+      "keys, compare the cluster id with the one in the printed fingerprints.txt.");
+  verb.add_option("PATH", *path,
+                  "The key folder of a server or client, the directory that `steward\n"
+                  "keygen` wrote, or one key file")
       .required();
   verb.callback([path, &exit_code] {
     const Status status = show(*path);
@@ -118,18 +120,22 @@ void add_keys_protect(Verb keys, int& exit_code) {
   auto flags = std::make_shared<ProtectFlags>();
   const Verb verb = keys.add_subcommand(
       "protect",
-      "Put secret files under a passphrase or a keyfile, under another one, or under none.\n"
-      "What opens them now: --passphrase-file or --keyfile, else the terminal is asked.\n"
-      "What shall open them: --new-passphrase-file, --new-keyfile, --none, else the terminal is\n"
-      "asked. Each file is replaced at once, and its old content overwritten where the disk "
-      "allows.");
-  verb.add_option("FILES", flags->files, "server.key, site.share and client.key files").required();
+      "Set, change or remove the encryption of secret key files.\n"
+      "Give the current secret with --passphrase-file or --keyfile. Give the new one\n"
+      "with --new-passphrase-file or --new-keyfile, or use --none. The command asks on\n"
+      "the terminal for a passphrase that you do not give. It replaces each file\n"
+      "atomically and overwrites the old contents, as far as the disk allows.");
+  verb.add_option("FILES", flags->files,
+                  "The files to change: server.key, site.share or client.key")
+      .required();
   add_unlock_options(verb, flags->current);
   const Option file = verb.add_option("--new-passphrase-file", flags->passphrase_file,
                                       "File whose first line is the new passphrase (mode 0600)");
-  const Option keyfile = verb.add_option(
-      "--new-keyfile", flags->keyfile, "File whose bytes are the new key (mode 0600, at least 32)");
-  const Option none = verb.add_flag("--none", flags->remove, "Take the protection away");
+  const Option keyfile =
+      verb.add_option("--new-keyfile", flags->keyfile,
+                      "File whose contents are the new encryption key (mode 0600, at least\n"
+                      "32 bytes)");
+  const Option none = verb.add_flag("--none", flags->remove, "Store the files unencrypted");
   none.excludes(file).excludes(keyfile);
   file.excludes(keyfile);
   verb.callback([flags, &exit_code] { exit_code = protect(*flags); });
@@ -137,7 +143,7 @@ void add_keys_protect(Verb keys, int& exit_code) {
 
 void add_keys(Verb app, int& exit_code) {
   const Verb keys = app.add_subcommand(
-      "keys", "Look at key files, check them, protect them, renew a site's shares offline.");
+      "keys", "Inspect, verify and encrypt key files, and renew the key shares of a site.");
   keys.require_subcommand();
   add_keys_show(keys, exit_code);
   add_keys_verify(keys, exit_code);

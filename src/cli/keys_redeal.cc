@@ -121,16 +121,17 @@ void add_keys_redeal(Verb keys, int& exit_code) {
   auto flags = std::make_shared<KeysRedealFlags>();
   const Verb verb = keys.add_subcommand(
       "redeal",
-      "Deal the shares of a site's RSA key anew, offline, so that shares stolen before and after "
-      "do\n"
-      "not add up. The site's public key and the cluster's id stay. Bring together, on a machine\n"
-      "you trust, cluster.pub and the folders server-SITE-I with the site.share of a quorum.\n"
-      "New share files are protected like the first of the old ones.");
+      "Replace the shares of a site's RSA key, offline.\n"
+      "An attacker cannot combine old shares with new ones. The site's public key and\n"
+      "the cluster id do not change. Run this on a machine that you trust, with\n"
+      "cluster.pub and the folders server-SITE-I of a quorum of the site's servers. The\n"
+      "new share files are encrypted in the same way as the first of the old ones.");
   add_cluster_option(verb, flags->cluster);
-  verb.add_option("--keys", flags->keys, "Directory with cluster.pub and the servers' folders")
+  verb.add_option("--keys", flags->keys,
+                  "Directory that contains cluster.pub and the servers' key folders")
       .required();
-  verb.add_option("--site", flags->site, "Number of the site, from 0").required();
-  verb.add_option("--out", flags->out, "Directory to make").required();
+  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
+  verb.add_option("--out", flags->out, "Directory to create for the new shares").required();
   add_unlock_options(verb, flags->unlock);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -164,16 +164,15 @@ void add_keys_refresh(Verb keys, int& exit_code) {
   auto flags = std::make_shared<KeysRefreshFlags>();
   const Verb verb = keys.add_subcommand(
       "refresh",
-      "Have the servers of a site give each other new shares of the site's key, while they serve.\n"
-      "The key stays; shares that were stolen before and after do not add up. Each server "
-      "replaces\n"
-      "its file site.share and wipes the old one. Servers that are down follow when they are "
-      "back,\n"
-      "if they miss fewer than 16 renewals. For bls12-381; 'refresh_interval' in the cluster file\n"
-      "does it by itself.");
+      "Renew the shares of a site's BLS key while the cluster runs.\n"
+      "The site's key does not change, and an attacker cannot combine old shares with\n"
+      "new ones. Each server replaces its site.share file and overwrites the old one. A\n"
+      "server that is down gets its new share when it returns, provided that it has\n"
+      "missed fewer than 16 renewals. The site must use the scheme bls12-381. To renew\n"
+      "on a schedule, set refresh_interval in the cluster file.");
   add_operator_options(verb, flags->connection);
-  verb.add_option("--site", flags->site, "Number of the site, from 0").required();
-  verb.add_option("--wait", flags->wait_s, "Seconds to wait for it")
+  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
+  verb.add_option("--wait", flags->wait_s, "Seconds to wait for the renewal to finish")
       .between(1, 3600)
       .show_default();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

@@ -199,15 +199,19 @@ void add_keys_test_signature(Verb keys, int& exit_code) {
   auto flags = std::make_shared<KeysTestSignatureFlags>();
   const Verb verb = keys.add_subcommand(
       "export-test-signature",
-      "Show how a site signs: make a fresh key, let its servers sign a message although some of\n"
-      "them give wrong shares of different kinds, find those, and write message, signature and\n"
-      "public key for other tools to check. The key is forgotten; no cluster is touched.");
-  verb.add_option("--scheme", flags->scheme, "rsa-shoup, bls12-381 or ed25519-multi")
+      "Demonstrate how a site signs although some of its servers are faulty.\n"
+      "The command generates a temporary key and signs a message while the faulty\n"
+      "servers contribute invalid shares. It identifies those servers, combines the\n"
+      "valid shares, and writes the message, the signature and the public key for other\n"
+      "tools to verify. It discards the secret key and contacts no cluster.");
+  verb.add_option("--scheme", flags->scheme,
+                  "Signature scheme: rsa-shoup, bls12-381 or ed25519-multi")
       .show_default();
-  verb.add_option("--bits", flags->bits, "Of RSA: 2048, 3072 or 4096").show_default();
-  verb.add_option("--servers", flags->servers, "Servers of the site").show_default();
-  verb.add_option("--faults", flags->faults, "How many of them lie").show_default();
-  verb.add_option("--out", flags->out, "Directory to make").required();
+  verb.add_option("--bits", flags->bits, "Size of an RSA key: 2048, 3072 or 4096").show_default();
+  verb.add_option("--servers", flags->servers, "Number of servers in the site").show_default();
+  verb.add_option("--faults", flags->faults, "Number of servers that contribute invalid shares")
+      .show_default();
+  verb.add_option("--out", flags->out, "Directory to create for the output").required();
   verb.callback([flags, &exit_code] { exit_code = make(*flags); });
 }
 
@@ -215,9 +219,10 @@ void add_keys_verify_signature(Verb keys, int& exit_code) {
   auto directory = std::make_shared<std::string>();
   const Verb verb = keys.add_subcommand(
       "verify-signature",
-      "Check `signature` on `message` under `site.pub`, three files in a directory. Exit code 0\n"
-      "when it is valid, 3 when it is not.");
-  verb.add_option("DIR", *directory, "Made by export-test-signature").required();
+      "Verify a signature that export-test-signature wrote.\n"
+      "The directory must contain the files `message`, `signature` and `site.pub`. The\n"
+      "exit code is 0 if the signature is valid and 3 if it is not.");
+  verb.add_option("DIR", *directory, "Directory that export-test-signature wrote").required();
   verb.callback([directory, &exit_code] { exit_code = verify(*directory); });
 }
 

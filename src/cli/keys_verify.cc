@@ -143,12 +143,15 @@ void add_keys_verify(Verb keys, int& exit_code) {
   auto flags = std::make_shared<KeysVerifyFlags>();
   const Verb verb = keys.add_subcommand(
       "verify",
-      "Check a party's folder: permissions, that it is of the cluster, that the identity is the "
-      "one\n"
-      "in cluster.pub, that the share really signs for the site's key. With the ceremony's\n"
-      "directory: all parties, and that the shares of each site combine. Exit code 3 when\n"
-      "something is wrong.");
-  verb.add_option("DIR", flags->directory, "A party's folder, or the ceremony's directory")
+      "Check that a key folder is complete and usable.\n"
+      "The command checks the file permissions, that the keys belong to the cluster,\n"
+      "that the identity key matches cluster.pub, and that the key share signs for the\n"
+      "site's key. Given the directory that `steward keygen` wrote, it checks every\n"
+      "folder and also that the shares of each site combine into a valid signature. The\n"
+      "exit code is 3 if a check fails.");
+  verb.add_option("DIR", flags->directory,
+                  "The key folder of a server or client, or the directory that `steward\n"
+                  "keygen` wrote")
       .required();
   add_unlock_options(verb, flags->unlock);
   verb.callback([flags, &exit_code] {

@@ -67,11 +67,15 @@ void add_maxmemory(Verb app, int& exit_code) {
   auto flags = std::make_shared<MaxmemoryFlags>();
   const Verb verb = app.add_subcommand(
       "maxmemory",
-      "Say how many bytes of keys and values clients have stored and may store, or set that limit\n"
-      "for the whole cluster, which only operators do. Writes that would exceed it get Redis' OOM\n"
-      "error; nothing is evicted. A server needs several times as much (docs/operations.md).");
+      "Show or set the limit on the bytes of keys and values in the cluster.\n"
+      "Only an operator can set the limit. A write that would exceed it fails with the\n"
+      "Redis OOM error, and no key is evicted. Each server needs several times the\n"
+      "limit in disk space.");
   add_site_client_options(verb, flags->client);
-  verb.add_option("size", flags->size, "The new limit, such as 512MiB; 0 for none").not_empty();
+  verb.add_option("size", flags->size,
+                  "The new limit, such as 512MiB, or 0 for no limit. Omit it to show\n"
+                  "the current usage and limit")
+      .not_empty();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -14,7 +14,7 @@ void add_operator_options(Verb verb, OperatorOptions& options) {
   add_cluster_option(verb, options.cluster);
   add_keys_option(verb, options.keys);
   add_unlock_options(verb, options.unlock);
-  verb.add_option("--client", options.client, "Connect as this client")
+  verb.add_option("--client", options.client, "Name of the client key to connect with")
       .envname("STEWARD_CLIENT")
       .show_default();
 }

@@ -15,13 +15,14 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 }
 
 void add_cluster_option(Verb verb, std::string& path) {
-  verb.add_option("--cluster", path, "The cluster file (TOML; docs/configuration.md)")
+  verb.add_option("--cluster", path, "The cluster file (TOML; see docs/configuration.md)")
       .envname("STEWARD_CLUSTER")
       .required();
 }
 
 void add_keys_option(Verb verb, std::string& directory) {
-  verb.add_option("--keys", directory, "Folder with cluster.pub and this process's secret key")
+  verb.add_option("--keys", directory,
+                  "Key folder that contains cluster.pub and this process's secret key")
       .envname("STEWARD_KEYS")
       .required();
 }

@@ -22,12 +22,11 @@ sigset_t stop_signals() {
 }  // namespace
 
 void add_log_options(Verb verb, LogFlags& flags) {
-  verb.add_option(
-      "--log-file", flags.file,
-      fmt::format("Log to this file, not to standard error; at {} MiB it is renamed, and "
-                  "{} old ones are kept",
-                  log::kMaxFileBytes >> 20, log::kOldFiles));
-  verb.add_flag("--verbose", flags.verbose, "Log more");
+  verb.add_option("--log-file", flags.file,
+                  fmt::format("Log to this file instead of standard error. The file is rotated\n"
+                              "at {} MiB, and {} old files are kept",
+                              log::kMaxFileBytes >> 20, log::kOldFiles));
+  verb.add_flag("--verbose", flags.verbose, "Log more detail");
 }
 
 Status open_log(const LogFlags& flags, const std::string& name) {

@@ -145,13 +145,15 @@ void add_rules(Verb app, int& exit_code) {
   auto flags = std::make_shared<RulesFlags>();
   const Verb verb = app.add_subcommand(
       "rules",
-      "Say by which rules the cluster computes its state, or raise them.\n"
-      "A new version of steward may bring new rules, which mend what could not be mended without\n"
-      "changing the state. A cluster goes on by its old ones until an operator raises them, once\n"
-      "all servers run the new version. An older version does not open their data afterwards.");
+      "Show or raise the cluster version.\n"
+      "The cluster version selects the rules by which servers compute the replicated\n"
+      "state. A release that changes those rules adds a new cluster version. A cluster\n"
+      "keeps its version until an operator raises it, which requires that all servers\n"
+      "are running the new release. Older releases cannot open the data afterwards.");
   add_site_client_options(verb, flags->client);
   verb.add_flag("--raise", flags->raise,
-                "From now on by the newest rules that this version knows; waits while data moves");
+                "Raise the cluster version to the newest that this release supports,\n"
+                "and wait until any data migration has finished");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

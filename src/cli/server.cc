@@ -9,9 +9,10 @@ void add_server(Verb app, int& exit_code) {
   auto flags = std::make_shared<ServerFlags>();
   const Verb verb = app.add_subcommand(
       "server",
-      "Run one server of the cluster, until SIGTERM or SIGINT.\n"
-      "Started again on the same --data it recovers: it replays its log, fetches what it missed\n"
-      "from its peers and takes part again. It logs to standard error unless --log-file.");
+      "Run one server of the cluster.\n"
+      "When you restart a server with the same --data, it replays its log, fetches what\n"
+      "it missed from its peers, and rejoins the cluster. It logs to standard error\n"
+      "unless you give --log-file, and runs until it receives SIGTERM or SIGINT.");
   add_server_options(verb, *flags);
   verb.callback([flags, &exit_code] { exit_code = run_server(*flags); });
 }

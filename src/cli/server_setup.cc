@@ -158,16 +158,22 @@ void add_server_options(Verb verb, ServerFlags& flags) {
   add_cluster_option(verb, flags.cluster);
   add_keys_option(verb, flags.keys);
   add_unlock_options(verb, flags.unlock);
-  verb.add_option("--site", flags.site, "Number of the site, from 0").required();
-  verb.add_option("--server", flags.server, "Number of the server in the site, from 0").required();
-  verb.add_option("--data", flags.data, "Directory for its log and state; made when missing")
+  verb.add_option("--site", flags.site, "Number of the site, counted from 0").required();
+  verb.add_option("--server", flags.server, "Number of the server within its site, counted from 0")
+      .required();
+  verb.add_option("--data", flags.data,
+                  "Directory for the server's write-ahead log and state. It is created\n"
+                  "if it does not exist")
       .envname("STEWARD_DATA")
       .required();
   verb.add_flag("--repair", flags.repair,
-                "Move damaged data aside and fetch all from the site's other servers");
-  verb.add_option("--cache", flags.cache, "Memory for keys and values; all of them are on disk")
+                "If the data directory is damaged, move it aside and fetch the state\n"
+                "from the other servers of the site");
+  verb.add_option("--cache", flags.cache,
+                  "Size of the memory cache for keys and values, which are all stored\n"
+                  "on disk")
       .show_default();
-  verb.add_option("--threads", flags.threads, "Threads that check signatures")
+  verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
       .between(1, 64)
       .show_default();
   add_log_options(verb, flags.log);

@@ -179,54 +179,55 @@ int run(const Flags& flags) {
 
 void add_sim(Verb app, int& exit_code) {
   auto flags = std::make_shared<Flags>();
-  const Verb verb =
-      app.add_subcommand("sim",
-                         "Run a cluster in the deterministic simulator: the same "
-                         "servers in virtual time, under load,\n"
-                         "with faults drawn from the seed, every step checked; then a "
-                         "quorum is healed and must serve\n"
-                         "its clients in time; then all is healed and must come to "
-                         "rest. The same seed gives the same\n"
-                         "run, to the byte. Exit code 1 when anything went wrong.");
-  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; docs/configuration.md)")
+  const Verb verb = app.add_subcommand(
+      "sim",
+      "Run a cluster in the deterministic simulator.\n"
+      "The simulator runs the real server code in virtual time, under load and with\n"
+      "faults chosen by the seed, and checks every step. It then repairs a quorum,\n"
+      "which must serve its clients in time, and finally repairs everything, after\n"
+      "which the cluster must become idle. The same seed always gives the same run. The\n"
+      "exit code is 1 if a check fails.");
+  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; see docs/configuration.md)")
       .envname("STEWARD_CLUSTER");
   verb.add_option("--flat", flags->flat,
-                  "Instead: servers of one place under one protocol, like pbft/7 or paxos/3;\n"
-                  "with --seeds several of them, with commas between")
+                  "Simulate one group of servers instead of a cluster file, such as\n"
+                  "pbft/7 or paxos/3. With --seeds, this can be a comma-separated list")
       .delimiter(',');
-  const Option seed = verb.add_option("--seed", flags->seed, "One run, told in detail (default 1)");
-  const Option seeds = verb.add_option("--seeds", flags->seeds,
-                                       "Many runs: A..B; says how to replay those that fail")
-                           .excludes(seed);
+  const Option seed =
+      verb.add_option("--seed", flags->seed, "Run this seed and report in detail (default 1)");
+  const Option seeds =
+      verb.add_option("--seeds", flags->seeds,
+                      "Run the seeds A..B, and print a replay command for each failure")
+          .excludes(seed);
   verb.add_flag("--shortest", flags->shortest,
-                "Of a seed that fails: the shortest run that fails alike, and what happens in it")
+                "If the seed fails, show the shortest run that fails in the same way")
       .excludes(seeds);
-  verb.add_option("--jobs", flags->jobs, "Runs at once, each in a process of its own")
+  verb.add_option("--jobs", flags->jobs, "Number of parallel runs, each in its own process")
       .between(1, 256)
       .show_default();
-  verb.add_option("--duration", flags->duration_s, "Virtual seconds under load and faults")
+  verb.add_option("--duration", flags->duration_s, "Seconds of virtual time under load and faults")
       .between(0.1, 86400.0)
       .show_default();
   verb.add_option("--users", flags->users,
-                  "Clients of each site, each with one request under way; a run with faults\n"
-                  "draws up to so many")
+                  "Clients per site, each with one outstanding request. A run with\n"
+                  "faults picks a random number up to this")
       .between(1, 10000)
       .show_default();
   verb.add_option("--crypto", flags->crypto,
-                  "'ideal': unforgeable by construction, with modelled cost; 'real': slow")
+                  "Use 'ideal' for fast simulated signatures with a modelled cost, or\n"
+                  "'real' for real cryptography, which is slow")
       .one_of({"ideal", "real"})
       .show_default();
-  verb.add_flag("--calm", flags->calm, "No faults");
-  verb.add_flag(
-      "--byzantine", flags->byzantine,
-      "Up to f servers of each site of pbft lie, and in most runs under wide pbft all of\n"
-      "F sites, in ways drawn from the seed");
+  verb.add_flag("--calm", flags->calm, "Inject no faults");
+  verb.add_flag("--byzantine", flags->byzantine,
+                "Make up to f servers of each PBFT site Byzantine. With wide-area\n"
+                "PBFT, most runs also make F whole sites Byzantine");
   verb.add_option("--bad-clients", flags->bad_clients,
-                  "So many clients sign several updates with one timestamp, and send them to\n"
-                  "different servers and sites")
+                  "Number of faulty clients, which sign different updates with one\n"
+                  "timestamp and send them to different servers and sites")
       .between(0, 100)
       .show_default();
-  verb.add_flag("--json", flags->json, "The report of one run as JSON").excludes(seeds);
+  verb.add_flag("--json", flags->json, "Print the report of a single run as JSON").excludes(seeds);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -10,7 +10,7 @@ namespace steward::cli {
 
 void add_site_client_options(Verb verb, SiteClientOptions& options) {
   add_operator_options(verb, options.connection);
-  verb.add_option("--site", options.site, "Number of the site whose servers are asked")
+  verb.add_option("--site", options.site, "Number of the site to connect to, counted from 0")
       .show_default();
 }
 

@@ -319,13 +319,15 @@ void add_status(Verb app, int& exit_code) {
   auto flags = std::make_shared<StatusFlags>();
   const Verb verb = app.add_subcommand(
       "status",
-      "Ask every server how it is: views, sequence, digest of the state, peers, queues, bytes;\n"
-      "and say what the cluster can still lose without harm. Digests at the same sequence must be\n"
-      "equal. Exit code 0 when an update would be answered now, 2 when nobody answers, 5 when it\n"
-      "would not.");
+      "Show the state of every server and the health of the cluster.\n"
+      "For each server, the output shows its views, sequence number, state digest,\n"
+      "peers, queues and traffic. Servers at the same sequence number must have the\n"
+      "same digest. A summary says which further failures the cluster can tolerate.\n"
+      "The exit code is 0 if the cluster can execute an update now, 5 if it cannot, and\n"
+      "2 if no server answers.");
   add_operator_options(verb, flags->connection);
-  verb.add_flag("--json", flags->json, "All that the servers say, as JSON");
-  verb.add_flag("--counters", flags->counters, "Also every server's counters");
+  verb.add_flag("--json", flags->json, "Print everything that the servers report, as JSON");
+  verb.add_flag("--counters", flags->counters, "Also print the counters of every server");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

@@ -108,9 +108,10 @@ class Unlocker {
 
 void add_unlock_options(Verb verb, UnlockFlags& flags) {
   verb.add_option("--passphrase-file", flags.passphrase_file,
-                  "File whose first line opens protected key files; else the terminal is asked")
+                  "File whose first line is the passphrase of encrypted key files. By\n"
+                  "default the passphrase is read from the terminal")
       .envname("STEWARD_PASSPHRASE_FILE");
-  verb.add_option("--keyfile", flags.keyfile, "File whose bytes open protected key files")
+  verb.add_option("--keyfile", flags.keyfile, "File whose contents decrypt encrypted key files")
       .envname("STEWARD_KEYFILE");
 }
 

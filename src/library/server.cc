@@ -21,7 +21,7 @@ int serve(int argc, const char* const* argv, const NewStateMachine& service) {
   };
   const auto add_verb = [&](cli::Verb program) {
     const cli::Verb verb =
-        program.add_subcommand("server", "Run one server, until SIGTERM or SIGINT.");
+        program.add_subcommand("server", "Run one server until it receives SIGTERM or SIGINT.");
     cli::add_server_options(verb, flags);
     verb.callback(run);
   };
