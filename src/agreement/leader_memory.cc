@@ -1,5 +1,5 @@
 // What a core does that may not vote yet, that has lost its memory, or whose peers have
-// (docs/protocols.md, section 11).
+// (docs/protocols/server-recovery.md).
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Peers that are far from each other: who has no patience with its leader says so before it leaves,
-// and what happens where a link has lost something (docs/protocols.md, section 12).
+// and what happens where a link has lost something (docs/protocols/wide-view-changes.md).
 
 #include "agreement/leader_core.h"
 #include "wire/limits.h"

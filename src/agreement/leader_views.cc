@@ -1,4 +1,4 @@
-// How a leader is replaced: docs/protocols.md, section 2.
+// How a leader is replaced: docs/protocols/view-changes.md.
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
 // used again. An update goes to one server, after T0 to all, doubling to 8 T0. A read goes to a few
 // servers, or to all; when these do not agree, twice in a row, it is ordered like an update. What
-// is large or merely slow is not multiplied. docs/protocols.md, section 6, has the rules.
+// is large or merely slow is not multiplied. docs/protocols/clients.md has the rules.
 //
 // Not thread-safe.
 #pragma once

@@ -1,6 +1,6 @@
-// All trees of records of one server, and the tape that they lie on (docs/protocols.md, section
-// 19). A node that is written never changes, so a root is a snapshot. The tape is kept from the
-// oldest node on that a root leads to, and trees move their old nodes to its end as they go.
+// All trees of records of one server, and the tape that they lie on (docs/protocols/records.md). A
+// node that is written never changes, so a root is a snapshot. The tape is kept from the oldest
+// node on that a root leads to, and trees move their old nodes to its end as they go.
 //
 // Where a node lies differs from server to server, and no result depends on it. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // What a server of the composable architecture does about large updates and batches
-// (docs/protocols.md, section 18).
+// (docs/protocols/large-messages.md).
 
 #include "agreement/progress_watch.h"
 #include "replica/composed_server.h"

@@ -1,6 +1,6 @@
 // How the servers of a site notice that all of them have started anew, and have the site ask the
-// others whether it has forgotten anything (docs/protocols.md, section 17). A server is *sure* once
-// a start with its own nonce is executed, or enough others that are sure have told it so.
+// others whether it has forgotten anything (docs/protocols/site-recovery.md). A server is *sure*
+// once a start with its own nonce is executed, or enough others that are sure have told it so.
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // How a server helps its site to take the state of others, where the site was away for too long
-// (docs/protocols.md, section 14): it fetches the state that the site's machine wants from servers
-// of all sites, says that it holds it, and executes nothing beyond the place where it comes in
-// before it does.
+// (docs/protocols/site-state-transfer.md): it fetches the state that the site's machine wants from
+// servers of all sites, says that it holds it, and executes nothing beyond the place where it comes
+// in before it does.
 
 #include "replica/composed_server.h"
 #include "site/machine_timers.h"

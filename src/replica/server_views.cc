@@ -1,6 +1,6 @@
 // How a server watches over the leader of its site: it tells the local protocol what waits to be
 // ordered, sees to it that all know of what waits long, and suspects a leader that passes over a
-// client or a link (docs/protocols.md, section 2). The updates of a client of another site are
+// client or a link (docs/protocols/view-changes.md). The updates of a client of another site are
 // ordered there when the leader site is late with them; how long they waited here until then adds
 // up, until the leader orders one.
 

@@ -1,6 +1,6 @@
 // What a server does with clients' updates while another site leads: it passes them on, keeps them
 // until they are executed, has its own site order those that the leader site is late with, and
-// hands them to the next leader site (docs/protocols.md, section 12).
+// hands them to the next leader site (docs/protocols/wide-view-changes.md).
 
 #include <algorithm>
 

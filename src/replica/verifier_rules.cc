@@ -1,5 +1,5 @@
-// The table of the edge: everything that one server may say to another (docs/protocols.md, section
-// 15).
+// The table of the edge: everything that one server may say to another
+// (docs/protocols/message-validation.md).
 
 #include "replica/verifier.h"
 #include "wire/limits.h"

@@ -1,7 +1,7 @@
-// How a server shares its time among client keys (docs/protocols.md, section 18). A batch takes
-// as long for all who are in it or behind it, so a place at the head of the queue does little for a
-// client that asks for little. While such a one is slowed, those that use a multiple of what it
-// does take turns with it: they rest for somewhat longer than they have run.
+// How a server shares its time among client keys (docs/protocols/admission-control.md). A batch
+// takes as long for all who are in it or behind it, so a place at the head of the queue does little
+// for a client that asks for little. While such a one is slowed, those that use a multiple of what
+// it does take turns with it: they rest for somewhat longer than they have run.
 //
 // Reads no clock. Not thread-safe.
 #pragma once

@@ -51,7 +51,7 @@ class Checker {
   void server_refused(ServerId server, ServerId from, const std::string& why);
   // Its disk was copied; holds that copy again; lost what it held. What nobody has heard since the
   // copy was not said. Who forgot a promise may have to vote below it; who forgot everything votes
-  // only above all slots that it had voted for (docs/protocols.md, section 11).
+  // only above all slots that it had voted for (docs/protocols/server-recovery.md).
   void server_backed_up(ServerId server);
   void server_rolled_back(ServerId server);
   void server_lost_memory(ServerId server);

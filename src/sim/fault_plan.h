@@ -78,7 +78,7 @@ struct FailDisk {
 // of its site lie, or have lost their memory and were not readmitted yet, as may be faulty. Then it
 // only stops. Damaged data is refused when the server is started, and put aside. Restart starts it.
 // Where servers only crash, one on an old copy is started again until those that are away have told
-// it that it has forgotten something: docs/protocols.md, section 11, "What is not recognised".
+// it that it has forgotten something: docs/protocols/state-loss.md, "What is not detected".
 struct LoseDisk {
   enum class How { kWiped, kDamaged, kRolledBack };
   ServerId server;

@@ -127,7 +127,7 @@ void World::lose_site(SiteId site, Disks disks) {
 }
 
 // Where servers only crash, one on an old copy votes in the end though others are silent that know
-// better. That is not tolerated (docs/protocols.md, section 11), so it is not left waiting for
+// better. That is not tolerated (docs/protocols/state-loss.md), so it is not left waiting for
 // them.
 void World::mind_copy(ServerId server) {
   if (config_.sites[server.site].protocol != LocalProtocol::kPaxos) return;

@@ -1,6 +1,6 @@
 // How a site that was away for longer than others keep batches for it takes their state
-// (docs/protocols.md, section 14). What is decided here is which state, and at which place in the
-// order of events it comes in; the servers fetch it beside that (replica/server_state.cc).
+// (docs/protocols/site-state-transfer.md). What is decided here is which state, and at which place
+// in the order of events it comes in; the servers fetch it beside that (replica/server_state.cc).
 
 #include "common/check.h"
 #include "site/logical_machine.h"

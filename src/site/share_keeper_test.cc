@@ -178,7 +178,7 @@ TEST(ShareKeeper, RubbishInThePlaceOfAnOfferUnderOlderRulesVoidsNoDeal) {
   EXPECT_EQ(site.epoch(0), 1U);
 }
 
-// One of the limits that docs/protocols.md names.
+// One of the limits that docs/protocols/key-renewal.md names.
 TEST(ShareKeeper, WhoseDealWasLeftOutKeepsTheWayBackUntilAllAreDone) {
   Site site(4, 1);
   const auto first = site.refresh().key();

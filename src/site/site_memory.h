@@ -1,5 +1,5 @@
 // Amnesia of a whole site: may it vote among the sites? One whose servers all run on empty disks,
-// or on old copies, has forgotten what it promised. docs/protocols.md, section 17, has the
+// or on old copies, has forgotten what it promised. docs/protocols/site-recovery.md has the
 // argument.
 //
 // Asking. When its servers have started anew the site *closes* its links: it says nothing new on

@@ -6,7 +6,7 @@
 // over all that the store holds is stored (content_sum.h), and a file of our own says that there is
 // a store and how many writes it holds at least (store_marker.h). open() reads and checks all of
 // it, before anything is changed. What it cannot find is an old copy of the whole directory, and,
-// after a power failure, that the very last writes are gone: see docs/protocols.md, section 11.
+// after a power failure, that the very last writes are gone: see docs/protocols/state-loss.md.
 #pragma once
 
 #include <memory>

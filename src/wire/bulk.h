@@ -1,5 +1,5 @@
-// What size costs in time (docs/protocols.md, section 18). Time-outs are made for small messages;
-// whoever waits for bulk adds what is computed here.
+// What size costs in time (docs/protocols/large-messages.md). Time-outs are made for small
+// messages; whoever waits for bulk adds what is computed here.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Requests that travel as one update or query, or their results (docs/protocols.md, section 20):
+// Requests that travel as one update or query, or their results
+// (docs/protocols/client-batching.md):
 // each part as append_framed writes it. Part of rules 5.
 #pragma once
 

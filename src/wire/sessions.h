@@ -1,4 +1,4 @@
-// What clients and servers read alike into fields of client.proto (docs/protocols.md, section 6).
+// What clients and servers read alike into fields of client.proto (docs/protocols/clients.md).
 #pragma once
 
 #include <cstddef>

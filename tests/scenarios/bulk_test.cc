@@ -1,4 +1,4 @@
-// Large updates cost time in proportion, and nothing else (docs/protocols.md, section 18).
+// Large updates cost time in proportion, and nothing else (docs/protocols/large-messages.md).
 #include <gtest/gtest.h>
 
 #include <algorithm>

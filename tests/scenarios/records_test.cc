@@ -1,4 +1,4 @@
-// A state moves to records while servers fail (docs/protocols.md, section 19). The checker holds
+// A state moves to records while servers fail (docs/protocols/records.md). The checker holds
 // all answers against a store that never moves, and the digests of all servers against each other.
 #include <gtest/gtest.h>
 

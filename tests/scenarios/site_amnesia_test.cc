@@ -1,5 +1,5 @@
 // All servers of a site come back on empty disks, or on old copies: the site takes the state of the
-// others, and counts again once they have let it (docs/protocols.md, section 17).
+// others, and counts again once they have let it (docs/protocols/site-recovery.md).
 #include <gtest/gtest.h>
 
 #include "client/client.h"
