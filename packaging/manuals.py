@@ -66,7 +66,7 @@ def man_page(verb: Verb, guides: list[str]) -> str:
 
 def guide_page(name: str, source: Path) -> str:
     title, text = source.read_text("utf-8").split("\n", 1)
-    text = re.sub(r"\[(\w+)\.md\]\([^)]*\)", r"steward-\1(7)", text)
+    text = re.sub(r"\[([\w-]+)\.md\]\([^)]*\)", r"steward-\1(7)", text)
     text = re.sub(r"\[([^]\n]*)\]\([^)]*\)", r"\1", text.replace("\n##", "\n#"))
     return subprocess.check_output(
         ["lowdown", "-stman", "--out-no-smarty", f"-Mtitle={name.upper()}", "-Msection=7"],
@@ -118,13 +118,18 @@ def for_fish(verbs: list[Verb]) -> str:
 
 def main(prefix: Path) -> None:
     verbs = list(read_verbs(prefix / "bin/steward", ["steward"]))
-    guides = {f"steward-{path.stem}": path
-              for path in sorted(prefix.glob("share/doc/steward/docs/*.md"))}
+    docs = prefix / "share/doc/steward/docs"
+    guides = {f"steward-{path.stem}": path for path in sorted(docs.glob("*.md"))}
+    guides |= {f"steward-{path.parent.name}": path for path in sorted(docs.glob("*/README.md"))}
+    # The other pages of a folder are too many for SEE ALSO.
+    chapters = {f"steward-{path.parent.name}-{path.stem}": path
+                for path in sorted(docs.glob("*/*.md")) if path.stem != "README"}
     files = {"bash-completion/completions/steward": for_bash(verbs),
              "zsh/vendor-completions/_steward": for_zsh(verbs),
              "fish/vendor_completions.d/steward.fish": for_fish(verbs)}
     files |= {f"man/man1/{'-'.join(one.words)}.1.gz": man_page(one, list(guides)) for one in verbs}
-    files |= {f"man/man7/{name}.7.gz": guide_page(name, path) for name, path in guides.items()}
+    files |= {f"man/man7/{name}.7.gz": guide_page(name, path)
+              for name, path in (guides | chapters).items()}
     for name, text in files.items():
         path = prefix / "share" / name
         path.parent.mkdir(parents=True, exist_ok=True)
