@@ -1,0 +1,66 @@
+"""The questions that are put to a release when a fixture is made, and to today's program when the
+fixture is opened. None of them changes the state."""
+
+import hashlib
+import json
+from typing import Any, Optional
+
+from release_cluster import Json, ReleaseCluster, ReplyError, connect, wait_for
+
+# Keys that begin with this are written by a test after it has opened a fixture.
+LOAD_PREFIX = "load:"
+# The fields of a server's status that describe the replicated state, where a release has them.
+STATE_FIELDS = ("sequence", "state_digest", "updates_executed", "keys", "stored_bytes", "maxmemory",
+                "rules", "graph")
+
+
+def state(report: Json) -> Json:
+    return {name: report[name] for name in STATE_FIELDS if name in report}
+
+
+def field_names(value: Any, path: str = "") -> set[str]:
+    """The paths of all fields in a JSON value. Counters are left out, because each appears only
+    after its first event."""
+    if isinstance(value, list):
+        return {name for one in value for name in field_names(one, path)}
+    if not isinstance(value, dict) or path.endswith(".counters"):
+        return {path}
+    return {path}.union(*(field_names(one, f"{path}.{key}") for key, one in value.items()))
+
+
+def summary(value: bytes) -> str:
+    if len(value) <= 64:
+        return repr(value)
+    return f"{len(value)} bytes with SHA-256 {hashlib.sha256(value).hexdigest()}"
+
+
+def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str, str]:
+    """Every key and its value as one site answers, except those of a test's load. The reader has
+    a name of its own and never writes, so what it reads taints no update."""
+    with connect(cluster.gateway_ports[site], "inspector") as redis:
+        redis.command("SELECT", database)
+
+        def all_keys() -> Optional[list[bytes]]:
+            try:
+                return redis.command("KEYS", "*")
+            except ReplyError as error:
+                if str(error).startswith("TRYAGAIN"):  # The state is still being regenerated.
+                    return None
+                raise
+
+        keys = [key for key in wait_for(f"database {database} has keys", all_keys)
+                if not key.startswith(LOAD_PREFIX.encode())]
+        found: dict[str, str] = {}
+        for first in range(0, len(keys), 50):
+            some = keys[first:first + 50]
+            found.update(zip(map(repr, some), map(summary, redis.command("MGET", *some))))
+        return found
+
+
+def account(cluster: ReleaseCluster, keys: list[str]) -> Json:
+    """The affected updates, how the taint reached each of `keys`, and the whole graph."""
+    exported = cluster.directory / "graph.json"
+    cluster.graph("export", "--format", "json", "--out", str(exported))
+    return {"affected": json.loads(cluster.graph("affected", "--json", "--limit", "10000")),
+            "explain": {key: json.loads(cluster.graph("explain", key, "--json")) for key in keys},
+            "nodes": json.loads(exported.read_text())["nodes"]}

@@ -1,0 +1,157 @@
+"""A cluster whose processes may be of different versions, and whose files can be archived."""
+
+import json
+import re
+import signal
+import sys
+import tarfile
+from pathlib import Path
+from typing import Any, Optional
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests" / "cluster")]
+
+from cluster_case import PATIENCE_S, Writer, wait_for  # type: ignore[import]  # noqa: E402
+from demolib.cluster import Cluster, free_ports  # noqa: E402
+from demolib.resp import Redis, ReplyError  # noqa: E402
+
+FIXTURES = Path(__file__).resolve().parent / "fixtures"
+
+Json = dict[str, Any]
+ServerId = tuple[int, int]
+
+
+class ReleaseCluster(Cluster):
+    """`steward` is the program for subcommands, and for processes that are given no other."""
+
+    @classmethod
+    def unpack(cls, steward: str, archive: Path, directory: Path) -> tuple["ReleaseCluster", Json]:
+        """The cluster that pack() archived, on free ports and not started, and its record."""
+        with tarfile.open(archive) as tar:
+            tar.extractall(directory)
+        record = json.loads((directory / "record.json").read_text())
+        cluster = cls(steward, directory, record["wide"], record["local"], record["sites"],
+                      shaped=False)
+        cluster.logs.mkdir()
+        cluster._move_to_free_ports()
+        return cluster, record
+
+    def pack(self, archive: Path, record: Json) -> None:
+        """Archives the cluster file, keys and data of a stopped cluster, and `record` with them."""
+        shape = {"wide": self.wide, "local": self.local, "sites": len(self.sites)}
+        (self.directory / "record.json").write_text(json.dumps(shape | record, indent=1) + "\n")
+
+        def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+            member.uid = member.gid = 0
+            member.uname = member.gname = ""
+            return member
+
+        with tarfile.open(archive, "w:xz") as tar:
+            for name in "record.json", "cluster.toml", "keys", "data":
+                tar.add(self.directory / name, name, filter=without_owner)
+
+    def _move_to_free_ports(self) -> None:
+        """Changes the ports in the cluster file, and leaves the rest as the release read it."""
+        port = re.compile(r"(127\.0\.0\.1:|gateway_port = )\d+")
+        text = self.file.read_text()
+        ports = free_ports(len(port.findall(text)))
+        text = port.sub(lambda match: f"{match[1]}{ports.pop()}", text)
+        self.file.write_text(text)
+        self.gateway_ports = [int(one) for one in re.findall(r"gateway_port = (\d+)", text)]
+
+    def start_servers(self, program: Optional[str] = None) -> None:
+        for site in range(len(self.sites)):
+            for server in range(self.servers_at(site)):
+                self.start_server(site, server, (program or self.steward, "server"))
+
+    def start_gateways(self) -> None:
+        """Starts the gateway of each site."""
+        for site in range(len(self.sites)):
+            self.start_site_gateway(site)
+
+    def start_site_gateway(self, site: int, program: Optional[str] = None) -> None:
+        client = f"gateway-{self.sites[site]}"
+        self.start_gateway_of(client, site, self.gateway_ports[site], program)
+
+    def start_gateway_of(self, client: str, site: int, port: int,
+                         program: Optional[str] = None) -> None:
+        """Starts a gateway with the key of `client`, and returns when it listens."""
+        self._spawn(client, "gateway", "--keys", str(self.folder(f"client-{client}")),
+                    "--site", str(site), "--client", client, "--port", str(port),
+                    program=(program or self.steward, "gateway"))
+        self._expected_dead.discard(client)
+
+        def listens() -> bool:
+            self.check_alive()
+            try:
+                connect(port).close()
+            except OSError:
+                return False
+            return True
+
+        wait_for(f"the gateway of {client} listens", listens)
+
+    def stop_gateway_of(self, client: str) -> int:
+        """Returns the exit code."""
+        self._expected_dead.add(client)
+        self._signal(self._processes[client], signal.SIGTERM)
+        return self._processes[client].wait(timeout=PATIENCE_S)
+
+    def reports(self) -> dict[ServerId, Json]:
+        """What `steward status --json` says of each server that answers. Unlike status(), this
+        expects no field that the first release lacked."""
+        self.check_alive()
+        return {(one["site"], one["server"]): one
+                for one in self.health()[1]["servers"] if one["reachable"]}
+
+    def wait_connected(self) -> None:
+        """Waits until all servers run, are connected to each other, and take part."""
+        def connected() -> bool:
+            reports = self.reports()
+            return set(reports) == set(self.live_servers()) and all(
+                all(peer["connected"] for peer in one["peers"])
+                and not one["silent"] and not one.get("site_silent") for one in reports.values())
+
+        wait_for("all servers are connected", connected)
+
+    def wait_equal(self, sequence: int = 0) -> dict[ServerId, Json]:
+        """Waits until all running servers have the same state, at `sequence` or later, and returns
+        their reports."""
+        states: dict[ServerId, tuple[Any, ...]] = {}
+
+        def equal() -> Optional[dict[ServerId, Json]]:
+            reports = self.reports()
+            states.clear()
+            for server, one in reports.items():
+                states[server] = (one["sequence"], one["state_digest"], one["updates_executed"],
+                                  one.get("graph", {}).get("digest"))
+            if set(reports) != set(self.live_servers()) or len(set(states.values())) != 1:
+                return None
+            return reports if all(one["sequence"] >= sequence for one in reports.values()) else None
+
+        try:
+            return wait_for(f"all servers have the same digest at sequence {sequence} or later",
+                            equal)
+        except AssertionError as error:
+            error.add_note("\n".join(f"{server}: {state}" for server, state in states.items()))
+            raise
+
+    def raise_rules(self) -> None:
+        """Raises the rules to the newest that `steward` knows, and waits for all servers."""
+        newest = int(re.findall(r"the newest are (\d+)", self.rules())[0])
+        self.rules("--raise")
+        wait_for(f"all servers follow rules {newest}",
+                 lambda: [one["rules"] for one in self.reports().values()]
+                 == [newest] * len(self.live_servers()))
+
+
+def connect(port: int, user: Optional[str] = None) -> Redis:
+    """A connection to a gateway. The Accountability Graph tells its users apart by `user`."""
+    redis = Redis("127.0.0.1", port, timeout_s=PATIENCE_S)
+    if user:
+        redis.command("CLIENT", "SETNAME", user)
+    return redis
+
+
+__all__ = ["FIXTURES", "Json", "PATIENCE_S", "ROOT", "Redis", "ReleaseCluster", "ReplyError",
+           "ServerId", "Writer", "connect", "free_ports", "wait_for"]

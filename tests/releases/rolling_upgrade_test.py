@@ -1,0 +1,253 @@
+"""A rolling upgrade from the last release: under load, its servers, gateways and library clients
+work beside today's. It builds that release, so tools/soak runs it and ctest does not.
+
+  STEWARD=build/release/src/cli/steward python3 tests/releases/rolling_upgrade_test.py
+
+STEWARD is today's program, in a build directory or installation that has the client library.
+STEWARD_RELEASE may name an existing installation of the release, which is then not built.
+"""
+
+import json
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from release_cluster import ROOT, ReleaseCluster, Writer, connect, free_ports, wait_for
+
+RELEASE = "0e40f3d"
+# The counters of messages that a server could not verify or parse. Other counters tell of ordinary
+# events, such as a message that came twice or a queue that was full.
+REFUSAL = re.compile(r"^rejected\.(?!.*too many bytes waiting)|malformed|bad batch|unknown word"
+                     r"|unexpected message|another composition|own state differs")
+
+
+class Version:
+    """The program of one version, and library_client.cc compiled against its library."""
+
+    def __init__(self, name, steward, headers, libraries):
+        self.name = name
+        self.steward = str(steward)
+        directory = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
+        self.library_client = str(Path(directory) / "library_client")
+        subprocess.run(["g++", "-std=c++20", "-pthread", f"-I{headers}",
+                        Path(__file__).with_name("library_client.cc"), "-o", self.library_client,
+                        f"-L{libraries}", f"-Wl,-rpath,{libraries}", "-lsteward"], check=True)
+
+    @classmethod
+    def of_program(cls, name, steward):
+        steward = Path(steward).resolve()
+        if steward.parent.name == "bin":
+            prefix = steward.parents[1]
+            return cls(name, steward, prefix / "include", prefix / "lib")
+        build = steward.parents[2]
+        return cls(name, steward, build / "include", build / "src" / "library")
+
+
+def setUpModule():
+    global OLD, NEW
+    NEW = Version.of_program("new", os.environ["STEWARD"])
+    prefix = os.environ.get("STEWARD_RELEASE") or subprocess.run(
+        [ROOT / "tools" / "build-release", RELEASE], stdout=subprocess.PIPE, text=True,
+        check=True).stdout.strip()
+    OLD = Version.of_program("old", Path(prefix) / "bin" / "steward")
+
+
+class SlowWriter(Writer):
+    """Leaves processor time for twelve servers and five other writers."""
+
+    PAUSE_S = 0.1
+
+
+class LibraryWriter(SlowWriter):
+    """Writes the same records through steward::Client, and reads one back after each round."""
+
+    def __init__(self, command, name):
+        self.misread = []
+        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                         text=True)
+        super().__init__(None, name)
+
+    def stop(self):
+        try:
+            super().stop()
+        finally:
+            self._process.kill()
+            self._process.communicate()
+
+    def verify(self, case, redis):
+        super().verify(case, redis)
+        case.assertEqual(self.misread, [])
+
+    def _ask(self, commands):
+        self._process.stdin.write("".join("\t".join(words) + "\n" for words in commands) + "\n")
+        self._process.stdin.flush()
+        return [self._process.stdout.readline().rstrip("\n") for _ in commands]
+
+    def _work(self):
+        number = 0
+        while not self._stop.wait(self.PAUSE_S):
+            records = self.records(number)
+            replies = self._ask([*(("SET", *record) for record in records),
+                                 ("INCR", f"{self.name}:count")])
+            if all(reply.startswith("+") for reply in replies):
+                self.acknowledged.append(number)
+                key, value = records[-1]
+                [reply] = self._ask([("GET", key)])
+                if reply.startswith("+") and reply != f"+{value}":
+                    self.misread.append((key, reply))
+            else:
+                self.failed += 1
+            number += 1
+
+
+class RollingUpgrade:
+    """The steps, for three sites of four servers. Subclasses choose the composition."""
+
+    wide = "paxos"
+    accountability = False
+    marks_before_raise = True
+    keygen = ()
+
+    def setUp(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
+        self.cluster = cluster = ReleaseCluster(
+            OLD.steward, directory, self.wide, "pbft", 3, shaped=False,
+            ordering=("checkpoint_interval = 32", "wide_checkpoint_interval = 32"),
+            top=("accountability = true",) if self.accountability else ())
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys("--client=library-old", "--client=library-new", "--client=gateway-new",
+                          *self.keygen)
+        cluster.start_servers()
+        cluster.wait_connected()
+        cluster.start_gateways()
+        self.new_gateway_port = free_ports(1)[0]
+        cluster.start_gateway_of("gateway-new", 0, self.new_gateway_port, NEW.steward)
+        self.writers = []
+        self.stopped_writers = []
+        self.addCleanup(self.stop_writers)
+
+    def start_writers(self, phase):
+        """Both versions write, through gateways and through new processes of the library."""
+        cluster = self.cluster
+        for number, port in enumerate([*cluster.gateway_ports, self.new_gateway_port]):
+            self.writers.append(SlowWriter(port, f"{phase}:gateway{number}"))
+        for site, version in enumerate((OLD, NEW)):
+            client = f"library-{version.name}"
+            command = [version.library_client, cluster.file, cluster.folder(f"client-{client}"),
+                       client, str(site)]
+            self.writers.append(LibraryWriter(command, f"{phase}:{client}"))
+        self.progress()
+
+    def stop_writers(self):
+        while self.writers:
+            self.stopped_writers.append(self.writers.pop())
+            self.stopped_writers[-1].stop()
+
+    def progress(self):
+        for writer in self.writers:
+            writer.wait_progress(2)
+
+    def check_nothing_refused(self):
+        """A restart resets a server's counters, so this is called before each."""
+        reports = self.cluster.reports()
+        self.assertEqual(set(reports), set(self.cluster.live_servers()))
+        for (site, server), report in reports.items():
+            refused = {name: count for name, count in report["counters"].items()
+                       if count and REFUSAL.search(name)}
+            self.assertEqual(refused, {}, f"server {site}.{server} refused messages")
+            self.assertEqual(report["evidence"], [], f"server {site}.{server} accuses another")
+            self.assertNotRegex(self.cluster.log(site, server),
+                                r"refused a \w+ frame: (?!too many bytes waiting)")
+
+    def replace_server(self, site, server, wipe=False):
+        self.check_nothing_refused()
+        self.assertEqual(self.cluster.stop_server(site, server), 0)
+        if wipe:
+            self.cluster.wipe_server(site, server)
+        self.cluster.start_server(site, server, (NEW.steward, "server"))
+        self.cluster.wait_connected()
+        self.progress()
+
+    def replace_gateway(self, site, version):
+        self.assertEqual(self.cluster.stop_gateway_of(f"gateway-{self.cluster.sites[site]}"), 0)
+        self.cluster.start_site_gateway(site, version.steward)
+        self.progress()
+
+    def stop_and_check(self):
+        """Stops the load. All servers agree, and gateways of both versions read every write."""
+        self.stop_writers()
+        self.cluster.wait_equal()
+        for port in self.cluster.gateway_ports[2], self.new_gateway_port:
+            with connect(port, "inspector") as redis:
+                for writer in self.stopped_writers:
+                    writer.verify(self, redis)
+        self.check_nothing_refused()
+
+    def mark_a_user(self, phase):
+        """Has the servers execute a mark. The taint passes from a new gateway to an old one."""
+        if not self.accountability:
+            return
+        with connect(self.new_gateway_port, f"{phase}-eve") as redis:
+            redis.command("SET", f"{phase}:rate", 9)
+            self.cluster.graph("mark", f"client:gateway-new/{phase}-eve")
+        with connect(self.cluster.gateway_ports[0], f"{phase}-lea") as redis:
+            wait_for("the old gateway reads it", lambda: redis.command("GET", f"{phase}:rate"))
+            redis.command("SET", f"{phase}:quote", 90)
+            redis.command("SET", f"{phase}:bill", 990)
+        path = json.loads(self.cluster.graph("explain", f"{phase}:quote", "--json"))
+        self.assertEqual([(one["what"], one["label"]) for one in path],
+                         [(f"SET {phase}:rate", "corrupt"), (f"SET {phase}:quote", "suspect")])
+
+    def test_rolling_upgrade(self):
+        # Half of each site is replaced, its first leader included, so that every quorum needs both
+        # versions. One server starts on an empty disk and takes the state from the others.
+        self.start_writers("mixed")
+        for server in 3, 0:
+            for site in range(3):
+                self.replace_server(site, server, wipe=(site, server) == (1, 0))
+        if self.marks_before_raise:
+            self.mark_a_user("mixed")
+        self.stop_and_check()
+
+        # The operator's program, a gateway and the other servers follow. Then the rules are raised.
+        self.cluster.steward = NEW.steward
+        self.start_writers("raising")
+        self.replace_gateway(1, NEW)
+        for server in 1, 2:
+            for site in range(3):
+                self.replace_server(site, server)
+        self.cluster.raise_rules()
+        self.progress()
+        self.stop_and_check()
+
+        # Old gateways and old library clients also work if they start after the raise.
+        self.start_writers("raised")
+        self.replace_gateway(2, OLD)
+        self.mark_a_user("raised")
+        self.stop_and_check()
+
+
+class ComposedWithAccountability(RollingUpgrade, unittest.TestCase):
+    accountability = True
+
+
+class ComposedWithAccountabilityFromRules0(RollingUpgrade, unittest.TestCase):
+    """A cluster that runs the last release, but whose operator never raised its rules."""
+
+    accountability = True
+    keygen = ("--rules=0",)
+    # Under rules 0, a mark followed by a new user makes the digests of servers differ, even if all
+    # run the same program. Rules 1 corrected that (Feature::kOrderedGraphPages).
+    marks_before_raise = False
+
+
+class Steward(RollingUpgrade, unittest.TestCase):
+    wide = "steward"
+
+
+if __name__ == "__main__":
+    unittest.main()
