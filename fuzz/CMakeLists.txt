@@ -31,10 +31,11 @@ steward_fuzzer(key_files DEPS steward_crypto MUTATIONS 30)
 steward_fuzzer(verifier DEPS steward_hostile_peer)
 steward_fuzzer(server DEPS steward_hostile_peer steward_service MUTATIONS 30)
 
-# Writes what corpus/ began with; not a test.
-add_executable(make_corpus EXCLUDE_FROM_ALL make_corpus.cc make_corpus_steward.cc
+# Writes what corpus/ began with; not a test. It is always built so that it keeps compiling.
+add_executable(make_corpus make_corpus.cc make_corpus_steward.cc
   ${_src}/net/frame.cc)
 target_compile_definitions(make_corpus PRIVATE STEWARD_EXAMPLES="${PROJECT_SOURCE_DIR}/examples")
 target_include_directories(make_corpus PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(make_corpus PRIVATE steward_options steward_hostile_peer steward_service
-  steward_config GTest::gtest)
+  steward_config)
+steward_test_code(make_corpus wire)

@@ -273,6 +273,7 @@ class NoApplication : public site::Application {
   crypto::Digest checkpoint() override { return {}; }
   bool settled(const site::UpdateKey& /*key*/) const override { return false; }
   void install(Sequence /*sequence*/) override {}
+  Rules rules() const override { return Rules::newest(); }
 };
 
 Bytes spread_key(PageKey key) {
@@ -360,6 +361,7 @@ void make_store(const fs::path& root) {
 void make_text(const fs::path& root) {
   const Folder files(root, "cluster_file");
   for (const auto& entry : fs::directory_iterator(STEWARD_EXAMPLES)) {
+    if (entry.path().extension() != ".toml") continue;
     files.add(entry.path().stem(), read_file(entry.path()));
     const Result<ClusterConfig> config = load_cluster_config(entry.path());
     STEWARD_CHECK(config.ok());

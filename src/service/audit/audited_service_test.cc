@@ -22,7 +22,7 @@ TEST_F(AuditedServiceTest, AWriteRestsOnWhatItsUserReadSinceItLastWrote) {
   EXPECT_FALSE(mark(MARK_CORRUPT_UPDATE, sighting).has_error());
   EXPECT_EQ(label(sighting), Label::kCorrupt);
   EXPECT_EQ(label(plan), Label::kSuspect);
-  EXPECT_EQ(label(lunch), Label::kNotAffected);
+  EXPECT_EQ(label(lunch), Label::kExposed) << "it names no taint, but its user has seen some";
   EXPECT_EQ(label(march), Label::kSuspect);
   EXPECT_FALSE(withdraw(MARK_CORRUPT_UPDATE, sighting).has_error());
   EXPECT_EQ(label(march), Label::kNotAffected);
@@ -297,13 +297,13 @@ TEST_F(AuditedServiceTest, WhoLooksAtAllKeysRestsOnWhoMadeOrDeletedThem) {
   EXPECT_EQ(label(counted), Label::kNotAffected);
   mark(MARK_HONEST_BAD, made);
   EXPECT_EQ(label(counted), Label::kSuspect);
-  EXPECT_EQ(label(lunch), Label::kNotAffected);
+  EXPECT_EQ(label(lunch), Label::kExposed) << "it names no taint, but its user has seen some";
   // In a state without it, nobody sees that key any more.
   regenerate(VIEW_CLEAN);
   ASSERT_FALSE(adopt(regenerated()).has_error());
   look(bob_);
   run(bob_, {"SET", "count", "1"});
-  EXPECT_EQ(label(last_), Label::kNotAffected);
+  EXPECT_EQ(label(last_), Label::kExposed) << "by what Bob saw before, and not suspect";
 }
 
 TEST_F(AuditedServiceTest, OnlyOperatorsAskAboutTheGraph) {
@@ -336,8 +336,13 @@ std::vector<accountability::Label> labels_of(const AuditedService& service) {
   return out;
 }
 
+class LoadedState : public AuditedServiceTest, public testing::WithParamInterface<std::uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(NewestRules, LoadedState, testing::Values(kNewestRules));
+INSTANTIATE_TEST_SUITE_P(OlderRules, LoadedState, testing::Values(0));
+
 // Random use of two servers, one of which restarts or takes the other's pages at any time.
-TEST_F(AuditedServiceTest, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
+TEST_P(LoadedState, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
+  const Rules rules(GetParam());
   std::mt19937_64 random(7);
   const auto below = [&random](std::uint64_t limit) { return random() % limit; };
   int too_old = 0;
@@ -345,10 +350,10 @@ TEST_F(AuditedServiceTest, AServerThatLoadsThePagesGoesOnLikeTheOthers) {
     // In every other round the oldest updates are forgotten.
     const bool forgets = round % 2 == 1;
     const std::uint64_t memory_bytes = forgets ? 10 << 10 : 1 << 30;
-    service_ = make_service(40, memory_bytes);
-    auto other = make_service(40, memory_bytes);
-    SavedState saved;
-    SavedState seen;  // by the other
+    service_ = make_service(40, memory_bytes, rules);
+    auto other = make_service(40, memory_bytes, rules);
+    SavedState saved(rules);
+    SavedState seen(rules);  // by the other
     User* users[] = {&eve_, &ann_, &bob_};
     for (User* user : users) user->provenance.forget();
     for (int i = 0; i < 300; ++i) {

@@ -14,21 +14,13 @@ class ForgettingTest : public AuditedServiceTest {
   static constexpr std::uint64_t kMemoryBytes = 64 << 10;
 
   std::size_t state_bytes() {
-    for (auto& [key, content] : service_->collect()) {
-      if (content) {
-        pages_[key] = *content;
-      } else {
-        pages_.erase(key);
-      }
-    }
-    std::size_t bytes = 0;
-    for (const auto& [key, content] : pages_) bytes += content.size();
-    return bytes;
+    saved_.save(*service_);
+    return saved_.bytes();
   }
 
   const accountability::Graph& graph() const { return service_->graph().graph(); }
 
-  std::map<PageKey, Bytes> pages_;
+  SavedState saved_;
 };
 
 TEST_F(ForgettingTest, MemoryIsBoundedAndLabelsAreThoseOfAWholeGraph) {
@@ -96,7 +88,7 @@ TEST_F(ForgettingTest, WhatReachesTooFarBackIsSaidToBeSo) {
   EXPECT_TRUE(overview().unbounded());
   EXPECT_EQ(label(copy), Label::kSuspect);
   EXPECT_EQ(label(nothing), Label::kSuspect);  // it may have been deleted by her
-  EXPECT_EQ(label(blind), Label::kNotAffected);
+  EXPECT_EQ(label(blind), Label::kExposed);    // nobody knows any more what Ann has seen
   EXPECT_NE(regenerate(VIEW_CLEAN).error().find("are forgotten"), Bytes::npos);
   // Somebody has looked at the state.
   Order forgive;
@@ -145,7 +137,7 @@ TEST_F(ForgettingTest, WithdrawnIsTheSameAsNeverMarked) {
   const auto never = live(false);
   EXPECT_GT(graph().horizon(), 1000U);
   EXPECT_EQ(label(graph().end() - 3), Label::kSuspect);
-  EXPECT_EQ(label(graph().end() - 2), Label::kNotAffected);
+  EXPECT_EQ(label(graph().end() - 2), Label::kExposed);  // Ann has read "odd"
   EXPECT_EQ(live(true), never);
 }
 

@@ -75,9 +75,7 @@ TEST_F(SharesTest, AFloodDoesNotHideItsBeginning) {
   EXPECT_EQ(service_->account()->updates_before_history, service_->base());
   SavedState pages;
   pages.save(*service_);
-  std::size_t bytes = 0;
-  for (const auto& [key, content] : pages) bytes += content.size();
-  EXPECT_LT(bytes, kMemoryBytes / 3);
+  EXPECT_LT(pages.bytes(), kMemoryBytes / 3);
   EXPECT_EQ(mark_client(eve_.key, first).answer().overview().no_clean_state(), "");
   expect_repair();
 }
@@ -91,10 +89,11 @@ TEST_F(SharesTest, NorThatOfOneUserOfAGateway) {
 TEST_F(SharesTest, NorOfAUserOfTheOnlyBusyGateway) {
   for (const auto& [honest, intruder] : {std::pair("", "eve"), {"app", "eve"}, {"app", ""}}) {
     service_ = make();
-    saved_.clear();
+    saved_ = SavedState();
     ann_ = bob_ = {ann_.key, {}, honest};
     eve_ = {ann_.key, {}, intruder};
     run(eve_, {"SET", "long ago", "1"});
+    bob_.name = "bob";  // he reads taint, which would expose all that Ann counts under one name
     flood(ann_);
     EXPECT_EQ(mark(MARK_CORRUPT_UPDATE, intrude()).answer().overview().no_clean_state(), "");
     ASSERT_EQ(regenerate(VIEW_CLEAN).error(), "");

@@ -51,6 +51,13 @@ class SavedState {
 
   const std::map<PageKey, Bytes>& pages() const { return pages_; }
 
+  std::size_t bytes() const {
+    std::size_t sum = 0;
+    for (const auto& [key, content] : pages_) sum += content.size();
+    for (const Records& one : records_) sum += one.bytes();
+    return sum;
+  }
+
   bool operator==(const SavedState& other) const {
     return pages_ == other.pages_ &&
            std::ranges::equal(records_, other.records_, {}, &Records::digest, &Records::digest);
