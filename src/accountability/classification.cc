@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace steward::accountability {
@@ -30,6 +31,15 @@ bool Remembered::contains(Node node) const {
 std::optional<Node> Remembered::last() const {
   if (empty()) return std::nullopt;
   return nodes.empty() ? until - 1 : nodes.back();
+}
+
+void Remembered::add(const Remembered& more) {
+  std::vector<Node> both;
+  std::ranges::set_union(nodes, more.nodes, std::back_inserter(both));
+  until = std::max(until, more.until);
+  nodes.assign(std::ranges::lower_bound(both, until), both.end());
+  while (shorten()) {
+  }
 }
 
 bool Remembered::shorten() {
@@ -70,9 +80,10 @@ Classification::Classification(const Graph& graph, Legacy legacy)
   });
 }
 
-void Classification::follow_exposure(Remembers remembers) {
+void Classification::follow_exposure(Remembers remembers, bool withdrawal_keeps_exposure) {
   catch_up();
   remembers_ = std::move(remembers);
+  withdrawal_keeps_exposure_ = withdrawal_keeps_exposure;
   relabel(base_);
 }
 
@@ -364,7 +375,13 @@ bool Classification::forget_marks() {
     exposed_before_ = {};
     seen_before_.clear();
   }
-  return std::exchange(tainted_before_, unresolved_before_) != unresolved_before_ || was_exposed;
+  // A node that a mark tainted was not remembered as exposed, which it may be without the mark.
+  const Node exposed_until = exposed_before_.until;
+  if (remembers_ && withdrawal_keeps_exposure_ && !unresolved_before_.empty()) {
+    exposed_before_.add(tainted_before_);
+  }
+  return std::exchange(tainted_before_, unresolved_before_) != unresolved_before_ || was_exposed ||
+         exposed_before_.until != exposed_until;
 }
 
 Status Classification::replace(const std::vector<Mark>& withdrawn, const std::vector<Mark>& made) {

@@ -24,7 +24,7 @@
 // same as never marked, and the order of marks cannot matter. Cost: O(n + d) over the nodes and
 // dependencies from the mark on, one byte a node. A worklist over dependents would do less for a
 // mark with few dependents, and need twice the memory for the way back; the whole pass over 4
-// million updates takes less than people notice (docs/accountability-design.md).
+// million updates takes less than people notice (docs/performance-accountability.md).
 //
 // Limits. A mark that reaches before the graph's horizon cannot be followed there: the result is
 // then unbounded(), and everything that rests on forgotten nodes counts as suspect. Labels that
@@ -119,6 +119,7 @@ struct Remembered {
   bool contains(Node node) const;
   bool empty() const { return nodes.empty() && until == 0; }
   std::optional<Node> last() const;
+  void add(const Remembered& more);
   bool shorten();  // where there are too many; whether it was so
 
   friend bool operator==(const Remembered&, const Remembered&) = default;
@@ -148,8 +149,9 @@ class Classification {
 
   // Asks for the second degree, of all nodes that are held; null: no more. `remembers` is false of
   // a client that stands for many who know nothing of each other.
+  // `withdrawal_keeps_exposure` is false only to execute logs of older rules (see forget_marks).
   using Remembers = std::function<bool(Client)>;
-  void follow_exposure(Remembers remembers);
+  void follow_exposure(Remembers remembers, bool withdrawal_keeps_exposure = true);
 
   // After Graph::amend(), with the first node that it changed.
   void relabel(Node from);
@@ -249,6 +251,7 @@ class Classification {
   Remembered exposed_before_;
   std::set<Client> seen_before_;
   Remembers remembers_;
+  bool withdrawal_keeps_exposure_ = true;
   Node base_ = 0;
   std::uint64_t beyond_ = 0;  // marks whose value is true
   Counts counts_;

@@ -34,7 +34,8 @@ enum class Feature : std::uint8_t {
   kPacks,
   kExposure,
   kDeclinedWritesIgnored,
-  kKeyHashCollisions,
+  kWholeKeyNames,
+  kExposureAfterWithdrawal,
   kCount,
 };
 
@@ -76,8 +77,10 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "What a user writes after reading tainted data is exposed, and no read is lost through DEL, "
      "a long list of reads or a switch to the regenerated state."},
     {Feature::kDeclinedWritesIgnored, 6, "A command whose condition does not hold is no write."},
-    {Feature::kKeyHashCollisions, 7,
-     "A write depends on the last writer of any other key that has the same 64-bit hash."},
+    {Feature::kWholeKeyNames, 7,
+     "The provenance log identifies a key by the whole key, and not by a hash of 64 bits."},
+    {Feature::kExposureAfterWithdrawal, 7,
+     "Withdrawing the last mark does not clear pruned updates that may be exposed without it."},
 }};
 
 // New clusters begin with these rules.

@@ -1,6 +1,6 @@
 steward_library(service
   SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
-    audit/order_words.cc audit/reserve.cc
+    audit/order_words.cc audit/reserve.cc audit/touched.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/handlers.cc kv/keyspace.cc kv/kv_store.cc kv/paged_map.cc kv/reply.cc

@@ -33,9 +33,10 @@ void Account::set_rules(Rules rules) {
 
 void Account::follow_exposure() {
   if (!rules_.has(Feature::kExposure)) return labels_->follow_exposure(nullptr);
-  labels_->follow_exposure([this](Client client) {
+  const auto remembers = [this](Client client) {
     return BytesView(clients_[client]).substr(kClientKeyBytes) != kApartUser;
-  });
+  };
+  labels_->follow_exposure(remembers, rules_.has(Feature::kExposureAfterWithdrawal));
 }
 
 void Account::settle() {

@@ -60,10 +60,10 @@ Pages part(const Pages& pages, PageKey begin, PageKey end) {
   return out;
 }
 
-bool writes_any(const Footprint& touched) { return !touched.writes.empty() || touched.writes_all; }
+bool writes_any(const Touched& touched) { return !touched.writes.empty() || touched.writes_all; }
 
 // An error, too, may tell of what was read.
-void keep_writes(Footprint done, Footprint& touched) {
+void keep_writes(Touched done, Touched& touched) {
   touched.writes = std::move(done.writes);
   touched.deletes = std::move(done.deletes);
   touched.writes_all = done.writes_all;
@@ -101,7 +101,10 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
 
 void AuditedService::set_rules(std::uint32_t rules) {
   const Rules before = std::exchange(rules_, Rules(rules));
-  if (!before.has(Feature::kExposure) && rules_.has(Feature::kExposure)) history_->begin_exposure();
+  const auto begins = [&](Feature feature) { return !before.has(feature) && rules_.has(feature); };
+  if (begins(Feature::kExposure)) history_->begin_exposure();
+  // Servers differ in how far they have made a view, and so in which of its writers have names.
+  if (begins(Feature::kWholeKeyNames)) history_->give_up_views();
   live_.service->set_rules(rules);
   account_->set_rules(rules_);
 }
@@ -129,7 +132,7 @@ Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
-  Footprint touched = live_.service->footprint(request.service());
+  Touched touched = touched_by(*live_.service, request.service(), rules_);
   response.set_service(live_.service->apply_from(author, request.service()));
   took_long_ = live_.service->took_long();
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
@@ -137,7 +140,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   if (rules_.has(Feature::kRefusedWritesIgnored) && writes_any(touched)) {
     accepted = live_.service->accepted(request.service(), response.service());
   }
-  if (accepted) keep_writes(live_.service->footprint(accepted->payload), touched);
+  if (accepted) keep_writes(touched_by(*live_.service, accepted->payload, rules_), touched);
   if (!writes_any(touched)) return name_writers(touched, live_, response);
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
@@ -156,7 +159,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
 }
 
 // Of what it reads itself, and of what its client has read and cannot name one by one.
-std::vector<Node> AuditedService::writers_read(const Request& request, const Footprint& touched) {
+std::vector<Node> AuditedService::writers_read(const Request& request, const Touched& touched) {
   std::vector<Node> read = live_.writers.writers(touched.reads, *account_);
   const auto add = [&read](std::optional<Node> node) {
     if (node) read.push_back(*node);
@@ -304,12 +307,12 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
 }
 
 void AuditedService::read(const Request& request, const State& state, Response& response) const {
-  name_writers(state.service->footprint(request.service()), state, response);
+  name_writers(touched_by(*state.service, request.service(), rules_), state, response);
   response.set_service(state.service->query(request.service()));
   took_long_ = state.service->took_long();
 }
 
-void AuditedService::name_writers(const Footprint& touched, const State& state,
+void AuditedService::name_writers(const Touched& touched, const State& state,
                                   Response& response) const {
   name(state.writers.writers(touched.reads, *account_), response);
   if (touched.reads_all) response.add_read()->set_records(true);

@@ -53,7 +53,7 @@ class AuditedService final : public StateMachine {
  private:
   bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
   void execute(const Author& author, const Request& request, Response& response);
-  std::vector<Node> writers_read(const Request& request, const Footprint& touched);
+  std::vector<Node> writers_read(const Request& request, const Touched& touched);
   void forget();
   void follow(const Author& author, const Order& order, Response& response);
   Status follow(const Order& order);
@@ -61,7 +61,7 @@ class AuditedService final : public StateMachine {
 
   void ask(BytesView client, const Question& question, Response& response) const;
   void read(const Request& request, const State& state, Response& response) const;
-  void name_writers(const Footprint& touched, const State& state, Response& response) const;
+  void name_writers(const Touched& touched, const State& state, Response& response) const;
   void name(const std::vector<Node>& read, Response& response) const;
   void read_regenerated(const Request& request, Response& response) const;
   std::array<State*, 4> states();  // the live one last

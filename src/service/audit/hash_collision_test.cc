@@ -1,4 +1,4 @@
-// The graph names a key by a hash of 64 bits. Two keys with one hash must not hide taint.
+// Two keys with the same 64-bit hash have last writers of their own.
 #include "service/audit/testing/audited_service_case.h"
 
 namespace steward::audit {
@@ -31,6 +31,28 @@ class HashCollision : public AuditedServiceTest {
 TEST_F(HashCollision, AWriteOfTheOtherKeyHidesNoTaint) {
   poison();
   run(ann_, {"SET", other_, "harmless"});
+  EXPECT_EQ(label(last_), Label::kNotAffected);
+  EXPECT_EQ(label_of_a_copy(), Label::kSuspect);
+}
+
+TEST_F(HashCollision, AWriteOfTheOtherKeyHidesNoTaintedDeletion) {
+  run(eve_, {"DEL", poisoned_});
+  run(ann_, {"SET", other_, "harmless"});
+  mark_client(eve_.key, 0);
+  EXPECT_EQ(read(bob_, poisoned_), "nil");
+  run(bob_, {"SET", "copy", "nothing"});
+  EXPECT_EQ(label(last_), Label::kSuspect);
+}
+
+TEST_F(HashCollision, HidesNoTaintInARegeneratedState) {
+  User mal{Bytes(32, 'm'), {}};
+  run(eve_, {"SET", poisoned_, "poison"});
+  run(mal, {"DEL", poisoned_});
+  run(ann_, {"SET", other_, "harmless"});
+  mark_client(mal.key, 0);
+  ASSERT_FALSE(regenerate(VIEW_CLEAN).has_error());
+  ASSERT_FALSE(adopt(regenerated()).has_error());
+  mark_client(eve_.key, 0);
   EXPECT_EQ(label_of_a_copy(), Label::kSuspect);
 }
 
@@ -46,12 +68,24 @@ TEST_F(HashCollision, OverwritingTheSameKeyStillEndsItsTaint) {
   EXPECT_EQ(label_of_a_copy(), Label::kNotAffected);
 }
 
-TEST_F(HashCollision, HidesNoTaintWhileKeysOfOlderRulesMoveToDisk) {
-  service_ = make_service(1000, 1 << 30, Rules(3));
-  poison();
-  follow_rules(*service_, Rules::newest(), Rules(3));
-  run(ann_, {"SET", other_, "harmless"});
-  EXPECT_EQ(label_of_a_copy(), Label::kSuspect);
+// Under rules 3 the last writers are in buckets, and under rules 6 in records without names.
+TEST_F(HashCollision, AWriterFromOlderRulesCountsUntilItsKeyIsWritten) {
+  for (const Rules older : {Rules(3), Rules(6)}) {
+    service_ = make_service(1000, 1 << 30, older);
+    eve_.provenance = ann_.provenance = bob_.provenance = {};
+    poison();
+    ASSERT_FALSE(regenerate(VIEW_CLEAN).has_error());
+    follow_rules(*service_, Rules::newest(), older);
+    EXPECT_EQ(overview().regenerated_size(), 0);
+    EXPECT_EQ(label_of_a_copy(), Label::kSuspect);
+    run(ann_, {"SET", poisoned_, "clean"});
+    while (service_->unmoved_bytes() > 0) service_->move_to_records(1 << 20);
+    User reader{Bytes(32, 'r'), {}};
+    EXPECT_EQ(read(reader, poisoned_), "clean");
+    EXPECT_EQ(read(reader, other_), "nil");
+    run(reader, {"SET", "report", "clean"});
+    EXPECT_EQ(label(last_), Label::kNotAffected);
+  }
 }
 
 // Stored logs must execute as they did when they were written.

@@ -12,8 +12,8 @@ constexpr std::size_t kEntryBytes = 16;
 constexpr PageKey kOfAllPage = LastWriters::kBuckets;
 constexpr std::uint64_t kSettledForEach = 4;  // deletion
 
-// Mixing is one to one, so it needs no name.
-RecordKey key_of_record(std::uint64_t record) { return {mix(record), {}}; }
+// Mixing is one to one, so the position stands for the hash.
+RecordKey key_of_record(std::uint64_t record, BytesView name) { return {mix(record), name}; }
 
 }  // namespace
 
@@ -23,7 +23,7 @@ LastWriters::Bucket LastWriters::take_bucket(PageKey page) {
   return std::exchange(buckets_[page], {});
 }
 
-void LastWriters::note(const Footprint& touched, Node update, const Account& account) {
+void LastWriters::note(const Touched& touched, Node update, const Account& account) {
   if (touched.writes_all) {
     for (PageKey page = 0; in_buckets_ > 0; ++page) take_bucket(page);
     if (uses_records()) std::ranges::for_each(records_of_state(), &Records::clear);
@@ -31,19 +31,40 @@ void LastWriters::note(const Footprint& touched, Node update, const Account& acc
     dirty_.insert(kOfAllPage);
   }
   // A record costs too much to be written twice.
-  std::set<std::uint64_t> done;
+  std::set<RecordId> done;
   if (uses_records()) done.insert(touched.deletes.begin(), touched.deletes.end());
-  for (const std::uint64_t record : touched.writes) {
+  for (const RecordId& record : touched.writes) {
     if (!uses_records() || done.insert(record).second) note_one(record, update, account);
   }
   if (uses_records() && !touched.deletes.empty()) {
     settle_records(mix(update), kSettledForEach * touched.deletes.size(), account);
   }
-  for (const std::uint64_t record : touched.deletes) note_one(record, update | kDeleted, account);
+  for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account);
 }
 
-void LastWriters::note_one(std::uint64_t record, std::uint64_t by, const Account& account) {
-  if (in_records(record)) return put_record({record, by});
+void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account) {
+  if (!record.name.empty()) {
+    erase_unnamed(record.hash);
+  } else if (!in_records(record.hash)) {
+    return note_in_bucket(record.hash, by, account);
+  }
+  put_record({record.hash, by}, record.name);
+}
+
+void LastWriters::erase_unnamed(std::uint64_t record) {
+  if (in_records(record)) {
+    if (!present_->erase(key_of_record(record, {}))) deleted_->erase(key_of_record(record, {}));
+    return;
+  }
+  Bucket& bucket = buckets_[bucket_of(record)];
+  const auto at = std::ranges::lower_bound(bucket, record, {}, &Written::record);
+  if (at == bucket.end() || at->record != record) return;
+  bucket.erase(at);
+  --in_buckets_;
+  dirty_.insert(bucket_of(record));
+}
+
+void LastWriters::note_in_bucket(std::uint64_t record, std::uint64_t by, const Account& account) {
   Bucket& bucket = buckets_[bucket_of(record)];
   const auto place = [&bucket, record] {
     return std::lower_bound(
@@ -76,21 +97,22 @@ void LastWriters::settle(const Account& account) {
   if (uses_records()) settle_records(0, deleted_->size(), account);
 }
 
-void LastWriters::put_record(const Written& one) {
+void LastWriters::put_record(const Written& one, BytesView name) {
   const bool deletes = (one.by & kDeleted) != 0;
   Bytes value;
   append_u64(value, one.by);
-  (deletes ? present_ : deleted_)->erase(key_of_record(one.record));
-  (deletes ? deleted_ : present_)->put(key_of_record(one.record), value);
+  (deletes ? present_ : deleted_)->erase(key_of_record(one.record, name));
+  (deletes ? deleted_ : present_)->put(key_of_record(one.record, name), value);
 }
 
 void LastWriters::settle_records(std::uint64_t from, std::uint64_t most, const Account& account) {
-  std::vector<std::uint64_t> over;
+  std::vector<std::pair<std::uint64_t, Bytes>> over;
   deleted_->scan(from, [&](RecordKey key) {
-    if (is_over({0, read_u64(*deleted_->get(key), 0)}, account)) over.push_back(key.position);
+    if (is_over({0, read_u64(*deleted_->get(key), 0)}, account))
+      over.emplace_back(key.position, key.name);
     return --most > 0;
   });
-  for (const std::uint64_t position : over) deleted_->erase({position, {}});
+  for (const auto& [position, name] : over) deleted_->erase({position, name});
 }
 
 std::uint64_t LastWriters::unmoved_bytes() const { return in_buckets_ * kEntryBytes; }
@@ -105,12 +127,19 @@ void LastWriters::move_to_records(std::uint64_t bytes) {
   }
 }
 
-std::optional<LastWriters::Written> LastWriters::find(std::uint64_t record) const {
-  if (in_records(record)) {
-    auto value = present_->get(key_of_record(record));
-    if (!value) value = deleted_->get(key_of_record(record));
-    return value ? std::optional(Written{record, read_u64(*value, 0)}) : std::nullopt;
+std::optional<LastWriters::Written> LastWriters::find_record(std::uint64_t record,
+                                                             BytesView name) const {
+  auto value = present_->get(key_of_record(record, name));
+  if (!value) value = deleted_->get(key_of_record(record, name));
+  return value ? std::optional(Written{record, read_u64(*value, 0)}) : std::nullopt;
+}
+
+std::optional<LastWriters::Written> LastWriters::find(const RecordId& id) const {
+  const std::uint64_t record = id.hash;
+  if (!id.name.empty()) {
+    if (const auto named = find_record(record, id.name)) return named;
   }
+  if (in_records(record)) return find_record(record, {});
   const Bucket& bucket = buckets_[bucket_of(record)];
   const auto at = std::lower_bound(
       bucket.begin(), bucket.end(), record,
@@ -119,15 +148,15 @@ std::optional<LastWriters::Written> LastWriters::find(std::uint64_t record) cons
 }
 
 // One that is over may have gone already.
-std::optional<Node> LastWriters::writer(std::uint64_t record, const Account& account) const {
+std::optional<Node> LastWriters::writer(const RecordId& record, const Account& account) const {
   const std::optional<Written> one = find(record);
   return one && !is_over(*one, account) ? one->update() : of_all_;
 }
 
-std::vector<Node> LastWriters::writers(const std::vector<std::uint64_t>& records,
+std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
                                        const Account& account) const {
   std::vector<Node> found;
-  for (const std::uint64_t record : records) {
+  for (const RecordId& record : records) {
     const auto update = writer(record, account);
     if (update || account.past()) found.push_back(update ? *update : *account.past());
   }

@@ -1,7 +1,8 @@
 // Which update wrote each record last, deleted ones included. A deleted one goes, as others come,
-// once its deletion is settled (account.h). Records are 64-bit names (steward::Footprint).
+// once its deletion is settled (account.h).
 // Replicated state: buckets that are pages, and from rules 4 on Records, to which the buckets move
-// as those of kv::Keyspace do. Not thread-safe.
+// as those of kv::Keyspace do. An entry that older rules wrote has no name and stands for every
+// record with its hash, until one of them is written. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "service/audit/account.h"
+#include "service/audit/touched.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {
@@ -22,11 +24,10 @@ class LastWriters {
 
   LastWriters() : buckets_(kBuckets) {}
 
-  void note(const Footprint& touched, Node update, const Account& account);
+  void note(const Touched& touched, Node update, const Account& account);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
-  std::vector<Node> writers(const std::vector<std::uint64_t>& records,
-                            const Account& account) const;
+  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account) const;
 
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.
   void settle(const Account& account);
@@ -56,17 +57,20 @@ class LastWriters {
   static constexpr std::uint64_t kDeleted = std::uint64_t{1} << 63;
 
   static bool is_over(const Written& one, const Account& account);
-  std::optional<Node> writer(std::uint64_t record, const Account& account) const;
+  std::optional<Node> writer(const RecordId& record, const Account& account) const;
   static PageKey bucket_of(std::uint64_t record) { return record % kBuckets; }
-  void note_one(std::uint64_t record, std::uint64_t by, const Account& account);
+  void note_one(const RecordId& record, std::uint64_t by, const Account& account);
+  void note_in_bucket(std::uint64_t record, std::uint64_t by, const Account& account);
+  void erase_unnamed(std::uint64_t record);
   bool load_page(PageKey page, BytesView encoded);
   Bucket take_bucket(PageKey page);
 
   bool in_records(std::uint64_t record) const {
     return present_ && buckets_[bucket_of(record)].empty();
   }
-  std::optional<Written> find(std::uint64_t record) const;
-  void put_record(const Written& one);
+  std::optional<Written> find(const RecordId& id) const;
+  std::optional<Written> find_record(std::uint64_t record, BytesView name) const;
+  void put_record(const Written& one, BytesView name = {});
   // Looks at so many deletions from this position on.
   void settle_records(std::uint64_t from, std::uint64_t most, const Account& account);
 

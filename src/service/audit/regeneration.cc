@@ -14,7 +14,7 @@ constexpr std::size_t kMostDifferentNamed = 100;
 
 Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
-  const Footprint touched = state.service->footprint(payload);
+  const Touched touched = touched_by(*state.service, payload, account.rules());
   if (amendments != nullptr && account.rules().has(Feature::kExposure)) {
     auto more = account.amendment(update, state.writers.writers(touched.reads, account),
                                   touched.makes_or_deletes);

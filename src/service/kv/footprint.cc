@@ -6,6 +6,7 @@
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
 #include "wire/limits.h"
+#include "wire/sessions.h"
 
 namespace steward::kv {
 namespace {
@@ -41,35 +42,30 @@ bool was_declined(const Command& command, const Value& reply) {
   return says("xx") && reply.has_null();
 }
 
-}  // namespace
-
 // The first command that changes which keys there are finds them as they are now. So it is enough
 // to see whether any would change them now.
-Footprint KvStore::footprint(BytesView payload) const {
-  Footprint touched;
+template <class Touched, class Identify>
+Touched footprint_in(const Keyspace& map, BytesView payload, Identify identify) {
+  Touched touched;
   Request request;
   if (!parse(payload, request)) return touched;
-  std::set<std::uint64_t> deleted;
+  std::set<decltype(identify(BytesView()))> deleted;
   for (const Command& command : request.commands()) {
     if (check_call(command)) continue;
     const CommandSpec& spec = *find_command(command.args(0));
     const bool writes = spec.write != nullptr;
-    const bool blind = writes && is_blind(spec, command);
+    const bool reads = !writes || !is_blind(spec, command);
     if (spec.first_key == 0) {
       (writes ? touched.writes_all : touched.reads_all) = true;  // FLUSHALL; DBSIZE, KEYS, SCAN
       touched.makes_or_deletes |= writes;
     }
     for_each_key(spec, command, [&](const Bytes& key) {
-      const std::uint64_t record = map_.buckets().hash(key);
-      if (writes) touched.makes_or_deletes |= map_.length(key).has_value() == deletes(spec);
-      // A record is named by 64 bits, so a client can find two keys with one name. A write of one
-      // then counts as a read too, or it would hide who wrote the other.
-      const bool reads =
-          !blind || (rules_.has(Feature::kKeyHashCollisions) && map_.shares_hash(key));
+      const auto record = identify(key);
       if (reads) touched.reads.push_back(record);
       if (!reads && deletes(spec)) touched.tells_of.push_back(record);
       if (!writes) return;
       touched.writes.push_back(record);
+      touched.makes_or_deletes |= map.length(key).has_value() == deletes(spec);
       if (deletes(spec)) {
         deleted.insert(record);
       } else if (!deleted.empty()) {
@@ -79,6 +75,20 @@ Footprint KvStore::footprint(BytesView payload) const {
   }
   touched.deletes.assign(deleted.begin(), deleted.end());
   return touched;
+}
+
+}  // namespace
+
+Footprint KvStore::footprint(BytesView payload) const {
+  return footprint_in<Footprint>(map_, payload,
+                                 [this](BytesView key) { return map_.buckets().hash(key); });
+}
+
+// A long key is named by its digest. The prefix gives the empty key a name too.
+audit::Touched KvStore::named_footprint(BytesView payload) const {
+  return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
+    return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key)};
+  });
 }
 
 // A command that got an error, or no answer, has changed nothing. Without these the others have

@@ -6,8 +6,6 @@
 namespace steward::kv {
 namespace {
 
-std::uint64_t position_of(std::uint64_t hash) { return std::rotl(hash, 4); }
-
 PageKey bucket_at(std::uint64_t position) {
   return static_cast<PageKey>(position >> Keyspace::kBucketShift);
 }
@@ -16,7 +14,7 @@ PageKey bucket_at(std::uint64_t position) {
 
 std::optional<RecordKey> Keyspace::in_records(BytesView key) const {
   if (!records_) return std::nullopt;
-  const std::uint64_t position = position_of(buckets_.hash(key));
+  const std::uint64_t position = std::rotl(buckets_.hash(key), 4);
   if (buckets_.occupied().contains(bucket_at(position))) return std::nullopt;
   return RecordKey{position, key};
 }
@@ -31,23 +29,6 @@ std::optional<std::size_t> Keyspace::length(BytesView key) const {
   if (const auto record = in_records(key)) return records_->length(*record);
   const Bytes* value = buckets_.find(key);
   return value == nullptr ? std::nullopt : std::optional(value->size());
-}
-
-bool Keyspace::shares_hash(BytesView key) const {
-  const std::uint64_t hash = buckets_.hash(key);
-  const auto record = in_records(key);
-  if (!record) {
-    return std::ranges::any_of(buckets_.page(bucket_at(position_of(hash))), [&](const auto& pair) {
-      return pair.first != key && buckets_.hash(pair.first) == hash;
-    });
-  }
-  bool shared = false;
-  records_->scan(record->position, [&](RecordKey other) {
-    if (other.position != record->position) return false;
-    shared = other.name != key;
-    return !shared;
-  });
-  return shared;
 }
 
 void Keyspace::scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const {

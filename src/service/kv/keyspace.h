@@ -18,8 +18,6 @@ class Keyspace {
 
   std::optional<Bytes> get(BytesView key) const;
   std::optional<std::size_t> length(BytesView key) const;
-  // Whether another key with the same PagedMap::hash is present.
-  bool shares_hash(BytesView key) const;
   // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
   void scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const;
   std::uint64_t size() const { return buckets_.size() + (records_ ? records_->size() : 0); }

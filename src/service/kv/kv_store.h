@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/features.h"
+#include "service/audit/touched.h"
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "steward/state_machine.h"
@@ -18,7 +19,7 @@ inline constexpr int kMaxRequestCommands = 1 << 16;
 // prices). Part of rules 3.
 inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 
-class KvStore final : public TraceableService {
+class KvStore final : public TraceableService, public audit::NamesRecords {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
@@ -41,6 +42,7 @@ class KvStore final : public TraceableService {
   void move_to_records(std::uint64_t bytes) override { map_.move_to_records(bytes); }
 
   Footprint footprint(BytesView payload) const override;
+  audit::Touched named_footprint(BytesView payload) const override;
   std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
   void set_memory_limit(std::uint64_t bytes) override { map_.buckets().set_limit(bytes); }
   Bytes describe(BytesView payload) const override;

@@ -1,0 +1,48 @@
+// The records that a request touches, as the provenance log identifies them.
+//
+// steward::Footprint names a record by 64 bits, and a client can find two keys with one such name.
+// A write of one would then hide who wrote the other. A service that implements NamesRecords tells
+// its records apart, from Feature::kWholeKeyNames on.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <vector>
+
+#include "common/bytes.h"
+#include "common/features.h"
+#include "steward/state_machine.h"
+
+namespace steward::audit {
+
+struct RecordId {
+  std::uint64_t hash = 0;  // as in the service's Footprint
+  Bytes name;              // unique to the record; empty where the hash alone identifies it
+
+  auto operator<=>(const RecordId&) const = default;
+};
+
+// The members have the meaning of those of steward::Footprint.
+struct Touched {
+  std::vector<RecordId> reads;
+  bool reads_all = false;
+  std::vector<RecordId> writes;
+  std::vector<RecordId> deletes;
+  bool writes_all = false;
+  bool makes_or_deletes = false;
+  std::vector<RecordId> tells_of;
+};
+
+// An opt-in interface for a TraceableService.
+class NamesRecords {
+ public:
+  virtual ~NamesRecords() = default;
+
+  // The footprint of this payload with a name for each record. It must not depend on the service's
+  // rules, because the clones that execute the history again are told none.
+  virtual Touched named_footprint(BytesView payload) const = 0;
+};
+
+Touched touched_by(const TraceableService& service, BytesView payload, Rules rules);
+
+}  // namespace steward::audit
