@@ -94,7 +94,7 @@ Error with_advice(Error error, std::size_t servers) {
   if (error.code != ErrorCode::kCorrupt) return error;
   error.message += servers == 1
                        ? "; its site has no other server that could give it back, so that it "
-                         "cannot be repaired: see docs/operations.md"
+                         "cannot be repaired: see docs/recovery.md"
                        : "; look after the disk, then start the server with --repair: that moves "
                          "the directory aside and fetches everything from the site's other servers";
   return error;

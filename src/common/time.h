@@ -1,4 +1,4 @@
-// Durations only. No core ever sees a time of day (docs/architecture.md, "two worlds").
+// Durations only. No core ever sees a time of day (docs/architecture.md).
 #pragma once
 
 #include <chrono>

@@ -41,7 +41,7 @@ Error not_ours(const std::string& path, const std::string& file) {
 // No damage, and nothing to repair.
 Error other_format(const std::string& path, const std::string& what) {
   return bad_input("the data in " + path + " was written by another version of steward (" + what +
-                   "): start that version, and see 'Another version' in docs/operations.md");
+                   "): start that version, and see docs/upgrading.md");
 }
 
 Error to_error(const rocksdb::Status& status, const std::string& path) {
