@@ -40,6 +40,9 @@ TEST(Swarm, PaxosOverPaxos) {
 TEST(Swarm, PbftOverPbft) {
   swarm("4 sites of 4", test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft), 5);
 }
+TEST(Swarm, PbftOverPaxos) {
+  swarm("4 sites of 3", test_cluster(4, 3, LocalProtocol::kPaxos, WideProtocol::kPbft), 5);
+}
 TEST(Swarm, PaxosOverSingle) {
   swarm("3 sites of 1", test_cluster(3, 1, LocalProtocol::kSingle), 20);
 }
