@@ -80,13 +80,14 @@ function(steward_library name)
   endif()
 endfunction()
 
-# steward_test(NAME SOURCES a_test.cc … [DEPS lib …] [HEADERS set] [JOINED]): one test program, each
-# case a ctest entry.
+# steward_test(NAME SOURCES a_test.cc … [DEPS lib …] [HEADERS set] [JOINED] [CI filter …]
+# [SOAK filter …]): one test program, each case a ctest entry. A case has the label of its tier: `soak`
+# or `ci` if it matches one of these GoogleTest filters, and `quick` otherwise (CONTRIBUTING.md).
 function(steward_test name)
   if(NOT STEWARD_TESTS)
     return()
   endif()
-  cmake_parse_arguments(arg "JOINED" "HEADERS" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(arg "JOINED" "HEADERS" "SOURCES;DEPS;CI;SOAK" ${ARGN})
   add_executable(${name}_test ${arg_SOURCES})
   if(arg_JOINED)
     steward_join(${name}_test)
@@ -96,8 +97,18 @@ function(steward_test name)
   endif()
   steward_test_code(${name}_test ${arg_HEADERS})
   target_link_libraries(${name}_test PRIVATE ${arg_DEPS} GTest::gtest_main Threads::Threads)
-  gtest_discover_tests(${name}_test TEST_PREFIX ${name}. DISCOVERY_TIMEOUT 60
-    PROPERTIES TIMEOUT 300)
+  _steward_tier(${name} quick "*" "${arg_CI};${arg_SOAK}")
+  _steward_tier(${name} ci "${arg_CI}" "${arg_SOAK}")
+  _steward_tier(${name} soak "${arg_SOAK}" "")
+endfunction()
+
+function(_steward_tier name tier included excluded)
+  if(included STREQUAL "")
+    return()
+  endif()
+  string(REPLACE ";" ":" filter "${included}-${excluded}")
+  gtest_discover_tests(${name}_test TEST_PREFIX ${name}. TEST_FILTER "${filter}" NO_PRETTY_VALUES
+    DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 LABELS ${tier})
 endfunction()
 
 # steward_proto(TARGET a.proto …): generates C++ into the target; included as "FOLDER/a.pb.h".
@@ -141,7 +152,7 @@ function(steward_fuzzer name)
     target_link_libraries(fuzz_${name} PRIVATE steward_replay)
     add_test(NAME fuzz.${name}
       COMMAND fuzz_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${arg_MUTATIONS})
-    set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 300)
+    set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 300 LABELS quick)
   endif()
   add_dependencies(fuzzers fuzz_${name})
 endfunction()

@@ -11,4 +11,4 @@ steward_test(sim
   SOURCES ambush_test.cc checker_test.cc cpu_test.cc disk_test.cc durability_test.cc
     event_queue_test.cc fault_plan_test.cc flat_test.cc network_test.cc run_test.cc shorten_test.cc
     site_checker_test.cc world_test.cc
-  DEPS steward_sim HEADERS wire JOINED)
+  DEPS steward_sim HEADERS wire JOINED CI AmbushedRuns.AreTheSameAgain)

@@ -13,47 +13,51 @@ target_link_libraries(hiredis_tls_client PRIVATE steward_options PkgConfig::hire
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-# cluster_test(NAME): the tests in NAME_test.py, as one ctest entry. They start up to 15 processes,
-# so nothing else runs beside them.
-function(cluster_test name)
+# cluster_test(NAME TIER [ALONE]): the tests in NAME_test.py, as one ctest entry with the label of its
+# tier. Clusters have their own ports and run beside other tests. ALONE is for those that start more
+# than a dozen processes or load the machine on purpose.
+function(cluster_test name tier)
+  cmake_parse_arguments(arg "ALONE" "" "" ${ARGN})
   add_test(NAME cluster.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
   set_tests_properties(cluster.${name} PROPERTIES
-    TIMEOUT 240
-    RUN_SERIAL ON
+    TIMEOUT 600
+    LABELS ${tier}
+    RUN_SERIAL ${arg_ALONE}
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;LYING_SERVER=$<TARGET_FILE:lying_server>;\
 FLOODING_CLIENT=$<TARGET_FILE:flooding_client>;HIREDIS_CLIENT=$<TARGET_FILE:hiredis_client>;\
 HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>")
 endfunction()
 
-cluster_test(restart)
-cluster_test(damaged_disk)
-cluster_test(lying_server)
-cluster_test(bad_input)
-cluster_test(hostile_bytes)
-cluster_test(clients)
-cluster_test(access)
-cluster_test(overload)
-cluster_test(ceremony)
-cluster_test(init)
-cluster_test(refresh)
-cluster_test(faults)
-cluster_test(fairness)
-cluster_test(failover)
-cluster_test(leader_site)
-cluster_test(lost_site)
-cluster_test(maintenance)
-cluster_test(maxmemory)
-cluster_test(records)
-cluster_test(rules)
-cluster_test(sessions)
-cluster_test(status)
-cluster_test(steward)
-cluster_test(accountability)
-cluster_test(graph_archive)
-cluster_test(surroundings)
-set_tests_properties(cluster.faults cluster.fairness PROPERTIES TIMEOUT 480)
+cluster_test(access quick)
+cluster_test(accountability quick)
+cluster_test(bad_input quick)
+cluster_test(ceremony quick)
+cluster_test(damaged_disk quick)
+cluster_test(graph_archive quick)
+cluster_test(hostile_bytes quick)
+cluster_test(init quick)
+cluster_test(lying_server quick)
+cluster_test(maintenance quick)
+cluster_test(maxmemory quick)
+cluster_test(records quick)
+cluster_test(refresh quick)
+cluster_test(rules quick)
+cluster_test(sessions quick)
+cluster_test(status quick)
+cluster_test(surroundings quick)
+cluster_test(clients soak ALONE)
+cluster_test(failover soak ALONE)
+cluster_test(fairness soak ALONE)
+cluster_test(faults soak ALONE)
+cluster_test(leader_site soak ALONE)
+cluster_test(lost_site soak ALONE)
+cluster_test(overload soak ALONE)
+cluster_test(restart soak ALONE)
+cluster_test(steward soak ALONE)
+cluster_test(wide_pbft soak ALONE)
 
 # Starts no process.
 add_test(NAME cluster.history
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/history_test.py -v)
+set_tests_properties(cluster.history PROPERTIES LABELS quick)

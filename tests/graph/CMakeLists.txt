@@ -4,11 +4,11 @@ foreach(program graph_tool impact links)
   string(REPLACE graph_ "" name ${program})
   add_test(NAME graph.${name}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)
-  set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120)
+  set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120 LABELS quick)
 endforeach()
 
 # What it says of this machine's Debian: true? Skipped where there are no lists of packages; the test
 # says so itself (ctest -V).
 add_test(NAME graph.debian
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/debian_test.py $<TARGET_FILE:steward>)
-set_tests_properties(graph.debian PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+set_tests_properties(graph.debian PROPERTIES TIMEOUT 300 LABELS ci SKIP_RETURN_CODE 77)

@@ -7,6 +7,7 @@ foreach(release bd0ce17 0e40f3d)
     add_test(NAME releases.data_${release}_${kind}
       COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stored_data_test.py -v)
     set_tests_properties(releases.data_${release}_${kind} PROPERTIES
+      LABELS quick
       TIMEOUT 300
       ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
   endforeach()
@@ -23,6 +24,7 @@ add_test(NAME releases.program_bd0ce17 COMMAND program_bd0ce17)
 add_test(NAME releases.program_0e40f3d
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_0e40f3d_test.py -v)
 set_tests_properties(releases.program_bd0ce17 releases.program_0e40f3d PROPERTIES
+  LABELS quick
   TIMEOUT 300
   ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FROZEN_PROGRAM=$<TARGET_FILE:program_0e40f3d>")
 

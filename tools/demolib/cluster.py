@@ -58,25 +58,35 @@ class ServerStatus:
         return all(peer["connected"] for peer in self.peers) and not self.site_silent
 
 
+_reservations: list[socket.socket] = []
+
+
+def _reserve(port: int) -> bool:
+    """Claims a free port for as long as this process lives. The claim is a name in the abstract
+    socket namespace, so it also keeps other clusters away while the port's server is down."""
+    claim = socket.socket(socket.AF_UNIX)
+    try:
+        claim.bind(f"\0steward-port-{port}")
+        with socket.socket() as probe:
+            probe.bind(("127.0.0.1", port))
+    except OSError:
+        claim.close()
+        return False
+    _reservations.append(claim)
+    return True
+
+
 def free_ports(count):
-    """Ports that nobody listens on now, all different. None is of the range from which the kernel
-    takes the ports of outgoing connections: while a server is down, such a connection could take
-    its port."""
+    """Ports that nobody listens on, and that no other cluster of these tools gets. None is of the
+    range from which the kernel takes the ports of outgoing connections: while a server is down, such
+    a connection could take its port."""
     end = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     candidates = range(10000, end if end > 12000 else 60000)
-    sockets = []
-    try:
-        while len(sockets) < count:
-            one = socket.socket()
-            try:
-                one.bind(("127.0.0.1", random.choice(candidates)))
-                sockets.append(one)
-            except OSError:
-                one.close()
-        return [one.getsockname()[1] for one in sockets]
-    finally:
-        for one in sockets:
-            one.close()
+    ports = []
+    while len(ports) < count:
+        if _reserve(port := random.choice(candidates)):
+            ports.append(port)
+    return ports
 
 
 def die_with_parent():

@@ -1,0 +1,90 @@
+"""Lints the files that were added after the last commit without lint, tests included."""
+
+import concurrent.futures
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+from checks.tree import ROOT, Problems, git_files, lines_of, run_or_die
+
+LAST_UNLINTED_COMMIT = "0e40f3d"
+ALONE = ROOT / "build" / "alone"
+
+# Older scripts that pass too.
+TYPED_PYTHON = ["tools/growth", "tools/demolib/growth.py", "tools/demolib/peers.py",
+                "packaging/manuals.py"]
+LINTED_PYTHON = ["tools/check", "tools/bench", "tools/mutants", "tests/cluster/fairness_test.py",
+                 "tests/cluster/records_test.py", "tests/cluster/init_test.py",
+                 "tests/graph/graph_case.py", "tests/graph/impact_test.py",
+                 "tests/graph/links_test.py"]
+LINTED_SHELL = ["test", ".ci/run", "tools/package", "tools/sanitize", "packaging/debian/p*",
+                "packaging/container/start", "tests/packaging/run", "tests/packaging/*.sh"]
+
+
+def new_files() -> list[Path]:
+    """The most recently changed come first. A file that was only moved is not new."""
+    if subprocess.run(["git", "cat-file", "-e", LAST_UNLINTED_COMMIT], cwd=ROOT,
+                      capture_output=True).returncode != 0:
+        sys.exit(f"check: this clone lacks commit {LAST_UNLINTED_COMMIT}, which tells new files "
+                 "from old ones; run 'git fetch --unshallow'")
+    untracked = git_files("ls-files", "--others", "--exclude-standard")
+    added = git_files("diff", "--name-only", "--find-renames", "--break-rewrites",
+                      "--diff-filter=A", LAST_UNLINTED_COMMIT)
+    changed = (git_files("diff", "--name-only", "HEAD") +
+               git_files("log", "--name-only", "--format=", f"{LAST_UNLINTED_COMMIT}..HEAD"))
+    return list(dict.fromkeys(untracked + [path for path in changed if path in added] + added))
+
+
+def is_script(path: Path, suffix: str, interpreter: str) -> bool:
+    if path.suffix:
+        return path.suffix == suffix
+    return any(re.match(rf"#!.*\b{interpreter}", line) for line in lines_of(path)[:1])
+
+
+def check_scripts(problems: Problems) -> None:
+    new = new_files()
+    python = [str(path) for path in new if is_script(path, ".py", "python")]
+    typed = [*TYPED_PYTHON, "tools/seeds", *(name for name in python if not name.startswith("tests/"))]
+    shell = [str(path) for path in new if is_script(path, ".sh", "(ba)?sh")]
+    shell += [str(path) for pattern in LINTED_SHELL for path in ROOT.glob(pattern)]
+    for command in (["pyflakes3", *{*LINTED_PYTHON, *typed, *python}],
+                    ["shellcheck", *shell],
+                    ["mypy", "--disallow-untyped-defs", "--follow-imports=silent",
+                     "--scripts-are-modules", f"--cache-dir={ROOT / 'build' / 'mypy'}", *typed]):
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+        if done.returncode != 0:
+            problems.add(command[0], 1, (done.stdout + done.stderr).strip())
+
+
+def prepare_alone() -> None:
+    """Makes each file's own command, without precompiled headers, and the generated headers."""
+    run_or_die(["cmake", "--preset", "alone"])
+    targets = run_or_die(["ninja", "-t", "targets", "all"], ALONE).splitlines()
+    generated = [line.split(":")[0] for line in targets if line.split(":")[0].endswith(".pb.h")]
+    run_or_die(["ninja", *generated], ALONE)
+
+
+def tidy(path: Path) -> list[tuple[str, str, str]]:
+    # Older headers are not linted, so each file answers for itself only. A header has no command of
+    # its own and borrows a neighbour's. Flags that only g++ knows are no reason to complain.
+    command = ["clang-tidy", "-p", str(ALONE), "--quiet", "--header-filter=^$", "--extra-arg=-w",
+               f"--extra-arg=-isystem{ALONE}/generated", str(path)]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    found = re.findall(rf"^{re.escape(str(ROOT))}/(.+?):(\d+):\d+: (?:error|warning): (.*)",
+                       done.stdout, re.MULTILINE)
+    if done.returncode != 0 and not found:
+        return [(str(path), "1", (done.stdout + done.stderr).strip())]
+    return found
+
+
+def check_tidy(most: int | None, problems: Problems) -> None:
+    new = [path for path in new_files() if path.suffix in (".h", ".cc")]
+    chosen = new[:most]
+    prepare_alone()
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        for found in pool.map(tidy, chosen):
+            for path, line, what in found:
+                problems.add(path, line, what)
+    print(f"check: clang-tidy looked at {len(chosen)} of {len(new)} new files")
