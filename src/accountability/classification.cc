@@ -376,12 +376,13 @@ bool Classification::forget_marks() {
     seen_before_.clear();
   }
   // A node that a mark tainted was not remembered as exposed, which it may be without the mark.
-  const Node exposed_until = exposed_before_.until;
-  if (remembers_ && withdrawal_keeps_exposure_ && !unresolved_before_.empty()) {
+  // Loading a state without marks comes here too, and must change nothing.
+  const bool was_marked = tainted_before_ != unresolved_before_;
+  if (was_marked && remembers_ && withdrawal_keeps_exposure_ && !unresolved_before_.empty()) {
     exposed_before_.add(tainted_before_);
   }
-  return std::exchange(tainted_before_, unresolved_before_) != unresolved_before_ || was_exposed ||
-         exposed_before_.until != exposed_until;
+  tainted_before_ = unresolved_before_;
+  return was_marked || was_exposed;
 }
 
 Status Classification::replace(const std::vector<Mark>& withdrawn, const std::vector<Mark>& made) {

@@ -297,6 +297,8 @@ class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
     } else {
       request.set_service(kv_request({{verbs[below(4)], std::to_string(below(5)), "x"}}));
       if (below(8) == 0) request.add_any_of()->add_all_of()->set_records(true);
+      const bool names_what_is_not = GetParam() % 4 == 3 && below(32) == 0;
+      if (names_what_is_not) request.add_any_of()->add_all_of()->set_update(1 << 30);
       if (below(8) == 0) request.set_read_before(below(now.end() + 1));
       if (below(8) == 0) request.set_adoptions(below(20));
     }
