@@ -15,7 +15,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # cluster_test(NAME TIER [ALONE]): the tests in NAME_test.py, as one ctest entry with the label of its
 # tier. Clusters have their own ports and run beside other tests. ALONE is for those that start more
-# than a dozen processes or load the machine on purpose.
+# than a dozen processes under load, or that assert that no leader is replaced.
 function(cluster_test name tier)
   cmake_parse_arguments(arg "ALONE" "" "" ${ARGN})
   add_test(NAME cluster.${name}
@@ -29,33 +29,35 @@ FLOODING_CLIENT=$<TARGET_FILE:flooding_client>;HIREDIS_CLIENT=$<TARGET_FILE:hire
 HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>")
 endfunction()
 
-cluster_test(access quick)
 cluster_test(accountability quick)
 cluster_test(bad_input quick)
-cluster_test(ceremony quick)
 cluster_test(damaged_disk quick)
-cluster_test(graph_archive quick)
-cluster_test(hostile_bytes quick)
 cluster_test(init quick)
-cluster_test(lying_server quick)
 cluster_test(maintenance quick)
 cluster_test(maxmemory quick)
-cluster_test(records quick)
-cluster_test(refresh quick)
 cluster_test(rules quick)
-cluster_test(sessions quick)
-cluster_test(status quick)
-cluster_test(surroundings quick)
+
+cluster_test(access ci)
+cluster_test(ceremony ci)
+cluster_test(hostile_bytes ci)
+cluster_test(leader_site ci ALONE)
+cluster_test(lying_server ci)
+cluster_test(records ci ALONE)
+cluster_test(sessions ci)
+cluster_test(status ci)
+cluster_test(steward ci ALONE)
+cluster_test(surroundings ci)
+cluster_test(wide_pbft ci ALONE)
+
 cluster_test(clients soak ALONE)
 cluster_test(failover soak ALONE)
 cluster_test(fairness soak ALONE)
 cluster_test(faults soak ALONE)
-cluster_test(leader_site soak ALONE)
+cluster_test(graph_archive soak)
 cluster_test(lost_site soak ALONE)
 cluster_test(overload soak ALONE)
+cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
-cluster_test(steward soak ALONE)
-cluster_test(wide_pbft soak ALONE)
 
 # Starts no process.
 add_test(NAME cluster.history

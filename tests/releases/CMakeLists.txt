@@ -7,10 +7,11 @@ foreach(release bd0ce17 0e40f3d)
     add_test(NAME releases.data_${release}_${kind}
       COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stored_data_test.py -v)
     set_tests_properties(releases.data_${release}_${kind} PROPERTIES
-      LABELS quick
+      LABELS ci
       TIMEOUT 300
       ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
   endforeach()
+  set_tests_properties(releases.data_${release}_accountability PROPERTIES LABELS quick)
 
   add_executable(program_${release} program_${release}.cc)
   target_link_libraries(program_${release} PRIVATE steward_options steward::client Threads::Threads)
