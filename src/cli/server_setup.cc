@@ -19,6 +19,7 @@
 #include "steward/cluster_config.h"
 #include "storage/file_tape.h"
 #include "storage/rocks_store.h"
+#include "storage/set_aside.h"
 #include "storage/store_marker.h"
 
 namespace steward::cli {
@@ -144,7 +145,7 @@ Result<Host> start_host(const ServerFlags& flags, runtime::ServerHostOptions opt
 // With an empty directory in the place of the damaged one the server knows that it has forgotten
 // what it promised, and does not vote until the others have readmitted it.
 Status put_aside(const ServerFlags& flags, const Error& why) {
-  const auto aside = storage::RocksStore::set_aside(flags.data);
+  const auto aside = storage::set_aside(flags.data);
   if (!aside) return aside.error();
   log::warning("{}", why.message);
   log::warning("repairing: the damaged data is now in {}; remove it when nobody needs it any more",

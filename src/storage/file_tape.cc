@@ -1,7 +1,6 @@
 #include "storage/file_tape.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,75 +12,91 @@ namespace {
 
 constexpr std::size_t kMostOpenFiles = 384;
 // To give blocks back can hold up all syncs of a file system for tenths of a second. So files that
-// were dropped are written over; beyond a few they go piece by piece, and beyond many faster.
+// were dropped are written over; beyond a few they go piece by piece, and beyond many at once.
 constexpr std::size_t kFewSpares = 4;
 constexpr std::size_t kManySpares = 24;
 constexpr std::uint64_t kShrinkBytes = 2 << 20;
 // The disk is given so much at a time, so that the sync of a checkpoint has little to wait for.
 constexpr std::uint64_t kWriteBehind = 1 << 20;
+// Files can be dropped only after a sync, so a writer that outruns the disk by so many has to wait.
+constexpr std::uint64_t kMostFilesBehind = 4;
 
-std::uint64_t file_of(std::uint64_t address) { return address / FileTape::kFileBytes; }
-off_t offset_of(std::uint64_t address) {
-  return static_cast<off_t>(address % FileTape::kFileBytes);
-}
-std::uint64_t rest_of_file(std::uint64_t address) {
-  return FileTape::kFileBytes - address % FileTape::kFileBytes;
-}
+// The disk or the file system reports that this sector is bad.
+bool is_bad_sector(int error) { return error == EIO || error == EBADMSG || error == EUCLEAN; }
 
 }  // namespace
 
-FileTape::FileTape(std::string directory, TapeSpan span)
-    : directory_(std::move(directory)),
-      opened_(span),
+FileTape::FileTape(Options options, TapeSpan span)
+    : options_(std::move(options)),
       end_(span.end),
       on_its_way_(span.end / kWriteBehind * kWriteBehind),
-      durable_(span) {}
-
-Result<std::shared_ptr<Tape>> FileTape::open(const std::string& directory, TapeSpan span) {
-  const std::shared_ptr<FileTape> tape(new FileTape(directory, span));
-  Bytes last(1, '\0');
-  for (std::uint64_t at = span.first; at < span.end;) {
-    at = std::min(span.end, at + rest_of_file(at));
-    if (const Status there = tape->read(at - 1, last); !there) return there.error();
-  }
-  tape->find_spares();
-  return std::shared_ptr<Tape>(tape);
-}
+      synced_(span.end),
+      first_(span.first) {}
 
 std::string FileTape::path_of(std::uint64_t number) const {
-  return directory_ + "/" + std::to_string(number) + kSuffix;
+  return options_.directory + "/" + std::to_string(number) + kSuffix;
 }
 
-Result<std::shared_ptr<const Fd>> FileTape::file(std::uint64_t number, bool create) {
-  const std::lock_guard lock(mutex_);
-  if (failed_) return *failed_;
-  if (const auto known = files_.find(number); known != files_.end()) return known->second;
-  const std::string path = path_of(number);
-  if (create && offset_of(end_) == 0 && !spares_.empty()) {
-    ::rename(path_of(spares_.back()).c_str(), path.c_str());  // or else it is made
-    spares_.pop_back();
-  }
-  Fd fd(::open(path.c_str(), O_RDWR | O_CLOEXEC | (create ? O_CREAT : 0), 0600));
-  if (fd.get() < 0 && errno == ENOENT) return damaged(directory_, path + " is lost");
-  if (fd.get() < 0) return system_error("cannot open " + path, errno);
-  // Neither the oldest, which are being compacted, nor the newest.
-  if (files_.size() == kMostOpenFiles) files_.erase(std::next(files_.begin(), kMostOpenFiles / 8));
-  return files_[number] = std::make_shared<const Fd>(std::move(fd));
-}
-
-// Files beyond the end are written over when it comes there.
-void FileTape::find_spares() {
-  std::error_code failed;
-  std::filesystem::directory_iterator entry(directory_, failed);
-  for (; !failed && entry != std::filesystem::directory_iterator(); entry.increment(failed)) {
-    const std::string name = entry->path().filename();
+Result<std::unique_ptr<FileTape>> FileTape::open(Options options, TapeSpan span) {
+  std::vector<std::string> names;
+  const rocksdb::Status listed = options.env.GetChildren(options.directory, &names);
+  if (!listed.ok()) return to_error(listed, options.directory);
+  std::unique_ptr<FileTape> tape(new FileTape(std::move(options), span));
+  for (const std::string& name : names) {
     std::uint64_t number = 0;
     std::from_chars(name.data(), name.data() + name.size(), number);
-    if (number < file_of(opened_.first) && name == std::to_string(number) + kSuffix)
-      spares_.push_back(number);
+    if (name == std::to_string(number) + kSuffix) tape->in_use_.insert(number);
   }
-  for (; spares_.size() > kFewSpares; spares_.pop_back()) ::unlink(path_of(spares_.back()).c_str());
+  tape->retire(0, tape->file_of(span.first));
+  return tape;
 }
+
+void FileTape::remove_files_beyond_end() {
+  auto file = in_use_.upper_bound(file_of(end_));
+  for (; file != in_use_.end(); file = in_use_.erase(file)) {
+    (void)options_.env.DeleteFile(path_of(*file));  // or else it is written over in its turn
+  }
+}
+
+// --- reading
+
+Result<std::shared_ptr<const Fd>> FileTape::reader(std::uint64_t number) {
+  const std::lock_guard lock(mutex_);
+  if (failed_) return *failed_;
+  if (const auto known = readers_.find(number); known != readers_.end()) return known->second;
+  const std::string path = path_of(number);
+  if (!in_use_.contains(number)) return damaged(options_.directory, path + " is lost");
+  Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (fd.get() < 0 && errno == ENOENT) return damaged(options_.directory, path + " is lost");
+  if (fd.get() < 0) return system_error("cannot open " + path, errno);
+  // Neither the oldest, which are being compacted, nor the newest.
+  if (readers_.size() == kMostOpenFiles) {
+    readers_.erase(std::next(readers_.begin(), kMostOpenFiles / 8));
+  }
+  return readers_[number] = std::make_shared<const Fd>(std::move(fd));
+}
+
+Status FileTape::read(std::uint64_t address, Bytes& into) {
+  for (std::size_t filled = 0; filled < into.size();) {
+    const std::uint64_t at = address + filled;
+    const auto fd = reader(file_of(at));
+    if (!fd) return fd.error();
+    const ssize_t done = ::pread((*fd)->get(), into.data() + filled,
+                                 std::min(into.size() - filled, rest_of_file(at)),
+                                 static_cast<off_t>(offset_of(at)));
+    if (done < 0 && errno == EINTR) continue;
+    if (done < 0 && !is_bad_sector(errno)) {
+      return system_error("cannot read the records in " + options_.directory, errno);
+    }
+    if (done <= 0) {
+      return damaged(options_.directory, "part of " + path_of(file_of(at)) + " cannot be read");
+    }
+    filled += static_cast<std::size_t>(done);
+  }
+  return {};
+}
+
+// --- writing
 
 void FileTape::append(BytesView bytes) {
   const Status written = write(bytes);
@@ -90,70 +105,151 @@ void FileTape::append(BytesView bytes) {
   failed_ = written.error();
 }
 
+Status FileTape::begin_file() {
+  const std::uint64_t number = file_of(end_);
+  const std::string path = path_of(number);
+  rocksdb::Env& env = options_.env;
+  rocksdb::Status status = env.FileExists(path);
+  if (status.IsNotFound()) {
+    const auto spare = take_spare(0);
+    if (spare) status = env.RenameFile(path_of(*spare), path);
+  }
+  if (status.IsNotFound() || status.IsPathNotFound()) {
+    status = rocksdb::WriteStringToFile(&env, "", path);
+    std::error_code ignored;  // the directory keeps others out as well
+    std::filesystem::permissions(path, std::filesystem::perms(0600), ignored);
+    give_to_owner_of(options_.directory, path);
+  }
+  std::unique_ptr<rocksdb::RandomRWFile> opened;
+  if (status.ok()) status = env.NewRandomRWFile(path, &opened, {});
+  if (!status.ok()) return to_error(status, options_.directory);
+  writer_ = std::move(opened);
+  const std::lock_guard lock(mutex_);
+  in_use_.insert(number);
+  unsynced_[number] = writer_;
+  return {};
+}
+
 Status FileTape::write(BytesView bytes) {
+  if (const std::lock_guard lock(mutex_); failed_) return *failed_;
   while (!bytes.empty()) {
-    const auto fd = file(file_of(end_), true);
-    if (!fd) return fd.error();
-    const ssize_t done = ::pwrite((*fd)->get(), bytes.data(),
-                                  std::min(bytes.size(), rest_of_file(end_)), offset_of(end_));
-    if (done < 0 && errno == EINTR) continue;
-    if (done < 0 && errno == ENOSPC) return disk_is_full(directory_);
-    if (done < 0) return system_error("cannot write the records in " + directory_, errno);
-    bytes.remove_prefix(static_cast<std::size_t>(done));
-    end_ += static_cast<std::size_t>(done);
-    for (; on_its_way_ + kWriteBehind <= end_; on_its_way_ += kWriteBehind) {
-      ::sync_file_range((*fd)->get(), offset_of(on_its_way_), kWriteBehind, SYNC_FILE_RANGE_WRITE);
-    }
+    if (Status begun = writer_ ? Status() : begin_file(); !begun) return begun;
+    const BytesView part = bytes.substr(0, rest_of_file(end_));
+    const rocksdb::Status status = writer_->Write(offset_of(end_), part);
+    if (!status.ok()) return to_error(status, options_.directory);
+    bytes.remove_prefix(part.size());
+    end_ += part.size();
+    if (offset_of(end_) == 0) writer_ = nullptr;
+    write_behind();
   }
   return {};
 }
 
-Status FileTape::read(std::uint64_t address, Bytes& into) {
-  for (std::size_t filled = 0; filled < into.size();) {
-    const std::uint64_t at = address + filled;
-    const auto fd = file(file_of(at));
-    if (!fd) return fd.error();
-    const ssize_t done = ::pread((*fd)->get(), into.data() + filled,
-                                 std::min(into.size() - filled, rest_of_file(at)), offset_of(at));
-    if (done < 0 && errno == EINTR) continue;
-    if (done < 0) return system_error("cannot read the records in " + directory_, errno);
-    if (done == 0) return damaged(directory_, "the end of " + path_of(file_of(at)) + " is lost");
-    filled += static_cast<std::size_t>(done);
+// This is only advice to the kernel. An error shows at the sync.
+void FileTape::write_behind() {
+  const auto advise = [this](std::uint64_t address, unsigned flags) {
+    const auto fd = reader(file_of(address));
+    if (!fd) return;
+    ::sync_file_range((*fd)->get(), static_cast<off_t>(offset_of(address)), kWriteBehind, flags);
+  };
+  const std::uint64_t lag = kMostFilesBehind * kFileBytes;
+  for (; on_its_way_ + kWriteBehind <= end_; on_its_way_ += kWriteBehind) {
+    advise(on_its_way_, SYNC_FILE_RANGE_WRITE);
+    if (on_its_way_ >= lag) advise(on_its_way_ - lag, SYNC_FILE_RANGE_WAIT_BEFORE);
   }
+}
+
+Status FileTape::sync(TapeSpan span) {
+  if (span.end <= synced_) return {};
+  const std::uint64_t last = file_of(span.end - 1);
+  std::vector<Writer> files;
+  {
+    const std::lock_guard lock(mutex_);
+    if (failed_) return *failed_;
+    const auto end = unsynced_.upper_bound(last);
+    for (auto file = unsynced_.begin(); file != end; ++file) {
+      if (file->first >= file_of(span.first)) files.push_back(file->second);
+    }
+    unsynced_.erase(unsynced_.begin(), unsynced_.lower_bound(file_of(span.end)));
+  }
+  rocksdb::Status status;
+  for (auto file = files.begin(); status.ok() && file != files.end(); ++file) {
+    status = (*file)->Sync();
+  }
+  if (status.ok() && named_ != last) status = sync_names(options_.env, options_.directory);
+  if (!status.ok()) return to_error(status, options_.directory);
+  named_ = last;
+  synced_ = span.end;
   return {};
 }
 
-Status FileTape::sync(std::uint64_t end) {
-  for (std::uint64_t& at = durable_.end; at < end; at = std::min(end, at + rest_of_file(at))) {
-    const auto fd = file(file_of(at));
-    if (!fd) return fd.error();
-    if (::fdatasync((*fd)->get()) != 0) {
-      return system_error("cannot make the records in " + directory_ + " durable", errno);
-    }
-    const bool may_be_new = offset_of(at) == 0 || at == opened_.end;
-    if (Status named = may_be_new ? sync_directory(directory_) : Status(); !named) return named;
+// --- giving space back
+
+// The mutex is held.
+void FileTape::retire(std::uint64_t first_file, std::uint64_t end_file) {
+  auto file = in_use_.lower_bound(first_file);
+  for (; file != in_use_.end() && *file < end_file; file = in_use_.erase(file)) {
+    readers_.erase(*file);
+    unsynced_.erase(*file);
+    spares_.push_back(*file);
   }
-  return {};
+}
+
+std::optional<std::uint64_t> FileTape::take_spare(std::size_t kept) {
+  const std::lock_guard lock(mutex_);
+  if (spares_.size() <= kept) return std::nullopt;
+  const std::uint64_t number = spares_.back();
+  spares_.pop_back();
+  return number;
+}
+
+// False if there are at most `kept` spares. The next run finds what cannot be deleted.
+bool FileTape::shrink_spare(std::size_t kept, std::uint64_t by) {
+  const auto spare = take_spare(kept);
+  if (!spare) return false;
+  const std::string path = path_of(*spare);
+  std::error_code failed;
+  const std::uint64_t bytes = std::filesystem::file_size(path, failed);
+  if (failed || bytes <= by) {
+    (void)options_.env.DeleteFile(path);
+    return true;
+  }
+  std::filesystem::resize_file(path, bytes - by, failed);
+  const std::lock_guard lock(mutex_);
+  spares_.push_back(*spare);
+  return true;
+}
+
+void FileTape::release(TapeSpan gap) {
+  const std::lock_guard lock(mutex_);
+  retire(file_of(gap.first + options_.file_bytes - 1), file_of(gap.end));
 }
 
 void FileTape::drop_before(std::uint64_t first) {
   std::unique_lock lock(mutex_);
-  for (std::uint64_t number = file_of(durable_.first); number < file_of(first); ++number) {
-    files_.erase(number);
-    spares_.push_back(number);
-  }
-  durable_.first = first;
-  const bool many = spares_.size() > kManySpares;
-  if (shrinking_.bytes == 0) {
-    if (spares_.size() <= kFewSpares) return;
-    shrinking_ = {path_of(spares_.back()), kFileBytes};
-    spares_.pop_back();
-  }
+  retire(0, file_of(first));
+  first_ = first;
+  const std::size_t many = std::min(kManySpares, kFewSpares + in_use_.size() / 4);
   lock.unlock();
-  shrinking_.bytes = many ? 0 : shrinking_.bytes - kShrinkBytes;
-  std::error_code ignored;  // the next run finds it
-  std::filesystem::resize_file(shrinking_.path, shrinking_.bytes, ignored);
-  if (shrinking_.bytes == 0) std::filesystem::remove(shrinking_.path, ignored);
+  if (!shrink_spare(many, options_.file_bytes)) shrink_spare(kFewSpares, kShrinkBytes);
+}
+
+// Dropped bytes also lie before the span in its first file, and behind it in a reused spare.
+bool FileTape::trim() {
+  if (shrink_spare(0, options_.file_bytes)) return true;
+  std::unique_lock lock(mutex_);
+  const std::uint64_t first = first_;
+  lock.unlock();
+  if (std::exchange(trimmed_.first, first) != first && offset_of(first) > 0) {
+    const Fd fd(::open(path_of(file_of(first)).c_str(), O_WRONLY | O_CLOEXEC));
+    ::fallocate(fd.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+                static_cast<off_t>(offset_of(first)));
+  }
+  if (std::exchange(trimmed_.end, end_) != end_) {
+    std::error_code ignored;
+    std::filesystem::resize_file(path_of(file_of(end_)), offset_of(end_), ignored);
+  }
+  return false;
 }
 
 }  // namespace steward::storage

@@ -1,11 +1,15 @@
 // The tape of real servers: numbered files of equal size in the store's directory. It has no
-// checksums, since whoever reads it knows the digest of what he looks for.
+// checksums, since whoever reads it knows the digest of what he looks for. For the same reason it
+// opens although files are lost or short: reads of those parts fail, and the records are repaired.
 #pragma once
+
+#include <rocksdb/env.h>
 
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,35 +23,63 @@ class FileTape final : public Tape {
   static constexpr std::uint64_t kFileBytes = 32 << 20;
   static constexpr const char* kSuffix = ".records";
 
-  // As Store::open_tape. Removes files that were dropped, and changes nothing else.
-  static Result<std::shared_ptr<Tape>> open(const std::string& directory, TapeSpan span);
+  struct Options {
+    rocksdb::Env& env;  // for all that a power cut may undo; outlives the tape
+    std::string directory;
+    std::uint64_t file_bytes = kFileBytes;  // tests use less
+  };
+
+  // As Store::open_tape. Files before the span become spares. No file is changed yet.
+  static Result<std::unique_ptr<FileTape>> open(Options options, TapeSpan span);
+
+  // They hold what an earlier run appended and never made durable.
+  void remove_files_beyond_end();
 
   void append(BytesView bytes) override;
   Status read(std::uint64_t address, Bytes& into) override;
-  Status sync(std::uint64_t end) override;
+  void release(TapeSpan gap) override;
+  bool trim() override;
+  Status sync(TapeSpan span) override;
   void drop_before(std::uint64_t first) override;
 
  private:
-  FileTape(std::string directory, TapeSpan span);
+  using Writer = std::shared_ptr<rocksdb::RandomRWFile>;
 
+  FileTape(Options options, TapeSpan span);
+
+  std::uint64_t file_of(std::uint64_t address) const { return address / options_.file_bytes; }
+  std::uint64_t offset_of(std::uint64_t address) const { return address % options_.file_bytes; }
+  std::uint64_t rest_of_file(std::uint64_t address) const {
+    return options_.file_bytes - offset_of(address);
+  }
   std::string path_of(std::uint64_t number) const;
-  Result<std::shared_ptr<const Fd>> file(std::uint64_t number, bool create = false);
+
+  Result<std::shared_ptr<const Fd>> reader(std::uint64_t number);
+  Status begin_file();
   Status write(BytesView bytes);
-  void find_spares();
+  void write_behind();
+  void retire(std::uint64_t first_file, std::uint64_t end_file);
+  std::optional<std::uint64_t> take_spare(std::size_t kept);
+  bool shrink_spare(std::size_t kept, std::uint64_t by);
 
-  const std::string directory_;
-  const TapeSpan opened_;
-  std::uint64_t end_;         // of the thread that appends
-  std::uint64_t on_its_way_;  // to the disk; likewise
-  TapeSpan durable_;          // of the store's
-  struct {
-    std::string path;
-    std::uint64_t bytes = 0;
-  } shrinking_;  // likewise
+  const Options options_;
 
-  std::mutex mutex_;                                          // guards what follows
-  std::map<std::uint64_t, std::shared_ptr<const Fd>> files_;  // those that are open
+  // These belong to the thread that appends.
+  std::uint64_t end_;
+  std::uint64_t on_its_way_;  // to the disk
+  Writer writer_;             // of the file that `end_` is in
+  TapeSpan trimmed_;          // the files held no other bytes when it was last trimmed
+
+  // These belong to the store's thread.
+  std::uint64_t synced_;
+  std::optional<std::uint64_t> named_;  // the newest file whose name is known to be durable
+
+  std::mutex mutex_;     // guards what follows
+  std::uint64_t first_;  // of the durable span
+  std::set<std::uint64_t> in_use_;
   std::vector<std::uint64_t> spares_;
+  std::map<std::uint64_t, std::shared_ptr<const Fd>> readers_;  // of some files in use
+  std::map<std::uint64_t, Writer> unsynced_;
   std::optional<Error> failed_;
 };
 

@@ -1,9 +1,12 @@
 #include "storage/files.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <system_error>
+#include <tuple>
 
 namespace steward::storage {
 
@@ -21,12 +24,48 @@ Error disk_is_full(const std::string& path) {
   return {ErrorCode::kIo, "the disk that holds " + path + " is full; make room, then start again"};
 }
 
+Error to_error(const rocksdb::Status& status, const std::string& path) {
+  if (status.IsCorruption()) return damaged(path, status.ToString());
+  if (status.IsNoSpace()) return disk_is_full(path);
+  return {ErrorCode::kIo,
+          "cannot read or write the data in " + path + " (" + status.ToString() + ")"};
+}
+
 Status sync_directory(const std::string& path) {
   const Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (directory.get() < 0 || ::fsync(directory.get()) != 0) {
     return system_error("cannot make the directory " + path + " durable", errno);
   }
   return {};
+}
+
+rocksdb::Status sync_names(rocksdb::Env& env, const std::string& path) {
+  std::unique_ptr<rocksdb::Directory> directory;
+  const auto opened = env.NewDirectory(path, &directory);
+  return opened.ok() ? directory->Fsync() : opened;
+}
+
+// RocksDB has a lock of its own, but tells its failure apart from others only in prose.
+Result<Fd> lock_directory(const std::string& path) {
+  Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.get() < 0) return system_error("cannot open the directory " + path, errno);
+  if (::flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
+  if (errno == EWOULDBLOCK) {
+    return Error{ErrorCode::kUnavailable,
+                 "the directory " + path + " is in use by another running server"};
+  }
+  return system_error("cannot lock the directory " + path, errno);
+}
+
+void give_to_owner_of(const std::string& directory, const std::string& path) {
+  struct stat of_directory {};
+  struct stat of_file {};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &of_directory) != 0) return;
+  // That user controls the directory, and could link one of root's files into it.
+  const Fd file(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  if (of_directory.st_uid == 0 || ::fstat(file.get(), &of_file) != 0) return;
+  if (!S_ISDIR(of_file.st_mode) && (!S_ISREG(of_file.st_mode) || of_file.st_nlink != 1)) return;
+  std::ignore = ::fchownat(file.get(), "", of_directory.st_uid, of_directory.st_gid, AT_EMPTY_PATH);
 }
 
 }  // namespace steward::storage

@@ -1,6 +1,7 @@
 // What the parts of a store on a real disk have in common.
 #pragma once
 
+#include <rocksdb/env.h>
 #include <unistd.h>
 
 #include <string>
@@ -29,7 +30,16 @@ Error system_error(const std::string& what, int error);
 // Of the store in the directory `path`.
 Error damaged(const std::string& path, const std::string& what);
 Error disk_is_full(const std::string& path);
+Error to_error(const rocksdb::Status& status, const std::string& path);
 
 Status sync_directory(const std::string& path);
+rocksdb::Status sync_names(rocksdb::Env& env, const std::string& path);  // the same through `env`
+
+// Fails with kUnavailable if another process, or another part of this one, holds the lock.
+Result<Fd> lock_directory(const std::string& path);
+
+// If root runs a server on another user's directory, that user must still be able to open the files
+// afterwards. It does nothing for other users.
+void give_to_owner_of(const std::string& directory, const std::string& path);
 
 }  // namespace steward::storage

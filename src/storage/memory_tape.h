@@ -2,6 +2,9 @@
 // of it stands among their pairs, so that it is copied, lost and damaged with them. One thread.
 #pragma once
 
+#include <algorithm>
+#include <utility>
+
 #include "common/check.h"
 #include "storage/store.h"
 
@@ -41,14 +44,29 @@ class MemoryTape final : public Tape {
       return lost();
     return {};
   }
-  Status sync(std::uint64_t /*end*/) override { return {}; }
+  void release(TapeSpan gap) override {
+    const std::uint64_t from = std::max({gap.first, first_, released_});
+    if (from < gap.end) std::fill_n(&byte_at(from), (released_ = gap.end) - from, '\0');
+  }
+  Status sync(TapeSpan /*span*/) override { return {}; }
   void drop_before(std::uint64_t first) override {
     STEWARD_CHECK(first >= first_);
     bytes_.erase(0, first - std::exchange(first_, first));
   }
 
+  // Flips a bit in `pairs`, and in the tape that is open on them, if there is one.
+  template <class Pairs>
+  static void flip_bit(std::uint64_t address, unsigned bit, Pairs& pairs, MemoryTape* open) {
+    auto& [key, piece] = *pairs.upper_bound(key_of(address));
+    const auto mask = static_cast<char>(1U << bit);
+    piece.at(piece.size() - (read_u64(key, 1) - address)) ^= mask;
+    if (open != nullptr) open->byte_at(address) ^= mask;
+  }
+
  private:
   static constexpr BytesView kPrefix = "T";
+
+  char& byte_at(std::uint64_t address) { return bytes_.at(address - first_); }
 
   static Bytes key_of(std::uint64_t end_of_piece) {
     Bytes key(kPrefix);
@@ -58,6 +76,7 @@ class MemoryTape final : public Tape {
   static Error lost() { return {ErrorCode::kCorrupt, "stored records are lost"}; }
 
   std::uint64_t first_ = 0;
+  std::uint64_t released_ = 0;  // the end of the last gap, which was wiped
   Bytes bytes_;
 };
 

@@ -5,7 +5,6 @@
 #include <rocksdb/db.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,8 +19,11 @@
 #include "storage/file_tape.h"
 #include "storage/files.h"
 #include "storage/prose.h"
+#include "storage/read_only_tape.h"
 #include "storage/seal.h"
+#include "storage/set_aside.h"
 #include "storage/store_marker.h"
+#include "storage/torn_logs.h"
 
 namespace steward::storage {
 namespace {
@@ -42,13 +44,6 @@ Error not_ours(const std::string& path, const std::string& file) {
 Error other_format(const std::string& path, const std::string& what) {
   return bad_input("the data in " + path + " was written by another version of steward (" + what +
                    "): start that version, and see docs/upgrading.md");
-}
-
-Error to_error(const rocksdb::Status& status, const std::string& path) {
-  if (status.IsCorruption()) return damaged(path, status.ToString());
-  if (status.IsNoSpace()) return disk_is_full(path);
-  return {ErrorCode::kIo,
-          "cannot read or write the data in " + path + " (" + status.ToString() + ")"};
 }
 
 // Where the files must be there and make sense, since we have made them.
@@ -84,18 +79,6 @@ Status create_directory(const std::string& path) {
   return sync_directory(directory->parent_path());
 }
 
-// RocksDB has a lock of its own, but tells its failure apart from others only in prose.
-Result<Fd> lock_directory(const std::string& path) {
-  Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.get() < 0) return system_error("cannot open the directory " + path, errno);
-  if (::flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
-  if (errno == EWOULDBLOCK) {
-    return Error{ErrorCode::kUnavailable,
-                 "the directory " + path + " is in use by another running server"};
-  }
-  return system_error("cannot lock the directory " + path, errno);
-}
-
 rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(8 << 20);
@@ -115,8 +98,7 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
   options.max_open_files = 128;
   options.compression = rocksdb::kNoCompression;  // signatures and digests do not compress
   options.paranoid_checks = true;
-  // Damage in the middle of the log is an error. The default mode would open with everything from
-  // there on silently gone, and the server would break promises it has made.
+  // RocksDB sees only the sound beginning of each log (torn_logs.h), so it has nothing to forgive.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   options.track_and_verify_wals_in_manifest = true;
   options.max_bgerror_resume_count = 0;  // never resume after an error: see write()
@@ -155,12 +137,12 @@ Bytes end_of_prefix(BytesView prefix) {
   return end;
 }
 
-// What is in the directory, but for what a file system puts at its root.
+// What is in the directory, but for what a file system puts at its root and what was set aside.
 Result<std::vector<std::string>> list(rocksdb::Env& env, const std::string& path) {
   std::vector<std::string> names;
   if (const auto read = env.GetChildren(path, &names); !read.ok()) return to_error(read, path);
   std::erase_if(names, [](const std::string& name) {
-    return name == "." || name == ".." || name == "lost+found";
+    return name == "." || name == ".." || name == "lost+found" || is_set_aside(name);
   });
   return names;
 }
@@ -207,6 +189,12 @@ Result<bool> was_a_store(rocksdb::Env& env, const std::string& path,
   return false;
 }
 
+class Silence final : public rocksdb::Logger {
+ public:
+  using Logger::Logv;
+  void Logv(const char* /*format*/, va_list /*arguments*/) override {}
+};
+
 std::uint64_t draw_store_id() {
   std::random_device random;
   return (std::uint64_t{random()} << 32) | random();
@@ -215,26 +203,38 @@ std::uint64_t draw_store_id() {
 }  // namespace
 
 struct RocksStore::Impl {
+  Impl(std::string directory, const Options& options, Fd held)
+      : path(std::move(directory)),
+        env(options.env != nullptr ? options.env : rocksdb::Env::Default()),
+        db_env(with_torn_logs(*env, path)),
+        tape_file_bytes(options.tape_file_bytes),
+        lock(std::move(held)) {}
+
   std::string path;
   rocksdb::Env* env;
+  std::unique_ptr<rocksdb::Env> db_env;
+  std::uint64_t tape_file_bytes;
   Fd lock;
   std::unique_ptr<rocksdb::DB> db;  // closed before the lock is given back
+  bool read_only = false;
   StoreMarker marker;
   std::mutex mutex;  // guards what follows, and the marker
   Seal seal;
+  std::uint64_t synced_writes = 0;
   ContentTracker tracker;
   std::optional<Error> failed;
 
   std::string file(const std::string& name) const { return path + "/" + name; }
 
   Status open();
+  Status open_read_only();
   Result<bool> find_marker(StoreMarker::Content& content) const;
   Status create();
   Status open_database(bool create);
   Status check(const StoreMarker::Content& marked);
   Status read_all(rocksdb::DB& from, std::optional<Seal>& found);
   rocksdb::Status write(const WriteBatch& batch, bool sync);
-  rocksdb::Status sync_names() const;
+  void give_files_to_owner() const;
 
   // After one failure there are only failures.
   template <class Change>
@@ -258,11 +258,30 @@ Status RocksStore::Impl::open() {
     marked = seal.of;
   }
   if (Status sound = check(marked); !sound) return sound;
+  db.reset();
   if (Status opened = open_database(false); !opened) return opened;
+  give_files_to_owner();
   seal.of.rules = marked.rules;
+  synced_writes = seal.of.writes;
   // Opening has made durable what was found, so that from now on it is what there is at least.
   const auto status = marker.open(*env, file(StoreMarker::kName), seal.of);
   return status.ok() ? Status() : to_error(status, path);
+}
+
+Status RocksStore::Impl::open_read_only() {
+  read_only = true;
+  failed = bad_input("the data in " + path + " is open for reading only");
+  StoreMarker::Content marked;
+  const auto found = find_marker(marked);
+  if (!found) return found.error();
+  if (!*found) return Error{ErrorCode::kNotFound, path + " holds no data of a server"};
+  return check(marked);
+}
+
+void RocksStore::Impl::give_files_to_owner() const {
+  const auto names = list(*env, path);
+  if (!names) return;
+  for (const std::string& name : *names) give_to_owner_of(path, file(name));
 }
 
 // False: there is nothing here yet.
@@ -294,7 +313,7 @@ Status RocksStore::Impl::create() {
   const auto made = StoreMarker::create(*env, file(kNewMarker), seal.of);
   if (!made.ok()) return to_error(made, path);
   // Before RocksDB's files: those without it are those of a store that lost it.
-  if (const auto durable = sync_names(); !durable.ok()) return to_error(durable, path);
+  if (const auto durable = sync_names(*env, path); !durable.ok()) return to_error(durable, path);
   if (Status opened = open_database(true); !opened) return opened;
   std::optional<Seal> found;
   if (Status read = read_all(*db, found); !read) return read;
@@ -304,18 +323,12 @@ Status RocksStore::Impl::create() {
   }
   auto status = write({}, true);
   if (status.ok()) status = env->RenameFile(file(kNewMarker), file(StoreMarker::kName));
-  if (status.ok()) status = sync_names();
+  if (status.ok()) status = sync_names(*env, path);
   return status.ok() ? Status() : to_error(status, path);
 }
 
-rocksdb::Status RocksStore::Impl::sync_names() const {
-  std::unique_ptr<rocksdb::Directory> directory;
-  const auto opened = env->NewDirectory(path, &directory);
-  return opened.ok() ? directory->Fsync() : opened;
-}
-
 Status RocksStore::Impl::open_database(bool create) {
-  rocksdb::Options options = make_options(env, path);
+  rocksdb::Options options = make_options(db_env.get(), path);
   options.create_if_missing = create;
   rocksdb::DB* opened = nullptr;
   const auto status = rocksdb::DB::Open(options, path, &opened);
@@ -324,19 +337,23 @@ Status RocksStore::Impl::open_database(bool create) {
   return {};
 }
 
-// Reads everything, and changes nothing.
+// Reads everything, and changes nothing. It leaves the database open for reading.
 Status RocksStore::Impl::check(const StoreMarker::Content& marked) {
   rocksdb::DB* opened = nullptr;
-  const auto status = rocksdb::DB::OpenForReadOnly(make_options(env, path), path, &opened);
+  rocksdb::Options options = make_options(db_env.get(), path);
+  if (read_only) options.info_log = std::make_shared<Silence>();
+  const auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened);
   if (!status.ok()) return to_open_error(status, path);
-  const std::unique_ptr<rocksdb::DB> readable(opened);
+  db.reset(opened);
   std::optional<Seal> found;
-  if (Status read = read_all(*readable, found); !read) return read;
+  if (Status read = read_all(*db, found); !read) return read;
   if (!found) return damaged(path, "the record of what it should hold is lost");
   if (found->of.store != marked.store) return damaged(path, "it holds files of another store");
-  if (found->of.writes < marked.writes) {
+  const auto noted = synced_beyond_tear(*env, path, marked.store);
+  if (!noted) return noted.error();
+  if (const std::uint64_t synced = std::max(marked.writes, *noted); found->of.writes < synced) {
     return damaged(path, "its newest writes are lost: " + std::to_string(found->of.writes) +
-                             " of at least " + std::to_string(marked.writes) + " are there");
+                             " of at least " + std::to_string(synced) + " are there");
   }
   if (!(found->content == tracker.sum())) {
     return damaged(path, "some of its records are lost, old, or in another's place: " +
@@ -370,13 +387,16 @@ Status RocksStore::Impl::read_all(rocksdb::DB& from, std::optional<Seal>& found)
 
 rocksdb::Status RocksStore::Impl::write(const WriteBatch& batch, bool sync) {
   rocksdb::WriteBatch encoded;
-  auto status = fill(batch, tracker, encoded);
+  auto status = encoded.PutLogData(sync_note(seal.of.store, synced_writes));
+  if (status.ok()) status = fill(batch, tracker, encoded);
   ++seal.of.writes;
   seal.content = tracker.sum();
   if (status.ok()) status = encoded.Put(Bytes(kSealKey), encode(seal));
   rocksdb::WriteOptions options;
   options.sync = sync;
-  return status.ok() ? db->Write(options, &encoded) : status;
+  if (status.ok()) status = db->Write(options, &encoded);
+  if (status.ok() && sync) synced_writes = seal.of.writes;
+  return status;
 }
 
 RocksStore::RocksStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -384,40 +404,29 @@ RocksStore::RocksStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 // Best effort: the marker may always lag behind.
 RocksStore::~RocksStore() {
   if (impl_->db && !impl_->failed) (void)impl_->marker.sync();
+  if (!impl_->read_only) impl_->give_files_to_owner();
 }
 
-Result<std::unique_ptr<RocksStore>> RocksStore::open(const std::string& path, rocksdb::Env* env) {
-  if (auto created = create_directory(path); !created) return created.error();
+Result<std::unique_ptr<RocksStore>> RocksStore::open(const std::string& path) {
+  return open(path, {});
+}
+
+Result<std::unique_ptr<RocksStore>> RocksStore::open(const std::string& path,
+                                                     const Options& options) {
+  if (auto created = options.read_only ? Status() : create_directory(path); !created) {
+    return created.error();
+  }
   auto lock = lock_directory(path);
   if (!lock) return lock.error();
-  if (env == nullptr) env = rocksdb::Env::Default();
-  auto impl = std::unique_ptr<Impl>(new Impl{path, env, std::move(*lock), {}, {}, {}, {}, {}, {}});
-  if (Status opened = impl->open(); !opened) return opened.error();
+  auto impl = std::make_unique<Impl>(path, options, std::move(*lock));
+  if (Status opened = options.read_only ? impl->open_read_only() : impl->open(); !opened) {
+    return opened.error();
+  }
   return std::unique_ptr<RocksStore>(new RocksStore(std::move(impl)));
 }
 
-Result<std::string> RocksStore::set_aside(const std::string& path) {
-  const auto lock = lock_directory(path);
-  if (!lock) return lock.error();
-  const auto directory = absolute(path);
-  if (!directory) return directory.error();
-  for (int number = 1;; ++number) {
-    const std::string aside = directory->string() + ".damaged-" + std::to_string(number);
-    // Nothing that exists is written over; `path` is ours alone, thus nobody races for the name.
-    if (std::error_code failed; std::filesystem::exists(aside, failed) || failed) {
-      if (failed) return system_error("cannot look at " + aside, failed.value());
-      continue;
-    }
-    if (::rename(directory->c_str(), aside.c_str()) != 0) {
-      return system_error("cannot move " + path + " aside to " + aside, errno);
-    }
-    if (Status durable = sync_directory(directory->parent_path()); !durable) return durable.error();
-    return aside;
-  }
-}
-
 Status RocksStore::write(const WriteBatch& batch, bool sync) {
-  if (Status before = batch.tape ? batch.tape->sync(batch.span.end) : Status(); !before) {
+  if (Status before = batch.tape ? batch.tape->sync(batch.span) : Status(); !before) {
     const std::lock_guard guard(impl_->mutex);
     impl_->failed = impl_->failed.value_or(before.error());
   }
@@ -430,7 +439,13 @@ Status RocksStore::write(const WriteBatch& batch, bool sync) {
 }
 
 Result<std::shared_ptr<Tape>> RocksStore::open_tape(TapeSpan span) const {
-  return FileTape::open(impl_->path, span);
+  auto tape = FileTape::open({*impl_->env, impl_->path, impl_->tape_file_bytes}, span);
+  if (!tape) return tape.error();
+  if (impl_->read_only) {
+    return std::shared_ptr<Tape>(std::make_shared<ReadOnlyTape>(std::move(*tape), span.end));
+  }
+  (*tape)->remove_files_beyond_end();
+  return std::shared_ptr<Tape>(std::move(*tape));
 }
 
 std::uint32_t RocksStore::required_rules() const { return impl_->marker.rules(); }

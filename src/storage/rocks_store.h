@@ -12,11 +12,8 @@
 #include <memory>
 #include <string>
 
+#include "storage/file_tape.h"
 #include "storage/store.h"
-
-namespace rocksdb {
-class Env;
-}
 
 namespace steward::storage {
 
@@ -24,22 +21,25 @@ namespace steward::storage {
 // each key), because several servers may share a machine.
 class RocksStore final : public Store {
  public:
+  struct Options {
+    // The store must exist, and none of its files is changed. Writes fail.
+    bool read_only = false;
+    // For tests that break the disk. `env` outlives the store and its tapes.
+    rocksdb::Env* env = nullptr;
+    std::uint64_t tape_file_bytes = FileTape::kFileBytes;
+  };
+
   // Opens, or creates with mode 0700, the directory `path`. An empty directory becomes a new store.
   // Fails with
   //   kUnavailable  another process, or another RocksStore of this one, has it open;
   //   kCorrupt      what is stored is not what was written: damaged, lost, or old in part. The
-  //                 files are left as they are. A record that is cut off at the very end of the log
-  //                 is no corruption where it was never reported as durable.
+  //                 files are left as they are. A bad tail of a log is no corruption where it was
+  //                 never reported as durable (torn_logs.h).
   //   kBadInput     the files in it are somebody else's; or another version of this program wrote
   //                 it, in a format that this one does not read; or `path` is empty.
   //   kPermission, kIo  as the operating system says.
-  // `env` for tests that break it; it outlives the store.
-  static Result<std::unique_ptr<RocksStore>> open(const std::string& path,
-                                                  rocksdb::Env* env = nullptr);
-
-  // Renames the directory of a store that is refused, so that the next open() makes a new one. The
-  // new name. Fails with kUnavailable where it is in use.
-  static Result<std::string> set_aside(const std::string& path);
+  static Result<std::unique_ptr<RocksStore>> open(const std::string& path);
+  static Result<std::unique_ptr<RocksStore>> open(const std::string& path, const Options& options);
 
   ~RocksStore() override;
   RocksStore(const RocksStore&) = delete;

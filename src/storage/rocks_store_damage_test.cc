@@ -11,6 +11,7 @@
 #include "storage/content_sum.h"
 #include "storage/rocks_store.h"
 #include "storage/seal.h"
+#include "storage/set_aside.h"
 #include "storage/store_marker.h"
 
 namespace steward::storage {
@@ -304,15 +305,15 @@ TEST_F(DamagedStore, IsSetAsideAndAnewOneMade) {
   try_files("the loss of CURRENT", files_);
   ASSERT_EQ(refused_, 1);
   for (const char* number : {"1", "2"}) {
-    const auto aside = RocksStore::set_aside(path_);
+    const auto aside = set_aside(path_);
     ASSERT_TRUE(aside.ok()) << aside.error().message;
-    EXPECT_EQ(*aside, path_ + ".damaged-" + number);
+    EXPECT_EQ(*aside, path_ + "/damaged-" + number);
     auto store = RocksStore::open(path_);
     ASSERT_TRUE(store.ok());
     EXPECT_TRUE((*store)->scan({})->empty());
-    EXPECT_EQ(RocksStore::set_aside(path_).error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(set_aside(path_).error().code, ErrorCode::kUnavailable);
   }
-  EXPECT_TRUE(files_in(path_ + ".damaged-1") == files_) << "nothing of it is thrown away";
+  EXPECT_TRUE(files_in(path_ + "/damaged-1") == files_) << "nothing of it is thrown away";
 }
 
 // Killed at any point, the making of a store begins again, since nobody knows of it yet.

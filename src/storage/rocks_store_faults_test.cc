@@ -57,7 +57,7 @@ class FaultyDisk : public ::testing::Test {
     contents_ = {{}};
     durable_ = 0;
     for (int life = 0; life < 2; ++life) {
-      auto store = RocksStore::open(path, env_.get());
+      auto store = RocksStore::open(path, {.env = env_.get()});
       if (!store) {
         EXPECT_EQ(store.error().code, ErrorCode::kIo) << store.error().message;
         return false;

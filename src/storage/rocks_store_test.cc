@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 
 #include "storage/file_tape.h"
 
@@ -323,22 +324,56 @@ TEST_F(RocksStoreTest, ItsTapeGoesOnWhereABatchLeftItAndUsesItsFilesAgain) {
   ASSERT_TRUE(store->write({{}, {}, tape, {kFile, 2 * kFile}}, true).ok());
   tape->append(Bytes(kFile, 'y'));
   EXPECT_EQ(read(*tape, 3 * kFile - 2), "yyyy");
-  EXPECT_EQ(store->open_tape({kFile - 2, 2 * kFile}).error().code, ErrorCode::kCorrupt);
+  EXPECT_EQ(read(**store->open_tape({kFile - 2, 3 * kFile}), kFile - 2), "lost");
   fs::resize_file(path() + "/1.records", kFile - 1);
-  EXPECT_EQ(store->open_tape({kFile, 3 * kFile}).error().code, ErrorCode::kCorrupt);
+  tape = *store->open_tape({kFile, 3 * kFile});
+  EXPECT_EQ(read(*tape, 2 * kFile - 4), "lost");
+  EXPECT_EQ(read(*tape, kFile), "cdef");
 }
 
-TEST_F(RocksStoreTest, AStartGivesBackMostFilesThatWereDropped) {
-  const auto store = open();
-  const auto file = [this](int number) {
-    return path() + "/" + std::to_string(number) + ".records";
+// The marker lags after a power cut, but later records of the log say what had been synced.
+TEST_F(RocksStoreTest, DamageToSyncedRecordsIsRefusedThoughTheMarkerLags) {
+  const fs::path marker = fs::path(path()) / "STEWARD";
+  {
+    auto store = open();
+    fs::copy(marker, root_ / "old marker");
+    ASSERT_TRUE(store->write({{{"a", Bytes(1000, 'x')}}, {}}, true));
+    ASSERT_TRUE(store->write({{{"b", "1"}}, {}}, false));
+  }
+  fs::copy(root_ / "old marker", marker, fs::copy_options::overwrite_existing);
+  flip(data_file(".log"), 500);
+  const auto store = RocksStore::open(path());
+  ASSERT_FALSE(store.ok());
+  EXPECT_NE(store.error().message.find("newest writes are lost"), std::string::npos);
+}
+
+TEST_F(RocksStoreTest, OpenedForReadingItChangesNoFile) {
+  const auto files = [this] {
+    std::map<fs::path, fs::file_time_type> times;
+    for (const auto& file : fs::directory_iterator(path())) times[file] = file.last_write_time();
+    return times;
   };
-  for (int i = 0; i <= 10; ++i) std::ofstream(file(i)) << "x";
-  ASSERT_TRUE(store->open_tape({10 * FileTape::kFileBytes, 10 * FileTape::kFileBytes + 1}).ok());
-  int left = 0;
-  for (int i = 0; i < 10; ++i) left += fs::exists(file(i));
-  EXPECT_EQ(left, 4);
-  EXPECT_TRUE(fs::exists(file(10)));
+  {
+    const auto store = open();
+    const auto tape = *store->open_tape({});
+    tape->append("abcd");
+    ASSERT_TRUE(store->write({{{"a", "1"}}, {}, tape, {0, 4}}, true).ok());
+  }
+  const auto before = files();
+  {
+    const auto store = RocksStore::open(path(), {.read_only = true});
+    ASSERT_TRUE(store.ok()) << store.error().message;
+    EXPECT_EQ(all(**store), (Pairs{{"a", "1"}}));
+    EXPECT_FALSE((*store)->write({{{"b", "2"}}, {}}, true).ok());
+    const auto tape = *(*store)->open_tape({0, 4});
+    tape->append("efgh");
+    Bytes bytes(2, '?');
+    EXPECT_TRUE(tape->read(1, bytes).ok() && bytes == "bc");
+    EXPECT_TRUE(tape->read(5, bytes).ok() && bytes == "fg");
+  }
+  EXPECT_EQ(files(), before);
+  EXPECT_FALSE(RocksStore::open(path() + "/none", {.read_only = true}).ok());
+  EXPECT_FALSE(fs::exists(path() + "/none"));
 }
 
 TEST_F(RocksStoreTest, ABatchIsNotWrittenWhereItsTapeHasFailed) {

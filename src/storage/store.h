@@ -42,8 +42,8 @@ class Store {
   // do not match their checksums.
   virtual Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const = 0;
 
-  // The tape with the span of the last batch that had one; it goes on at its end. Fails with
-  // kCorrupt where some of that is lost.
+  // The tape with the span of the last batch that had one; it goes on at its end. If some of
+  // that is lost, reading it fails.
   virtual Result<std::shared_ptr<Tape>> open_tape(TapeSpan span) const = 0;
 };
 

@@ -92,22 +92,26 @@ rocksdb::Status StoreMarker::require_rules(std::uint32_t rules) {
   return write_slots();
 }
 
+// One slot is sound and durable whenever the other is written.
 rocksdb::Status StoreMarker::write_slots() {
-  rocksdb::Status status;
-  for (std::uint64_t slot = 0; slot < kSlots && status.ok(); ++slot) {
-    status = write_slot();
-    if (status.ok()) status = sync();  // before the other slot is touched
+  Bytes buffer(kSlotBytes, '\0');
+  rocksdb::Slice second;
+  rocksdb::Status status = sync();
+  if (status.ok()) status = file_->Read(kSlotDistance, kSlotBytes, &second, buffer.data());
+  const std::uint64_t first_written = is_sound(second.ToStringView()) ? 0 : 1;
+  for (std::uint64_t turn = 0; turn < kSlots && status.ok(); ++turn) {
+    status = write_slot((first_written + turn) % kSlots);
+    if (status.ok()) status = sync();
   }
   return status;
 }
 
 rocksdb::Status StoreMarker::advance(std::uint64_t writes) {
   content_.writes = writes;
-  return write_slot();
+  return write_slot(0);
 }
 
-rocksdb::Status StoreMarker::write_slot() {
-  const std::uint64_t slot = std::exchange(next_slot_, (next_slot_ + 1) % kSlots);
+rocksdb::Status StoreMarker::write_slot(std::uint64_t slot) {
   return file_->Write(slot * kSlotDistance, encode(content_));
 }
 

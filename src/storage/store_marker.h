@@ -2,10 +2,9 @@
 // at least. It stands beside the files of RocksDB and is written after them, so it never claims too
 // much: a store that lost its newest writes, or all of its files, does not fit it.
 //
-// Two slots, one of them written at a time: <magic:16> <store:8> <writes:8> <crc32c:4>, a page
-// apart. A torn write leaves the other slot, which is one write older. The file is not synced with
-// each write, which would cost as much again: a power failure may leave a smaller number, or the
-// other slot.
+// Two slots, a page apart: <magic:16> <store:8> <writes:8> <crc32c:4>. The first follows the writes
+// and is not synced with each, which would cost as much again. A power cut may therefore leave a
+// smaller number there, or nothing. The second is written only while the first is durable.
 //
 // Not thread-safe.
 #pragma once
@@ -49,12 +48,11 @@ class StoreMarker {
   rocksdb::Status sync() { return file_->Sync(); }
 
  private:
-  rocksdb::Status write_slot();
+  rocksdb::Status write_slot(std::uint64_t slot);
   rocksdb::Status write_slots();
 
   std::unique_ptr<rocksdb::RandomRWFile> file_;
   Content content_;
-  std::uint64_t next_slot_ = 0;
 };
 
 }  // namespace steward::storage

@@ -22,11 +22,15 @@ class Tape {
   // --- one thread
   // Can be read at once, and is not durable yet. If it fails, so do all later reads and syncs.
   virtual void append(BytesView bytes) = 0;
-  // Fills `into`. kCorrupt: they are not there.
+  // Fills `into`. kCorrupt: they are not there, or the disk cannot read them.
   virtual Status read(std::uint64_t address, Bytes& into) = 0;
+  // These bytes are not read again, and are in the span of no batch, past or future.
+  virtual void release(TapeSpan gap) = 0;
+  // For idle times: gives some of the space back that holds dropped bytes. True if there is more.
+  virtual bool trim() { return false; }
 
   // --- the store's, on another one
-  virtual Status sync(std::uint64_t end) = 0;
+  virtual Status sync(TapeSpan span) = 0;
   virtual void drop_before(std::uint64_t first) = 0;
 };
 

@@ -17,8 +17,8 @@ def flip_a_bit(data):
     """In the middle of each log and table. Where little was written the largest file is another one,
     in which RocksDB only tells what it does."""
     for file in data.iterdir():
-        content = bytearray(file.read_bytes())
-        if file.suffix not in (".log", ".sst") or not content:
+        content = bytearray(file.read_bytes()) if file.suffix in (".log", ".sst") else None
+        if not content:
             continue
         content[len(content) // 2] ^= 4
         file.write_bytes(content)
@@ -62,7 +62,7 @@ class DamagedDisk(LoadedCase):
                  lambda: (now := self.cluster.status().get(self.VICTIM)) and not now.silent)
         self.assertIn("has forgotten what it promised", self.cluster.log(*self.VICTIM)
                       + str(self.cluster.status()[self.VICTIM].counters))
-        self.assertTrue((data.parent / f"{data.name}.damaged-{aside}" / "STEWARD").exists())
+        self.assertTrue((data / f"damaged-{aside}" / "STEWARD").exists())
         # It is needed now.
         self.cluster.kill_server(0, 1)
         self.progress(10)

@@ -149,7 +149,7 @@ class Running(ClusterCase):
                              (asked, f"{data} holds the data")):
             self.assertEqual(result.returncode, BAD_INPUT, result.stderr)
             self.assertIn(said, result.stderr)
-        self.assertFalse(list(self.directory.rglob("*.damaged-*")))
+        self.assertFalse(list(self.directory.rglob("damaged-*")))
         self.cluster.start_server(*self.VICTIM)
         self.wait_victim()
 

@@ -1,8 +1,10 @@
 #include "storage/testing/faulty_file_system.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <utility>
 
 namespace steward::storage {
 namespace {
@@ -21,6 +23,25 @@ void set_content(const std::string& name, const std::string& bytes) {
   std::ofstream(name, std::ios::binary | std::ios::trunc) << bytes;
 }
 
+std::string tear(std::string now, const std::string& synced, const std::vector<bool>& written,
+                 const std::function<std::uint64_t(std::uint64_t)>& draw) {
+  constexpr std::size_t kSectorBytes = 512;
+  // From all sectors down to one in 32, so that long runs of them survive as well.
+  const std::uint64_t torn_one_in = 1U << draw(6);
+  const std::size_t end = std::min(now.size(), written.size());
+  for (std::size_t sector = 0; sector < end; sector += kSectorBytes) {
+    if (draw(torn_one_in) != 0) continue;
+    const bool zero = draw(2) == 0;
+    for (std::size_t at = sector; at < std::min(sector + kSectorBytes, end); ++at) {
+      if (written[at]) now[at] = zero || at >= synced.size() ? '\0' : synced[at];
+    }
+  }
+  if (now.size() > synced.size() && draw(2) == 0) {
+    now.resize(synced.size() + draw(now.size() - synced.size() + 1));
+  }
+  return now;
+}
+
 class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   FaultyWritable(std::unique_ptr<rocksdb::FSWritableFile> file, std::string name,
@@ -30,9 +51,8 @@ class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   IODebugContext* debug) override {
     if (auto status = system_.operate(true); !status.ok()) return status;
-    auto status = FSWritableFileOwnerWrapper::Append(data, options, debug);
-    if (status.ok()) system_.wrote_end(name_, data.size());
-    return status;
+    system_.will_write(name_, std::exchange(size_, size_ + data.size()), data.size());
+    return FSWritableFileOwnerWrapper::Append(data, options, debug);
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   const rocksdb::DataVerificationInfo& /*info*/, IODebugContext* debug) override {
@@ -57,6 +77,7 @@ class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
  private:
   const std::string name_;
   FaultyFileSystem& system_;
+  std::uint64_t size_ = 0;
 };
 
 class FaultyRandom final : public rocksdb::FSRandomRWFileOwnerWrapper {
@@ -68,7 +89,7 @@ class FaultyRandom final : public rocksdb::FSRandomRWFileOwnerWrapper {
   IOStatus Write(uint64_t offset, const rocksdb::Slice& data, const IOOptions& options,
                  IODebugContext* debug) override {
     if (auto status = system_.operate(true); !status.ok()) return status;
-    system_.wrote_over(name_);
+    system_.will_write(name_, offset, data.size());
     return FSRandomRWFileOwnerWrapper::Write(offset, data, options, debug);
   }
   IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
@@ -128,22 +149,19 @@ IOStatus FaultyFileSystem::operate(bool writes) {
   return IOStatus::OK();
 }
 
-void FaultyFileSystem::wrote_end(const std::string& name, std::size_t bytes) {
+void FaultyFileSystem::will_write(const std::string& name, std::uint64_t offset,
+                                  std::size_t bytes) {
   const std::lock_guard lock(mutex_);
-  files_[name].size += bytes;
-}
-
-void FaultyFileSystem::wrote_over(const std::string& name) {
-  const std::lock_guard lock(mutex_);
-  File& file = files_[name];
-  if (!file.over) file.before = content(name);
-  file.over = true;
+  const auto [file, first] = files_.try_emplace(name);
+  if (first) file->second.synced = content(name);
+  std::vector<bool>& written = file->second.written;
+  written.resize(std::max<std::size_t>(written.size(), offset + bytes));
+  std::fill_n(written.begin() + static_cast<std::ptrdiff_t>(offset), bytes, true);
 }
 
 void FaultyFileSystem::synced(const std::string& name) {
   const std::lock_guard lock(mutex_);
-  files_[name].synced = files_[name].size;
-  files_[name].over = false;
+  files_.erase(name);
 }
 
 void FaultyFileSystem::synced_names() {
@@ -166,7 +184,7 @@ IOStatus FaultyFileSystem::NewWritableFile(const std::string& name,
   if (!status.ok()) return status;
   {
     const std::lock_guard lock(mutex_);
-    files_[name] = {};
+    files_.erase(name);
   }
   *file = std::make_unique<FaultyWritable>(std::move(*file), name, *this);
   return status;
@@ -216,10 +234,7 @@ void FaultyFileSystem::lose_unsynced(const std::function<std::uint64_t(std::uint
   const std::lock_guard lock(mutex_);
   for (const auto& [name, file] : files_) {
     if (!fs::exists(name)) continue;
-    if (file.over && draw(2) == 0) set_content(name, file.before);
-    if (file.size <= file.synced) continue;
-    fs::resize_file(name, std::min<std::uint64_t>(fs::file_size(name),
-                                                  file.synced + draw(file.size - file.synced + 1)));
+    set_content(name, tear(content(name), file.synced, file.written, draw));
   }
   files_.clear();
   for (std::uint64_t left = draw(names_.size() + 1); left > 0; --left) {

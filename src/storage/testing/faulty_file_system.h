@@ -35,8 +35,9 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
   void break_at(std::uint64_t operation, Fault fault);
   std::uint64_t operations() const;
 
-  // What a loss of power does to what was not synced: of each file an end of that is gone, of
-  // names those that were changed last. `draw(n)` gives a number below n.
+  // What a loss of power does to what was not synced. In each sector the unsynced bytes are old,
+  // new or zero, a file that grew has any length in between, and the names that were changed last
+  // may be as they were before. `draw(n)` gives a number below n.
   void lose_unsynced(const std::function<std::uint64_t(std::uint64_t)>& draw);
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
@@ -56,19 +57,15 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
 
   // For the files of this file system.
   rocksdb::IOStatus operate(bool writes);
-  void wrote_end(const std::string& name, std::size_t bytes);
-  void wrote_over(const std::string& name);
+  void will_write(const std::string& name, std::uint64_t offset, std::size_t bytes);
   void synced(const std::string& name);
   void synced_names();
 
  private:
-  // What is known of a file: bytes at its end that are not synced, and what it was when it was
-  // last synced, if it is written over.
+  // A file that was written since its last sync.
   struct File {
-    std::uint64_t size = 0;
-    std::uint64_t synced = 0;
-    std::string before;
-    bool over = false;
+    std::string synced;         // its content then
+    std::vector<bool> written;  // by offset
   };
   // A name that was changed, and how to change it back.
   struct Renaming {
