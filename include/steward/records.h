@@ -2,8 +2,8 @@
 // memory (StateMachine::use_records). The server digests, stores and transfers it; a change costs
 // about the same however many records there are. A copy costs nothing, and goes its own way.
 //
-// For the service's thread only. Where the disk fails a call throws, and the server stops: let that
-// pass.
+// For the service's thread only. Where the disk fails a call throws: let that pass. The server then
+// stops, or repairs the records and goes on with a new instance of the service.
 #pragma once
 
 #include <compare>
@@ -49,6 +49,11 @@ class Records {
   void append(RecordKey key, BytesView suffix);  // costs what is added, not what is there
   bool erase(RecordKey key);                     // whether it was there
   void clear();
+
+  // A record can carry a number beside its value, such as a version. It is 0 in a new record or a
+  // missing one, put and append keep it, and it is part of the digest but not of bytes().
+  std::uint64_t tag(RecordKey key) const;
+  bool set_tag(RecordKey key, std::uint64_t tag);  // false: there is no such record
 
   std::uint64_t size() const;
   std::uint64_t bytes() const;  // of names and values

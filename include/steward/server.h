@@ -10,6 +10,7 @@ namespace steward {
 //
 // Call it once, from main(), before any thread is started: it takes over the signals of the
 // process. The server owns what `service` makes, and calls it from one thread at a time.
+// It makes a new one when it loads its state again after it has met damaged records.
 int serve(int argc, const char* const* argv, const NewStateMachine& service);
 
 }  // namespace steward

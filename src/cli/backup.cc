@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include <functional>
 #include <memory>
 
 #include "cli/commands.h"
@@ -9,6 +10,7 @@
 #include "cli/output.h"
 #include "cli/presentable.h"
 #include "cli/site_client.h"
+#include "cli/stopped_server.h"
 #include "gateway/resp.h"
 #include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
@@ -17,6 +19,8 @@ namespace steward::cli {
 namespace {
 
 constexpr int kKeysAtOnce = 1000;
+// Longer than a cluster takes to replace a leader, or a leader site.
+constexpr Duration kPatienceWithOrdering = 20s;
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> words) {
   kv::Command& command = *request.add_commands();
@@ -27,14 +31,16 @@ Error nonsense() { return bad_input("the servers' answer makes no sense"); }
 
 class Backup {
  public:
-  Backup(SiteClient& client, bool accountability)
-      : client_(client), accountability_(accountability) {}
+  using Source = std::function<Result<Bytes>(const Bytes& payload, bool ordered)>;
 
-  // Ordered with all updates, so that what was acknowledged before is in what is read after it.
-  Result<std::int64_t> count_keys() {
+  Backup(Source source, bool accountability)
+      : source_(std::move(source)), accountability_(accountability) {}
+
+  // If it is ordered with all updates, what was acknowledged before is in what is read after it.
+  Result<std::int64_t> count_keys(bool ordered) {
     kv::Request request;
     add_command(request, {"DBSIZE"});
-    const auto response = ask(request, true);
+    const auto response = ask(request, ordered);
     if (!response) return response.error();
     return response->values(0).integer();
   }
@@ -62,7 +68,7 @@ class Backup {
     audit::Provenance provenance;  // what rests on a backup is for people to say
     Bytes payload = request.SerializeAsString();
     if (accountability_) payload = provenance.request(std::move(payload), ordered);
-    Result<Bytes> result = ordered ? client_.submit(payload) : client_.query(payload);
+    Result<Bytes> result = source_(payload, ordered);
     if (result.ok() && accountability_) result = provenance.result(*result);
     if (!result) return Error{result.error().code, presentable(result.error().message)};
     kv::Response response;
@@ -105,24 +111,71 @@ class Backup {
     ++copied_;
   }
 
-  SiteClient& client_;
+  const Source source_;
   const bool accountability_;
   std::uint64_t copied_ = 0;
 };
 
-int run(const SiteClientOptions& options) {
+struct BackupFlags {
+  SiteClientOptions client;
+  std::string data;
+  bool never_stale = false;
+};
+
+Result<std::uint64_t> copy_all(Backup& backup, Result<std::int64_t> keys) {
+  if (!keys) return keys.error();
+  remark("copying {} keys\n", *keys);
+  return backup.copy();
+}
+
+Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
+  SiteClientOptions options = flags.client;
+  if (!flags.never_stale) options.deadline = kPatienceWithOrdering;
+  auto client = SiteClient::open(config, options);
+  if (!client) return client.error();
+  const auto ask = [&client](const Bytes& payload, bool ordered) {
+    return ordered ? (*client)->submit(payload) : (*client)->query(payload);
+  };
+  Backup backup(ask, config.accountability.enabled);
+  auto keys = backup.count_keys(true);
+  const bool unordered = !keys && (keys.error().code == ErrorCode::kUnavailable ||
+                                   keys.error().code == ErrorCode::kUnknown);
+  if (!unordered || flags.never_stale) return copy_all(backup, std::move(keys));
+  keys = backup.count_keys(false);
+  if (!keys) {
+    return Error{keys.error().code,
+                 keys.error().message +
+                     "; too few servers of this site agree: try another --site, or stop a server "
+                     "and use --data with its directory"};
+  }
+  remark(
+      "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
+      "copy may be stale: it may lack the newest writes\n");
+  return copy_all(backup, std::move(keys));
+}
+
+Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const BackupFlags& flags) {
+  const auto server = StoppedServer::open(config, flags.client.connection.keys, flags.data);
+  if (!server) return server.error();
+  remark(
+      "warning: this is one server's state at sequence {}, which no other server confirms. The "
+      "copy may be stale: it may lack the newest writes\n",
+      server->executed());
+  const auto ask = [&server](const Bytes& payload, bool /*ordered*/) {
+    return server->query(payload);
+  };
+  Backup backup(ask, config.accountability.enabled);
+  return copy_all(backup, backup.count_keys(false));
+}
+
+int run(const BackupFlags& flags) {
   if (isatty(STDOUT_FILENO) != 0) {
     return report(bad_input("the backup goes to standard output: add '> FILE'"));
   }
-  const auto config = load_cluster_config(options.connection.cluster);
+  const auto config = load_cluster_config(flags.client.connection.cluster);
   if (!config) return report(config.error());
-  const auto client = SiteClient::open(*config, options);
-  if (!client) return report(client.error());
-  Backup backup(**client, config->accountability.enabled);
-  const auto keys = backup.count_keys();
-  if (!keys) return report(keys.error());
-  remark("copying {} keys\n", *keys);
-  const auto copied = backup.copy();
+  const auto copied =
+      flags.data.empty() ? back_up_cluster(*config, flags) : back_up_directory(*config, flags);
   if (!copied) return report(copied.error());
   remark("{} keys are copied\n", *copied);
   return kExitOk;
@@ -131,17 +184,26 @@ int run(const SiteClientOptions& options) {
 }  // namespace
 
 void add_backup(Verb app, int& exit_code) {
-  auto options = std::make_shared<SiteClientOptions>();
+  auto flags = std::make_shared<BackupFlags>();
   const Verb verb = app.add_subcommand(
       "backup",
       "Write all keys and values to standard output as Redis commands.\n"
       "To restore them into a Steward cluster or a Redis server, run:\n"
       "  redis-cli -p PORT --pipe < FILE\n"
       "Each value is confirmed by enough servers to be trusted, and is at least as\n"
-      "recent as the start of the backup. If clients write meanwhile, the backup is not\n"
-      "a snapshot of one moment. It is complete only if the exit code is 0.");
-  add_site_client_options(verb, *options);
-  verb.callback([options, &exit_code] { exit_code = run(*options); });
+      "recent as the start of the backup. If the cluster orders nothing for 20 s, the\n"
+      "backup warns and copies what f+1 servers agree on, which may be stale. If\n"
+      "clients write meanwhile, the backup is not a snapshot of one moment. It is\n"
+      "complete only if the exit code is 0.");
+  add_site_client_options(verb, flags->client);
+  const Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
+                                           "Fail if the cluster cannot order updates");
+  verb.add_option("--data", flags->data,
+                  "Copy from the data directory of a stopped server instead. The copy may\n"
+                  "be stale, and rests on that server alone")
+      .not_empty()
+      .excludes(never_stale);
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 
 }  // namespace steward::cli

@@ -22,6 +22,7 @@ void add_cut(Verb app, int& exit_code);
 void add_rules(Verb app, int& exit_code);
 void add_maxmemory(Verb app, int& exit_code);
 void add_backup(Verb app, int& exit_code);
+void add_verify(Verb app, int& exit_code);
 void add_sim(Verb app, int& exit_code);
 void add_graph(Verb app, int& exit_code);
 

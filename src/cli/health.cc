@@ -8,6 +8,7 @@
 
 #include "cli/key_shares.h"
 #include "cli/reach.h"
+#include "cli/record_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 
@@ -302,7 +303,8 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
        {standstill.problems, reach.problems(), std::move(sites), find_twins(config, statuses),
         find_different(config, statuses), find_diverged(config, statuses),
         find_accused(config, statuses), find_accused_sites(config, statuses),
-        find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses)}) {
+        find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses),
+        find_damaged(statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!health.healthy) {

@@ -50,6 +50,7 @@ int main(int argc, char** argv) {
     steward::cli::add_rules(program, exit_code);
     steward::cli::add_maxmemory(program, exit_code);
     steward::cli::add_backup(program, exit_code);
+    steward::cli::add_verify(program, exit_code);
     steward::cli::add_sim(program, exit_code);
     steward::cli::add_graph(program, exit_code);
   };

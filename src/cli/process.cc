@@ -16,6 +16,7 @@ sigset_t stop_signals() {
   sigemptyset(&set);
   sigaddset(&set, SIGTERM);
   sigaddset(&set, SIGINT);
+  sigaddset(&set, SIGRTMIN);  // of stop_waiting; it is delivered after the other two
   return set;
 }
 
@@ -49,13 +50,14 @@ void block_stop_signals() {
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
-void wait_for_stop_signal() {
+bool wait_for_stop_signal() {
   const sigset_t set = stop_signals();
   int signal = 0;
   while (sigwait(&set, &signal) != 0) {
   }
+  return signal != SIGRTMIN;
 }
 
-void stop_waiting() { kill(getpid(), SIGTERM); }
+void stop_waiting() { kill(getpid(), SIGRTMIN); }
 
 }  // namespace steward::cli

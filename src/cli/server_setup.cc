@@ -3,8 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <atomic>
+#include <chrono>
 #include <filesystem>
+#include <thread>
 
 #include "cli/cluster_keys.h"
 #include "cli/commands.h"
@@ -25,6 +26,9 @@
 namespace steward::cli {
 namespace {
 
+// A disk that damages everything must not make the server spin.
+constexpr Duration kShortestRun = 1s;
+
 // Equal on all servers of the cluster, and not known to those who are not part of it.
 kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
   const crypto::Digest digest =
@@ -32,17 +36,6 @@ kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
   kv::HashKey key{};
   std::copy_n(digest.bytes.begin(), key.size(), key.begin());
   return key;
-}
-
-std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
-                                           const crypto::KeyDirectory& directory) {
-  auto store = std::make_unique<kv::KvStore>(hash_key(directory));
-  if (!config.accountability.enabled) return store;
-  const auto& operators = directory.operators;
-  return std::make_unique<audit::AuditedService>(
-      std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
-                                            config.accountability.history,
-                                            config.accountability.memory_bytes});
 }
 
 Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags) {
@@ -64,16 +57,23 @@ Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path)
   return store;
 }
 
-Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const WrapStateMachine& wrap) {
+Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const crypto::Unlock& unlock,
+                                           const WrapStateMachine& wrap) {
   runtime::ServerHostOptions options;
   const auto cache = config::parse_size(flags.cache);
   if (!cache) return bad_input("--cache " + flags.cache + " is no size: write 256MiB, or 2GiB");
-  options.cache_bytes = *cache;
+  options.records.cache_bytes = *cache;
+  const auto scrub_interval = config::parse_duration(flags.scrub_interval);
+  if (!scrub_interval || *scrub_interval < 1s || *scrub_interval > std::chrono::hours(8760)) {
+    return bad_input("--scrub-interval " + flags.scrub_interval +
+                     " is no time from 1s to 8760h: write 30min, or 24h");
+  }
+  options.records.scrub_interval = *scrub_interval;
   auto config = load_cluster_config(flags.cluster);
   if (!config) return config.error();
   const auto id = check_id(*config, flags);
   if (!id) return id.error();
-  auto own = load_server_of(*config, flags.keys, *id, make_unlock(flags.unlock));
+  auto own = load_server_of(*config, flags.keys, *id, unlock);
   if (!own) return own.error();
   options.config = std::move(*config);
   options.self = *id;
@@ -97,7 +97,7 @@ Error with_advice(Error error, std::size_t servers) {
                        ? "; its site has no other server that could give it back, so that it "
                          "cannot be repaired: see docs/recovery.md"
                        : "; look after the disk, then start the server with --repair: that moves "
-                         "the directory aside and fetches everything from the site's other servers";
+                         "its files aside and fetches everything from the site's other servers";
   return error;
 }
 
@@ -142,7 +142,7 @@ Result<Host> start_host(const ServerFlags& flags, runtime::ServerHostOptions opt
   return host;
 }
 
-// With an empty directory in the place of the damaged one the server knows that it has forgotten
+// In a directory without the damaged files the server knows that it has forgotten
 // what it promised, and does not vote until the others have readmitted it.
 Status put_aside(const ServerFlags& flags, const Error& why) {
   const auto aside = storage::set_aside(flags.data);
@@ -153,7 +153,65 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
   return {};
 }
 
+// One run of the server, from opening its store until it stops or has to open the store again.
+class Run {
+ public:
+  Run(const ServerFlags& flags, const crypto::Unlock& unlock, const WrapStateMachine& wrap)
+      : flags_(flags), unlock_(unlock), wrap_(wrap) {}
+
+  // The exit code, or nullopt if the server has met damage that another run may repair.
+  std::optional<int> go() {
+    auto host = start();
+    const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
+    if (damaged && flags_.repair && site_.servers.size() > 1) {
+      if (Status aside = put_aside(flags_, host.error()); !aside) return report(aside.error());
+      host = start();
+    }
+    if (!host) return report(host.error());
+    const ServerConfig& address = site_.servers[flags_.server];
+    log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION,
+              cluster_, address.host, address.port, flags_.data);
+    say_ready();
+    const bool told_to_stop = wait_for_stop_signal();
+    host->reset();
+    if (!told_to_stop && failure_ == ErrorCode::kCorrupt) return std::nullopt;
+    log::info("stopped");
+    return failure_ ? kExitError : kExitOk;
+  }
+
+ private:
+  Result<Host> start() {
+    auto options = prepare(flags_, unlock_, wrap_);
+    if (!options) return options.error();
+    site_ = options->config.sites[flags_.site];
+    cluster_ = options->config.name;
+    options->on_fatal = [this](const Error& error) {
+      failure_ = error.code;
+      stop_waiting();
+    };
+    return start_host(flags_, std::move(*options));
+  }
+
+  const ServerFlags& flags_;
+  const crypto::Unlock& unlock_;
+  const WrapStateMachine& wrap_;
+  SiteConfig site_;
+  std::string cluster_;
+  std::optional<ErrorCode> failure_;  // set by a thread of the host, and read when that has ended
+};
+
 }  // namespace
+
+std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
+                                           const crypto::KeyDirectory& directory) {
+  auto store = std::make_unique<kv::KvStore>(hash_key(directory));
+  if (!config.accountability.enabled) return store;
+  const auto& operators = directory.operators;
+  return std::make_unique<audit::AuditedService>(
+      std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
+                                            config.accountability.history,
+                                            config.accountability.memory_bytes});
+}
 
 void add_server_options(Verb verb, ServerFlags& flags) {
   add_cluster_option(verb, flags.cluster);
@@ -168,8 +226,13 @@ void add_server_options(Verb verb, ServerFlags& flags) {
       .envname("STEWARD_DATA")
       .required();
   verb.add_flag("--repair", flags.repair,
-                "If the data directory is damaged, move it aside and fetch the state\n"
-                "from the other servers of the site");
+                "If the write-ahead log is damaged, move the files into a folder inside\n"
+                "the data directory and fetch the state from the other servers of the\n"
+                "site. Damaged records are repaired without this option");
+  verb.add_option("--scrub-interval", flags.scrub_interval,
+                  "Pause between two checks of all stored records. The first check\n"
+                  "begins when the server starts")
+      .show_default();
   verb.add_option("--cache", flags.cache,
                   "Size of the memory cache for keys and values, which are all stored\n"
                   "on disk")
@@ -186,35 +249,12 @@ int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
   const ServerId id{flags.site, flags.server};
   const Status logging = open_log(flags.log, "server " + to_string(id));
   if (!logging) return report(logging.error());
-  std::atomic<bool> failed = false;
-  SiteConfig site;
-  std::string cluster;
-  const auto start = [&]() -> Result<Host> {
-    auto options = prepare(flags, wrap);
-    if (!options) return options.error();
-    site = options->config.sites[flags.site];
-    cluster = options->config.name;
-    options->on_fatal = [&failed](const Error& /*error*/) {
-      failed = true;
-      stop_waiting();
-    };
-    return start_host(flags, std::move(*options));
-  };
-  auto host = start();
-  const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
-  if (damaged && flags.repair && site.servers.size() > 1) {
-    if (Status aside = put_aside(flags, host.error()); !aside) return report(aside.error());
-    host = start();
+  const crypto::Unlock unlock = make_unlock(flags.unlock);  // it asks for a passphrase only once
+  while (true) {
+    const auto begun = std::chrono::steady_clock::now();
+    if (const auto exit_code = Run(flags, unlock, wrap).go()) return *exit_code;
+    std::this_thread::sleep_until(begun + kShortestRun);
   }
-  if (!host) return report(host.error());
-  const ServerConfig& address = site.servers[flags.server];
-  log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION, cluster,
-            address.host, address.port, flags.data);
-  say_ready();
-  wait_for_stop_signal();
-  host->reset();
-  log::info("stopped");
-  return failed ? kExitError : kExitOk;
 }
 
 }  // namespace steward::cli

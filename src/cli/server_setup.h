@@ -10,6 +10,8 @@
 #include "cli/command_line.h"
 #include "cli/process.h"
 #include "cli/unlock.h"
+#include "crypto/key_directory.h"
+#include "steward/cluster_config.h"
 #include "steward/state_machine.h"
 
 namespace steward::cli {
@@ -24,12 +26,17 @@ struct ServerFlags {
   std::uint32_t server = 0;
   std::uint32_t threads = 1;
   std::string cache = "64MiB";
+  std::string scrub_interval = "24h";
   bool repair = false;
 };
 
 // Puts another state machine around the server's own.
 using WrapStateMachine =
     std::function<std::unique_ptr<StateMachine>(std::unique_ptr<StateMachine>)>;
+
+// The key-value service, with accountability if the cluster has it, in its first state.
+std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
+                                           const crypto::KeyDirectory& directory);
 
 // `flags` must outlive the parsing.
 void add_server_options(Verb verb, ServerFlags& flags);

@@ -28,6 +28,7 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config
                                                      const SiteClientOptions& options) {
   auto prepared = backend_of(config, options);
   if (!prepared) return prepared.error();
+  prepared->deadline = options.deadline;
   auto client = std::unique_ptr<SiteClient>(new SiteClient());
   auto backend = gateway::ClusterBackend::open(client->context_, std::move(*prepared));
   if (!backend) return backend.error();

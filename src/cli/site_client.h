@@ -16,6 +16,7 @@ namespace steward::cli {
 struct SiteClientOptions {
   OperatorOptions connection;
   std::uint32_t site = 0;
+  Duration deadline = 60s;  // of each request
 };
 
 // --cluster, --keys, what opens them, --client, and --site. `options` must outlive the parsing.
@@ -30,7 +31,7 @@ class SiteClient {
   static Result<std::unique_ptr<SiteClient>> open(const ClusterConfig& config,
                                                   const SiteClientOptions& options);
 
-  // Each waits for the result; a minute at most.
+  // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
   Result<Bytes> raise_rules(std::uint32_t rules);
   // Never from an older state than what came before.

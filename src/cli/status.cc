@@ -8,9 +8,11 @@
 #include "cli/exit_code.h"
 #include "cli/health.h"
 #include "cli/operator_client.h"
+#include "cli/record_status.h"
 #include "cli/stored.h"
 #include "common/bytes.h"
 #include "wire/offence.h"
+#include "wire/record_health.h"
 #include "wire/site_silence.h"
 
 namespace steward::cli {
@@ -41,6 +43,24 @@ WideBytes wide_bytes(const wire::StatusReply& status) {
 
 double seconds(std::uint64_t microseconds) { return static_cast<double>(microseconds) / 1e6; }
 
+nlohmann::json to_json(const wire::RecordHealth& health) {
+  return {{"scrubs", health.scrubs},
+          {"scrub_percent", health.scrub_percent},
+          {"last_scrub_age_s", health.scrubs > 0 ? nlohmann::json(health.scrub_age_s) : nullptr},
+          {"damaged_ranges", health.damaged},
+          {"waits_for_source", health.without_source != 0},
+          {"repaired_bytes", health.repaired_bytes}};
+}
+
+nlohmann::json to_json(const wire::TransferStatus& transfer) {
+  return {{"sequence", transfer.sequence()},
+          {"pages", transfer.pages()},
+          {"missing", transfer.missing()},
+          {"all_known", transfer.all_known()},
+          {"fetched_bytes", transfer.fetched_bytes()},
+          {"given_bytes", transfer.given_bytes()}};
+}
+
 nlohmann::json to_json(const wire::StatusReply& status) {
   nlohmann::json out = {{"site", status.site()},
                         {"server", status.server()},
@@ -69,13 +89,8 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
   out["unmoved_bytes"] = status.unmoved_bytes();
-  const wire::TransferStatus& transfer = status.transfer();
-  out["transfer"] = {{"sequence", transfer.sequence()},
-                     {"pages", transfer.pages()},
-                     {"missing", transfer.missing()},
-                     {"all_known", transfer.all_known()},
-                     {"fetched_bytes", transfer.fetched_bytes()},
-                     {"given_bytes", transfer.given_bytes()}};
+  out["transfer"] = to_json(status.transfer());
+  out["records"] = to_json(wire::RecordHealth::of(status));
   out["peers"] = nlohmann::json::array();
   for (const wire::PeerStatus& peer : status.peers()) {
     out["peers"].push_back(
@@ -273,6 +288,7 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   print_graph(config, statuses);
   for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
   for (const auto& [id, status] : statuses) print_move(id, status.unmoved_bytes());
+  fmt::print("{}", describe_scrubs(statuses));
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));

@@ -36,6 +36,9 @@ enum class Feature : std::uint8_t {
   kDeclinedWritesIgnored,
   kWholeKeyNames,
   kExposureAfterWithdrawal,
+  kRequestedWideCheckpoint,
+  kWriterBesideValue,
+  kHistoryInRecords,
   kCount,
 };
 
@@ -81,6 +84,10 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The provenance log identifies a key by the whole key, and not by a hash of 64 bits."},
     {Feature::kExposureAfterWithdrawal, 7,
      "Withdrawing the last mark does not clear pruned updates that may be exposed without it."},
+    {Feature::kRequestedWideCheckpoint, 7,
+     "The leader site orders empty batches up to a checkpoint when that frees deleted data."},
+    {Feature::kWriterBesideValue, 7, "The last writer of a key is stored beside its value."},
+    {Feature::kHistoryInRecords, 7, "The provenance log keeps its history on disk, as records."},
 }};
 
 // New clusters begin with these rules.

@@ -12,8 +12,22 @@ namespace {
 constexpr std::size_t kRecentPart = 256;  // of the cache
 constexpr std::size_t kFlushBytes = 1 << 20;
 constexpr std::uint64_t kCatchUpBytes = 256 << 10;  // moved in one call beyond what was written
+// Moving less at a time would mostly write the way there.
+constexpr std::int64_t kLeastMoved = 32 << 10;
+constexpr std::uint64_t kBytesAroundRecord = 48;
+// The roots are written, and the tape is shortened, in steps of this part of the slack.
+constexpr std::uint64_t kStepPart = 4;
+constexpr std::size_t kMostSuspects = 1024;  // further ones are found again later
+
+Unreadable damaged_at(const Link& link, Range range) {
+  return {{ErrorCode::kCorrupt, "the records at byte " + std::to_string(link.address) +
+                                    " of the node log are damaged or lost"},
+          range};
+}
 
 }  // namespace
+
+std::uint64_t Root::stored_bytes() const { return bytes + records * kBytesAroundRecord; }
 
 Bytes Root::summary() const {
   Bytes out = link.digest.str();
@@ -30,8 +44,9 @@ Root Root::of(BytesView summary) {
   return root;
 }
 
-Forest::Forest(std::size_t cache_bytes)
-    : tape_(std::make_shared<storage::MemoryTape>()),
+Forest::Forest(std::size_t cache_bytes, std::uint64_t slack_bytes)
+    : slack_bytes_(slack_bytes),
+      tape_(std::make_shared<storage::MemoryTape>()),
       cache_(cache_bytes - cache_bytes / kRecentPart),
       recent_(cache_bytes / kRecentPart) {}
 
@@ -51,60 +66,146 @@ Pin Forest::find(BytesView summary) const {
   return known == snapshots_.end() ? nullptr : known->second.lock();
 }
 
+std::vector<Root*> Forest::roots(Scope scope) {
+  std::vector<Root*> all;
+  for (const auto& [number, tree] : trees_) all.push_back(&tree->root_);
+  if (scope == Scope::kTrees) return all;
+  std::erase_if(snapshots_, [](const auto& entry) { return entry.second.expired(); });
+  for (const auto& [summary, held] : snapshots_) all.push_back(&held.lock()->root);
+  for (auto& [number, draft] : drafts_) all.push_back(&draft);
+  return all;
+}
+
+std::vector<Link*> Forest::root_links(Scope scope) {
+  std::vector<Link*> links;
+  for (Root* root : roots(scope)) links.push_back(&root->link);
+  return links;
+}
+
+// --- disk space
+
 std::uint64_t Forest::live_bytes() const {
   std::uint64_t live = 0;
   for (const auto& [number, tree] : trees_) live += tree->stored_bytes();
   return live;
 }
 
-bool Forest::is_overfull() const { return end_ - saved_.first > 4 * live_bytes() + (1U << 30); }
-
-// A byte is moved for each that is written, so a round takes as much tape again as there are
-// records, and nothing is older than a round. Each tree has its part, so all take equally long.
+// A byte is moved for each that is written, so a pass takes as much tape again as there are
+// records, and nothing is older than a pass. Most snapshots are gone before they matter. If they do
+// hold too much of the tape, they are moved too, and twice as fast.
 void Forest::compact() {
   const std::uint64_t written = written_ - std::exchange(written_at_compaction_, written_);
-  const auto waste = static_cast<double>(written + std::exchange(erased_, 0));
+  const std::uint64_t waste = written + std::exchange(erased_, 0);
   const std::uint64_t live = live_bytes();
-  for (const auto& [number, tree] : trees_) {
-    if (tree->size() == 0 || end_ - tree->oldest() <= live + live / 4 + 2 * kGrain) continue;
-    const double part = static_cast<double>(tree->stored_bytes()) / static_cast<double>(live);
-    tree->compact(waste * part, written + kCatchUpBytes);
+  const bool held = end_ - needed_.first > 2 * live + live / 2 + slack_bytes_;
+  const bool old = std::ranges::any_of(trees_, [&](const auto& entry) {
+    const Root& root = entry.second->root_;
+    return root.records > 0 && end_ - root.link.oldest > live + live / 4 + 2 * kGrain;
+  });
+  if (held || old) {
+    const std::uint64_t pace = held ? 2 : 1;
+    const auto more = static_cast<std::int64_t>(pace * waste);
+    owed_ = std::min(owed_, static_cast<std::int64_t>(2 * live)) + more;
+    const auto most = static_cast<std::int64_t>(pace * written + kCatchUpBytes);
+    // It moves some in advance, because the tree of a fetch does not live until it owes so much.
+    const std::int64_t allowed = std::clamp(owed_, kLeastMoved, most);
+    std::int64_t left = allowed;
+    if (owed_ > 0) compactor_.move(*this, root_links(held ? Scope::kAll : Scope::kTrees), left);
+    owed_ -= allowed - left;
   }
+  if (end_ - needed_.end < slack_bytes_ / kStepPart) return;
+  write_roots();
+  tape_->release({saved_.end, needed_.first});
+}
+
+// The pass begins at a new grain, so that no older byte stays within the span.
+void Forest::begin_full_pass() {
+  const std::uint64_t padding = (kGrain - end_ % kGrain) % kGrain;
+  out_.append(padding, '\0');
+  end_ += padding;
+  flush();
+  compactor_.set_cursor(0);
+}
+
+bool Forest::continue_full_pass(std::uint64_t bytes) {
+  auto budget = static_cast<std::int64_t>(bytes);
+  const bool finished = compactor_.move(*this, root_links(Scope::kAll), budget);
+  if (finished || end_ - needed_.end >= slack_bytes_ / kStepPart) write_roots();
+  return finished;
+}
+
+// The tape is not read before what was needed earlier, whatever a damaged link claims.
+void Forest::write_roots() {
+  std::uint64_t first = end_ / kGrain * kGrain;
+  for (const auto& [number, tree] : trees_) tree->write();
+  for (Link* link : root_links(Scope::kAll)) {
+    write(*link);
+    if (!link->empty()) first = std::min(first, link->oldest);
+  }
+  flush();
+  needed_ = {std::max(first, needed_.first), end_};
+}
+
+bool Forest::should_save() const {
+  return needed_.first - saved_.first >= slack_bytes_ / kStepPart;
 }
 
 // --- nodes
 
-std::shared_ptr<Node> Forest::read_tape(const Link& link) {
+std::shared_ptr<Node> Forest::read_tape(const Link& link, Range range) {
   scratch_.resize(link.size);
-  if (Status read = tape_->read(link.address, scratch_); !read)
-    throw unreadable(read.error(), link);
-  std::optional<Node> node = decode_stored(scratch_, link);
+  const Status read = tape_->read(link.address, scratch_);
+  if (!read && read.error().code != ErrorCode::kCorrupt) throw Unreadable{read.error(), range};
+  std::optional<Node> node = read ? decode_stored(scratch_, link) : std::nullopt;
   if (node) return std::make_shared<Node>(std::move(*node));
-  throw unreadable({ErrorCode::kCorrupt,
-                    "the stored data is damaged and must not be trusted (the records at byte " +
-                        std::to_string(link.address) + " do not match their digest)"},
-                   link);
+  if (suspects_.size() < kMostSuspects) suspects_.insert(range);
+  return nullptr;
 }
 
-std::shared_ptr<const Node> Forest::read(const Link& link, Use use) {
+std::shared_ptr<const Node> Forest::try_read(const Link& link, Range range, Use use) {
   if (link.unwritten) return link.unwritten;
+  if (use == Use::kFromDisk) return read_tape(link, range);
   if (auto cached = cache_.find(link)) return cached;
   if (auto cached = recent_.find(link)) return cached;
-  std::shared_ptr<Node> node = read_tape(link);
-  if (use == Use::kAgain) (cache_.admits() ? cache_ : recent_).put(link, node);
+  std::shared_ptr<Node> node = read_tape(link, range);
+  if (node && use == Use::kAgain) (cache_.admits() ? cache_ : recent_).put(link, node);
   return node;
 }
 
-Node& Forest::unwrite(Link& link) {
+std::shared_ptr<const Node> Forest::read(const Link& link, Range range, Use use) {
+  auto node = try_read(link, range, use);
+  if (!node) throw damaged_at(link, range);
+  return node;
+}
+
+std::optional<Link> Forest::link_at(const Root& root, Range range) {
+  Link link = root.link;
+  for (unsigned depth = 0; depth < range.depth && !link.empty(); ++depth) {
+    const Range above = range.above(depth);
+    const auto node = try_read(link, above, Use::kAgain);
+    if (!node) return std::nullopt;
+    link = node->is_branch() ? node->links[above.child_of(range.first)] : Link();
+  }
+  return link;
+}
+
+Node* Forest::try_unwrite(Link& link, Range range) {
   if (!link.unwritten) {
     link.unwritten = cache_.take(link);
     link.hot = link.unwritten != nullptr;
     if (!link.unwritten) link.unwritten = recent_.take(link);
-    if (!link.unwritten) link.unwritten = read_tape(link);
+    if (!link.unwritten) link.unwritten = read_tape(link, range);
+    if (!link.unwritten) return nullptr;
   }
   link.spilled = false;
   if (link.unwritten.use_count() > 1) link.unwritten = std::make_shared<Node>(*link.unwritten);
-  return *link.unwritten;
+  return link.unwritten.get();
+}
+
+Node& Forest::unwrite(Link& link, Range range) {
+  Node* node = try_unwrite(link, range);
+  if (node == nullptr) throw damaged_at(link, range);
+  return *node;
 }
 
 void Forest::write(Link& link) {

@@ -1,32 +1,31 @@
 // What a forest keeps among the pairs of its store:
 //   t   <first:8> <end:8> of the tape, then <is a draft:1> <its number:1> <root> for each
-//   u   a root that leads to the node at which the last run has failed
+//   U   <first:8> <depth:1> of each range at which one of the last runs has failed
+//   u   what earlier releases kept instead; it is ignored
 
 #include <algorithm>
 
 #include "common/byte_reader.h"
 #include "records/forest.h"
-#include "records/tree.h"
 
 namespace steward::records {
 namespace {
 
 constexpr BytesView kRootsKey = "t";
-constexpr BytesView kNoteKey = "u";
+constexpr BytesView kFailuresKey = "U";
+constexpr std::size_t kMostFailures = 8;
 
-// At the start. The rest is checked when it is used, at the latest by compaction.
-constexpr std::int64_t kCheckedBytes = 16 << 20;
-
-void append_root(Bytes& out, const Root& root) {
+// The cursor of compaction is the forest's. The format has it with each root.
+void append_root(Bytes& out, const Root& root, std::uint64_t cursor) {
   append_framed(out, root.link.digest.view());
   append_u32(out, root.link.size);
   for (const auto number :
-       {root.link.address, root.link.oldest, root.records, root.bytes, root.compacted}) {
+       {root.link.address, root.link.oldest, root.records, root.bytes, cursor}) {
     append_u64(out, number);
   }
 }
 
-Root read_root(ByteReader& in) {
+Root read_root(ByteReader& in, std::uint64_t& cursor) {
   Root root;
   const auto digest = crypto::Digest::from(in.framed());
   if (!digest) in.fail();
@@ -34,7 +33,7 @@ Root read_root(ByteReader& in) {
   root.link.digested = true;
   root.link.size = in.u32();
   for (auto* number :
-       {&root.link.address, &root.link.oldest, &root.records, &root.bytes, &root.compacted}) {
+       {&root.link.address, &root.link.oldest, &root.records, &root.bytes, &cursor}) {
     *number = in.u64();
   }
   return root;
@@ -42,91 +41,76 @@ Root read_root(ByteReader& in) {
 
 }  // namespace
 
-Unreadable unreadable(Error error, const Link& link) {
-  Unreadable failure{std::move(error), {}};
-  append_root(*failure.note.puts.emplace_back(kNoteKey, Bytes()).second, {link});
-  return failure;
-}
-
 bool Forest::load_roots(BytesView encoded) {
   ByteReader in(encoded);
   saved_.first = in.u64();
   saved_.end = end_ = in.u64();
+  needed_ = saved_;
+  std::uint64_t cursor = 0;
   while (in.ok() && !in.at_end()) {
     const bool draft = in.u8() != 0;
     const std::uint8_t number = in.u8();
     if (draft) {
-      drafts_[number] = read_root(in);
+      drafts_[number] = read_root(in, cursor);
     } else {
-      of_checkpoint_.push_back(pin(read_root(in)));
+      loaded_.push_back(pin(read_root(in, cursor)));
     }
   }
+  compactor_.set_cursor(cursor);
   return in.ok() && saved_.first <= saved_.end;
-}
-
-void Forest::check(const Link& link, std::int64_t& budget) {
-  if (link.empty() || budget <= 0) return;
-  budget -= link.size;
-  const auto node = read_tape(link);
-  for (const Link& below : node->links) check(below, budget);
 }
 
 Status Forest::open(const storage::Store& store) {
   const auto roots = store.scan(kRootsKey);
-  const auto notes = store.scan(kNoteKey);
-  if (!roots || !notes) return (roots ? notes : roots).error();
+  const auto failures = store.scan(kFailuresKey);
+  if (!roots || !failures) return (roots ? failures : roots).error();
   if (!roots->empty() && !load_roots(roots->front().second)) {
     return Error{ErrorCode::kCorrupt, "the store holds a malformed list of records"};
   }
+  for (const auto& [key, ranges] : *failures) {
+    for (ByteReader in(ranges); in.ok() && !in.at_end();) {
+      failures_.push_back({in.u64(), std::min<unsigned>(in.u8(), kMaxDepth)});
+    }
+  }
+  suspects_ = {failures_.begin(), failures_.end()};
   auto tape = store.open_tape(saved_);
   if (!tape) return tape.error();
   tape_ = std::move(*tape);
-  try {
-    for (const auto& [key, note] : *notes) {
-      noted_ = true;
-      ByteReader in(note);
-      const Link link = read_root(in).link;
-      if (link.address < saved_.end) read_tape(link);
-    }
-    std::int64_t budget = kCheckedBytes;
-    for (const Pin& snapshot : of_checkpoint_) check(snapshot->root.link, budget);
-  } catch (const Unreadable& failure) {
-    return failure.error;
-  }
   return {};
 }
 
-void Forest::save_checkpoint(storage::WriteBatch& batch) {
-  of_checkpoint_.clear();
-  for (const auto& [summary, held] : snapshots_) of_checkpoint_.push_back(held.lock());
-  save(batch);
-}
-
 void Forest::save(storage::WriteBatch& batch) {
-  std::uint64_t first = end_ / kGrain * kGrain;
-  for (const auto& [number, tree] : trees_) {
-    const Link& link = tree->write().link;
-    if (!link.empty()) first = std::min(first, link.oldest);
-  }
+  write_roots();
   if (end_ == 0) return;  // as before there were records
-  Bytes roots;
+  Bytes encoded;
+  append_u64(encoded, needed_.first);
+  append_u64(encoded, needed_.end);
   const auto keep = [&](const Root& root, std::optional<std::uint8_t> draft) {
     if (root.link.empty()) return;
-    first = std::min(first, root.link.oldest);
-    append_u8(roots, draft.has_value());
-    append_u8(roots, draft.value_or(0));
-    append_root(roots, root);
+    append_u8(encoded, draft.has_value());
+    append_u8(encoded, draft.value_or(0));
+    append_root(encoded, root, compactor_.cursor());
   };
-  std::erase_if(snapshots_, [](const auto& entry) { return entry.second.expired(); });
   for (const auto& [summary, held] : snapshots_) keep(held.lock()->root, std::nullopt);
   for (const auto& [number, root] : drafts_) keep(root, number);
-  Bytes span;
-  append_u64(span, first);
-  append_u64(span, end_);
-  batch.puts.emplace_back(kRootsKey, span + roots);
-  if (std::exchange(noted_, false)) batch.puts.emplace_back(kNoteKey, std::nullopt);
+  batch.puts.emplace_back(kRootsKey, std::move(encoded));
   batch.tape = tape_;
-  batch.span = saved_ = {first, end_};
+  batch.span = saved_ = needed_;
+}
+
+void Forest::note_failure(Range range, storage::WriteBatch& batch) {
+  if (failures_.size() >= kMostFailures) failures_.erase(failures_.begin());
+  failures_.push_back(range);
+  Bytes encoded;
+  for (const auto& [first, depth] : failures_) {
+    append_u64(encoded, first);
+    append_u8(encoded, static_cast<std::uint8_t>(depth));
+  }
+  batch.puts.emplace_back(kFailuresKey, std::move(encoded));
+}
+
+void Forest::forget_failures(storage::WriteBatch& batch) {
+  if (!std::exchange(failures_, {}).empty()) batch.puts.emplace_back(kFailuresKey, std::nullopt);
 }
 
 }  // namespace steward::records

@@ -16,6 +16,14 @@ BytesView take_bytes(BytesView& in, std::size_t bytes) {
   return taken;
 }
 
+Bytes head_of_record(RecordKey key, std::uint64_t tag) {
+  Bytes head;
+  append_u64(head, key.position);
+  append_number(head, key.name.size() + (tag == 0 ? 0 : kTagged));
+  if (tag != 0) append_number(head, tag);
+  return head;
+}
+
 }  // namespace
 
 void LeafCursor::next() {
@@ -25,7 +33,9 @@ void LeafCursor::next() {
   if (in.empty()) return;
   key_.position = boost::endian::load_big_u64(
       reinterpret_cast<const unsigned char*>(take_bytes(in, sizeof key_.position).data()));
-  key_.name = take_bytes(in, take_number(in));
+  const std::uint64_t name_bytes = take_number(in);
+  tag_ = name_bytes < kTagged ? 0 : take_number(in);
+  key_.name = take_bytes(in, name_bytes % kTagged);
   length_ = take_number(in);
   if (length_ > kMaxInlineBytes) links_ = (length_ + kChunkBytes - 1) / kChunkBytes;
   STEWARD_CHECK(link_ + links_ <= leaf_.links.size());
@@ -49,12 +59,16 @@ void LeafCursor::erase(Node& leaf) {
   leaf.links.erase(first, first + static_cast<std::ptrdiff_t>(std::exchange(links_, 0)));
 }
 
-void LeafCursor::insert(Node& leaf, RecordKey key, std::vector<Link> chunks, BytesView rest) const {
+void LeafCursor::set_tag(Node& leaf, std::uint64_t tag) const {
+  const auto head_bytes = static_cast<std::size_t>(key_.name.data() - encoded_.data());
+  leaf.data.replace(offset_, head_bytes, head_of_record(key_, tag));
+}
+
+void LeafCursor::insert(Node& leaf, RecordKey key, std::uint64_t tag, std::vector<Link> chunks,
+                        BytesView rest) const {
   const std::size_t length = chunks.size() * kChunkBytes + rest.size();
   STEWARD_CHECK(key.name.size() + length <= Records::kMaxBytes);
-  Bytes record;
-  append_u64(record, key.position);
-  append_number(record, key.name.size());
+  Bytes record = head_of_record(key, tag);
   record += key.name;
   append_number(record, length);
   if (length <= kMaxInlineBytes) record += std::exchange(rest, {});

@@ -26,6 +26,8 @@ struct Range {
   std::uint64_t last() const { return depth == kMaxDepth ? first : first | ~0ULL >> 2 * depth; }
   unsigned child_of(std::uint64_t position) const { return (position >> shift()) % kFanout; }
   Range child(std::uint64_t index) const { return {first | index << shift(), depth + 1}; }
+  // The range at that depth which holds this one.
+  Range above(unsigned at) const { return {first & ~Range{0, at}.last(), at}; }
   unsigned shift() const { return 62 - 2 * depth; }
   auto operator<=>(const Range&) const = default;
 };

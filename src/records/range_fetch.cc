@@ -2,6 +2,8 @@
 
 #include <cmath>
 
+#include "records/damage.h"
+
 namespace steward::records {
 namespace {
 
@@ -19,15 +21,22 @@ void RangeFetch::want(std::uint8_t number, BytesView summary, const Pin& own) {
   if (const Pin same = forest_->find(summary)) root = same->root;
   root.records = target.records;
   root.bytes = target.bytes;
+  const std::size_t before = wanted_.size();
   compare({number, {}}, root.link, target.link.digest);
-  if (wanted_.contains({number, {}})) differing_.insert(number);
+  if (wanted_.size() > before) differing_.insert(number);
   trees_.try_emplace(number, forest_, std::move(root));
 }
 
 void RangeFetch::compare(Place place, const Link& here, const crypto::Digest& there) {
-  if (here.digested && here.digest == there) return;
-  wanted_[place] = {there, here.empty()};
-  free_.insert(place);
+  if (!here.digested || here.digest != there) {
+    wanted_[place] = {there, here.empty()};
+    free_.insert(place);
+    return;
+  }
+  for (const auto& [range, link] : find_holes(*forest_, here, place.range)) {
+    wanted_[{place.tree, range}] = {link.digest, false};
+    free_.insert({place.tree, range});
+  }
 }
 
 std::set<Place> RangeFetch::draw(std::size_t most) {
@@ -66,10 +75,12 @@ std::optional<std::size_t> RangeFetch::take(BytesView answer, const std::set<Pla
     wanted_.erase(place);
     free_.erase(place);
     bytes += content.size() + chunks.size();
+    taken_bytes_ += content.size() + chunks.size();
   }
   forest_->compact();  // a server may go from snapshot to snapshot, and never execute
-  for (const std::uint8_t number : differing_)
-    forest_->drafts()[number] = trees_.at(number).write();
+  for (const std::uint8_t number : differing_) {
+    if (drafts_ == Drafts::kKept) forest_->drafts()[number] = trees_.at(number).write();
+  }
   return bytes;
 }
 
@@ -90,7 +101,8 @@ bool RangeFetch::take_node(Place place, BytesView content, BytesView chunks) {
     link = link_to(std::move(*node));
     return true;
   }
-  Node& here = tree.open(link);
+  if (!link.empty() && forest_->try_unwrite(link, place.range) == nullptr) link = {};
+  Node& here = tree.open(link, place.range);
   if (!here.is_branch()) here = Node::branch();
   for (unsigned i = 0; i < kFanout; ++i) {
     if (node->links[i].empty()) {
@@ -102,7 +114,14 @@ bool RangeFetch::take_node(Place place, BytesView content, BytesView chunks) {
   return true;
 }
 
-Pin RangeFetch::pin(std::uint8_t number) { return forest_->pin(trees_.at(number).write()); }
+void RangeFetch::mend(std::uint8_t number) {
+  records::mend(*forest_, Root(trees_.at(number).write()));
+}
+
+Pin RangeFetch::pin(std::uint8_t number) {
+  mend(number);
+  return forest_->pin(trees_.at(number).write());
+}
 
 std::uint64_t RangeFetch::bytes() const {
   std::uint64_t sum = 0;

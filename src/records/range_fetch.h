@@ -2,7 +2,8 @@
 // *wanted* when its digest is known, from the node above, and is not that of what stands there. So
 // each node is checked by itself, and only ranges that differ are fetched. The lowest are first,
 // which keeps the wanted ones few. What has come is a tree all the time, a *draft*, from which a
-// later fetch begins. Who is asked, and when, is the caller's. Not thread-safe.
+// later fetch begins. The holes of what stands here (damage.h) are wanted too. Who is asked, and
+// when, is the caller's. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -15,7 +16,9 @@ namespace steward::records {
 
 class RangeFetch {
  public:
-  explicit RangeFetch(std::shared_ptr<Forest> forest) : forest_(std::move(forest)) {}
+  enum class Drafts { kKept, kNotKept };
+  explicit RangeFetch(std::shared_ptr<Forest> forest, Drafts drafts = Drafts::kKept)
+      : forest_(std::move(forest)), drafts_(drafts) {}
 
   // `summary` is certified. `own`: what this server has under that number, if anything.
   void want(std::uint8_t number, BytesView summary, const Pin& own);
@@ -29,8 +32,13 @@ class RangeFetch {
   // How many of its bytes were of use; nullopt: it is a lie, from some node on.
   std::optional<std::size_t> take(BytesView answer, const std::set<Place>& asked);
 
+  std::uint64_t taken_bytes() const { return taken_bytes_; }  // of all answers, lies included
+
+  // Fills the holes of all roots of the forest with what this tree has so far.
+  void mend(std::uint8_t number);
+
   bool complete() const { return wanted_.empty(); }
-  Pin pin(std::uint8_t number);  // once it is
+  Pin pin(std::uint8_t number);  // once it is; it mends too
 
   // Of the trees that differ, and about how much of that lies in wanted ranges.
   std::uint64_t bytes() const;
@@ -46,10 +54,12 @@ class RangeFetch {
   bool take_node(Place place, BytesView content, BytesView chunks);
 
   const std::shared_ptr<Forest> forest_;
+  const Drafts drafts_;
   std::map<std::uint8_t, Tree> trees_;
   std::set<std::uint8_t> differing_;
   std::map<Place, Wanted> wanted_;
   std::set<Place> free_;
+  std::uint64_t taken_bytes_ = 0;
 };
 
 }  // namespace steward::records

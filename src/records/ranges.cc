@@ -17,8 +17,8 @@ class Giver {
 
   void give(Forest& forest, const Link& link, Place place, bool whole) {
     if (link.empty() || is_full()) return;
-    const auto node = forest.read(link, Forest::Use::kOnce);
-    add(forest, *node, place);
+    const auto node = forest.try_read(link, place.range, Forest::Use::kOnce);
+    if (!node || !add(forest, *node, place)) return;
     for (unsigned i = 0; node->is_branch() && i < kFanout; ++i) {
       if (whole) {
         give(forest, node->links[i], place.child(i), true);
@@ -32,8 +32,8 @@ class Giver {
     std::size_t passed_over = 0;
     for (; !next_.empty() && out_.size() + passed_over < kGuessedBytes; next_.pop_front()) {
       const auto& [forest, link, place] = next_.front();
-      const auto node = forest.read(link, Forest::Use::kAgain);
-      if (node->is_branch() || node->links.empty()) {
+      const auto node = forest.try_read(link, place.range, Forest::Use::kAgain);
+      if (node && (node->is_branch() || node->links.empty())) {
         give(forest, link, place, false);
       } else {
         passed_over += link.size;  // large values are too much for a guess
@@ -55,14 +55,19 @@ class Giver {
     append_framed(out, content_);
   }
 
-  void add(Forest& forest, const Node& node, Place place) {
-    append_place(out_, place);
-    frame(out_, node);
+  // False: one of its chunks is damaged.
+  bool add(Forest& forest, const Node& node, Place place) {
     Bytes chunks;
     for (const Link& link : node.links) {
-      if (!node.is_branch()) frame(chunks, *forest.read(link, Forest::Use::kOnce));
+      if (node.is_branch()) break;
+      const auto chunk = forest.try_read(link, place.range, Forest::Use::kOnce);
+      if (!chunk) return false;
+      frame(chunks, *chunk);
     }
+    append_place(out_, place);
+    frame(out_, node);
     append_framed(out_, chunks);
+    return true;
   }
 
   const std::size_t max_bytes_;
@@ -70,15 +75,6 @@ class Giver {
   Bytes content_;
   std::deque<Next> next_;
 };
-
-Link link_of(const Snapshot& snapshot, Range range) {
-  Link link = snapshot.root.link;
-  for (Range above; above.depth < range.depth && !link.empty(); ++above.depth) {
-    const auto node = snapshot.forest.read(link, Forest::Use::kAgain);
-    link = node->is_branch() ? node->links[above.child_of(range.first)] : Link();
-  }
-  return link;
-}
 
 }  // namespace
 
@@ -102,9 +98,9 @@ Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tre
     const Place place = read_place(in);
     const bool whole = in.u8() != 0;
     const Pin snapshot = in.ok() ? tree(place.tree) : nullptr;
-    const Link link = snapshot ? link_of(*snapshot, place.range) : Link();
-    if (link.empty()) break;
-    giver.give(snapshot->forest, link, place, whole);
+    const auto link = snapshot ? snapshot->forest.link_at(snapshot->root, place.range) : Link();
+    if (link && link->empty()) break;
+    if (link) giver.give(snapshot->forest, *link, place, whole);
   }
   return giver.finish();
 }

@@ -26,6 +26,8 @@ void Records::scan(std::uint64_t from, const std::function<bool(RecordKey)>& vis
 void Records::put(RecordKey key, BytesView value) { tree_->put(key, value); }
 void Records::append(RecordKey key, BytesView suffix) { tree_->append(key, suffix); }
 bool Records::erase(RecordKey key) { return tree_->erase(key); }
+std::uint64_t Records::tag(RecordKey key) const { return tree_->tag(key); }
+bool Records::set_tag(RecordKey key, std::uint64_t tag) { return tree_->set_tag(key, tag); }
 void Records::clear() { tree_->become({}); }
 
 std::uint64_t Records::size() const { return tree_->size(); }

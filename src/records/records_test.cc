@@ -5,8 +5,7 @@
 #include <deque>
 
 #include "common/split_mix.h"
-#include "records/range_fetch.h"
-#include "storage/testing/memory_store.h"
+#include "records/testing/holder.h"
 
 namespace steward::records {
 namespace {
@@ -14,64 +13,6 @@ namespace {
 using Model = std::map<std::pair<std::uint64_t, Bytes>, Bytes>;
 
 RecordKey key_of(const Model::key_type& key) { return {key.first, key.second}; }
-RecordKey spread(std::uint64_t number) { return {mix(number), "key"}; }
-
-// One tree on a disk, as a server has it.
-struct Holder {
-  explicit Holder(std::size_t cache = 16 << 10) : cache_bytes(cache) {
-    EXPECT_TRUE(restart().ok());
-  }
-
-  Status restart() {
-    const Bytes summary = stored ? std::exchange(stored, nullptr)->root.summary() : "";
-    forest = std::make_shared<Forest>(cache_bytes);
-    if (Status opened = forest->open(store); !opened) return opened;
-    stored = forest->find(summary);
-    tree = Tree(forest, stored ? stored->root : Root());
-    return {};
-  }
-  void save(void (Forest::*how)(storage::WriteBatch&)) {
-    storage::WriteBatch batch;
-    (*forest.*how)(batch);
-    EXPECT_TRUE(store.write(batch, true).ok());
-  }
-  Pin checkpoint() {
-    stored = forest->pin(tree.write());
-    save(&Forest::save_checkpoint);
-    return stored;
-  }
-  void fill(std::uint64_t records) {
-    for (std::uint64_t i = 0; i < records; ++i) tree.put(spread(i), Bytes(200, 'v'));
-    checkpoint();
-  }
-
-  // With so many answers at most; how many bytes they had.
-  std::size_t fetch(const Pin& target, std::uint64_t answers = ~0ULL) {
-    RangeFetch ranges(forest);
-    ranges.want(0, target->root.summary(), stored);
-    std::size_t bytes = 0;
-    for (; answers > 0 && !ranges.complete(); --answers) {
-      const auto asked = ranges.draw(64);
-      const Bytes answer = give_ranges(
-          ranges.request(asked), [&](auto) { return target; }, 8 << 10);
-      STEWARD_CHECK(ranges.take(answer, asked) > 0U);
-      ranges.give_back(asked);
-      bytes += answer.size();
-    }
-    save(&Forest::save);
-    if (!ranges.complete()) return bytes;
-    tree.become(ranges.pin(0)->root);
-    forest->drafts().clear();
-    EXPECT_EQ(checkpoint()->root.summary(), target->root.summary());
-    return bytes;
-  }
-
-  const std::size_t cache_bytes;
-  storage::testing::MemoryStore store;
-  std::shared_ptr<Forest> forest = std::make_shared<Forest>();
-  Tree tree{forest};
-  Pin stored;
-};
 
 void expect_equal(Tree tree, const Model& model) {
   Tree fresh(std::make_shared<Forest>());
@@ -254,21 +195,26 @@ TEST(Records, NoChangedBitOfAnAnswerGetsIn) {
   }
 }
 
-TEST(Records, DamageThatIsFoundLateRefusesTheNextStart) {
-  Holder holder;
-  for (std::uint64_t i = 0; i < 20; ++i)
-    holder.tree.put({i << 58, ""}, Bytes(1 << 20, i < 19 ? 'x' : 'y'));
-  holder.checkpoint();
-  Bytes& tape = holder.store.pairs.begin()->second;
-  tape[tape.find("yyyyyyyy")] = 'z';
-  ASSERT_TRUE(holder.restart().ok());
-  try {
-    holder.tree.get({19ULL << 58, ""});
-    FAIL() << "damage was taken for good";
-  } catch (const Unreadable& failure) {
-    ASSERT_TRUE(holder.store.write(failure.note, true).ok());
+TEST(Records, ATagStaysWithItsRecordAndTheDigestFollowsFromContentsAlone) {
+  Records tagged = Records::in_memory();
+  Records plain = Records::in_memory();
+  const auto fill = [](Records& records) {
+    for (std::uint64_t i = 0; i < 300; ++i) records.put(spread(i), Bytes(i * 7, 'v'));
+  };
+  fill(tagged);
+  fill(plain);
+  for (std::uint64_t i = 0; i < 300; ++i) ASSERT_TRUE(tagged.set_tag(spread(i), mix(i) >> i % 64));
+  EXPECT_FALSE(tagged.set_tag(spread(300), 1));
+  EXPECT_NE(tagged.digest(), plain.digest());
+  EXPECT_EQ(tagged.bytes(), plain.bytes());
+  fill(tagged);
+  for (std::uint64_t i = 0; i < 300; ++i) {
+    for (Records* records : {&tagged, &plain}) records->append(spread(i), "more");
+    ASSERT_EQ(tagged.tag(spread(i)), mix(i) >> i % 64);
+    ASSERT_EQ(tagged.get(spread(i)), plain.get(spread(i)));
+    tagged.set_tag(spread(i), 0);
   }
-  EXPECT_EQ(holder.restart().error().code, ErrorCode::kCorrupt);
+  EXPECT_EQ(tagged.digest(), plain.digest());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@ steward_library(replica
     steward_server.cc steward_signing.cc steward_updates.cc store_layout.cc transfer.cc verifier.cc
     verifier_agreement.cc verifier_hierarchy.cc verifier_keys.cc verifier_rules.cc verifier_views.cc
     verifier_wide.cc wishes.cc stored_checkpoint.cc server_bulk.cc transit.cc
+    idle_compaction.cc record_repair.cc scrubber.cc stored_records.cc
   DEPS steward_records steward_site steward_hierarchy steward_agreement steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(replica
   SOURCES awaited_test.cc births_test.cc client_table_test.cc execution_test.cc page_set_test.cc

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "replica/store_layout.h"
 #include "wire/limits.h"
 
@@ -21,12 +22,14 @@ std::size_t window_bytes(const ClusterConfig& config) {
   return std::clamp<std::size_t>(bits_per_s / 8000 * way_ms, kLeast, wire::BulkTimes::kMostBytes);
 }
 
-Output stop_for(const records::Unreadable& failure) {
-  Output output;
-  output.write = failure.note;
-  output.sync = true;
-  output.failure = failure.error;
-  return output;
+// After so many abandoned steps the damage is taken to be widespread: all of it is looked for
+// first.
+constexpr std::size_t kFailuresBeforeFullScrub = 3;
+// Deleted records are worth a checkpoint from this part of the slack on.
+constexpr std::uint64_t kLeastWastePart = 1024;
+
+Error snapshot_mismatch() {
+  return {ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
 }
 
 }  // namespace
@@ -38,7 +41,10 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       keys_(std::move(options.keys)),
       domain_{keys_->cluster_id().str(), config_.epoch},
       nonce_(options.nonce),
-      snapshots_(config_, self_, nonce_, options.cache_bytes, *this),
+      snapshots_(config_, self_, nonce_, options.records, *this),
+      scrubber_(snapshots_, options.records.scrub_interval, *this),
+      repair_(config_, nonce_, snapshots_, *this),
+      idle_compaction_(snapshots_, options.records.slack_bytes / kLeastWastePart, *this),
       execution_(std::move(options.state_machine), snapshots_.pages(), keys_),
       answers_(execution_, *this),
       signing_({self_.server, static_cast<std::uint32_t>(site_.servers.size()),
@@ -55,9 +61,15 @@ Status CommonServer::open(const storage::Store& store) try {
   auto stored = layout::load(store);
   if (!stored) return stored.error();
   evidence_.load(std::move(stored->evidence));
-  if (!load_snapshot(*stored)) {
-    return Error{ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
+  if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  try {
+    if (stored->snapshot > 0 && !load_snapshot(stored->snapshot)) return snapshot_mismatch();
+    loaded_ = true;
+  } catch (const records::Unreadable& failure) {
+    if (failure.error.code != ErrorCode::kCorrupt) throw;
+    snapshots_.forest().note_failure(failure.range, out_.write);
   }
+  repair_.review();
   const bool blank = !stored->own_life && stored->records.empty() && stored->snapshot == 0;
   // Who is silent for as long as a leader may be is taken for gone.
   readmission_.emplace(Readmission::Options{self_.server, site_.quorums(), nonce_,
@@ -70,37 +82,128 @@ Status CommonServer::open(const storage::Store& store) try {
 }
 
 Output CommonServer::start() try {
+  snapshots_.start();
+  scrubber_.start();
+  return finish();
+} catch (const records::Unreadable& failure) {
+  return abandon_step(failure);
+}
+
+Status CommonServer::replay_only() try {
+  if (!loaded_ && !load_snapshot(snapshots_.stored().sequence)) return snapshot_mismatch();
+  loaded_ = replaying_ = true;
+  replay();
+  out_ = {};
+  (void)execution_.take_replies();
+  return {};
+} catch (const records::Unreadable& failure) {
+  return failure.error;
+}
+
+// Only damage that an earlier run has met in a step holds the start up.
+bool CommonServer::must_wait() {
+  records::Forest& forest = snapshots_.forest();
+  if (forest.failures().empty()) return false;
+  const bool widespread = forest.failures().size() >= kFailuresBeforeFullScrub;
+  return !forest.suspects().empty() || (widespread && !scrubber_.has_finished());
+}
+
+// `installed` is the certificate of a snapshot that has just replaced the stored one.
+void CommonServer::begin(const std::optional<wire::StableCheckpoint>& installed) {
+  // The pages match their digest: that they do not load is our own mistake.
+  if (!loaded_) STEWARD_CHECK(load_snapshot(snapshots_.stored().sequence));
+  loaded_ = started_ = true;
   (void)execution_.take_orders();  // those of its own snapshot were told in an earlier run
   replaying_ = true;
   replay();
   replaying_ = false;
-  snapshots_.start();
   (void)execution_.take_replies();
+  for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
+  for (std::string& line : out_.orders) line += " (replayed at the start)";
+  if (installed) tell_installed(*installed);
+  if (!installed && snapshots_.fetching()) snapshots_.forget_fetched();
   resume();
   Readmission::Actions asking;
   readmission_->start(asking);
   apply(std::move(asking));
   evidence_.start();
-  Output output = finish();
-  for (std::string& line : output.orders) line += " (replayed at the start)";
-  return output;
-} catch (const records::Unreadable& failure) {
-  return stop_for(failure);
+  idle_compaction_.start();
+}
+
+void CommonServer::follow_fetch(Snapshots::Outcome outcome) {
+  if (started_) return apply(std::move(outcome));
+  if (!outcome.snapshot) return;
+  const wire::StableCheckpoint& certificate = outcome.snapshot->certificate;
+  snapshots_.replace(std::move(outcome.snapshot->pages));
+  snapshots_.installed(certificate.sequence(), snapshots_.pages().root());
+  loaded_ = false;
+  begin(certificate);
 }
 
 Output CommonServer::step(Input input) try {
   std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(input));
   return finish();
 } catch (const records::Unreadable& failure) {
-  return stop_for(failure);
+  return abandon_step(failure);
+}
+
+// To the others this is a crash. The note makes the next run repair the range before it starts.
+Output CommonServer::abandon_step(const records::Unreadable& failure) {
+  Output output;
+  if (failure.error.code == ErrorCode::kCorrupt) {
+    snapshots_.forest().note_failure(failure.range, output.write);
+  }
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
 }
 
 Output CommonServer::finish() {
-  settle();
+  records::Forest& forest = snapshots_.forest();
+  if (!started_ && !must_wait()) begin(std::nullopt);
+  if (started_) settle();
+  repair_.follow();
+  if (scrubber_.has_finished() && forest.suspects().empty()) forest.forget_failures(out_.write);
+  if (forest.should_save()) {
+    forest.save(out_.write);
+    out_.sync = true;
+  }
+  if (!started_) return std::exchange(out_, {});
   for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
   Output output = take_output();
   transit_.finish(output);
   return output;
+}
+
+// Before its start a server only gives and takes snapshots.
+void CommonServer::handle(FromServer input) {
+  const auto* answer = std::get_if<wire::StateAnswer>(&*input.message);
+  if (answer != nullptr && repair_.on(input.from, *answer)) return;
+  if (started_) return hear(std::move(input));
+  if (answer != nullptr) return follow_fetch(snapshots_.on(input.from, *answer));
+  if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
+    return snapshots_.on(input.from, *request);
+  }
+  const auto certificate = repair_.lacks_source() ? certificate_in(*input.message) : std::nullopt;
+  if (certificate && certificate->sequence() > snapshots_.stored().sequence) {
+    const bool near = input.from.site == self_.site;
+    follow_fetch(snapshots_.fetch(*certificate, near ? input.from.server : self_.server));
+  }
+}
+
+void CommonServer::handle(FromClient input) {
+  const auto* request = std::get_if<wire::StatusRequest>(&*input.message);
+  if (started_ || (loaded_ && request != nullptr)) return hear(std::move(input));
+  if (request != nullptr) answers_.tell_status(input.connection, request->id(), status());
+}
+
+// The pages hold the records as they were when somebody last asked for the state's digest.
+void CommonServer::on_space_timer(std::uint64_t number) {
+  if (number != 0) return idle_compaction_.on_work_timer();
+  if (idle_compaction_.is_idle() && execution_.rules().has(Feature::kRecords)) {
+    (void)execution_.digest();
+  }
+  idle_compaction_.on_look_timer(stable());
 }
 
 void CommonServer::signing_done(const site::SigningResult& result) {
@@ -121,7 +224,7 @@ void CommonServer::handle(TimerFired input) {
       return apply(std::move(actions));
     }
     case TimerClass::kFetch:
-      return apply(snapshots_.on_fetch_timer(number != 0));
+      return follow_fetch(snapshots_.on_fetch_timer(number != 0));
     case TimerClass::kDonor:
       return snapshots_.on_donor_timer(number != 0);
     case TimerClass::kMovePages:
@@ -139,6 +242,13 @@ void CommonServer::handle(TimerFired input) {
       return transit_.on_timer();
     case TimerClass::kReads:
       return answers_.on_timer();
+    case TimerClass::kScrub:
+      return scrubber_.on_timer(!started_);
+    case TimerClass::kRepair:
+      if (!started_ && repair_.lacks_source()) ask_for_certificate();
+      return repair_.on_timer();
+    case TimerClass::kSpace:
+      return on_space_timer(number);
     case TimerClass::kCore:
     case TimerClass::kLogicalMachine:
     case TimerClass::kRetransmit:
@@ -196,7 +306,7 @@ void CommonServer::ask_for_shares() {
 void CommonServer::add_common_status(wire::StatusReply& reply) {
   reply.set_site(self_.site);
   reply.set_server(self_.server);
-  execution_.add_status(reply);
+  if (loaded_) execution_.add_status(reply);
   add_counters("server.", rejections_, reply);
   add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
   const records::Forest::Figures records = snapshots_.forest().figures();
@@ -206,10 +316,14 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
                 {"written", records.written},
                 {"compacted", records.compacted}},
                reply);
-  reply.set_unmoved_bytes(execution_.unmoved_bytes());
+  wire::RecordHealth health;
+  scrubber_.add_to(health);
+  repair_.add_to(health);
+  health.put_into(reply);
+  if (loaded_) reply.set_unmoved_bytes(execution_.unmoved_bytes());
   evidence_.add_status(reply);
   snapshots_.add_status(reply);
-  reply.set_silent(to_string(readmission_->state()));
+  reply.set_silent(started_ ? to_string(readmission_->state()) : "repairs its damaged records");
 }
 
 }  // namespace steward::replica

@@ -11,8 +11,11 @@
 #include "replica/client_answers.h"
 #include "replica/evidence_keeper.h"
 #include "replica/execution.h"
+#include "replica/idle_compaction.h"
 #include "replica/outbox.h"
 #include "replica/readmission.h"
+#include "replica/record_repair.h"
+#include "replica/scrubber.h"
 #include "replica/server.h"
 #include "replica/snapshots.h"
 #include "replica/transit.h"
@@ -26,10 +29,12 @@ class CommonServer : public Server, protected Outbox {
   Status open(const storage::Store& store);
   Output start() final;
   Output step(Input input) final;
+  Status replay_only() final;
   bool voting() const final { return readmission_->voting(); }
   void expect_rules(Rules rules) final { expected_rules_ = rules; }
   crypto::Digest state_digest() final { return execution_.digest(); }
-  Sequence executed() const final { return execution_.executed(); }
+  Sequence executed() const final { return loaded_ ? execution_.executed() : 0; }
+  bool waits_for_repair() const final { return !started_; }
 
  protected:
   struct Kind {
@@ -41,10 +46,15 @@ class CommonServer : public Server, protected Outbox {
   CommonServer(Options& options, const Kind& kind);
 
   // --- opening and starting, in this order
-  virtual bool load_snapshot(layout::Stored& stored) = 0;  // false: it does not match its digest
+  virtual bool load_snapshot(Sequence sequence) = 0;  // from the pages; false: they make no sense
   virtual Status open_core(const std::vector<agreement::Record>& records) = 0;
   virtual void replay() = 0;  // what the core has decided above the snapshot
   virtual void resume() = 0;  // what follows from the state as it is now
+
+  // --- before a start that damaged records hold up: a newer snapshot can take their place
+  virtual void ask_for_certificate() = 0;
+  virtual std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const = 0;
+  virtual void tell_installed(const wire::StableCheckpoint& certificate) = 0;  // to the core
 
   // --- inputs, and what comes of them
   virtual void hear(FromServer input) = 0;
@@ -57,6 +67,7 @@ class CommonServer : public Server, protected Outbox {
   virtual void apply(Snapshots::Outcome outcome) = 0;
   virtual void apply(Readmission::Actions actions) = 0;
   virtual void on_idle_timer() = 0;
+  virtual IdleCompaction::Stable stable() const = 0;
   virtual void settle() = 0;         // what follows from whatever the step did
   virtual Output take_output() = 0;  // without what may not be said yet
 
@@ -75,6 +86,9 @@ class CommonServer : public Server, protected Outbox {
   const std::uint64_t nonce_;
 
   Snapshots snapshots_;
+  Scrubber scrubber_;
+  RecordRepair repair_;
+  IdleCompaction idle_compaction_;
   Execution execution_;
   ClientAnswers answers_;
   site::ThresholdSign signing_;
@@ -92,17 +106,25 @@ class CommonServer : public Server, protected Outbox {
   bool empty_due_ = false;  // somebody waits for a sequence, and nothing else is ordered
 
  private:
-  void handle(FromServer input) { hear(std::move(input)); }
-  void handle(FromClient input) { hear(std::move(input)); }
+  void handle(FromServer input);
+  void handle(FromClient input);
   void handle(TimerFired input);
   void handle(SigningDone input) { signing_done(input.result); }
   void handle(Resting input) {
     window_.rest(std::move(input.clients));
     answers_.rest(std::move(input.readers));
   }
+  void on_space_timer(std::uint64_t number);
   Output finish();
+  Output abandon_step(const records::Unreadable& failure);
+
+  bool must_wait();
+  void follow_fetch(Snapshots::Outcome outcome);
+  void begin(const std::optional<wire::StableCheckpoint>& installed);
 
   const bool integrated_;
+  bool loaded_ = false;   // the service holds the snapshot
+  bool started_ = false;  // the log has been replayed, and the protocols run
   bool signing_timer_ = false;
   std::size_t log_bytes_ = 0;  // since the last checkpoint
 };

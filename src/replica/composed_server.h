@@ -129,7 +129,12 @@ class ComposedServer final : public CommonServer {
              bool overdue);
 
   // --- snapshots (server_transfer.cc)
-  bool load_snapshot(layout::Stored& stored) override;
+  bool load_snapshot(Sequence sequence) override;
+  void ask_for_certificate() override;
+  std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const override;
+  void tell_installed(const wire::StableCheckpoint& certificate) override;
+  IdleCompaction::Stable stable() const override;
+  void ask_for_checkpoints();
   void apply(Snapshots::Outcome outcome) override;
   void install(StateFetch::Snapshot snapshot);
   void resume_from_state();

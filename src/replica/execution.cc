@@ -119,6 +119,7 @@ Bytes Execution::serve(const Author& author, BytesView payload) {
   Bytes result = service_->apply_from(author, payload);
   STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
   ++updates_;
+  if (pages_.forest()->has_written()) pages_.forest()->compact();  // one batch may write gigabytes
   const auto words = service_->take_order();
   if (words && author.is_operator) orders_.add(executed_, Bytes(author.client), *words, rules_);
   return result;

@@ -54,6 +54,11 @@ records::Pin find_records(const Pages& pages, std::uint8_t number) {
   return page == nullptr ? nullptr : page->records;
 }
 
+PageMap records_pages(const Pages& pages) {
+  const auto group = pages.find(kRecordsGroup);
+  return group == pages.end() ? PageMap() : group->second->pages;
+}
+
 crypto::Digest pages_root(const Pages& pages, PageKey first) {
   std::vector<crypto::Digest> leaves;
   leaves.reserve(pages.size());

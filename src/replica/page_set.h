@@ -46,6 +46,7 @@ crypto::Digest page_digest(BytesView content);
 std::shared_ptr<const PageGroup> make_group(GroupKey group, PageMap pages);
 const StoredPage* find_page(const Pages& pages, PageKey key);        // nullptr: there is none
 records::Pin find_records(const Pages& pages, std::uint8_t number);  // likewise
+PageMap records_pages(const Pages& pages);                           // those of kRecordsGroup
 
 // The Merkle root over (group, digest) of all pages from `first` on.
 crypto::Digest pages_root(const Pages& pages, PageKey first = 0);

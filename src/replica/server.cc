@@ -137,6 +137,7 @@ void ComposedServer::settle() {
   follow_greetings();
   follow_view();
   follow_leader_site();
+  ask_for_checkpoints();
   follow_awaited();
   follow_wanted_state();
   answer_clients();
@@ -179,6 +180,7 @@ wire::StatusReply ComposedServer::status() {
 }
 
 void ComposedServer::check_invariants() const {
+  if (waits_for_repair()) return;
   core_->check_invariants();
   machine_.check_invariants();
   STEWARD_CHECK(machine_.executed() >= core_->progress().stable);

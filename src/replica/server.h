@@ -114,8 +114,16 @@ struct Output {
   std::vector<Executed> executed;
   std::vector<Ordered> ordered;
   std::vector<std::string> orders;  // of operators, as lines for the log (order_trace.h)
-  // Records could not be read. There is only `write` then, and the server is not called again.
+  // Records could not be read. There is only `write` then, and the server is not called again. If
+  // the code is kCorrupt, the world opens a new server on the store, which repairs the damage.
   std::optional<Error> failure;
+};
+
+// How one server keeps its records. Servers of a cluster need not agree on it.
+struct RecordOptions {
+  std::size_t cache_bytes = records::kDefaultCacheBytes;
+  std::uint64_t slack_bytes = records::kDefaultSlackBytes;
+  Duration scrub_interval = std::chrono::hours(24);
 };
 
 class Server {
@@ -128,7 +136,7 @@ class Server {
     std::unique_ptr<StateMachine> state_machine;  // fresh
     // Drawn anew for each run, so that two runs on copies of one disk differ.
     std::uint64_t nonce = 0;
-    std::size_t cache_bytes = records::kDefaultCacheBytes;
+    RecordOptions records = {};
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds
@@ -139,6 +147,9 @@ class Server {
   // First call, once.
   virtual Output start() = 0;
   virtual Output step(Input input) = 0;
+  // Instead of both, for tools that read a stopped server's state: executes the stored log on the
+  // service, and needs no key share.
+  virtual Status replay_only() = 0;
 
   // Digest of the replicated state (client table and service) after the last executed sequence:
   // equal at equal sequence on every correct server of every site.
@@ -153,6 +164,9 @@ class Server {
 
   // May it vote, or has it yet to hear from its site, or to learn what it forgot?
   virtual bool voting() const = 0;
+
+  // It takes no part until other servers have given it the records that it needs to start.
+  virtual bool waits_for_repair() const = 0;
 
   // Its store is marked for these rules, so an operator may have raised them at other sites.
   virtual void expect_rules(Rules rules) = 0;

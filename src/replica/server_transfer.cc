@@ -2,17 +2,54 @@
 
 #include "common/check.h"
 #include "replica/composed_server.h"
+#include "site/machine_timers.h"
 
 namespace steward::replica {
 
-// What the store holds.
-bool ComposedServer::load_snapshot(layout::Stored& stored) {
-  if (!snapshots_.open(stored)) return false;
-  if (stored.snapshot == 0) return true;
-  if (!machine_.load(snapshots_.pages().range(0, kExecutionPage))) return false;
-  if (!execution_.load() || machine_.executed() != stored.snapshot) return false;
-  snapshots_.loaded(stored.snapshot);
-  return true;
+bool ComposedServer::load_snapshot(Sequence sequence) {
+  return machine_.load(snapshots_.pages().range(0, kExecutionPage)) && execution_.load() &&
+         machine_.executed() == sequence;
+}
+
+// A peer answers a status with its stable checkpoint, if that is a newer one.
+void ComposedServer::ask_for_certificate() {
+  wire::AgreementMessage body;
+  body.mutable_status()->set_view(core_->progress().view);
+  body.mutable_status()->set_stable(snapshots_.stored().sequence);
+  send(others(), wire::KIND_AGREEMENT, body);
+}
+
+std::optional<wire::StableCheckpoint> ComposedServer::certificate_in(const Inbound& message) const {
+  const auto* in = std::get_if<LocalAgreement>(&message);
+  if (in == nullptr || !(*in->message)->body.has_stable_checkpoint()) return std::nullopt;
+  return (*in->message)->body.stable_checkpoint();
+}
+
+void ComposedServer::tell_installed(const wire::StableCheckpoint& certificate) {
+  store_wide_state();
+  step_core(agreement::SnapshotInstalled{certificate});
+}
+
+IdleCompaction::Stable ComposedServer::stable() const {
+  return {core_->progress().stable, machine_.wide().stable};
+}
+
+// After each step. Empty batches bring the site, or all sites, to the next checkpoint.
+void ComposedServer::ask_for_checkpoints() {
+  if (!voting() || doubts() || lags()) return;
+  const agreement::Progress now = core_->progress();
+  if (idle_compaction_.wants_checkpoint(false)) {
+    const Sequence interval = config_.ordering.checkpoint_interval;
+    awaited_.ask(self_, (now.committed / interval + 1) * interval, now.stable, now.committed);
+  }
+  if (!idle_compaction_.wants_checkpoint(true)) return;
+  wire::TimerExpired wish;
+  wish.set_timer(site::kCheckpointTimer);
+  wish.set_generation(machine_.wide().committed + 1);
+  if (machine_.armed(wish.timer(), wish.generation()) &&
+      idle_compaction_.should_say(wish.generation())) {
+    say_expired(wish);
+  }
 }
 
 void ComposedServer::on(ServerId from, const wire::StateRequest& in) {
@@ -49,14 +86,13 @@ void ComposedServer::install(StateFetch::Snapshot snapshot) {
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
   STEWARD_CHECK(digest.has_value());
   snapshots_.installed(sequence, *digest);
-  store_wide_state();
   for (const auto& [timer, generation] : lm_timers_) {
     out_.timers.push_back({timer_id(TimerClass::kLogicalMachine, timer), std::nullopt});
   }
   lm_timers_.clear();
   expiries_.clear();
   queue_.forget_drawn();
-  step_core(agreement::SnapshotInstalled{snapshot.certificate});
+  tell_installed(snapshot.certificate);
   resume_from_state();
   resume_stalled();
 }

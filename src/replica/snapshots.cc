@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/execution.h"
+
 namespace steward::replica {
 namespace {
 
@@ -49,9 +51,9 @@ Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::
 }  // namespace
 
 Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
-                     std::size_t cache_bytes, Outbox& box)
+                     const RecordOptions& records, Outbox& box)
     : box_(box),
-      pages_(std::make_shared<records::Forest>(cache_bytes)),
+      pages_(std::make_shared<records::Forest>(records.cache_bytes, records.slack_bytes)),
       own_(own_options(config, self, nonce), pages_.forest(), box),
       wide_(wide_options(config, self, nonce), pages_.forest(), box) {}
 
@@ -64,7 +66,24 @@ bool Snapshots::open(layout::Stored& stored) {
   if (auto state = stored_wide_.open(stored, pages_)) {
     wide_.keep(stored_wide_.sequence(), std::move(*state));
   }
-  return pages_.root() == stored.snapshot_digest;
+  note_stored(stored.snapshot);
+  own_.keep(stored.snapshot, pages_.pages());
+  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
+  return pages_.root() == stored.snapshot_digest && std::ranges::all_of(stored_.records, is_held);
+}
+
+void Snapshots::note_stored(Sequence sequence) {
+  wire::ExecutionPage execution;
+  const StoredPage* page = find_page(pages_.pages(), kExecutionPage);
+  if (page != nullptr) execution.ParseFromString(*page->content);
+  stored_ = {sequence, execution.sequence(), records_pages(pages_.pages())};
+}
+
+// The pages as they are now go to the store in this step.
+void Snapshots::save_records(Sequence sequence) {
+  note_stored(sequence);
+  forest().forget_loaded();
+  forest().save(box_.output().write);
 }
 
 std::optional<std::pair<Sequence, crypto::Digest>> Snapshots::newest() const {
@@ -90,13 +109,9 @@ void Snapshots::keep(Sequence sequence, const crypto::Digest& digest, bool repla
   layout::put_marker(sequence, digest, staging_.overlay(), out.write);
   out.sync = true;
   own_.keep(sequence, pages_.pages());
-  if (forest().is_overfull()) {
-    own_.forget_old();
-    wide_.forget_old();
-  }
   // It has come so far by itself: nothing is to be fetched, now or after the restart before.
   if (!replaying && sequence >= own_.newest()) forget_fetched();
-  forest().save_checkpoint(out.write);
+  save_records(sequence);
 }
 
 void Snapshots::store_wide(Sequence sequence) {
@@ -169,7 +184,6 @@ Pages Snapshots::replace(Pages pages) {
 void Snapshots::installed(Sequence sequence, const crypto::Digest& digest) {
   store_installed(sequence, digest);
   own_.forget_all();
-  if (forest().is_overfull()) wide_.forget_all();  // it may not execute the next ones either
   own_.keep(sequence, pages_.pages());
 }
 
@@ -177,7 +191,7 @@ void Snapshots::store_installed(Sequence sequence, const crypto::Digest& digest)
   Output& out = box_.output();
   staging_.install(pages_, out.write);
   forest().drafts().clear();
-  forest().save_checkpoint(out.write);
+  save_records(sequence);
   layout::put_marker(sequence, digest, staging_.overlay(), out.write);
   out.sync = true;
   set_move_timer();

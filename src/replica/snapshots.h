@@ -21,17 +21,27 @@ class Snapshots {
  public:
   // `box` outlives it. `nonce`: drawn for this run.
   Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
-            std::size_t cache_bytes, Outbox& box);
+            const RecordOptions& records, Outbox& box);
 
   PageSet& pages() { return pages_; }
   records::Forest& forest() { return *pages_.forest(); }  // is opened first
 
   // Takes over what the store holds: the pages of a snapshot, and those of a fetch that a restart
-  // cut short. False: they do not match their digest. `loaded` follows when the server has read
-  // them.
+  // cut short. False: they do not match their digest.
   bool open(layout::Stored& stored);
-  void loaded(Sequence sequence) { own_.keep(sequence, pages_.pages()); }
   void start() { set_move_timer(); }
+
+  // The snapshot that a restart would begin with.
+  struct Stored {
+    Sequence sequence = 0;
+    Sequence executed = 0;  // the global sequence in it
+    PageMap records;        // its pages of kRecordsGroup
+  };
+  const Stored& stored() const { return stored_; }
+  const StoredCheckpoint& stored_wide() const { return stored_wide_; }
+
+  const std::map<Sequence, Pages>& kept(bool wide) const { return (wide ? wide_ : own_).kept(); }
+  void forget_before(bool wide, Sequence sequence) { transfer(wide).forget_before(sequence); }
 
   // The newest checkpoint that others can be given; nullopt: none.
   std::optional<std::pair<Sequence, crypto::Digest>> newest() const;
@@ -50,6 +60,7 @@ class Snapshots {
   [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in);
   [[nodiscard]] Outcome on_fetch_timer(bool wide = false);  // TimerClass::kFetch
   bool fetching() const { return own_.fetching(); }
+  bool transferring() const { return fetching() || wants_wide_; }
   void forget_fetched();
 
   // The pages become these. Gives those that were there; `installed` follows when the server has
@@ -79,9 +90,12 @@ class Snapshots {
   Transfer& transfer(bool wide) { return wide ? wide_ : own_; }
   Outcome follow(bool wide, Transfer::Outcome outcome);
   void set_move_timer();
+  void note_stored(Sequence sequence);
+  void save_records(Sequence sequence);
 
   Outbox& box_;
   PageSet pages_;
+  Stored stored_;
   Transfer own_;  // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;

@@ -70,6 +70,7 @@ wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages&
   } else if (!request.ranges().empty()) {
     const auto tree = [&snapshot](std::uint8_t number) { return find_records(snapshot, number); };
     answer.set_ranges(records::give_ranges(request.ranges(), tree, max_bytes));
+    answer.set_lacking(answer.ranges().empty());  // they are damaged here
   } else {
     answer.set_list(encode_groups(snapshot));
   }
@@ -89,9 +90,11 @@ void StateDonor::keep(Sequence sequence, Pages pages) {
   forget_old();
 }
 
-void StateDonor::unpin() {
-  pins_.clear();
-  forget_old();
+void StateDonor::forget_before(Sequence sequence) {
+  std::erase_if(snapshots_, [&](const auto& entry) {
+    const auto holds = [&entry](const auto& pin) { return pin.second.sequence == entry.first; };
+    return entry.first < sequence && std::none_of(pins_.begin(), pins_.end(), holds);
+  });
 }
 
 void StateDonor::forget_all() {

@@ -45,7 +45,7 @@ class StateDonor {
              std::vector<Quorums> far = {});
 
   void keep(Sequence sequence, Pages pages);  // of a checkpoint newer than those before
-  void unpin();  // all but the last are forgotten, whoever is fetching them
+  void forget_before(Sequence sequence);      // but for those that somebody is fetching
   void forget_all();
   const std::map<Sequence, Pages>& snapshots() const { return snapshots_; }
 

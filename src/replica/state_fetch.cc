@@ -225,7 +225,8 @@ bool StateFetch::take_list(const wire::StateAnswer& answer, const Pages& own) {
   list_ = std::move(*list);
   for (const auto& [group, digest] : *list_) {
     const auto mine = own.find(group);
-    if (mine != own.end() && mine->second->digest == digest) {
+    const bool damaged = group == kRecordsGroup && !forest_->suspects().empty();
+    if (mine != own.end() && mine->second->digest == digest && !damaged) {
       done_.emplace(group, mine->second);
     } else {
       unknown_.insert(group);

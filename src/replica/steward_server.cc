@@ -36,6 +36,15 @@ site::PendingUpdates::Limits pending_limits(std::size_t sites) {
   return {{sites * kEach.updates, sites * kEach.bytes}, kEach, kEach, kClient};
 }
 
+// The site's word goes with the certificate, for when it has been fetched.
+wire::StableCheckpoint certificate_of(const hierarchy::SiteWord& checkpoint) {
+  wire::StableCheckpoint certificate;
+  certificate.set_sequence(checkpoint.body.site_checkpoint().sequence());
+  certificate.set_digest(checkpoint.body.site_checkpoint().digest());
+  certificate.add_proofs(checkpoint.certificate);
+  return certificate;
+}
+
 }  // namespace
 
 StewardServer::StewardServer(Options options)
@@ -50,25 +59,22 @@ Status StewardServer::open_core(const std::vector<agreement::Record>& records) {
   options.is_on_its_way = [this](const wire::Batch& batch, SiteId to) {
     return transit_.is_on_its_way(batch, to);
   };
-  auto core = hierarchy::open_core(options, records, execution_.executed());
+  auto core = hierarchy::open_core(options, records, snapshots_.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);
   return {};
 }
 
-bool StewardServer::load_snapshot(layout::Stored& stored) {
-  if (!snapshots_.open(stored)) return false;
-  if (stored.snapshot == 0) return true;
-  if (!execution_.load() || execution_.executed() != stored.snapshot) return false;
-  snapshots_.loaded(stored.snapshot);
-  return true;
+bool StewardServer::load_snapshot(Sequence sequence) {
+  return execution_.load() && execution_.executed() == sequence;
 }
 
 void StewardServer::replay() {
   const crypto::SitePublicKeyPtr& key = keys_->sites[self_.site].site;
+  const bool can_sign = share_ != nullptr && share_->epoch() == key->epoch();
   site::SigningActions signing;
   signing_.set_keys(std::make_shared<const site::SigningKeys>(
-                        site::SigningKeys{key, share_->epoch() == key->epoch() ? share_ : nullptr}),
+                        site::SigningKeys{key, can_sign ? share_ : nullptr}),
                     signing);
   apply(std::move(signing));
   hierarchy::Actions actions;
@@ -195,15 +201,40 @@ void StewardServer::take_checkpoint(Sequence sequence) {
 
 // --- snapshots
 
-// The site's word goes with the certificate, for when it has been fetched.
 void StewardServer::fetch(const hierarchy::SiteWordPtr& checkpoint) {
-  const wire::hierarchy::SiteCheckpoint& said = checkpoint->body.site_checkpoint();
-  if (said.sequence() <= execution_.executed()) return;
-  wire::StableCheckpoint certificate;
-  certificate.set_sequence(said.sequence());
-  certificate.set_digest(said.digest());
-  certificate.add_proofs(checkpoint->certificate);
-  apply(snapshots_.fetch(certificate, self_.server));
+  if (checkpoint->body.site_checkpoint().sequence() <= execution_.executed()) return;
+  apply(snapshots_.fetch(certificate_of(*checkpoint), self_.server));
+}
+
+// Peers show their stable checkpoint to one who is further behind than their logs reach. Which of
+// them answer depends on the attempt, so each is asked with the one that makes it the first.
+void StewardServer::ask_for_certificate() {
+  const auto servers = static_cast<ServerIndex>(site_.servers.size());
+  for (const ServerId peer : others()) {
+    wire::hierarchy::ServerMessage body;
+    body.mutable_standing()->set_attempt(peer.server + servers - self_.server);
+    send({peer}, wire::KIND_HIERARCHY, body);
+  }
+}
+
+std::optional<wire::StableCheckpoint> StewardServer::certificate_in(const Inbound& message) const {
+  const auto* in = std::get_if<SiteWordReceived>(&message);
+  if (in == nullptr || !(*in->word)->body.has_site_checkpoint()) return std::nullopt;
+  return certificate_of(**in->word);
+}
+
+void StewardServer::tell_installed(const wire::StableCheckpoint& certificate) {
+  step_core(
+      hierarchy::SnapshotInstalled{hierarchy::read_certificate(certificate.proofs(0), nullptr)});
+}
+
+// After each step. All sites hold the same snapshots, so the leader site need not be told.
+void StewardServer::ask_for_checkpoint() {
+  if (!idle_compaction_.wants_checkpoint(false)) return;
+  const Sequence executed = execution_.executed();
+  const Sequence interval = config_.ordering.checkpoint_interval;
+  const Sequence reach = executed + kAwaitedWindows * config_.ordering.wide_window;
+  awaited_.ask(self_, std::min((executed / interval + 1) * interval, reach), executed, executed);
 }
 
 void StewardServer::apply(Snapshots::Outcome outcome) {
@@ -220,8 +251,7 @@ void StewardServer::apply(Snapshots::Outcome outcome) {
   STEWARD_CHECK(digest.has_value());
   snapshots_.installed(certificate.sequence(), *digest);
   forget_settled();
-  step_core(
-      hierarchy::SnapshotInstalled{hierarchy::read_certificate(certificate.proofs(0), nullptr)});
+  tell_installed(certificate);
   step_core(hierarchy::Progressed{execution_.updates()});
 }
 
@@ -232,6 +262,7 @@ void StewardServer::settle() {
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
   follow_leader();
+  ask_for_checkpoint();
   follow_awaited();
   propose();
   expect_work();
@@ -267,6 +298,7 @@ wire::StatusReply StewardServer::status() {
 }
 
 void StewardServer::check_invariants() const {
+  if (waits_for_repair()) return;
   core_->check_invariants();
   STEWARD_CHECK(execution_.executed() == core_->progress().aru);
 }

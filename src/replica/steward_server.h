@@ -67,7 +67,12 @@ class StewardServer final : public CommonServer {
   void say(hierarchy::Send send);
   void commit(const agreement::Commit& commit);
   void take_checkpoint(Sequence sequence);
-  bool load_snapshot(layout::Stored& stored) override;
+  bool load_snapshot(Sequence sequence) override;
+  void ask_for_certificate() override;
+  std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const override;
+  void tell_installed(const wire::StableCheckpoint& certificate) override;
+  IdleCompaction::Stable stable() const override { return {core_->progress().stable, 0}; }
+  void ask_for_checkpoint();
   void fetch(const hierarchy::SiteWordPtr& checkpoint);
   void apply(Snapshots::Outcome outcome) override;
   void settle() override;

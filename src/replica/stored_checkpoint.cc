@@ -14,6 +14,7 @@ std::optional<Pages> StoredCheckpoint::open(const layout::Stored& stored, PageSe
   state.apply(stored.wide_pages, 0);
   if (state.root().view() != stored.wide.digest()) return std::nullopt;
   for (const auto& [key, content] : stored.wide_pages) saved_.insert(key);
+  records_ = records_pages(state.pages());
   return state.pages();
 }
 
@@ -22,6 +23,7 @@ void StoredCheckpoint::save(Sequence sequence, const Pages& state, const Pages& 
   if (sequence != sequence_) {
     erase(batch);
     sequence_ = sequence;
+    records_ = records_pages(state);
     layout::put_wide_marker(sequence, pages_root(state), batch);
   }
   visit_differences(snapshot, state, kExecutionPage, [&](const PageChanges& changes) {
@@ -36,6 +38,7 @@ void StoredCheckpoint::save(Sequence sequence, const Pages& state, const Pages& 
 void StoredCheckpoint::erase(storage::WriteBatch& batch) {
   if (std::exchange(sequence_, 0) > 0) layout::erase_wide(batch);
   saved_.clear();
+  records_.clear();
 }
 
 }  // namespace steward::replica

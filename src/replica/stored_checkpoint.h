@@ -16,6 +16,7 @@ class StoredCheckpoint {
   // The state at sequence(); nullopt where the store holds none that goes with this snapshot.
   std::optional<Pages> open(const layout::Stored& stored, PageSet& snapshot);
   Sequence sequence() const { return sequence_; }
+  const PageMap& records() const { return records_; }
 
   // `snapshot` goes to the store in the same batch.
   void save(Sequence sequence, const Pages& state, const Pages& snapshot,
@@ -25,6 +26,7 @@ class StoredCheckpoint {
  private:
   Sequence sequence_ = 0;  // 0: none
   std::set<PageKey> saved_;
+  PageMap records_;  // they hold the snapshots that the stored pages refer to
 };
 
 }  // namespace steward::replica

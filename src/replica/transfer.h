@@ -30,7 +30,7 @@ class Transfer {
 
   // --- given
   void keep(Sequence sequence, Pages pages) { donor_.keep(sequence, std::move(pages)); }
-  void forget_old() { donor_.unpin(); }
+  void forget_before(Sequence sequence) { donor_.forget_before(sequence); }
   void forget_all() { donor_.forget_all(); }
   const std::map<Sequence, Pages>& kept() const { return donor_.snapshots(); }
   void on(ServerId from, const wire::StateRequest& in);

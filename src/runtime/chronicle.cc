@@ -2,13 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "wire/record_health.h"
 #include "wire/site_silence.h"
 
 namespace steward::runtime {
 
 std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
   const std::string silence = wire::to_string(status.site_silence());
-  const std::array<std::string, 5> now = {
+  const std::array<std::string, 6> now = {
       local_leader(status),
       leader_site(status),
       status.silent().empty() ? "this server votes"
@@ -16,6 +17,7 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
       status.transfer().sequence() == 0 ? "this server has the state"
                                         : "this server lags, and fetches the state of others",
       silence.empty() ? "this site votes" : "this site does not vote: it " + silence,
+      damage(status),
   };
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < now.size(); ++i) {
@@ -23,6 +25,19 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
   }
   last_ = now;
   return lines;
+}
+
+// Most repairs are over before the next look, so the line counts what has been repaired.
+std::string Chronicle::damage(const wire::StatusReply& status) {
+  const wire::RecordHealth health = wire::RecordHealth::of(status);
+  if (health.without_source != 0) {
+    return "stored records are damaged, and no other server has given them yet: see "
+           "docs/recovery.md";
+  }
+  if (health.damaged > 0) return "stored records are damaged, and are fetched from other servers";
+  if (health.repaired_bytes == 0) return "no stored records are known to be damaged";
+  return fmt::format("damaged records are repaired, with {} bytes so far: check the disk",
+                     health.repaired_bytes);
 }
 
 // Where there is a choice. Nothing that each failed attempt would change stands in the text.

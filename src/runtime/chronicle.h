@@ -1,6 +1,7 @@
 // What a server's log says of the protocol: who leads, whether this server votes, whether it
-// fetches the state of others. Compares how it stands with how it stood at the last look, so that
-// however fast things change there are a few lines a look. Not thread-safe.
+// fetches the state of others, whether its records are damaged. Compares how it stands with how it
+// stood at the last look, so that however fast things change there are a few lines a look. Not
+// thread-safe.
 #pragma once
 
 #include <array>
@@ -21,12 +22,17 @@ class Chronicle {
   std::vector<std::string> look(const wire::StatusReply& status);
 
  private:
+  static std::string damage(const wire::StatusReply& status);
   std::string local_leader(const wire::StatusReply& status) const;
   std::string leader_site(const wire::StatusReply& status) const;
 
   const ClusterConfig& config_;
-  std::array<std::string, 5> last_ = {"", "", "this server votes", "this server has the state",
-                                      "this site votes"};
+  std::array<std::string, 6> last_ = {"",
+                                      "",
+                                      "this server votes",
+                                      "this server has the state",
+                                      "this site votes",
+                                      "no stored records are known to be damaged"};
 };
 
 }  // namespace steward::runtime

@@ -125,7 +125,7 @@ Status ServerHost::open() {
                                           options_.site_key_share,
                                           metered(std::move(options_.state_machine)),
                                           draw_nonce(),
-                                          options_.cache_bytes};
+                                          options_.records};
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
   auto server = replica::Server::open(std::move(server_options), *options_.store);
   if (!server) return server.error();
@@ -161,10 +161,7 @@ Status ServerHost::open() {
   open_ = true;
   loop_.post([this] {
     perform(server_->start());
-    second_ = unix_second();
-    if (const auto account = service_->account(); account && !options_.folder.empty()) {
-      passages_.emplace(options_.folder + "/" + Passages::kFileName, second_, account->next_number);
-    }
+    open_passages();
   });
   loop_.start();
   return {};
@@ -320,8 +317,17 @@ void ServerHost::step(replica::Input input) {
   time_answers(output);
   perform(std::move(output));
   if (failed_) return;
+  open_passages();
   follow_shares();
   tell_changes();
+}
+
+void ServerHost::open_passages() {
+  if (failed_ || second_ != 0 || server_->waits_for_repair()) return;
+  second_ = unix_second();
+  if (const auto account = service_->account(); account && !options_.folder.empty()) {
+    passages_.emplace(options_.folder + "/" + Passages::kFileName, second_, account->next_number);
+  }
 }
 
 void ServerHost::note_passage() {
@@ -402,7 +408,8 @@ void ServerHost::tell_changes() {
   const auto now = std::chrono::steady_clock::now();
   if (now - last_look_ < kLookInterval) return;
   last_look_ = now;
-  const wire::StatusReply status = server_->status();
+  wire::StatusReply status = server_->status();
+  scrub_clock_.look(status, now);
   keep_older_programs_out(status.rules());
   server_->expect_rules(Rules(ready_));
   standstill_.look(status, now);
@@ -543,6 +550,7 @@ void ServerHost::add_peers(const net::LinksStats& links, wire::StatusReply& repl
 void ServerHost::add_runtime_status(wire::StatusReply& reply) {
   standstill_.look(reply, std::chrono::steady_clock::now());
   standstill_.fill(reply);
+  scrub_clock_.look(reply, std::chrono::steady_clock::now());
   const auto add_counter = [&reply](const std::string& name, std::uint64_t value) {
     wire::Counter* counter = reply.add_counters();
     counter->set_name(name);
@@ -570,7 +578,9 @@ void ServerHost::add_runtime_status(wire::StatusReply& reply) {
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.
 void ServerHost::fail(const Error& error) {
   if (failed_.exchange(true)) return;
-  log::error("the disk failed, stopping: {}", error.message);
+  const bool damage = error.code == ErrorCode::kCorrupt;
+  log::error("{}: {}", damage ? "loading the state again" : "the disk failed, stopping",
+             error.message);
   if (options_.on_fatal) options_.on_fatal(error);
 }
 

@@ -29,6 +29,7 @@
 #include "runtime/open_updates.h"
 #include "runtime/passages.h"
 #include "runtime/protocol_loop.h"
+#include "runtime/scrub_clock.h"
 #include "runtime/standstill.h"
 #include "runtime/time_shares.h"
 #include "runtime/worker_pool.h"
@@ -52,10 +53,11 @@ struct ServerHostOptions {
   std::unique_ptr<StateMachine> state_machine;
   std::unique_ptr<storage::Store> store;
   std::string folder;  // of the store
-  std::size_t cache_bytes = records::kDefaultCacheBytes;
+  replica::RecordOptions records;
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
-  // Called once, from any thread, when the server cannot go on (its disk failed).
+  // Called once, from any thread, when the server cannot go on (its disk failed). If the code is
+  // kCorrupt, a new host on the same store repairs the damage or says why it cannot.
   std::function<void(const Error&)> on_fatal;
 };
 
@@ -91,6 +93,7 @@ class ServerHost {
   void perform(replica::Output output);              // protocol thread
   void time_updates(const replica::Input& input);    // protocol thread
   void time_answers(const replica::Output& output);  // protocol thread
+  void open_passages();                              // protocol thread
   void note_passage();                               // protocol thread
   void tell_passages(net::ClientConnectionId connection,
                      const wire::PassagesRequest& request);  // likewise
@@ -117,6 +120,7 @@ class ServerHost {
   std::uint64_t second_ = 0;               // of the last step
   Latency latency_;
   Chronicle chronicle_;
+  ScrubClock scrub_clock_;
   std::chrono::steady_clock::time_point last_look_;
   Standstill standstill_{std::chrono::steady_clock::now()};
   TimeShares shares_;

@@ -65,4 +65,20 @@ Status claim_store(storage::Store& store, const std::string& path, const Cluster
   return more.empty() ? Status() : claim(store, path, kKeyOfMore, more, 0);
 }
 
+Result<ServerId> owner_of_store(storage::Store& store, const std::string& path,
+                                const ClusterConfig& config, BytesView cluster_id) {
+  const auto stored = store.scan(kKey);
+  if (!stored) return stored.error();
+  const std::string name = stored->empty() ? "" : find(stored->front().second, "server");
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+      const ServerId id{site, server};
+      if (to_string(id) != name) continue;
+      const Status ours = claim_store(store, path, config, cluster_id, id);
+      return ours ? Result<ServerId>(id) : ours.error();
+    }
+  }
+  return bad_input("the data in " + path + " is that of no server in the cluster file");
+}
+
 }  // namespace steward::runtime

@@ -17,4 +17,9 @@ namespace steward::runtime {
 Status claim_store(storage::Store& store, const std::string& path, const ClusterConfig& config,
                    BytesView cluster_id, ServerId self);
 
+// The server whose store it is. Fails with kBadInput if that is none of this cluster, or if the
+// cluster file has changed. It writes nothing.
+Result<ServerId> owner_of_store(storage::Store& store, const std::string& path,
+                                const ClusterConfig& config, BytesView cluster_id);
+
 }  // namespace steward::runtime

@@ -95,6 +95,17 @@ void Disk::damage(Random& random) {
   damaged_ = record->first;
 }
 
+void Disk::flip_bit(std::uint64_t address, unsigned bit) {
+  const auto open = std::static_pointer_cast<storage::MemoryTape>(tape_.lock());
+  storage::MemoryTape::flip_bit(address, bit, durable_, open.get());
+}
+
+Result<std::shared_ptr<storage::Tape>> Disk::open_tape(storage::TapeSpan span) const {
+  auto tape = storage::MemoryTape::open(*this, span);
+  if (tape) tape_ = *tape;
+  return tape;
+}
+
 std::size_t Disk::bytes() const {
   std::size_t bytes = 0;
   for (const auto& [key, value] : durable_) bytes += key.size() + value.size();

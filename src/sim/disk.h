@@ -39,6 +39,8 @@ class Disk final : public storage::Store {
   // One of its records is damaged; none where it holds none.
   void damage(Random& random);
   bool damaged() const { return damaged_.has_value(); }
+  // At any time: a bit of the durable node log changes, and only a digest can tell.
+  void flip_bit(std::uint64_t address, unsigned bit);
 
   // From now on no write and no sync succeeds. The first that fails calls `failed`, which stops the
   // server with crash(): how much of what was not durable is there then is unknown.
@@ -53,9 +55,7 @@ class Disk final : public storage::Store {
 
   Status write(const storage::WriteBatch& batch, bool sync) override;
   Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override;
-  Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override {
-    return storage::MemoryTape::open(*this, span);
-  }
+  Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override;
 
  private:
   struct Entry {
@@ -73,9 +73,10 @@ class Disk final : public storage::Store {
   EventQueue& events_;
   const DiskModel model_;
   Image durable_;
-  std::optional<Bytes> damaged_;  // the key of a record
-  std::function<void()> failed_;  // empty: the disk works
-  std::deque<Entry> queue_;       // written, not yet durable
+  mutable std::weak_ptr<storage::Tape> tape_;  // that the server has open
+  std::optional<Bytes> damaged_;               // the key of a record
+  std::function<void()> failed_;               // empty: the disk works
+  std::deque<Entry> queue_;                    // written, not yet durable
   std::uint32_t times_ = 1;
   bool syncing_ = false;
   bool completing_ = false;

@@ -82,10 +82,13 @@ class Planner {
     for (SiteId site = 0; site < config_.sites.size(); ++site) leave_servers_out(site, makers);
     if (kinds_.cuts) leave_sites_out();
     // The last, so that with or without them a seed's other faults are the same.
+    const Random for_rot = Random(random_).fork();
     const bool chosen = toss(random_);
     for (SiteId site = 0; site < config_.sites.size(); ++site) {
       if (chosen && kinds_.ambushes && config_.sites[site].faults > 0) add_ambushes(site);
     }
+    random_ = for_rot;
+    if (toss(random_) && kinds_.rot) add_rot();
     std::stable_sort(plan_.episodes.begin(), plan_.episodes.end(),
                      [](const Episode& a, const Episode& b) { return a.from < b.from; });
     return std::move(plan_);
@@ -206,6 +209,17 @@ class Planner {
     for (const ServerId& server : all_) {
       const Duration at = random_.between(Duration(0), duration_ / 2);
       plan_.episodes.push_back({at, at, false, Backup{server}});
+    }
+  }
+
+  void add_rot() {
+    for (SiteId site = 0; site < config_.sites.size(); ++site) {
+      if (config_.sites[site].faults == 0) continue;
+      for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
+        const Duration at = random_.between(Duration(0), duration_);
+        const ServerId victim{site, pick(0, 1, config_.sites[site].servers.size())};
+        plan_.episodes.push_back({at, at, false, Rot{victim, strength(random_, 8) - 1}});
+      }
     }
   }
 
@@ -369,6 +383,10 @@ struct Describe {
     return fmt::format("disk of {} {}, if its site can bear it", to_string(fault.server),
                        kHow[static_cast<std::size_t>(fault.how)]);
   }
+  std::string operator()(const Rot& fault) const {
+    return fmt::format("bits flip in {} nodes of {}, if its site can bear it", fault.nodes,
+                       to_string(fault.server));
+  }
   std::string operator()(const Block& fault) const {
     return fmt::format("{} from {} to {}", fault.on ? "nothing gets" : "again", list(fault.from),
                        list(fault.to));
@@ -423,6 +441,7 @@ struct End {
   Maybe operator()(const Rollback& fault) const { return Restart{fault.server}; }
   Maybe operator()(FailDisk fault) const { return off(fault); }
   Maybe operator()(const LoseDisk& fault) const { return Restart{fault.server}; }
+  Maybe operator()(const Rot& /*fault*/) const { return std::nullopt; }
   Maybe operator()(Block fault) const { return off(std::move(fault)); }
   Maybe operator()(Ambush fault) const { return off(std::move(fault)); }
 

@@ -84,6 +84,12 @@ struct LoseDisk {
   ServerId server;
   How how = How::kWiped;
 };
+// Bits flip in the live records of a server, running or not: unless as many of its site lie, or
+// have lost their memory or records and are not back yet, as may be faulty.
+struct Rot {
+  ServerId server;
+  std::uint32_t nodes = 1;
+};
 struct Block {  // nothing gets from any of these to any of those; the way back is not touched
   std::vector<ServerId> from;
   std::vector<ServerId> to;
@@ -121,7 +127,7 @@ struct Ambush {
 };
 using Fault = std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk,
                            SlowLinks, SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback,
-                           FailDisk, LoseDisk, Ambush>;
+                           FailDisk, LoseDisk, Ambush, Rot>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);
@@ -160,9 +166,11 @@ struct FaultKinds {
   bool cuts = true;        // of sites
   bool storms = true;      // that hit all servers at once, and stop the cluster for a while
   bool ambushes = true;    // where f > 0; they, too, stop a site for a while
+  bool rot = true;         // of records, where f > 0
 };
-inline constexpr FaultKinds kNoFaults{false, false, false, false, false, false, false, false, false,
-                                      false, false, false, false, false, false, false, false};
+inline constexpr FaultKinds kNoFaults{false, false, false, false, false, false,
+                                      false, false, false, false, false, false,
+                                      false, false, false, false, false, false};
 
 // Within `duration`, but for what is kept. But for storms and the dark of an ambush, at most f
 // servers of a site suffer of outages at once, and at most F sites are cut.

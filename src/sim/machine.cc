@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "crypto/key_directory.h"
+#include "sim/bit_rot.h"
 #include "sim/durability.h"
 #include "sim/story.h"
 
@@ -14,6 +15,8 @@ constexpr Sequence kDigestInterval = 16;          // sequences between compared 
 constexpr std::uint64_t kInvariantInterval = 64;  // steps between checks, which walk all slots
 constexpr std::size_t kMaxMarks = 4096;           // begun and not ended
 constexpr std::size_t kMaxPausedJobs = 4096;      // what sockets hold for a machine that is paused
+constexpr std::uint64_t kSlackBytes = 256 << 10;
+constexpr Duration kScrubInterval = 4s;
 
 Duration hashing(const Costs& costs, std::size_t bytes) {
   return costs.hash_per_kib * static_cast<std::int64_t>(bytes / 1024);
@@ -46,7 +49,10 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.share = env_.keys.load_share(self_, share_);
   options.state_machine = env_.new_state_machine();
   options.nonce = ++runs_;
-  if (self_.server % 2 == 1) options.cache_bytes = 0;  // so that records are read from the disk
+  // Records are read from the disk at every other server, and are looked after at a small scale.
+  if (self_.server % 2 == 1) options.records.cache_bytes = 0;
+  options.records.slack_bytes = kSlackBytes;
+  options.records.scrub_interval = kScrubInterval;
   return replica::Server::open(std::move(options), disk_);
 }
 
@@ -70,13 +76,37 @@ void Machine::start() {
   }
   server_ = std::move(*opened);
   replica::Output output = server_->start();
-  STEWARD_CHECK(!output.failure);
+  if (abandons(output)) return;
   observe(output);
   perform(std::move(output));
 }
 
+bool Machine::rot(Random& random) {
+  const bool hit = rot_a_node(disk_, random);
+  has_rotted_ = has_rotted_ || hit;
+  return hit;
+}
+
+bool Machine::is_rotten() const { return has_rotted_ && has_damaged_records(disk_); }
+
+// As the real host does, it makes all writes durable before the store is opened again.
+bool Machine::abandons(replica::Output& output) {
+  if (!output.failure) return false;
+  if (!has_rotted_ || output.failure->code != ErrorCode::kCorrupt) {
+    env_.checker.violation("storage: server " + to_string(self_) +
+                           " cannot read records that nobody has damaged");
+  }
+  if (env_.tell) env_.tell("server " + to_string(self_), "abandons a step: damaged records");
+  (void)disk_.write(std::exchange(output, {}).write, true);
+  abandoned_ = true;
+  ++reloads_;
+  env_.events.after(Duration(0), [this] { env_.reload(self_); });
+  return true;
+}
+
 void Machine::crash(Random& random) {
   server_.reset();
+  abandoned_ = false;
   cpu_.reset();
   disk_.crash(random);
   for (const auto& [timer, event] : timers_) env_.events.cancel(event);
@@ -133,8 +163,9 @@ void Machine::step(Slot input) {
   if (!*input) return;
   const auto output = std::make_shared<replica::Output>();
   const auto work = [this, input, output] {
+    if (abandoned_) return Duration(0);
     *output = server_->step(std::move(**input));
-    STEWARD_CHECK(!output->failure);  // disks are damaged between runs only
+    if (abandons(*output)) return Duration(0);
     if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
     observe(*output);
     return cost_of(*output);

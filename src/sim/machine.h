@@ -33,6 +33,8 @@ struct Environment {
   std::function<std::unique_ptr<StateMachine>()> new_state_machine;
   // What happens, for people; empty where nobody reads it.
   std::function<void(const std::string& who, const std::string& what)> tell;
+  // This server has met damaged records, and has to be stopped and started again.
+  std::function<void(ServerId)> reload;
 };
 
 // Time between a server's marks (replica::Mark).
@@ -57,6 +59,9 @@ class Machine {
   void replace_disk(Disk::Image image) { disk_.replace(std::move(image)); }
   void restore() { disk_.replace(backup_); }
   void damage(Random& random) { disk_.damage(random); }
+  bool rot(Random& random);  // false: it has no records yet
+  bool is_rotten() const;    // its stored snapshot is damaged now
+  std::uint64_t reloads() const { return reloads_; }
   const Disk& disk() const { return disk_; }
   // No write succeeds any more, until it is mended; `failed` has to crash the machine then.
   void fail_disk(std::function<void()> failed) { disk_.fail(std::move(failed)); }
@@ -96,6 +101,7 @@ class Machine {
 
   Result<std::unique_ptr<replica::Server>> open();
   void step(Slot input);
+  bool abandons(replica::Output& output);
   void perform(replica::Output output);
   void transmit(const replica::Outgoing& outgoing);
   void transmit_lies(const replica::Outgoing& outgoing);
@@ -124,6 +130,9 @@ class Machine {
   Disk::Image backup_;
   std::uint64_t jobs_ = 0;
   std::uint64_t runs_ = 0;
+  bool has_rotted_ = false;
+  bool abandoned_ = false;  // a step of this run, so that it takes no further one
+  std::uint64_t reloads_ = 0;
   std::unique_ptr<replica::Server> server_;
   std::map<replica::TimerId, EventQueue::EventId> timers_;
   std::uint32_t clock_percent_ = 100;

@@ -124,6 +124,7 @@ Report report_of(const World& world) {
   report.damaged = world.network().damaged();
   for (const auto& [id, machine] : world.machines()) {
     report.damaged_refused += machine->damaged_refused();
+    report.reloads += machine->reloads();
   }
   report.messages = world.network().delivered();
   report.events = world.events().executed();
@@ -217,6 +218,10 @@ void print(const Report& report, std::ostream& out) {
   if (lost.wiped + lost.damaged + lost.rolled_back > 0) {
     out << fmt::format("disks lost: {} wiped, {} damaged, {} rolled back\n", lost.wiped,
                        lost.damaged, lost.rolled_back);
+  }
+  if (lost.rotted > 0) {
+    out << fmt::format("records damaged {} times, {} steps abandoned for it\n", lost.rotted,
+                       report.reloads);
   }
   for (const std::string& line : report.standings) out << line << '\n';
   for (const std::string& violation : report.violations) out << "VIOLATION " << violation << '\n';

@@ -62,7 +62,8 @@ struct Report {
   std::uint64_t max_queued_events = 0;
   std::size_t max_link_backlog_bytes = 0;
   LostDisks lost_disks;
-  Duration longest_wait{0};  // of a client in the liveness phase, and what it may be
+  std::uint64_t reloads = 0;  // of servers that met damaged records in a step
+  Duration longest_wait{0};   // of a client in the liveness phase, and what it may be
   Duration bound{0};
   Duration simulated{0};
   std::vector<std::string> standings;  // of the servers, where something went wrong

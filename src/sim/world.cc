@@ -74,11 +74,17 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
           [this](const std::string& what) {
             if (tell_) tell_(events_.now(), what);
           }),
-      environment_{
-          config_,  keys_,     domain_,
-          costs_,   events_,   trace_,
-          checker_, ambushes_, options.service ? options.service : state_machines(config_, keys_),
-          {}},
+      environment_{config_,
+                   keys_,
+                   domain_,
+                   costs_,
+                   events_,
+                   trace_,
+                   checker_,
+                   ambushes_,
+                   options.service ? options.service : state_machines(config_, keys_),
+                   {},
+                   [this](ServerId server) { reload(server); }},
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {
   if (tell_) {
@@ -157,7 +163,8 @@ bool World::settled() {
   return std::all_of(machines_.begin(), machines_.end(), [this](const auto& entry) {
     const auto& [id, machine] = entry;
     return !machine->running() || checker_.distrusts(id) ||
-           machine->server().executed() == checker_.agreed();
+           (machine->server().executed() == checker_.agreed() &&
+            !machine->server().waits_for_repair() && !machine->is_rotten());
   });
 }
 

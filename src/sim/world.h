@@ -34,6 +34,7 @@ struct LostDisks {
   std::uint32_t wiped = 0;
   std::uint32_t damaged = 0;
   std::uint32_t rolled_back = 0;
+  std::uint32_t rotted = 0;  // these keep their log
 };
 
 class World {
@@ -139,6 +140,9 @@ class World {
   void apply(const Rollback& fault);
   void apply(const FailDisk& fault);
   void apply(const LoseDisk& fault);
+  void apply(const Rot& fault);
+  bool can_bear_loss_of(ServerId server);
+  void reload(ServerId server);
   void mind_copy(ServerId server);
   std::set<ServerId> lost_of(SiteId site);
   void apply(const Ambush& fault) { ambushes_.lay(fault); }

@@ -10,6 +10,7 @@ namespace {
 
 constexpr int kLooksAtCopy = 8;  // while it waits for silent servers
 constexpr Duration kSiteRestart = 1s;
+constexpr Duration kReloadTime = 50ms;
 
 }  // namespace
 
@@ -70,15 +71,34 @@ void World::apply(const FailDisk& fault) {
   }
 }
 
+bool World::can_bear_loss_of(ServerId server) {
+  std::set<ServerId> faulty = lost_of(server.site);
+  for (const auto& [id, machine] : machines_) {
+    if (id.site == server.site && checker_.distrusts(id)) faulty.insert(id);
+  }
+  faulty.insert(server);
+  return faulty.size() <= config_.sites[server.site].faults;
+}
+
+void World::apply(const Rot& fault) {
+  if (checker_.distrusts(fault.server) || !can_bear_loss_of(fault.server)) return;
+  bool hit = false;
+  for (std::uint32_t i = 0; i < fault.nodes; ++i) hit = machine(fault.server).rot(random_) || hit;
+  if (!hit) return;
+  lost_.insert(fault.server);
+  ++lost_disks_.rotted;
+  if (tell_) tell_(events_.now(), "records of server " + to_string(fault.server) + " are damaged");
+}
+
+void World::reload(ServerId server) {
+  hold(server);
+  events_.after(kReloadTime, [this, server] { release(server); });
+}
+
 void World::apply(const LoseDisk& fault) {
   Machine& victim = machine(fault.server);
   hold(fault.server);
-  std::set<ServerId> faulty = lost_of(fault.server.site);
-  for (const auto& [id, machine] : machines_) {
-    if (id.site == fault.server.site && checker_.distrusts(id)) faulty.insert(id);
-  }
-  faulty.insert(fault.server);
-  if (faulty.size() > config_.sites[fault.server.site].faults) return;
+  if (!can_bear_loss_of(fault.server)) return;
   lost_.insert(fault.server);
   const Disk::Image before = victim.disk().image();
   const char* what = "";
@@ -140,10 +160,10 @@ void World::mind_copy(ServerId server) {
   events_.after(config_.timeouts.view_change / kLooksAtCopy, [this, server] { mind_copy(server); });
 }
 
-// Those who lost their memory and were not readmitted yet.
+// Those who lost their memory and were not readmitted yet, or whose records are not repaired yet.
 std::set<ServerId> World::lost_of(SiteId site) {
   std::erase_if(lost_, [this](ServerId id) {
-    return machine(id).running() && machine(id).server().voting();
+    return machine(id).running() && machine(id).server().voting() && !machine(id).is_rotten();
   });
   std::set<ServerId> lost;
   for (const ServerId& id : lost_) {

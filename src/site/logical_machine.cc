@@ -235,6 +235,7 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   if (kind == kPatienceTimer) on_memory_timer(timeout.timer(), out);
   if (kind == kWideTimer) step_wide(agreement::TimerFired{number}, out);
   if (kind == kAckTimer) ack_due_ = true;
+  if (kind == kCheckpointTimer) propose_up_to_checkpoint(out);
   if (kind == kPendingTimer) on_pending_timer(out);
   if (kind == kRefreshPhaseTimer) follow_refresh(refresh_.on_phase_timer(), out);
   if (kind == kRefreshIntervalTimer) follow_refresh(refresh_.on_interval(), out);
@@ -433,7 +434,8 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
   const LmTimerId kind = timer - number;
   if (kind == kLinkTimer) return links_.contains(number);
   if (timer == kRefreshPhaseTimer || timer == kRefreshIntervalTimer) return refresh_.possible();
-  if (timer == kStartTimer || (timer >= kPatienceTimer && timer <= kEmptyTimer))
+  if (timer == kStartTimer || timer == kCheckpointTimer ||
+      (timer >= kPatienceTimer && timer <= kEmptyTimer))
     return !links_.empty();
   return timer == kAckTimer || timer == kPendingTimer || timer == kStateTimer ||
          timer == kStateGoneTimer || (kind == kWideTimer && number <= kMaxWideTimer);
@@ -441,6 +443,10 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
 
 bool LogicalMachine::armed(LmTimerId timer, std::uint64_t generation) const {
   if (timer == kStartTimer) return !links_.empty() && generation == memory_.starts() + 1;
+  if (timer == kCheckpointTimer) {
+    return application_.rules().has(Feature::kRequestedWideCheckpoint) && may_propose() &&
+           generation == wide_->progress().committed + 1;
+  }
   const auto it = timers_.find(timer);
   return it != timers_.end() && it->second.generation == generation;
 }

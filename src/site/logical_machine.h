@@ -159,6 +159,7 @@ class LogicalMachine {
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
   bool may_propose() const { return !memory_.asks() && wide_->can_propose(); }
   void propose_pending(LmOutputs& out);
+  void propose_up_to_checkpoint(LmOutputs& out);
   bool under_way(SiteId to, const Bytes& body, std::size_t bytes) const;
   void settle_work(LmOutputs& out);
   void on_pending_timer(LmOutputs& out);

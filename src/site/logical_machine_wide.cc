@@ -114,6 +114,16 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
   }
 }
 
+// As far as the window allows. The servers ask again for the rest.
+void LogicalMachine::propose_up_to_checkpoint(LmOutputs& out) {
+  propose_pending(out);
+  const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  Sequence left = interval - wide_->progress().committed % interval;
+  for (; left > 0 && may_propose(); --left) {
+    step_wide(agreement::Propose{wire::make_batch({})}, out);
+  }
+}
+
 // Links lose nothing: a copy would only stand behind it. For what is asked for again if need be.
 bool LogicalMachine::under_way(SiteId to, const Bytes& body, std::size_t bytes) const {
   if (!application_.rules().has(Feature::kNoRepeatedLargeMessages) || bytes < wire::kBulkBytes)

@@ -24,5 +24,8 @@ inline constexpr LmTimerId kStartTimer = 8ULL << 32;
 inline constexpr LmTimerId kPatienceTimer = 9ULL << 32;
 inline constexpr LmTimerId kRemindTimer = kPatienceTimer + 1;
 inline constexpr LmTimerId kEmptyTimer = kPatienceTimer + 2;
+// No time, and armed while the site may propose: a server says that it ran out when the last wide
+// checkpoint holds much deleted data. Its generation is the next global sequence.
+inline constexpr LmTimerId kCheckpointTimer = 10ULL << 32;
 
 }  // namespace steward::site

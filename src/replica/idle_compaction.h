@@ -1,0 +1,60 @@
+// Gives the disk space of deleted records back when too little is written for compaction to do so
+// by itself (docs/protocols/disk-space.md). Not thread-safe.
+#pragma once
+
+#include <array>
+#include <utility>
+
+#include "replica/outbox.h"
+#include "replica/snapshots.h"
+
+namespace steward::replica {
+
+class IdleCompaction {
+ public:
+  // The last stable checkpoints: of the site, and among the sites.
+  struct Stable {
+    Sequence own = 0;
+    Sequence wide = 0;
+  };
+
+  // `snapshots` and `box` outlive it. Less waste than `least_bytes` is not worth a checkpoint.
+  IdleCompaction(Snapshots& snapshots, std::uint64_t least_bytes, Outbox& box)
+      : snapshots_(snapshots), least_bytes_(least_bytes), box_(box) {}
+
+  void start();
+  void on_look_timer(Stable stable);  // TimerClass::kSpace with the number 0
+  void on_work_timer();               // and with 1
+
+  bool is_idle() const;  // little has been written since the last look
+  // The newest checkpoint holds much that has been deleted, and no other has come for a while.
+  bool wants_checkpoint(bool wide) const;
+  // True once for each `turn` of that wish, and again after each look: it may have been lost.
+  bool should_say(std::uint64_t turn) { return std::exchange(said_, turn) != turn; }
+
+ private:
+  bool is_oversized(const PageMap& records) const;
+  bool stores_outdated_wide() const;
+  void look_at_snapshots(bool wide, Sequence stable);
+  bool has_waste();
+  std::uint64_t held_bytes() const;
+
+  Snapshots& snapshots_;
+  const std::uint64_t least_bytes_;
+  Outbox& box_;
+  std::uint64_t written_ = 0;  // at the last look
+
+  struct Oversized {
+    Sequence seen = 0;    // the newest checkpoint, if it was so at the last look
+    Sequence wanted = 0;  // the same, if it was so at two looks
+  };
+  std::array<Oversized, 2> oversized_;  // by `wide`
+  std::uint64_t said_ = 0;
+
+  bool in_pass_ = false;
+  // What the last pass has left: how much tape for each live byte, and how much all roots held.
+  double tape_ratio_ = 1;
+  std::uint64_t held_after_pass_ = 0;
+};
+
+}  // namespace steward::replica

@@ -1,0 +1,57 @@
+#include "sim/bit_rot.h"
+
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+#include "replica/stored_records.h"
+
+namespace steward::sim {
+namespace {
+
+// The tape that a running server has open must stay the one that the disk knows.
+class SecondLook final : public storage::Store {
+ public:
+  explicit SecondLook(const Disk& disk) : disk_(disk) {}
+
+  Status write(const storage::WriteBatch& /*batch*/, bool /*sync*/) override {
+    return bad_input("this only looks at the disk");
+  }
+  Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override {
+    return disk_.scan(prefix);
+  }
+  Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override {
+    return storage::MemoryTape::open(disk_, span);
+  }
+
+ private:
+  const Disk& disk_;
+};
+
+}  // namespace
+
+bool rot_a_node(Disk& disk, Random& random) {
+  const auto stored = replica::StoredRecords::open(SecondLook(disk));
+  if (!stored || stored->trees().empty()) return false;
+  records::Link link = stored->trees()[random.below(stored->trees().size())]->root.link;
+  while (random.below(4) != 0) {
+    const auto node = stored->forest().try_read(link, {}, records::Forest::Use::kOnce);
+    if (!node || node->links.empty()) break;
+    std::vector<records::Link> below;
+    std::ranges::copy_if(node->links, std::back_inserter(below),
+                         [](const records::Link& one) { return !one.empty(); });
+    link = below[random.below(below.size())];
+  }
+  const std::uint64_t address = link.address + random.below(link.size);
+  disk.flip_bit(address, static_cast<unsigned>(random.below(8)));
+  return true;
+}
+
+bool has_damaged_records(const Disk& disk) {
+  const auto stored = replica::StoredRecords::open(SecondLook(disk));
+  if (!stored) return false;  // its log is refused, which is another fault
+  const auto found = stored->verify();
+  return !found || found->holes > 0;
+}
+
+}  // namespace steward::sim
