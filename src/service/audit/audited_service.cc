@@ -133,6 +133,9 @@ Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
   Touched touched = touched_by(*live_.service, request.service(), rules_);
+  // The update may delete a record, and its last writer with it.
+  std::vector<Node> read = live_.writers_of(touched.reads, *account_);
+  const std::vector<Node> told_of = live_.writers_of(touched.tells_of, *account_);
   response.set_service(live_.service->apply_from(author, request.service()));
   took_long_ = live_.service->took_long();
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
@@ -144,28 +147,28 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   if (!writes_any(touched)) return name_writers(touched, live_, response);
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
-  const std::vector<Node> read = writers_read(request, touched);
+  add_unnamed_reads(request, touched, read);
   if (rules_.has(Feature::kExposure)) {
-    name(live_.writers.writers(touched.tells_of, *account_), response);
+    name(told_of, response);
     response.set_adoptions(account_->adoptions());
   }
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
   history_->add({node, short_digest(result), payload});
-  live_.writers.note(touched, node, *account_);
+  live_.note(touched, node, *account_);
   *response.mutable_written() = account_->dependency(node);
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
   forget();
 }
 
-// Of what it reads itself, and of what its client has read and cannot name one by one.
-std::vector<Node> AuditedService::writers_read(const Request& request, const Touched& touched) {
-  std::vector<Node> read = live_.writers.writers(touched.reads, *account_);
+// What it reads of all records at once, and what its client has read and cannot name one by one.
+void AuditedService::add_unnamed_reads(const Request& request, const Touched& touched,
+                                       std::vector<Node>& read) {
   const auto add = [&read](std::optional<Node> node) {
     if (node) read.push_back(*node);
   };
   if (touched.reads_all) add(account_->records());
-  if (!rules_.has(Feature::kExposure)) return read;
+  if (!rules_.has(Feature::kExposure)) return;
   if (request.read_before() > 0) {
     const auto is_left_out = [this](Node update) { return history_->is_left_out(update); };
     add(account_->all_before(request.read_before(), is_left_out));
@@ -181,7 +184,6 @@ std::vector<Node> AuditedService::writers_read(const Request& request, const Tou
   if (read_older_state || (gates_may_lack && history_->keeps_forgotten_taint())) {
     add(account_->labels().worst_forgotten());
   }
-  return read;
 }
 
 // What the base has passed may go, when it has to.
@@ -314,7 +316,7 @@ void AuditedService::read(const Request& request, const State& state, Response& 
 
 void AuditedService::name_writers(const Touched& touched, const State& state,
                                   Response& response) const {
-  name(state.writers.writers(touched.reads, *account_), response);
+  name(state.writers_of(touched.reads, *account_), response);
   if (touched.reads_all) response.add_read()->set_records(true);
   // A regenerated state may hold what an adoption has left out, like one from before it.
   if (&state == &live_) response.set_adoptions(account_->adoptions());
@@ -354,6 +356,7 @@ void AuditedService::use_records(const Records& empty) {
   history_->give_up_views();
   for (State* state : states()) state->use_records(empty);
   for (Reserve& reserve : history_->reserves()) reserve.fresh_state().use_records(empty);
+  for (PagedLog* log : history_->logs()) log->use_records(empty);
 }
 
 std::vector<Records*> AuditedService::records_of_state() {
@@ -362,6 +365,7 @@ std::vector<Records*> AuditedService::records_of_state() {
     std::ranges::copy(state->service->records_of_state(), std::back_inserter(all));
     std::ranges::copy(state->writers.records_of_state(), std::back_inserter(all));
   }
+  for (PagedLog* log : history_->logs()) all.push_back(&log->records());
   return all;
 }
 

@@ -53,7 +53,7 @@ class AuditedService final : public StateMachine {
  private:
   bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
   void execute(const Author& author, const Request& request, Response& response);
-  std::vector<Node> writers_read(const Request& request, const Touched& touched);
+  void add_unnamed_reads(const Request& request, const Touched& touched, std::vector<Node>& read);
   void forget();
   void follow(const Author& author, const Order& order, Response& response);
   Status follow(const Order& order);

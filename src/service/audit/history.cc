@@ -100,6 +100,9 @@ bool History::is_long(unsigned times, const Account& account) const {
 // Two updates for each, and for large ones as much as they bring, so that it catches up.
 void History::follow(const Account& account) {
   count(last_, last_bytes_, true, account);
+  if (account.rules().has(Feature::kHistoryInRecords)) {
+    std::ranges::for_each(logs(), &PagedLog::move_full_pages);
+  }
   const bool holds_up_graph = account.is_full(2) && oldest() < account.next_horizon();
   if (!views_.empty() && (is_long(2, account) || holds_up_graph)) give_up_views();
   if (!views_.empty()) return;
@@ -333,28 +336,24 @@ bool History::load(const Head& head) {
   base_node_ = head.base();
   PagedLog::Place place = payloads_.begin();
   base_place_ = place;
-  since_base_ = 0;
   while (const auto record = payloads_.next(place)) {
     const auto one = Executed::decode(*record);
-    if (!one || one->update >= head.end()) return false;
-    if (one->update < base_node_) {
-      base_place_ = place;
-      since_base_ = 0;
-    } else {
-      ++since_base_;
-    }
+    if (!one) return false;
+    if (one->update >= base_node_) break;
+    base_place_ = place;
   }
   return base_node_ <= head.end();
 }
 
 bool History::load_shares(const Head& head, const Account& account) {
   held_ = {};
-  held_bytes_ = 0;
+  held_bytes_ = since_base_ = 0;
   PagedLog::Place place = base_place_;
   while (const auto record = payloads_.next(place)) {
-    const Node update = Executed::decode(*record)->update;
-    if (!account.holds_update(update)) return false;
-    count(update, record->size(), true, account);
+    const auto one = Executed::decode(*record);
+    if (!one || one->update < base_node_ || !account.holds_update(one->update)) return false;
+    count(one->update, record->size(), true, account);
+    ++since_base_;
   }
   return std::all_of(reserves_.begin(), reserves_.end(),
                      [&](Reserve& reserve) { return reserve.load(head, account); });

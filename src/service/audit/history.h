@@ -11,7 +11,7 @@
 //
 // Where a server stands in the making of a view may differ from others, and what comes out does
 // not. Only queries speak of it, never the results of updates. Views that stand, base and payloads
-// are pages of the state. Not thread-safe.
+// are part of the replicated state. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -73,6 +73,9 @@ class History {
   State& base_state() { return base_; }
   PagedLog& payloads() { return payloads_; }
   std::array<Reserve, 2>& reserves() { return reserves_; }
+  std::array<PagedLog*, 3> logs() {
+    return {&payloads_, &reserves_[0].payloads(), &reserves_[1].payloads()};
+  }
   PagedText& exceptions() { return exceptions_; }
   void save(Head& head);
   bool load(const Head& head);  // once all have been loaded, or changed

@@ -15,6 +15,8 @@ constexpr std::uint64_t kSettledForEach = 4;  // deletion
 // Mixing is one to one, so the position stands for the hash.
 RecordKey key_of_record(std::uint64_t record, BytesView name) { return {mix(record), name}; }
 
+bool uses_tags(const Account& account) { return account.rules().has(Feature::kWriterBesideValue); }
+
 }  // namespace
 
 LastWriters::Bucket LastWriters::take_bucket(PageKey page) {
@@ -23,7 +25,9 @@ LastWriters::Bucket LastWriters::take_bucket(PageKey page) {
   return std::exchange(buckets_[page], {});
 }
 
-void LastWriters::note(const Touched& touched, Node update, const Account& account) {
+void LastWriters::note(const Touched& touched, Node update, const Account& account,
+                       TraceableService& service) {
+  NamesRecords* tags = uses_tags(account) ? dynamic_cast<NamesRecords*>(&service) : nullptr;
   if (touched.writes_all) {
     for (PageKey page = 0; in_buckets_ > 0; ++page) take_bucket(page);
     if (uses_records()) std::ranges::for_each(records_of_state(), &Records::clear);
@@ -34,21 +38,28 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
   std::set<RecordId> done;
   if (uses_records()) done.insert(touched.deletes.begin(), touched.deletes.end());
   for (const RecordId& record : touched.writes) {
-    if (!uses_records() || done.insert(record).second) note_one(record, update, account);
+    if (!uses_records() || done.insert(record).second) note_one(record, update, account, tags);
   }
   if (uses_records() && !touched.deletes.empty()) {
     settle_records(mix(update), kSettledForEach * touched.deletes.size(), account);
   }
-  for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account);
+  for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account, tags);
 }
 
-void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account) {
+// A tag is the update's number plus 1, since 0 stands for none.
+void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account,
+                           NamesRecords* tags) {
   if (!record.name.empty()) {
     erase_unnamed(record.hash);
   } else if (!in_records(record.hash)) {
     return note_in_bucket(record.hash, by, account);
   }
-  put_record({record.hash, by}, record.name);
+  const std::uint64_t tag = (by & kDeleted) != 0 ? 0 : by + 1;
+  if (tags == nullptr || !tags->set_tag(record, tag) || tag == 0) {
+    return put_record({record.hash, by}, record.name);
+  }
+  present_->erase(key_of_record(record.hash, record.name));
+  deleted_->erase(key_of_record(record.hash, record.name));
 }
 
 void LastWriters::erase_unnamed(std::uint64_t record) {
@@ -148,16 +159,22 @@ std::optional<LastWriters::Written> LastWriters::find(const RecordId& id) const 
 }
 
 // One that is over may have gone already.
-std::optional<Node> LastWriters::writer(const RecordId& record, const Account& account) const {
+std::optional<Node> LastWriters::writer(const RecordId& record, const Account& account,
+                                        const NamesRecords* tags) const {
+  if (const std::uint64_t tag = tags == nullptr ? 0 : tags->tag_of(record); tag != 0) {
+    return std::max<Node>(tag - 1, of_all_.value_or(0));
+  }
   const std::optional<Written> one = find(record);
   return one && !is_over(*one, account) ? one->update() : of_all_;
 }
 
-std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
-                                       const Account& account) const {
+std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records, const Account& account,
+                                       const TraceableService& service) const {
+  if (records.empty()) return {};
+  const auto* tags = uses_tags(account) ? dynamic_cast<const NamesRecords*>(&service) : nullptr;
   std::vector<Node> found;
   for (const RecordId& record : records) {
-    const auto update = writer(record, account);
+    const auto update = writer(record, account, tags);
     if (update || account.past()) found.push_back(update ? *update : *account.past());
   }
   std::sort(found.begin(), found.end());

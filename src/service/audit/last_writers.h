@@ -2,7 +2,8 @@
 // once its deletion is settled (account.h).
 // Replicated state: buckets that are pages, and from rules 4 on Records, to which the buckets move
 // as those of kv::Keyspace do. An entry that older rules wrote has no name and stands for every
-// record with its hash, until one of them is written. Not thread-safe.
+// record with its hash, until one of them is written. From Feature::kWriterBesideValue on, the
+// writer of a record that exists is its tag in the service, and has no entry. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +25,11 @@ class LastWriters {
 
   LastWriters() : buckets_(kBuckets) {}
 
-  void note(const Touched& touched, Node update, const Account& account);
+  void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
-  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account) const;
+  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account,
+                            const TraceableService& service) const;
 
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.
   void settle(const Account& account);
@@ -57,9 +59,11 @@ class LastWriters {
   static constexpr std::uint64_t kDeleted = std::uint64_t{1} << 63;
 
   static bool is_over(const Written& one, const Account& account);
-  std::optional<Node> writer(const RecordId& record, const Account& account) const;
+  std::optional<Node> writer(const RecordId& record, const Account& account,
+                             const NamesRecords* tags) const;
   static PageKey bucket_of(std::uint64_t record) { return record % kBuckets; }
-  void note_one(const RecordId& record, std::uint64_t by, const Account& account);
+  void note_one(const RecordId& record, std::uint64_t by, const Account& account,
+                NamesRecords* tags);
   void note_in_bucket(std::uint64_t record, std::uint64_t by, const Account& account);
   void erase_unnamed(std::uint64_t record);
   bool load_page(PageKey page, BytesView encoded);

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "common/split_mix.h"
+
 namespace steward::audit {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
+constexpr int kPagesMovedAtOnce = 4;       // part of Feature::kHistoryInRecords
+constexpr std::size_t kPagesKeptRead = 6;  // one for each who reads the log at the same time
 
 // Whether `page` is records and nothing else.
 bool is_whole(BytesView page) {
@@ -23,7 +27,7 @@ bool is_whole(BytesView page) {
 
 bool PagedLog::append(BytesView record) {
   if (pages_.empty() || pages_.back().size() >= kPageBytes) {
-    if (end_page() - first_ >= max_pages_) return false;
+    if (end_page() - first_ + moved_pages() >= max_pages_) return false;
     pages_.emplace_back();
   }
   append_framed(pages_.back(), record);
@@ -37,9 +41,31 @@ PagedLog::Place PagedLog::end() const {
   return {end_page() - 1, pages_.back().size()};
 }
 
+RecordKey PagedLog::record_of(PageKey page) const { return {mix(key_of(page)), {}}; }
+
+BytesView PagedLog::content_of(PageKey page) const {
+  if (page >= first_held_) return pages_[page - first_held_];
+  const auto known = std::ranges::find(read_, page, &std::pair<PageKey, Bytes>::first);
+  if (known != read_.end()) {
+    read_.splice(read_.begin(), read_, known);
+  } else {
+    read_.emplace_front(page, moved_->get(record_of(page)).value_or(Bytes()));
+    if (read_.size() > kPagesKeptRead) read_.pop_back();
+  }
+  return read_.front().second;
+}
+
+void PagedLog::move_full_pages() {
+  for (int i = 0; moved_ && i < kPagesMovedAtOnce && pages_.size() > 1; ++i) {
+    moved_->put(record_of(first_held_), pages_.front());
+    pop_front();
+    ++first_;
+  }
+}
+
 std::optional<BytesView> PagedLog::next(Place& place) const {
-  while (place.page >= first_held_ && place.page < end_page()) {
-    const BytesView page = pages_[place.page - first_held_];
+  while (place.page >= begin().page && place.page < end_page()) {
+    const BytesView page = content_of(place.page);
     if (place.offset < page.size()) {
       const BytesView record =
           page.substr(place.offset + kLengthBytes, read_u32(page, place.offset));
@@ -68,6 +94,8 @@ void PagedLog::pop_front() {
 }
 
 void PagedLog::drop_before(const Place& place) {
+  while (moved_pages() > 0 && begin().page < place.page && moved_->erase(record_of(begin().page))) {
+  }
   while (first_ < place.page && first_ + 1 < end_page()) {
     if (first_ == first_held_) pop_front();
     ++first_;
@@ -93,9 +121,21 @@ void PagedLog::all_saved() {
   unsaved_ = end_page();
 }
 
+// A key tells a page's number only up to max_pages_, and the moved pages need numbers before it.
+void PagedLog::all_loaded() {
+  if (first_held_ < moved_pages()) first_ = first_held_ += max_pages_;
+  read_.clear();
+  all_saved();
+}
+
 bool PagedLog::load(const std::map<PageKey, Bytes>& pages) {
-  *this = PagedLog(max_pages_);
-  if (pages.empty()) return true;
+  pages_.clear();
+  first_ = first_held_ = 0;
+  bytes_ = 0;
+  if (pages.empty()) {
+    all_loaded();
+    return moved_pages() == 0;
+  }
   // Where keys were used again the log begins after the gap.
   PageKey first = pages.begin()->first;
   if (first == 0 && pages.contains(max_pages_ - 1)) {
@@ -109,7 +149,7 @@ bool PagedLog::load(const std::map<PageKey, Bytes>& pages) {
     pages_.push_back(page->second);
     bytes_ += page->second.size();
   }
-  all_saved();
+  all_loaded();
   return true;
 }
 
@@ -135,7 +175,7 @@ bool PagedLog::load_changes(const PageChanges& pages) {
     }
     bytes_ += content->size();
   }
-  all_saved();
+  all_loaded();
   return true;
 }
 

@@ -16,12 +16,12 @@ Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
   const Touched touched = touched_by(*state.service, payload, account.rules());
   if (amendments != nullptr && account.rules().has(Feature::kExposure)) {
-    auto more = account.amendment(update, state.writers.writers(touched.reads, account),
+    auto more = account.amendment(update, state.writers_of(touched.reads, account),
                                   touched.makes_or_deletes);
     if (more) amendments->push_back(std::move(*more));
   }
   Bytes now = state.service->apply(payload);
-  state.writers.note(touched, update, account);
+  state.note(touched, update, account);
   return now;
 }
 

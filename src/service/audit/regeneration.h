@@ -18,6 +18,12 @@ struct State {
   LastWriters writers;
 
   State copy() const { return {service->clone(), writers}; }
+  std::vector<Node> writers_of(const std::vector<RecordId>& records, const Account& account) const {
+    return writers.writers(records, account, *service);
+  }
+  void note(const Touched& touched, Node update, const Account& account) {
+    writers.note(touched, update, account, *service);
+  }
   void mark_all_changed() {
     service->mark_all_changed();
     writers.mark_all_changed();

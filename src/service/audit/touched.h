@@ -18,6 +18,7 @@ namespace steward::audit {
 struct RecordId {
   std::uint64_t hash = 0;  // as in the service's Footprint
   Bytes name;              // unique to the record; empty where the hash alone identifies it
+  Bytes key = {};          // by which a service that gives names finds the record
 
   auto operator<=>(const RecordId&) const = default;
 };
@@ -41,6 +42,11 @@ class NamesRecords {
   // The footprint of this payload with a name for each record. It must not depend on the service's
   // rules, because the clones that execute the history again are told none.
   virtual Touched named_footprint(BytesView payload) const = 0;
+
+  // The service keeps a number beside a record's value, as Records::tag does, so that noting the
+  // last writer changes no second tree. set_tag is false where it cannot, as for a missing record.
+  virtual std::uint64_t tag_of(const RecordId& record) const = 0;
+  virtual bool set_tag(const RecordId& record, std::uint64_t tag) = 0;
 };
 
 Touched touched_by(const TraceableService& service, BytesView payload, Rules rules);

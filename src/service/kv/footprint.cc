@@ -87,7 +87,7 @@ Footprint KvStore::footprint(BytesView payload) const {
 // A long key is named by its digest. The prefix gives the empty key a name too.
 audit::Touched KvStore::named_footprint(BytesView payload) const {
   return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
-    return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key)};
+    return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key), Bytes(key)};
   });
 }
 

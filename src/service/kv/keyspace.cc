@@ -76,6 +76,16 @@ void Keyspace::clear() {
   if (records_) records_->clear();
 }
 
+std::uint64_t Keyspace::tag(BytesView key) const {
+  const auto record = in_records(key);
+  return record ? records_->tag(*record) : 0;
+}
+
+bool Keyspace::set_tag(BytesView key, std::uint64_t tag) {
+  const auto record = in_records(key);
+  return record && records_->set_tag(*record, tag);
+}
+
 void Keyspace::move_to_records(std::uint64_t bytes) {
   const std::uint64_t left = unmoved_bytes() - std::min(bytes, unmoved_bytes());
   while (unmoved_bytes() > left) {

@@ -28,6 +28,10 @@ class Keyspace {
   bool erase(BytesView key);
   void clear();
 
+  // As in Records. A key in a bucket has no tag.
+  std::uint64_t tag(BytesView key) const;
+  bool set_tag(BytesView key, std::uint64_t tag);
+
   // Bytes of keys and values. Writers ask before they write; what adds nothing always has room.
   MemoryFigures memory() const;
   bool has_room(std::uint64_t more) const;

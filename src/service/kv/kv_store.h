@@ -43,6 +43,12 @@ class KvStore final : public TraceableService, public audit::NamesRecords {
 
   Footprint footprint(BytesView payload) const override;
   audit::Touched named_footprint(BytesView payload) const override;
+  std::uint64_t tag_of(const audit::RecordId& record) const override {
+    return map_.tag(record.key);
+  }
+  bool set_tag(const audit::RecordId& record, std::uint64_t tag) override {
+    return map_.set_tag(record.key, tag);
+  }
   std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
   void set_memory_limit(std::uint64_t bytes) override { map_.buckets().set_limit(bytes); }
   Bytes describe(BytesView payload) const override;
