@@ -137,6 +137,8 @@ void Reconciliation::give_ordered(ServerId to, const proto::Standing& standing) 
     fetch_ticks_ = kFetchTicks;
     return;
   }
+  // A server whose records are damaged asks like this, and has no use for batches.
+  if (first == 1 && stable_) context_.send_word({to}, stable_);
   std::size_t bytes = 0;
   const bool outside = to.site != context_.options.self.site;
   const Sequence items = outside ? items_from_outside() : kOrderedItems;

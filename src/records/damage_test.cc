@@ -42,7 +42,7 @@ struct Server : Holder {
 
   // Takes what `donor` can give of the holes, and returns how many bytes that was.
   std::size_t repair_from(const std::vector<Server*>& donors) {
-    RangeFetch ranges(forest, RangeFetch::Drafts::kNotKept);
+    RangeFetch ranges(forest, RangeFetch::Purpose::kRepair);
     ranges.want(0, stored->root.summary(), stored);
     std::size_t bytes = 0;
     for (std::size_t turn = 0; !ranges.complete() && turn < 1000; ++turn) {
@@ -121,6 +121,21 @@ TEST(Damage, OfSeveralServersIsRepairedAmongThem) {
   three.repair_from({&one, &four});
   one.expect_all_values();
   three.expect_all_values();
+}
+
+TEST(Damage, CountsAsWorkOfTheAnswerThatItIsMissingFrom) {
+  Server donor;
+  donor.rot(50, kMaxDepth, 100);
+  ASSERT_EQ(donor.scrub(), 1U);
+  Bytes request;
+  for (int i = 0; i < 100; ++i) {
+    append_place(request, {0, *donor.forest->suspects().begin()});
+    append_u8(request, 0);
+  }
+  int looked_up = 0;
+  const auto tree_of = [&](std::uint8_t /*number*/) { return ++looked_up, donor.stored; };
+  EXPECT_EQ(give_ranges(request, tree_of, 64 << 10), "");
+  EXPECT_LE(looked_up, 8);
 }
 
 TEST(Damage, DoesNotStopCompactionOrTheFetchOfANewerSnapshot) {

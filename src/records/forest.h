@@ -81,6 +81,7 @@ class Forest {
   // One pass over all roots, `bytes` at a time, after which the tape holds no waste. True: done.
   void begin_full_pass();
   bool continue_full_pass(std::uint64_t bytes);
+  std::size_t restore_deleted_files() { return tape_->restore_deleted(); }
   bool trim() { return tape_->trim(); }
   std::uint64_t live_bytes() const;  // of the trees, about
 
@@ -98,6 +99,8 @@ class Forest {
   std::set<Range>& suspects() { return suspects_; }
   // The ranges at which the last few runs had to abandon a step. They are suspects at the start.
   const std::vector<Range>& failures() const { return failures_; }
+  // Makes them suspects again, even if they are forgotten by now: the damage may be in a draft.
+  void suspect_failures() { suspects_.insert(loaded_failures_.begin(), loaded_failures_.end()); }
   void note_failure(Range range, storage::WriteBatch& batch);
   void forget_failures(storage::WriteBatch& batch);
 
@@ -145,6 +148,7 @@ class Forest {
 
   std::set<Range> suspects_;
   std::vector<Range> failures_;
+  std::vector<Range> loaded_failures_;
 };
 
 }  // namespace steward::records

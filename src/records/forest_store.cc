@@ -72,7 +72,8 @@ Status Forest::open(const storage::Store& store) {
       failures_.push_back({in.u64(), std::min<unsigned>(in.u8(), kMaxDepth)});
     }
   }
-  suspects_ = {failures_.begin(), failures_.end()};
+  loaded_failures_ = failures_;
+  suspect_failures();
   auto tape = store.open_tape(saved_);
   if (!tape) return tape.error();
   tape_ = std::move(*tape);

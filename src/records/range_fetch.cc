@@ -14,6 +14,11 @@ constexpr std::size_t kMostTaken = 1 << 20;  // bytes of one answer, and a node 
 
 }  // namespace
 
+RangeFetch::RangeFetch(std::shared_ptr<Forest> forest, Purpose purpose)
+    : forest_(std::move(forest)), purpose_(purpose) {
+  if (purpose_ == Purpose::kTransfer) forest_->suspect_failures();
+}
+
 void RangeFetch::want(std::uint8_t number, BytesView summary, const Pin& own) {
   const Root target = Root::of(summary);
   Root root = own ? own->root : Root();
@@ -71,15 +76,17 @@ std::optional<std::size_t> RangeFetch::take(BytesView answer, const std::set<Pla
     if (!in.ok()) return std::nullopt;
     if (!wanted_.contains(place)) continue;  // a guess, or another source was quicker
     if (wanted_.size() > kMostWanted && !asked.contains(place)) continue;
-    if (!take_node(place, content, chunks)) return std::nullopt;
+    if (!take_node(place, content, chunks)) {
+      if (purpose_ == Purpose::kTransfer) return std::nullopt;
+      continue;
+    }
     wanted_.erase(place);
     free_.erase(place);
     bytes += content.size() + chunks.size();
-    taken_bytes_ += content.size() + chunks.size();
   }
   forest_->compact();  // a server may go from snapshot to snapshot, and never execute
   for (const std::uint8_t number : differing_) {
-    if (drafts_ == Drafts::kKept) forest_->drafts()[number] = trees_.at(number).write();
+    if (purpose_ == Purpose::kTransfer) forest_->drafts()[number] = trees_.at(number).write();
   }
   return bytes;
 }

@@ -16,9 +16,10 @@ namespace steward::records {
 
 class RangeFetch {
  public:
-  enum class Drafts { kKept, kNotKept };
-  explicit RangeFetch(std::shared_ptr<Forest> forest, Drafts drafts = Drafts::kKept)
-      : forest_(std::move(forest)), drafts_(drafts) {}
+  // A repair keeps no drafts. Its sources may answer from other snapshots, so it passes over nodes
+  // that do not match.
+  enum class Purpose { kTransfer, kRepair };
+  explicit RangeFetch(std::shared_ptr<Forest> forest, Purpose purpose = Purpose::kTransfer);
 
   // `summary` is certified. `own`: what this server has under that number, if anything.
   void want(std::uint8_t number, BytesView summary, const Pin& own);
@@ -31,8 +32,6 @@ class RangeFetch {
 
   // How many of its bytes were of use; nullopt: it is a lie, from some node on.
   std::optional<std::size_t> take(BytesView answer, const std::set<Place>& asked);
-
-  std::uint64_t taken_bytes() const { return taken_bytes_; }  // of all answers, lies included
 
   // Fills the holes of all roots of the forest with what this tree has so far.
   void mend(std::uint8_t number);
@@ -54,12 +53,11 @@ class RangeFetch {
   bool take_node(Place place, BytesView content, BytesView chunks);
 
   const std::shared_ptr<Forest> forest_;
-  const Drafts drafts_;
+  const Purpose purpose_;
   std::map<std::uint8_t, Tree> trees_;
   std::set<std::uint8_t> differing_;
   std::map<Place, Wanted> wanted_;
   std::set<Place> free_;
-  std::uint64_t taken_bytes_ = 0;
 };
 
 }  // namespace steward::records

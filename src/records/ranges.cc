@@ -8,17 +8,20 @@ namespace {
 
 // A short answer is filled with what may be asked for next: each level would take a round trip.
 constexpr std::size_t kGuessedBytes = 32 << 10;
+constexpr std::size_t kCostOfMiss = 4 << 10;  // of looking for a range that is not given
 
 class Giver {
  public:
   explicit Giver(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  bool is_full() const { return out_.size() > max_bytes_; }
+  bool is_full() const { return out_.size() + wasted_ > max_bytes_; }
+  void miss(std::size_t bytes_read) { wasted_ += kCostOfMiss + bytes_read; }
 
   void give(Forest& forest, const Link& link, Place place, bool whole) {
     if (link.empty() || is_full()) return;
     const auto node = forest.try_read(link, place.range, Forest::Use::kOnce);
-    if (!node || !add(forest, *node, place)) return;
+    if (!node) return miss(link.size);
+    if (!add(forest, *node, place)) return;
     for (unsigned i = 0; node->is_branch() && i < kFanout; ++i) {
       if (whole) {
         give(forest, node->links[i], place.child(i), true);
@@ -61,7 +64,10 @@ class Giver {
     for (const Link& link : node.links) {
       if (node.is_branch()) break;
       const auto chunk = forest.try_read(link, place.range, Forest::Use::kOnce);
-      if (!chunk) return false;
+      if (!chunk) {
+        miss(chunks.size() + link.size);
+        return false;
+      }
       frame(chunks, *chunk);
     }
     append_place(out_, place);
@@ -71,6 +77,7 @@ class Giver {
   }
 
   const std::size_t max_bytes_;
+  std::size_t wasted_ = 0;  // work for which the answer has nothing to show
   Bytes out_;
   Bytes content_;
   std::deque<Next> next_;
@@ -98,9 +105,13 @@ Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tre
     const Place place = read_place(in);
     const bool whole = in.u8() != 0;
     const Pin snapshot = in.ok() ? tree(place.tree) : nullptr;
-    const auto link = snapshot ? snapshot->forest.link_at(snapshot->root, place.range) : Link();
-    if (link && link->empty()) break;
-    if (link) giver.give(snapshot->forest, *link, place, whole);
+    if (!snapshot) break;
+    const auto link = snapshot->forest.link_at(snapshot->root, place.range);
+    if (link && !link->empty()) {
+      giver.give(snapshot->forest, *link, place, whole);
+    } else {
+      giver.miss(0);
+    }
   }
   return giver.finish();
 }

@@ -25,7 +25,7 @@ Place read_place(ByteReader& in);  // fails `in` where there is no such range
 
 // The node of each range, and all below those that are wanted whole; ends with the node beyond
 // `max_bytes`, or where the request makes no sense. `tree` gives null for a number that has none.
-// Damaged nodes are left out with all below them, so the answer may be empty.
+// Ranges that are damaged or missing are left out, but count as work, so the answer may be empty.
 Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tree,
                   std::size_t max_bytes);
 

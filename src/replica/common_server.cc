@@ -25,6 +25,7 @@ std::size_t window_bytes(const ClusterConfig& config) {
 // After so many abandoned steps the damage is taken to be widespread: all of it is looked for
 // first.
 constexpr std::size_t kFailuresBeforeFullScrub = 3;
+constexpr Duration kAskForCertificateAgain = 500ms;
 // Deleted records are worth a checkpoint from this part of the slack on.
 constexpr std::uint64_t kLeastWastePart = 1024;
 
@@ -84,6 +85,7 @@ Status CommonServer::open(const storage::Store& store) try {
 Output CommonServer::start() try {
   snapshots_.start();
   scrubber_.start();
+  if (must_wait()) on_waiting_timer();
   return finish();
 } catch (const records::Unreadable& failure) {
   return abandon_step(failure);
@@ -106,6 +108,12 @@ bool CommonServer::must_wait() {
   if (forest.failures().empty()) return false;
   const bool widespread = forest.failures().size() >= kFailuresBeforeFullScrub;
   return !forest.suspects().empty() || (widespread && !scrubber_.has_finished());
+}
+
+void CommonServer::on_waiting_timer() {
+  if (started_) return;
+  if (repair_.needs_newer_checkpoint()) ask_for_certificate();
+  set_timer(timer_id(TimerClass::kRepair, 1), kAskForCertificateAgain);
 }
 
 // `installed` is the certificate of a snapshot that has just replaced the stored one.
@@ -184,7 +192,8 @@ void CommonServer::handle(FromServer input) {
   if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
     return snapshots_.on(input.from, *request);
   }
-  const auto certificate = repair_.lacks_source() ? certificate_in(*input.message) : std::nullopt;
+  const auto certificate =
+      repair_.needs_newer_checkpoint() ? certificate_in(*input.message) : std::nullopt;
   if (certificate && certificate->sequence() > snapshots_.stored().sequence) {
     const bool near = input.from.site == self_.site;
     follow_fetch(snapshots_.fetch(*certificate, near ? input.from.server : self_.server));
@@ -202,6 +211,9 @@ void CommonServer::on_space_timer(std::uint64_t number) {
   if (number != 0) return idle_compaction_.on_work_timer();
   if (idle_compaction_.is_idle() && execution_.rules().has(Feature::kRecords)) {
     (void)execution_.digest();
+  }
+  if (snapshots_.forest().restore_deleted_files() > 0) {
+    reject("records: files were deleted while in use, and have been written again");
   }
   idle_compaction_.on_look_timer(stable());
 }
@@ -245,8 +257,7 @@ void CommonServer::handle(TimerFired input) {
     case TimerClass::kScrub:
       return scrubber_.on_timer(!started_);
     case TimerClass::kRepair:
-      if (!started_ && repair_.lacks_source()) ask_for_certificate();
-      return repair_.on_timer();
+      return number == 0 ? repair_.on_timer() : on_waiting_timer();
     case TimerClass::kSpace:
       return on_space_timer(number);
     case TimerClass::kCore:

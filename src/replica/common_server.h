@@ -119,6 +119,7 @@ class CommonServer : public Server, protected Outbox {
   Output abandon_step(const records::Unreadable& failure);
 
   bool must_wait();
+  void on_waiting_timer();
   void follow_fetch(Snapshots::Outcome outcome);
   void begin(const std::optional<wire::StableCheckpoint>& installed);
 

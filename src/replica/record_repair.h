@@ -27,22 +27,30 @@ class RecordRepair {
   void follow();
   // False if this does not answer the request that is under way.
   bool on(ServerId from, const wire::StateAnswer& answer);
-  void on_timer();  // TimerClass::kRepair
+  void on_timer();  // TimerClass::kRepair with the number 0
 
-  // Each source has been asked in vain since anything last came.
-  bool lacks_source() const { return lacks_source_; }
+  // The sources that are left may all be faulty, so that only a newer checkpoint is sure to help.
+  bool needs_newer_checkpoint() const { return failed_sources() + faults_ >= sources_.size(); }
   void add_to(wire::RecordHealth& health) const;
 
  private:
+  struct Source {
+    ServerId id;
+    std::uint32_t in_vain = 0;  // requests since the last that brought something
+    // It is asked for the snapshot that it has stored, and not for this server's checkpoint.
+    bool any_snapshot = false;
+  };
   struct Attempt {
-    Sequence checkpoint = 0;  // of the sources, at or before the stored snapshot
+    Sequence stored = 0;      // the snapshot that it began with
+    Sequence checkpoint = 0;  // of the sources, at or before that
     records::RangeFetch ranges;
-    std::vector<std::uint8_t> trees;
-    std::set<records::Place> asked;
-    std::size_t in_vain = 0;  // requests since the last that brought something
-    std::size_t guess = 0;    // of the checkpoint that the sources hold
+    std::vector<std::uint8_t> trees = {};
+    std::set<records::Place> asked = {};
+    std::size_t in_vain = 0;      // requests since the last that brought something
+    std::size_t all_in_vain = 0;  // and since it began
   };
 
+  std::size_t failed_sources() const;
   void ask();
   void ask_another();
   void finish();
@@ -52,12 +60,12 @@ class RecordRepair {
   Outbox& box_;
   const bool wide_;  // the sources are other sites, with which only a part of the state is shared
   const Sequence interval_;
-  const std::vector<ServerId> sources_;
+  const std::uint32_t faults_;
+  std::vector<Source> sources_;
   std::size_t source_ = 0;
   std::uint64_t number_;  // of the last request
   std::optional<Attempt> attempt_;
   bool paused_ = false;
-  bool lacks_source_ = false;
   Duration patience_;
   bool timed_out_ = false;  // since the patience was last doubled
   std::uint64_t repaired_bytes_ = 0;

@@ -77,6 +77,10 @@ void Snapshots::note_stored(Sequence sequence) {
   const StoredPage* page = find_page(pages_.pages(), kExecutionPage);
   if (page != nullptr) execution.ParseFromString(*page->content);
   stored_ = {sequence, execution.sequence(), records_pages(pages_.pages())};
+  const Pages records(pages_.pages().lower_bound(kRecordsGroup),
+                      pages_.pages().upper_bound(kRecordsGroup));
+  own_.keep_stored(records);
+  wide_.keep_stored(records);
 }
 
 // The pages as they are now go to the store in this step.

@@ -120,6 +120,12 @@ void StateDonor::forget_old() {
   });
 }
 
+const Pages* StateDonor::find(const wire::StateRequest& request) const {
+  if (request.sequence() == 0 && !request.ranges().empty()) return &stored_;
+  const auto snapshot = snapshots_.find(request.sequence());
+  return snapshot == snapshots_.end() ? nullptr : &snapshot->second;
+}
+
 void StateDonor::pin(ServerIndex server, Sequence sequence) {
   Pin& pin = pins_[server];
   if (pin.sequence != sequence) pin = {sequence, 0, 0};
@@ -129,7 +135,7 @@ void StateDonor::pin(ServerIndex server, Sequence sequence) {
 void StateDonor::on_request(ServerIndex from, const wire::StateRequest& request, Answers& answers) {
   wishes_.note(from);
   if (request.wish()) return serve(answers);
-  if (!snapshots_.contains(request.sequence())) {
+  if (find(request) == nullptr) {
     waiting_.erase(from);
     answers.emplace_back(from, empty_answer(request));
     answers.back().second.set_lacking(true);
@@ -170,16 +176,19 @@ void StateDonor::serve(Answers& answers) {
     const wire::StateRequest request = std::move(next->second);
     waiting_.erase(next);
     pin(last_served_, request.sequence());
-    const auto snapshot = snapshots_.find(request.sequence());
+    const Pages* snapshot = find(request);
     wire::StateAnswer answer = empty_answer(request);
-    if (snapshot == snapshots_.end()) {
+    if (snapshot == nullptr) {
       answer.set_lacking(true);
     } else {
-      answer = answer_request(request, snapshot->second, answer_bytes_);
+      answer = answer_request(request, *snapshot, answer_bytes_);
     }
     const auto bytes = static_cast<std::int64_t>(answer.ByteSizeLong());
     given_bytes_ += static_cast<std::uint64_t>(bytes);
-    if (full_ > 0) account_ -= std::max(bytes, kLeastCost);
+    // Looking for damaged ranges may have cost as much as a full answer.
+    const bool in_vain = snapshot != nullptr && answer.lacking();
+    const auto cost = in_vain ? static_cast<std::int64_t>(answer_bytes_) : bytes;
+    if (full_ > 0) account_ -= std::max(cost, kLeastCost);
     answers.emplace_back(last_served_, std::move(answer));
   }
 }

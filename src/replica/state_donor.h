@@ -45,7 +45,9 @@ class StateDonor {
              std::vector<Quorums> far = {});
 
   void keep(Sequence sequence, Pages pages);  // of a checkpoint newer than those before
-  void forget_before(Sequence sequence);      // but for those that somebody is fetching
+  // A repair may ask for the sequence 0, and is given ranges of these records, whichever they are.
+  void keep_stored(Pages records) { stored_ = std::move(records); }
+  void forget_before(Sequence sequence);  // but for those that somebody is fetching
   void forget_all();
   const std::map<Sequence, Pages>& snapshots() const { return snapshots_; }
 
@@ -65,6 +67,7 @@ class StateDonor {
     std::int64_t age = 0;
   };
 
+  const Pages* find(const wire::StateRequest& request) const;
   void pin(ServerIndex server, Sequence sequence);
   std::map<ServerIndex, wire::StateRequest>::iterator next_in_turn();
   void serve(Answers& answers);
@@ -76,6 +79,7 @@ class StateDonor {
   std::int64_t account_;
   Wishes wishes_;
   std::map<Sequence, Pages> snapshots_;
+  Pages stored_;
   std::map<ServerIndex, Pin> pins_;
   std::map<ServerIndex, wire::StateRequest> waiting_;
   ServerIndex last_served_ = 0;

@@ -206,14 +206,22 @@ void StewardServer::fetch(const hierarchy::SiteWordPtr& checkpoint) {
   apply(snapshots_.fetch(certificate_of(*checkpoint), self_.server));
 }
 
-// Peers show their stable checkpoint to one who is further behind than their logs reach. Which of
-// them answer depends on the attempt, so each is asked with the one that makes it the first.
+// Peers show their stable checkpoint to one who has executed nothing. Which of the site answer
+// depends on the attempt, so each is asked with the one that makes it the first. Other sites are
+// asked too, since this site may need this server to certify a newer checkpoint.
 void StewardServer::ask_for_certificate() {
   const auto servers = static_cast<ServerIndex>(site_.servers.size());
   for (const ServerId peer : others()) {
     wire::hierarchy::ServerMessage body;
     body.mutable_standing()->set_attempt(peer.server + servers - self_.server);
     send({peer}, wire::KIND_HIERARCHY, body);
+  }
+  wire::hierarchy::ServerMessage body;
+  body.mutable_standing();
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    for (ServerIndex i = 0; site != self_.site && i < config_.sites[site].servers.size(); ++i) {
+      send({{site, i}}, wire::KIND_HIERARCHY, body);
+    }
   }
 }
 

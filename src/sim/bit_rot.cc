@@ -4,8 +4,6 @@
 #include <iterator>
 #include <vector>
 
-#include "replica/stored_records.h"
-
 namespace steward::sim {
 namespace {
 
@@ -30,9 +28,13 @@ class SecondLook final : public storage::Store {
 
 }  // namespace
 
-bool rot_a_node(Disk& disk, Random& random) {
-  const auto stored = replica::StoredRecords::open(SecondLook(disk));
-  if (!stored || stored->trees().empty()) return false;
+Result<replica::StoredRecords> stored_records(const Disk& disk) {
+  return replica::StoredRecords::open(SecondLook(disk));
+}
+
+std::optional<records::Link> draw_node(const Disk& disk, Random& random) {
+  const auto stored = stored_records(disk);
+  if (!stored || stored->trees().empty()) return std::nullopt;
   records::Link link = stored->trees()[random.below(stored->trees().size())]->root.link;
   while (random.below(4) != 0) {
     const auto node = stored->forest().try_read(link, {}, records::Forest::Use::kOnce);
@@ -42,13 +44,11 @@ bool rot_a_node(Disk& disk, Random& random) {
                          [](const records::Link& one) { return !one.empty(); });
     link = below[random.below(below.size())];
   }
-  const std::uint64_t address = link.address + random.below(link.size);
-  disk.flip_bit(address, static_cast<unsigned>(random.below(8)));
-  return true;
+  return link;
 }
 
 bool has_damaged_records(const Disk& disk) {
-  const auto stored = replica::StoredRecords::open(SecondLook(disk));
+  const auto stored = stored_records(disk);
   if (!stored) return false;  // its log is refused, which is another fault
   const auto found = stored->verify();
   return !found || found->holes > 0;

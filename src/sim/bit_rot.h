@@ -1,13 +1,19 @@
-// Flips bits in the live records on a simulated disk, and tells whether any are still damaged.
+// Chooses the live nodes on a simulated disk in which bits flip, and tells whether any are damaged.
 #pragma once
 
+#include <optional>
+
+#include "replica/stored_records.h"
 #include "sim/disk.h"
 #include "sim/random.h"
 
 namespace steward::sim {
 
-// Damages one node of the stored snapshot, at any level of its tree. False: there is none.
-bool rot_a_node(Disk& disk, Random& random);
+// What a restart would find. A server may be running on the disk.
+Result<replica::StoredRecords> stored_records(const Disk& disk);
+
+// One node of the stored snapshot, at any level of its tree; nullopt if there is none.
+std::optional<records::Link> draw_node(const Disk& disk, Random& random);
 
 bool has_damaged_records(const Disk& disk);
 

@@ -82,9 +82,15 @@ void Machine::start() {
 }
 
 bool Machine::rot(Random& random) {
-  const bool hit = rot_a_node(disk_, random);
-  has_rotted_ = has_rotted_ || hit;
-  return hit;
+  const auto node = draw_node(disk_, random);
+  if (node) rot(*node, random);
+  return node.has_value();
+}
+
+void Machine::rot(const records::Link& node, Random& random) {
+  const std::uint64_t address = node.address + random.below(node.size);
+  disk_.flip_bit(address, static_cast<unsigned>(random.below(8)));
+  has_rotted_ = true;
 }
 
 bool Machine::is_rotten() const { return has_rotted_ && has_damaged_records(disk_); }

@@ -60,7 +60,8 @@ class Machine {
   void restore() { disk_.replace(backup_); }
   void damage(Random& random) { disk_.damage(random); }
   bool rot(Random& random);  // false: it has no records yet
-  bool is_rotten() const;    // its stored snapshot is damaged now
+  void rot(const records::Link& node, Random& random);
+  bool is_rotten() const;  // its stored snapshot is damaged now
   std::uint64_t reloads() const { return reloads_; }
   const Disk& disk() const { return disk_; }
   // No write succeeds any more, until it is mended; `failed` has to crash the machine then.

@@ -1,6 +1,7 @@
 #include "storage/file_tape.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -124,10 +125,12 @@ Status FileTape::begin_file() {
   if (status.ok()) status = env.NewRandomRWFile(path, &opened, {});
   if (!status.ok()) return to_error(status, options_.directory);
   writer_ = std::move(opened);
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   in_use_.insert(number);
   unsynced_[number] = writer_;
-  return {};
+  lock.unlock();
+  const auto readable = reader(number);  // so that its deletion is noticed
+  return readable ? Status() : readable.error();
 }
 
 Status FileTape::write(BytesView bytes) {
@@ -181,6 +184,33 @@ Status FileTape::sync(TapeSpan span) {
   named_ = last;
   synced_ = span.end;
   return {};
+}
+
+// --- files that are deleted under a running server
+
+// Reads through the open descriptor would go on to succeed, and hide the loss until a restart.
+std::size_t FileTape::restore_deleted() {
+  std::unique_lock lock(mutex_);
+  const auto open = readers_;
+  lock.unlock();
+  std::size_t restored = 0;
+  for (const auto& [number, fd] : open) {
+    struct stat about {};
+    if (::fstat(fd->get(), &about) != 0 || about.st_nlink > 0) continue;
+    Bytes content(static_cast<std::size_t>(about.st_size), '\0');
+    if (!read(number * options_.file_bytes, content)) content.clear();  // the scrubber finds it
+    lock.lock();
+    if (readers_.erase(number) > 0) {  // or else it has just been dropped
+      const auto status = rocksdb::WriteStringToFile(&options_.env, content, path_of(number), true);
+      const auto named = status.ok() ? sync_names(options_.env, options_.directory) : status;
+      if (!named.ok()) failed_ = to_error(named, options_.directory);
+      give_to_owner_of(options_.directory, path_of(number));
+      if (number == file_of(end_)) writer_ = nullptr;
+      ++restored;
+    }
+    lock.unlock();
+  }
+  return restored;
 }
 
 // --- giving space back

@@ -39,6 +39,7 @@ class FileTape final : public Tape {
   Status read(std::uint64_t address, Bytes& into) override;
   void release(TapeSpan gap) override;
   bool trim() override;
+  std::size_t restore_deleted() override;
   Status sync(TapeSpan span) override;
   void drop_before(std::uint64_t first) override;
 

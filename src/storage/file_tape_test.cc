@@ -95,5 +95,17 @@ TEST_F(TapeFiles, ThatAreLostDoNotKeepItFromGoingOn) {
   EXPECT_EQ(read(kFile + 8), "more");
 }
 
+TEST_F(TapeFiles, ThatAreDeletedWhileOpenAreWrittenAgain) {
+  tape_->append(Bytes(kFile + 8, 'x'));
+  EXPECT_EQ(tape_->restore_deleted(), 0U);
+  for (const char* name : {"/0.records", "/1.records"}) std::filesystem::remove(directory_ + name);
+  EXPECT_EQ(tape_->restore_deleted(), 2U);
+  tape_->append("more");
+  keep({0, kFile + 12});
+  reopen({0, kFile + 12});
+  EXPECT_EQ(read(0), "xxxx");
+  EXPECT_EQ(read(kFile + 6), "xxmo");
+}
+
 }  // namespace
 }  // namespace steward::storage
