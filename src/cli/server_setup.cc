@@ -57,7 +57,8 @@ Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path)
   return store;
 }
 
-Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const crypto::Unlock& unlock,
+Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const ClusterConfig& config,
+                                           const crypto::Unlock& unlock,
                                            const WrapStateMachine& wrap) {
   runtime::ServerHostOptions options;
   const auto cache = config::parse_size(flags.cache);
@@ -69,13 +70,11 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const crypt
                      " is no time from 1s to 8760h: write 30min, or 24h");
   }
   options.records.scrub_interval = *scrub_interval;
-  auto config = load_cluster_config(flags.cluster);
-  if (!config) return config.error();
-  const auto id = check_id(*config, flags);
+  const auto id = check_id(config, flags);
   if (!id) return id.error();
-  auto own = load_server_of(*config, flags.keys, *id, unlock);
+  auto own = load_server_of(config, flags.keys, *id, unlock);
   if (!own) return own.error();
-  options.config = std::move(*config);
+  options.config = config;
   options.self = *id;
   options.seed = Bytes(own->keys.signer->copy_secret_seed().view());
   options.signer = std::move(own->keys.signer);
@@ -156,21 +155,22 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 // One run of the server, from opening its store until it stops or has to open the store again.
 class Run {
  public:
-  Run(const ServerFlags& flags, const crypto::Unlock& unlock, const WrapStateMachine& wrap)
-      : flags_(flags), unlock_(unlock), wrap_(wrap) {}
+  Run(const ServerFlags& flags, const ClusterConfig& config, const crypto::Unlock& unlock,
+      const WrapStateMachine& wrap)
+      : flags_(flags), config_(config), unlock_(unlock), wrap_(wrap) {}
 
   // The exit code, or nullopt if the server has met damage that another run may repair.
   std::optional<int> go() {
     auto host = start();
     const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
-    if (damaged && flags_.repair && site_.servers.size() > 1) {
+    if (damaged && flags_.repair && config_.sites[flags_.site].servers.size() > 1) {
       if (Status aside = put_aside(flags_, host.error()); !aside) return report(aside.error());
       host = start();
     }
     if (!host) return report(host.error());
-    const ServerConfig& address = site_.servers[flags_.server];
+    const ServerConfig& address = config_.sites[flags_.site].servers[flags_.server];
     log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION,
-              cluster_, address.host, address.port, flags_.data);
+              config_.name, address.host, address.port, flags_.data);
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
     host->reset();
@@ -181,10 +181,8 @@ class Run {
 
  private:
   Result<Host> start() {
-    auto options = prepare(flags_, unlock_, wrap_);
+    auto options = prepare(flags_, config_, unlock_, wrap_);
     if (!options) return options.error();
-    site_ = options->config.sites[flags_.site];
-    cluster_ = options->config.name;
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
       stop_waiting();
@@ -193,10 +191,9 @@ class Run {
   }
 
   const ServerFlags& flags_;
+  const ClusterConfig& config_;
   const crypto::Unlock& unlock_;
   const WrapStateMachine& wrap_;
-  SiteConfig site_;
-  std::string cluster_;
   std::optional<ErrorCode> failure_;  // set by a thread of the host, and read when that has ended
 };
 
@@ -249,10 +246,13 @@ int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
   const ServerId id{flags.site, flags.server};
   const Status logging = open_log(flags.log, "server " + to_string(id));
   if (!logging) return report(logging.error());
-  const crypto::Unlock unlock = make_unlock(flags.unlock);  // it asks for a passphrase only once
+  // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
+  const auto config = load_cluster_config(flags.cluster);
+  if (!config) return report(config.error());
+  const crypto::Unlock unlock = make_unlock(flags.unlock);
   while (true) {
     const auto begun = std::chrono::steady_clock::now();
-    if (const auto exit_code = Run(flags, unlock, wrap).go()) return *exit_code;
+    if (const auto exit_code = Run(flags, *config, unlock, wrap).go()) return *exit_code;
     std::this_thread::sleep_until(begun + kShortestRun);
   }
 }

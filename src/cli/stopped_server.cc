@@ -54,6 +54,7 @@ Result<StoppedServer> StoppedServer::open(const ClusterConfig& config, const std
   stopped.server_ = std::move(*server);
   const Status replayed = stopped.server_->replay_only();
   if (!replayed) return advise_another_server(replayed.error());
+  if (stopped.executed() == 0) return bad_input("the server of " + data + " has executed nothing");
   return stopped;
 }
 

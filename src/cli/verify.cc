@@ -55,8 +55,8 @@ void add_verify(Verb app, int& exit_code) {
   const Verb verb = app.add_subcommand(
       "verify",
       "Check the data directory of a stopped server against its checksums and digests.\n"
-      "It reads everything that the server would need, changes nothing, and needs no\n"
-      "keys. The exit code is 0 if all is intact, and 1 if something is damaged.\n"
+      "It reads the log and the newest snapshot, changes nothing, and needs no keys.\n"
+      "The exit code is 0 if all is intact, and 1 if something is damaged or unreadable.\n"
       "A running server checks its records by itself; `steward status` shows when.");
   verb.add_option("--data", *data, "The server's data directory")
       .envname("STEWARD_DATA")

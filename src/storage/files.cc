@@ -46,10 +46,13 @@ rocksdb::Status sync_names(rocksdb::Env& env, const std::string& path) {
 }
 
 // RocksDB has a lock of its own, but tells its failure apart from others only in prose.
-Result<Fd> lock_directory(const std::string& path) {
+Result<Fd> lock_directory(const std::string& path, bool only_reads) {
   Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (only_reads && directory.get() < 0 && (errno == ENOENT || errno == ENOTDIR)) {
+    return bad_input("there is no directory " + path);
+  }
   if (directory.get() < 0) return system_error("cannot open the directory " + path, errno);
-  if (::flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
+  if (::flock(directory.get(), (only_reads ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0) return directory;
   if (errno == EWOULDBLOCK) {
     return Error{ErrorCode::kUnavailable,
                  "the directory " + path + " is in use by another running server"};

@@ -36,7 +36,8 @@ Status sync_directory(const std::string& path);
 rocksdb::Status sync_names(rocksdb::Env& env, const std::string& path);  // the same through `env`
 
 // Fails with kUnavailable if another process, or another part of this one, holds the lock.
-Result<Fd> lock_directory(const std::string& path);
+// Those who only read share it.
+Result<Fd> lock_directory(const std::string& path, bool only_reads = false);
 
 // If root runs a server on another user's directory, that user must still be able to open the files
 // afterwards. It does nothing for other users.

@@ -274,7 +274,7 @@ Status RocksStore::Impl::open_read_only() {
   StoreMarker::Content marked;
   const auto found = find_marker(marked);
   if (!found) return found.error();
-  if (!*found) return Error{ErrorCode::kNotFound, path + " holds no data of a server"};
+  if (!*found) return bad_input(path + " holds no data of a server");
   return check(marked);
 }
 
@@ -296,7 +296,10 @@ Result<bool> RocksStore::Impl::find_marker(StoreMarker::Content& content) const 
   if (names->empty() || begun) return false;
   const auto ours = was_a_store(*env, path, *names);
   if (!ours) return ours.error();
-  if (!*ours) return not_ours(path, *std::min_element(names->begin(), names->end()));
+  if (!*ours && read_only) return false;
+  // An interrupted set_aside leaves only what does not show whose it is.
+  if (!*ours && !was_set_aside(path))
+    return not_ours(path, *std::min_element(names->begin(), names->end()));
   return damaged(path,
                  std::string("the file ") + StoreMarker::kName + " that every store has is lost");
 }
@@ -416,7 +419,7 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(const std::string& path,
   if (auto created = options.read_only ? Status() : create_directory(path); !created) {
     return created.error();
   }
-  auto lock = lock_directory(path);
+  auto lock = lock_directory(path, options.read_only);
   if (!lock) return lock.error();
   auto impl = std::make_unique<Impl>(path, options, std::move(*lock));
   if (Status opened = options.read_only ? impl->open_read_only() : impl->open(); !opened) {

@@ -316,6 +316,14 @@ TEST_F(DamagedStore, IsSetAsideAndAnewOneMade) {
   EXPECT_TRUE(files_in(path_ + "/damaged-1") == files_) << "nothing of it is thrown away";
 }
 
+TEST_F(DamagedStore, IsStillOursWhereSettingItAsideWasInterrupted) {
+  put_files(path_, {{"STEWARD", Bytes(4132, '\0')}});
+  fs::create_directory(path_ + "/damaged-1");
+  EXPECT_EQ(RocksStore::open(path_).error().code, ErrorCode::kCorrupt);
+  ASSERT_TRUE(set_aside(path_).ok());
+  EXPECT_TRUE(RocksStore::open(path_).ok());
+}
+
 // Killed at any point, the making of a store begins again, since nobody knows of it yet.
 TEST_F(DamagedStore, IsMadeAgainWhereItsMakingWasInterrupted) {
   fs::remove_all(path_);

@@ -341,10 +341,30 @@ TEST_F(RocksStoreTest, DamageToSyncedRecordsIsRefusedThoughTheMarkerLags) {
     ASSERT_TRUE(store->write({{{"b", "1"}}, {}}, false));
   }
   fs::copy(root_ / "old marker", marker, fs::copy_options::overwrite_existing);
-  flip(data_file(".log"), 500);
+  std::fstream(data_file(".log")).seekp(512) << Bytes(512, '\0');
   const auto store = RocksStore::open(path());
   ASSERT_FALSE(store.ok());
   EXPECT_NE(store.error().message.find("newest writes are lost"), std::string::npos);
+}
+
+TEST_F(RocksStoreTest, GarbageAtTheEndOfTheLogIsNoTear) {
+  const fs::path marker = fs::path(path()) / "STEWARD";
+  {
+    auto store = open();
+    fs::copy(marker, root_ / "old marker");
+    for (int i = 0; i < 60; ++i) ASSERT_TRUE(store->write({{{"a", Bytes(50, 'x')}}, {}}, true));
+  }
+  fs::copy(root_ / "old marker", marker, fs::copy_options::overwrite_existing);
+  const auto log = data_file(".log");
+  const auto size = static_cast<std::streamoff>(fs::file_size(log));
+  std::fstream(log).seekp(size - 2000) << Bytes(2000, '\x5a');
+  EXPECT_EQ(RocksStore::open(path()).error().code, ErrorCode::kCorrupt);
+}
+
+TEST_F(RocksStoreTest, SomebodyElsesLogInItsDirectoryIsLeftAlone) {
+  open();
+  fs::create_directory(path() + "/old.log");
+  EXPECT_TRUE(RocksStore::open(path()).ok());
 }
 
 TEST_F(RocksStoreTest, OpenedForReadingItChangesNoFile) {

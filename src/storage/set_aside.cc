@@ -39,6 +39,15 @@ bool is_set_aside(const std::string& name) {
          name.find_first_not_of("0123456789", kAsidePrefix.size()) == std::string::npos;
 }
 
+bool was_set_aside(const std::string& directory) {
+  std::error_code failed;
+  std::filesystem::directory_iterator entry(directory, failed);
+  for (; !failed && entry != std::filesystem::directory_iterator(); entry.increment(failed)) {
+    if (is_set_aside(entry->path().filename())) return true;
+  }
+  return false;
+}
+
 Result<std::string> set_aside(const std::string& directory) {
   const auto lock = lock_directory(directory);
   if (!lock) return lock.error();

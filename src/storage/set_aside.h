@@ -16,5 +16,6 @@ Result<std::string> set_aside(const std::string& directory);
 
 // Whether this entry of a store's directory is such a folder.
 bool is_set_aside(const std::string& name);
+bool was_set_aside(const std::string& directory);  // it holds one
 
 }  // namespace steward::storage

@@ -23,13 +23,20 @@ constexpr std::size_t kLogBlockBytes = 32 << 10;
 constexpr std::size_t kFragmentHeaderBytes = 7;
 constexpr char kWholeRecord = 1;
 constexpr char kLastFragment = 4;
+constexpr std::size_t kSectorBytes = 512;
+
+constexpr std::uint64_t kNoTear = ~std::uint64_t{0};
 
 constexpr BytesView kSyncNoteMagic = "synced";
 constexpr std::size_t kSyncNoteBytes = kSyncNoteMagic.size() + 8 + 8 + 4;
 
-bool is_write_ahead_log(BytesView path) { return path.ends_with(".log"); }
-bool is_manifest(BytesView path) {
-  return path.substr(path.rfind('/') + 1).starts_with("MANIFEST");
+BytesView name_in(BytesView path) { return path.substr(path.rfind('/') + 1); }
+bool is_manifest(BytesView path) { return name_in(path).starts_with("MANIFEST"); }
+
+bool is_write_ahead_log(BytesView path) {
+  const BytesView name = name_in(path);
+  const std::size_t digits = name.find_first_not_of("0123456789");
+  return digits > 0 && digits != BytesView::npos && name.substr(digits) == ".log";
 }
 
 std::uint32_t masked_checksum(BytesView bytes) {
@@ -37,15 +44,33 @@ std::uint32_t masked_checksum(BytesView bytes) {
   return (crc >> 15 | crc << 17) + 0xa282ead8U;
 }
 
-// Moves `sound` behind each complete record of the block at `start`. False: a fragment is bad.
+// A power cut ends a file early, or leaves zeros from some byte on to the end of a sector.
+bool looks_torn(BytesView block, std::size_t fragment, std::size_t end) {
+  const char type = block[fragment + kFragmentHeaderBytes - 1];
+  const bool plausible = type >= kWholeRecord && type <= kLastFragment && end <= kLogBlockBytes;
+  if (plausible && end > block.size()) return true;
+  end = std::min(end, block.size());
+  for (std::size_t at = fragment / kSectorBytes * kSectorBytes; at < end; at += kSectorBytes) {
+    const std::size_t last = std::min(end, at + kSectorBytes) - 1;
+    const BytesView rest = block.substr(last, at + kSectorBytes - last);
+    if (rest.find_first_not_of('\0') == BytesView::npos) return true;
+  }
+  return false;
+}
+
+// Moves `sound` behind each complete record of the block at `start`. False: a fragment is bad. If
+// no power cut can have done that, `sound` becomes kNoTear.
 bool read_log_block(BytesView block, std::uint64_t start, std::uint64_t& sound) {
   for (std::size_t at = 0; at + kFragmentHeaderBytes <= block.size();) {
     const auto* header = reinterpret_cast<const unsigned char*>(block.data() + at);
     const std::size_t length = boost::endian::load_little_u16(header + 4);
+    const std::size_t end = at + kFragmentHeaderBytes + length;
     const BytesView checked = block.substr(at + kFragmentHeaderBytes - 1, length + 1);
-    if (checked.size() <= length) return false;
-    if (masked_checksum(checked) != boost::endian::load_little_u32(header)) return false;
-    at += kFragmentHeaderBytes + length;
+    if (end > block.size() || masked_checksum(checked) != boost::endian::load_little_u32(header)) {
+      if (!looks_torn(block, at, end)) sound = kNoTear;
+      return false;
+    }
+    at = end;
     if (checked[0] == kWholeRecord || checked[0] == kLastFragment) sound = start + at;
   }
   return true;
@@ -117,6 +142,7 @@ class TornLogs final : public rocksdb::FileSystemWrapper {
     if (!status.ok() || !(is_write_ahead_log(path) || is_manifest(path))) return status;
     std::uint64_t sound = 0;
     status = find_sound_bytes(*target(), path, sound);
+    if (status.ok() && sound == kNoTear) return IOStatus::Corruption(path, "has a damaged record");
     if (status.ok()) *file = std::make_unique<FilePrefix>(std::move(*file), sound);
     return status;
   }
@@ -130,7 +156,20 @@ class TornLogs final : public rocksdb::FileSystemWrapper {
     return status;
   }
 
+  // The new name of CURRENT must not outlive that of the manifest to which it refers.
+  IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
+                      IODebugContext* debug) override {
+    IOStatus status = sync_all_names();
+    return status.ok() ? target()->RenameFile(from, to, options, debug) : status;
+  }
+
  private:
+  IOStatus sync_all_names() {
+    std::unique_ptr<rocksdb::FSDirectory> directory;
+    IOStatus status = target()->NewDirectory(directory_, {}, &directory, nullptr);
+    return status.ok() ? directory->Fsync({}, nullptr) : status;
+  }
+
   // Otherwise a power cut could take the end of one log and leave the beginning of the next.
   IOStatus sync_older_logs() {
     std::vector<std::string> paths;
@@ -141,9 +180,7 @@ class TornLogs final : public rocksdb::FileSystemWrapper {
       if (status.ok()) status = log->Sync({}, nullptr);
       if (status.IsPathNotFound()) status = IOStatus::OK();  // a flush has just deleted it
     }
-    std::unique_ptr<rocksdb::FSDirectory> directory;
-    if (status.ok()) status = target()->NewDirectory(directory_, {}, &directory, nullptr);
-    return status.ok() ? directory->Fsync({}, nullptr) : status;
+    return status.ok() ? sync_all_names() : status;
   }
 
   const std::string directory_;

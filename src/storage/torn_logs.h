@@ -2,7 +2,7 @@
 //
 // A power cut can leave any unsynced sector of a file old or zeroed, while later sectors are
 // intact. RocksDB refuses such a file, or skips the zeros and applies what follows them. This file
-// system shows RocksDB each log only up to its first bad record, and changes no file. The store
+// system shows RocksDB each log only up to such a tear, and changes no file. The store
 // then decides from its own counts whether anything that was synced is missing (rocks_store.h).
 #pragma once
 

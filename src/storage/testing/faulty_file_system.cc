@@ -247,6 +247,9 @@ void FaultyFileSystem::lose_unsynced(const std::function<std::uint64_t(std::uint
     }
     names_.pop_back();
   }
+  for (const Renaming& kept : names_) {
+    if (kept.from.empty() && !kept.existed && draw(4) == 0) fs::remove(kept.to);
+  }
   names_.clear();
 }
 

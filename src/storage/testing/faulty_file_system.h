@@ -37,7 +37,7 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
 
   // What a loss of power does to what was not synced. In each sector the unsynced bytes are old,
   // new or zero, a file that grew has any length in between, and the names that were changed last
-  // may be as they were before. `draw(n)` gives a number below n.
+  // may be as they were before. Any new file may be missing. `draw(n)` gives a number below n.
   void lose_unsynced(const std::function<std::uint64_t(std::uint64_t)>& draw);
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
