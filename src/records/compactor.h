@@ -22,9 +22,17 @@ class Compactor {
   void set_cursor(std::uint64_t position) { cursor_ = position; }
 
  private:
-  bool move(Forest& forest, const std::vector<Link*>& links, Range range, std::int64_t& budget);
-  bool move_children(Forest& forest, const std::vector<Link*>& branches, Range range,
-                     std::int64_t& budget);
+  struct Stop {
+    Range range;
+    std::vector<Link*> links;  // of all roots to this range
+    // Leaves with a large value in this range that stand higher up in their trees. They wait for
+    // the deepest version of that value, with which they may share chunks.
+    std::vector<Link*> leaves;
+  };
+
+  bool move(Forest& forest, Stop stop, std::int64_t& budget);
+  bool move_child(Forest& forest, const Stop& above, const std::vector<Link*>& branches,
+                  unsigned index, std::int64_t& budget);
 
   std::uint64_t cursor_ = 0;  // this pass has moved all positions before it
 };

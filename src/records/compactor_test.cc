@@ -73,6 +73,51 @@ TEST(Compaction, KeepsWhatSnapshotsShareShared) {
   for (const Pin& snapshot : snapshots) Holder().fetch(snapshot);
 }
 
+// New neighbours push the leaf of a large value down, so that each snapshot has it elsewhere.
+TEST(Compaction, KeepsLargeValuesSharedWhoseLeavesStandAtDifferentDepths) {
+  Holder holder;
+  for (std::uint64_t i = 0; i < 20; ++i) {
+    for (std::uint64_t chunk = 0; chunk < 20; ++chunk) {
+      holder.tree.append(spread(i), std::to_string(mix(i) + mix(chunk)) + Bytes(kChunkBytes, 'x'));
+    }
+  }
+  std::deque<Pin> snapshots;
+  std::uint64_t key = 20;
+  for (const std::uint64_t end : {20U, 200U, 2000U}) {
+    for (; key < end; ++key) holder.tree.put(spread(key), "small");
+    snapshots.push_back(holder.checkpoint());
+  }
+  holder.forest->begin_full_pass();
+  while (!holder.forest->continue_full_pass(100'000)) {
+  }
+  holder.save();
+  EXPECT_LT(holder.forest->figures().on_tape, holder.tree.stored_bytes() * 5 / 4);
+  for (const Pin& snapshot : snapshots) Holder().fetch(snapshot);
+}
+
+TEST(Compaction, ReplacesNoSoundCopyByADamagedOne) {
+  Holder holder(0);
+  fill_large(holder);
+  const Pin old = holder.checkpoint();
+  fill_large(holder);
+  const Root copy = holder.tree.write();
+  holder.save();
+  Link chunk = copy.link;
+  for (auto node = holder.forest->read(chunk, {}, Forest::Use::kOnce); !node->links.empty();
+       node = holder.forest->read(chunk, {}, Forest::Use::kOnce)) {
+    chunk = *std::ranges::find_if(node->links, [](const Link& link) { return !link.empty(); });
+  }
+  storage::MemoryTape::flip_bit(chunk.address + 100, 1, holder.store.pairs, holder.tape.get());
+  holder.forest->begin_full_pass();
+  while (!holder.forest->continue_full_pass(20'000)) {
+  }
+  EXPECT_FALSE(holder.forest->suspects().empty());
+  const Tree snapshot(holder.forest, old->root);
+  for (std::uint64_t i = 0; i < kValues; ++i) {
+    EXPECT_EQ(snapshot.get(spread(i)), std::to_string(i) + Bytes(kValueBytes, 'v'));
+  }
+}
+
 TEST(Compaction, AFullPassReturnsTheSpaceOfDeletedValues) {
   Holder holder;
   fill_large(holder);

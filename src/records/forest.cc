@@ -146,9 +146,7 @@ void Forest::write_roots() {
   needed_ = {std::max(first, needed_.first), end_};
 }
 
-bool Forest::should_save() const {
-  return needed_.first - saved_.first >= slack_bytes_ / kStepPart;
-}
+bool Forest::should_save() const { return needed_.first - dropped_ >= slack_bytes_ / kStepPart; }
 
 // --- nodes
 

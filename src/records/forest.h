@@ -62,6 +62,7 @@ class Forest {
   // With `batch` all snapshots and drafts are durable, and what nobody needs is dropped. The caller
   // holds every snapshot that the store refers to.
   void save(storage::WriteBatch& batch);
+  void save_unsynced(storage::WriteBatch& batch);  // the same for a batch that drops nothing yet
   std::uint64_t unsaved_bytes() const { return end_ - saved_.end; }
   bool should_save() const;  // that would drop much of the tape
 
@@ -127,7 +128,8 @@ class Forest {
   std::shared_ptr<storage::Tape> tape_;
   std::uint64_t end_ = 0;  // with what is in `out_`
   storage::TapeSpan saved_;
-  storage::TapeSpan needed_;  // when the roots were last written
+  std::uint64_t dropped_ = 0;  // all before it, by a save that is synced
+  storage::TapeSpan needed_;   // when the roots were last written
   NodeCache cache_;
   NodeCache recent_;  // what that has not admitted: a command looks at its key more than once
   Bytes out_;

@@ -46,6 +46,7 @@ bool Forest::load_roots(BytesView encoded) {
   saved_.first = in.u64();
   saved_.end = end_ = in.u64();
   needed_ = saved_;
+  dropped_ = saved_.first;
   std::uint64_t cursor = 0;
   while (in.ok() && !in.at_end()) {
     const bool draft = in.u8() != 0;
@@ -81,6 +82,11 @@ Status Forest::open(const storage::Store& store) {
 }
 
 void Forest::save(storage::WriteBatch& batch) {
+  save_unsynced(batch);
+  dropped_ = needed_.first;
+}
+
+void Forest::save_unsynced(storage::WriteBatch& batch) {
   write_roots();
   if (end_ == 0) return;  // as before there were records
   Bytes encoded;

@@ -215,7 +215,7 @@ void CommonServer::on_space_timer(std::uint64_t number) {
   if (snapshots_.forest().restore_deleted_files() > 0) {
     reject("records: files were deleted while in use, and have been written again");
   }
-  idle_compaction_.on_look_timer(stable());
+  idle_compaction_.on_look_timer(stable(), repair_.repaired_bytes());
 }
 
 void CommonServer::signing_done(const site::SigningResult& result) {

@@ -18,7 +18,7 @@ bool IdleCompaction::is_idle() const {
   return snapshots_.forest().figures().written - written_ < kIdleBytes;
 }
 
-void IdleCompaction::on_look_timer(Stable stable) {
+void IdleCompaction::on_look_timer(Stable stable, std::uint64_t repaired_bytes) {
   start();
   records::Forest& forest = snapshots_.forest();
   const bool idle = is_idle();
@@ -28,9 +28,12 @@ void IdleCompaction::on_look_timer(Stable stable) {
   forest.forget_loaded();
   look_at_snapshots(false, stable.own);
   look_at_snapshots(true, stable.wide);
-  if (!idle || in_pass_) return;
-  in_pass_ = has_waste();
-  if (in_pass_) forest.begin_full_pass();
+  if (std::exchange(repaired_, repaired_bytes) != repaired_bytes) after_pass_ = {};
+  if (!idle) return;
+  if (!in_pass_ && has_waste()) {
+    in_pass_ = true;
+    forest.begin_full_pass();
+  }
   if (in_pass_ || forest.trim()) box_.set_timer(timer_id(TimerClass::kSpace, 1), kSpaceWorkPause);
 }
 
@@ -56,6 +59,7 @@ void IdleCompaction::look_at_snapshots(bool wide, Sequence stable) {
   const auto oversized = [this](const auto& entry) {
     return is_oversized(records_pages(entry.second));
   };
+  has_seen_oversized_ = has_seen_oversized_ || std::ranges::any_of(kept, oversized);
   if (std::any_of(kept.begin(), kept.lower_bound(stable), oversized)) {
     snapshots_.forget_before(wide, stable);
   }
@@ -66,44 +70,52 @@ void IdleCompaction::look_at_snapshots(bool wide, Sequence stable) {
   state.wanted = std::exchange(state.seen, newest) == newest ? newest : 0;
 }
 
+// After a restart a server may have no wide checkpoint, while other sites hold an oversized one.
 bool IdleCompaction::wants_checkpoint(bool wide) const {
   const Sequence wanted = oversized_.at(wide ? 1 : 0).wanted;
   const std::map<Sequence, Pages>& kept = snapshots_.kept(wide);
-  return wanted > 0 && !kept.empty() && kept.rbegin()->first == wanted;
+  return kept.empty() ? wide && has_seen_oversized_ : kept.rbegin()->first == wanted;
 }
 
-std::uint64_t IdleCompaction::held_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const records::Root* root : snapshots_.forest().roots(records::Forest::Scope::kAll)) {
-    bytes += root->stored_bytes();
-  }
-  return bytes;
+bool IdleCompaction::holds_oversized() const {
+  const auto oversized = [this](const auto& entry) {
+    return is_oversized(records_pages(entry.second));
+  };
+  return std::ranges::any_of(snapshots_.kept(false), oversized) ||
+         std::ranges::any_of(snapshots_.kept(true), oversized) ||
+         is_oversized(snapshots_.stored_wide().records());
 }
 
-// The size of what snapshots hold apart from the live records is known only after a pass. It is
-// taken to stay the same until a good part of all that the roots hold has gone.
+// A pass cannot free what snapshots hold apart from the live records, or what lies behind a damaged
+// node. How much that is shows only after a pass. It is taken to stay the same until the live
+// records have shrunk, or until so much has been written that another pass is paid for.
 bool IdleCompaction::has_waste() {
   records::Forest& forest = snapshots_.forest();
-  if (!forest.suspects().empty()) return false;  // a damaged node cannot be moved
-  if (held_bytes() < held_after_pass_ - held_after_pass_ / 4) tape_ratio_ = 1;
-  const auto live = static_cast<double>(forest.live_bytes() + records::kGrain);
-  return static_cast<double>(forest.figures().on_tape) > 1.5 * tape_ratio_ * live;
+  if (!forest.suspects().empty() || holds_oversized()) return false;
+  const std::uint64_t live = forest.live_bytes();
+  if (live < after_pass_.live - after_pass_.live / 4 ||
+      written_ - after_pass_.written > after_pass_.excess) {
+    after_pass_ = {};
+  }
+  const std::uint64_t expected = live + after_pass_.excess + records::kGrain;
+  return forest.figures().on_tape > expected + expected / 2;
 }
 
 void IdleCompaction::on_work_timer() {
   records::Forest& forest = snapshots_.forest();
-  in_pass_ = in_pass_ && is_idle();
   if (!is_idle()) return;
-  if (in_pass_ && forest.continue_full_pass(kPassStepBytes)) {
-    in_pass_ = false;
-    forest.save(box_.output().write);
-    box_.output().sync = true;
-    if (!forest.suspects().empty()) return;
-    const auto live = static_cast<double>(forest.live_bytes() + records::kGrain);
-    tape_ratio_ = std::max(1.0, static_cast<double>(forest.figures().on_tape) / live);
-    held_after_pass_ = held_bytes();
-  }
+  if (in_pass_ && forest.continue_full_pass(kPassStepBytes)) finish_pass();
   if (in_pass_ || forest.trim()) box_.set_timer(timer_id(TimerClass::kSpace, 1), kSpaceWorkPause);
+}
+
+void IdleCompaction::finish_pass() {
+  records::Forest& forest = snapshots_.forest();
+  in_pass_ = false;
+  forest.save(box_.output().write);
+  box_.output().sync = true;
+  const records::Forest::Figures now = forest.figures();
+  const std::uint64_t live = forest.live_bytes();
+  after_pass_ = {now.on_tape - std::min(now.on_tape, live), live, now.written};
 }
 
 }  // namespace steward::replica

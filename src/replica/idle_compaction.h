@@ -23,8 +23,10 @@ class IdleCompaction {
       : snapshots_(snapshots), least_bytes_(least_bytes), box_(box) {}
 
   void start();
-  void on_look_timer(Stable stable);  // TimerClass::kSpace with the number 0
-  void on_work_timer();               // and with 1
+  // `repaired_bytes` counts what repairs have fetched so far.
+  void on_look_timer(Stable stable,
+                     std::uint64_t repaired_bytes);  // TimerClass::kSpace with the number 0
+  void on_work_timer();                              // and with 1
 
   bool is_idle() const;  // little has been written since the last look
   // The newest checkpoint holds much that has been deleted, and no other has come for a while.
@@ -36,8 +38,9 @@ class IdleCompaction {
   bool is_oversized(const PageMap& records) const;
   bool stores_outdated_wide() const;
   void look_at_snapshots(bool wide, Sequence stable);
+  bool holds_oversized() const;
   bool has_waste();
-  std::uint64_t held_bytes() const;
+  void finish_pass();
 
   Snapshots& snapshots_;
   const std::uint64_t least_bytes_;
@@ -49,12 +52,17 @@ class IdleCompaction {
     Sequence wanted = 0;  // the same, if it was so at two looks
   };
   std::array<Oversized, 2> oversized_;  // by `wide`
+  bool has_seen_oversized_ = false;     // in this run
   std::uint64_t said_ = 0;
 
+  // A pass pauses while clients write, and is never begun anew: it might never reach the end.
   bool in_pass_ = false;
-  // What the last pass has left: how much tape for each live byte, and how much all roots held.
-  double tape_ratio_ = 1;
-  std::uint64_t held_after_pass_ = 0;
+  std::uint64_t repaired_ = 0;
+  struct AfterPass {
+    std::uint64_t excess = 0;  // of the tape over the live records
+    std::uint64_t live = 0;
+    std::uint64_t written = 0;
+  } after_pass_;
 };
 
 }  // namespace steward::replica

@@ -31,6 +31,7 @@ class RecordRepair {
 
   // The sources that are left may all be faulty, so that only a newer checkpoint is sure to help.
   bool needs_newer_checkpoint() const { return failed_sources() + faults_ >= sources_.size(); }
+  std::uint64_t repaired_bytes() const { return repaired_bytes_; }
   void add_to(wire::RecordHealth& health) const;
 
  private:

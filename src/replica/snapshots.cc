@@ -164,7 +164,7 @@ Snapshots::Outcome Snapshots::on_fetch_timer(bool wide) {
 Snapshots::Outcome Snapshots::follow(bool wide, Transfer::Outcome outcome) {
   staging_.stage(outcome.fetched, box_.output().write);
   const bool much = transfer(wide).fetching() && forest().unsaved_bytes() >= kDraftBytes;
-  if (much || outcome.snapshot) forest().save(box_.output().write);
+  if (much || outcome.snapshot) forest().save_unsynced(box_.output().write);
   return {wide, outcome.gone, std::move(outcome.snapshot)};
 }
 

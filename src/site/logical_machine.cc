@@ -444,8 +444,8 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
 bool LogicalMachine::armed(LmTimerId timer, std::uint64_t generation) const {
   if (timer == kStartTimer) return !links_.empty() && generation == memory_.starts() + 1;
   if (timer == kCheckpointTimer) {
-    return application_.rules().has(Feature::kRequestedWideCheckpoint) && may_propose() &&
-           generation == wide_->progress().committed + 1;
+    return application_.rules().has(Feature::kRequestedWideCheckpoint) && !links_.empty() &&
+           may_propose() && generation == wide_->progress().committed + 1;
   }
   const auto it = timers_.find(timer);
   return it != timers_.end() && it->second.generation == generation;

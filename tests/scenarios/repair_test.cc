@@ -94,6 +94,23 @@ TEST_P(IdleSpace, OfDeletedKeysReturnsAfterABoundedNumberOfEmptyBatches) {
   rest();
 }
 
+TEST_P(IdleSpace, ReturnsAtAllSitesThoughTheLeaderSiteHasRestarted) {
+  for (const auto& clients : world_->all_clients()) clients->may_lose_writes();
+  while (server({0, 0}).executed() < Sequence{12} * kInterval) world_->run_for(1s);
+  rest();
+  while (server({0, 0}).executed() % kInterval != 1) submit({"SET", "filler", "1"});
+  for (ServerIndex i = 0; i < config_.sites[0].servers.size(); ++i) {
+    world_->inject(Crash{{0, i}});
+    world_->inject(Restart{{0, i}});
+    world_->run_for(3s);
+  }
+  submit({"FLUSHALL"});
+  world_->run_for(60s);
+  for (const auto& [id, machine] : world_->machines()) {
+    EXPECT_LE(counter(id, "bytes.records_on_disk"), 2 * records::kGrain) << to_string(id);
+  }
+}
+
 std::vector<NamedCluster> replicated_sites() {
   return {{"PaxosOverPbft", test_cluster(3, 4)},
           {"PaxosOverPaxos", test_cluster(3, 3, LocalProtocol::kPaxos)},

@@ -28,6 +28,7 @@ struct Holder {
   void save() {
     storage::WriteBatch batch;
     forest->save(batch);
+    tape = std::static_pointer_cast<storage::MemoryTape>(batch.tape);
     EXPECT_TRUE(store.write(batch, true).ok());
   }
   Pin checkpoint() {
@@ -68,6 +69,7 @@ struct Holder {
   std::shared_ptr<Forest> forest = std::make_shared<Forest>();
   Tree tree{forest};
   Pin stored;
+  std::shared_ptr<storage::MemoryTape> tape;  // as of the last save
 };
 
 }  // namespace steward::records
