@@ -9,4 +9,5 @@ steward_proto(steward_service audit/audit.proto kv/kv.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
     audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
     kv/kv_store_test.cc kv/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
+    audit/history_in_records_test.cc
   DEPS steward_service HEADERS wire JOINED)

@@ -5,11 +5,13 @@
 
 #include "common/check.h"
 #include "service/audit/views.h"
+#include "wire/limits.h"
 
 namespace steward::audit {
 namespace {
 
 constexpr std::uint64_t kAllAtOnce = 1 << 20;
+constexpr std::size_t kLargestInOnePiece = 16 << 10;  // part of Feature::kHistoryInRecords
 
 // From rules 3 on the bytes are so many shares: each reserve has one.
 constexpr std::uint64_t kShares = 6;
@@ -108,10 +110,10 @@ void History::follow(const Account& account) {
   if (!views_.empty()) return;
   std::size_t passed = 0;
   for (int step = 0; step < 2 || passed < 2 * last_bytes_; ++step) {
-    if (since_base_ <= 1 || !is_long(1, account)) break;
-    passed += pass_one(account);
+    if (!unfinished_ && (since_base_ <= 1 || !is_long(1, account))) break;
+    passed += unfinished_ ? execute_piece(last_bytes_, account) : pass_one(account);
   }
-  payloads_.drop_before(base_place_);
+  payloads_.drop_before(unfinished_ ? unfinished_->place : base_place_);
   for (Reserve& reserve : reserves_) follow_with(reserve, std::max(passed, last_bytes_), account);
 }
 
@@ -128,6 +130,7 @@ bool History::is_pushed_by_its_client(const Reserve& reserve, Node update,
 }
 
 std::size_t History::pass_one(const Account& account) {
+  const PagedLog::Place place = base_place_;
   const auto record = payloads_.next(base_place_);
   STEWARD_CHECK(record.has_value());
   const Executed one = *Executed::decode(*record);
@@ -140,12 +143,29 @@ std::size_t History::pass_one(const Account& account) {
       }
       reserve.take(*record, account);
     }
-    one.apply_to(base_, account);
+    if (account.rules().has(Feature::kHistoryInRecords) &&
+        one.payload.size() > kLargestInOnePiece) {
+      unfinished_ = {place};
+    } else {
+      one.apply_to(base_, account);
+    }
   }
   count(one.update, record->size(), false, account);
   base_node_ = one.update + 1;
   --since_base_;
-  return record->size();
+  return unfinished_ ? execute_piece(last_bytes_, account) : record->size();
+}
+
+std::size_t History::execute_piece(std::size_t bytes, const Account& account) {
+  PagedLog::Place place = unfinished_->place;
+  Executed piece = *Executed::decode(*payloads_.next(place));
+  const BytesView rest = piece.payload.substr(unfinished_->done);
+  const auto* divisible = dynamic_cast<const NamesRecords*>(base_.service.get());
+  piece.payload = divisible == nullptr ? rest : divisible->first_piece(rest, bytes);
+  piece.apply_to(base_, account);
+  unfinished_->done += piece.payload.size();
+  if (piece.payload.size() == rest.size()) unfinished_.reset();
+  return piece.payload.size();
 }
 
 bool History::is_left_out(Node update) const {
@@ -248,6 +268,7 @@ Result<const Reserve*> History::reserve_without(Node update, View view,
 Status History::regenerate(View view, const Account& account) {
   const auto reserve = beginning(view, account);
   if (!reserve) return reserve.error();
+  if (unfinished_) execute_piece(limits::kMaxUpdateBytes, account);
   if (*reserve != nullptr) from_reserve_[view] = (*reserve)->of();
   regenerations_.erase(view);
   views_[view] = account.graph().end();
@@ -309,6 +330,7 @@ std::vector<Regenerated> History::reports() const {
 
 void History::save(Head& head) {
   head.set_base(base_node_);
+  head.set_base_done(unfinished_ ? unfinished_->done : 0);
   for (const Reserve& reserve : reserves_) reserve.save(head);
   if (!std::exchange(exceptions_are_old_, false)) return;
   Exceptions out;
@@ -336,13 +358,17 @@ bool History::load(const Head& head) {
   base_node_ = head.base();
   PagedLog::Place place = payloads_.begin();
   base_place_ = place;
+  unfinished_.reset();
   while (const auto record = payloads_.next(place)) {
     const auto one = Executed::decode(*record);
     if (!one) return false;
     if (one->update >= base_node_) break;
+    if (head.base_done() > 0 && head.base_done() < one->payload.size()) {
+      unfinished_ = {base_place_, head.base_done()};
+    }
     base_place_ = place;
   }
-  return base_node_ <= head.end();
+  return base_node_ <= head.end() && unfinished_.has_value() == (head.base_done() > 0);
 }
 
 bool History::load_shares(const Head& head, const Account& account) {

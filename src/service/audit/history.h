@@ -88,6 +88,7 @@ class History {
   Result<const Reserve*> reserve_without(Node update, View view, const Account& account) const;
   bool is_long(unsigned times, const Account& account) const;
   std::size_t pass_one(const Account& account);
+  std::size_t execute_piece(std::size_t bytes, const Account& account);
   void load_exceptions(const Exceptions& exceptions);
 
   const Limits limits_;
@@ -98,7 +99,14 @@ class History {
   std::uint64_t held_bytes_ = 0;  // by all
   Node last_ = 0;                 // the newest update
   Node base_node_ = 0;
-  PagedLog::Place base_place_;    // its payload
+  PagedLog::Place base_place_;  // its payload
+  // The base has passed this large update, and is still executing it piece by piece. To execute all
+  // of it at once would hold up the small update that happens to push it out of the history.
+  struct Unfinished {
+    PagedLog::Place place;
+    std::size_t done = 0;  // bytes of its payload
+  };
+  std::optional<Unfinished> unfinished_;
   std::uint64_t since_base_ = 0;  // updates
   std::size_t last_bytes_ = 0;    // of the newest update
   std::vector<Node> left_out_;    // by adoptions, in order; forgotten ones are not kept

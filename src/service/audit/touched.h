@@ -34,7 +34,7 @@ struct Touched {
   std::vector<RecordId> tells_of;
 };
 
-// An opt-in interface for a TraceableService.
+// An opt-in interface for a TraceableService, with which its provenance log is exact and cheap.
 class NamesRecords {
  public:
   virtual ~NamesRecords() = default;
@@ -47,6 +47,10 @@ class NamesRecords {
   // last writer changes no second tree. set_tag is false where it cannot, as for a missing record.
   virtual std::uint64_t tag_of(const RecordId& record) const = 0;
   virtual bool set_tag(const RecordId& record, std::uint64_t tag) = 0;
+
+  // The shortest beginning of an accepted payload with at least so many bytes, or all of it, that
+  // can be executed by itself. The rest then has the same effect as it would have had in the whole.
+  virtual BytesView first_piece(BytesView payload, std::size_t bytes) const = 0;
 };
 
 Touched touched_by(const TraceableService& service, BytesView payload, Rules rules);

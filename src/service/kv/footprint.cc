@@ -1,5 +1,8 @@
 // What the Accountability Graph asks of the key-value service: which keys a request touches.
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
 #include <algorithm>
 #include <set>
 
@@ -89,6 +92,19 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
   return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
     return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key), Bytes(key)};
   });
+}
+
+// An encoded request is a series of fields, most of them commands, and any part of it is a request.
+BytesView KvStore::first_piece(BytesView payload, std::size_t bytes) const {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(payload.data()),
+                                            static_cast<int>(payload.size()));
+  while (static_cast<std::size_t>(in.CurrentPosition()) < bytes) {
+    const std::uint32_t field = in.ReadTag();
+    if (field == 0 || !google::protobuf::internal::WireFormatLite::SkipField(&in, field)) {
+      return payload;
+    }
+  }
+  return payload.substr(0, static_cast<std::size_t>(in.CurrentPosition()));
 }
 
 // A command that got an error, or no answer, has changed nothing. Without these the others have
