@@ -36,12 +36,14 @@ std::optional<records::Link> draw_node(const Disk& disk, Random& random) {
   const auto stored = stored_records(disk);
   if (!stored || stored->trees().empty()) return std::nullopt;
   records::Link link = stored->trees()[random.below(stored->trees().size())]->root.link;
-  while (random.below(4) != 0) {
-    const auto node = stored->forest().try_read(link, {}, records::Forest::Use::kOnce);
-    if (!node || node->links.empty()) break;
-    std::vector<records::Link> below;
+  const auto read = [&stored](const records::Link& one) {
+    return one.empty() ? nullptr : stored->forest().try_read(one, {}, records::Forest::Use::kOnce);
+  };
+  for (auto node = read(link); node && random.below(4) != 0; node = read(link)) {
+    std::vector<records::Link> below;  // a link that is damaged itself may lead anywhere
     std::ranges::copy_if(node->links, std::back_inserter(below),
-                         [](const records::Link& one) { return !one.empty(); });
+                         [&read](const records::Link& one) { return read(one) != nullptr; });
+    if (below.empty()) break;
     link = below[random.below(below.size())];
   }
   return link;

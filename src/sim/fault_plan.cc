@@ -218,7 +218,8 @@ class Planner {
       for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
         const Duration at = random_.between(Duration(0), duration_);
         const ServerId victim{site, pick(0, 1, config_.sites[site].servers.size())};
-        plan_.episodes.push_back({at, at, false, Rot{victim, strength(random_, 8) - 1}});
+        plan_.episodes.push_back(
+            {at, at, false, Rot{victim, strength(random_, 8) - 1, toss(random_)}});
       }
     }
   }
@@ -384,8 +385,8 @@ struct Describe {
                        kHow[static_cast<std::size_t>(fault.how)]);
   }
   std::string operator()(const Rot& fault) const {
-    return fmt::format("bits flip in {} nodes of {}, if its site can bear it", fault.nodes,
-                       to_string(fault.server));
+    return fmt::format("bits flip in {} nodes of {}{}, if its site can bear it", fault.nodes,
+                       to_string(fault.server), fault.restarts ? ", which restarts" : "");
   }
   std::string operator()(const Block& fault) const {
     return fmt::format("{} from {} to {}", fault.on ? "nothing gets" : "again", list(fault.from),

@@ -89,6 +89,7 @@ struct LoseDisk {
 struct Rot {
   ServerId server;
   std::uint32_t nodes = 1;
+  bool restarts = false;  // at once, so that it reads its records before it has replaced them
 };
 struct Block {  // nothing gets from any of these to any of those; the way back is not touched
   std::vector<ServerId> from;

@@ -88,6 +88,7 @@ void World::apply(const Rot& fault) {
   lost_.insert(fault.server);
   ++lost_disks_.rotted;
   if (tell_) tell_(events_.now(), "records of server " + to_string(fault.server) + " are damaged");
+  if (fault.restarts) reload(fault.server);
 }
 
 void World::reload(ServerId server) {

@@ -2,6 +2,7 @@
 // (docs/protocols/repair.md and disk-space.md). The checker compares all answers with a reference.
 #include <gtest/gtest.h>
 
+#include "sim/run.h"
 #include "stored_keys.h"
 
 namespace steward::sim {
@@ -72,6 +73,28 @@ TEST_P(RepairInSite, TakesANewerCheckpointWhenTheOthersHaveMovedOn) {
   EXPECT_GT(status(victim).transfer().fetched_bytes(), 0U);
   EXPECT_TRUE(server(victim).voting());
   EXPECT_FALSE(forgot(victim));
+}
+
+TEST(DrawnRot, DamagesRecordsAndMakesServersAbandonSteps) {
+  ClusterConfig config = test_cluster(1, 4);
+  config.ordering.checkpoint_interval = 8;
+  std::uint64_t rotted = 0;
+  std::uint64_t reloads = 0;
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    RunOptions options;
+    options.world.seed = seed;
+    options.world.workload.think = 100ms;
+    options.load = 2s;
+    options.faults = kNoFaults;
+    options.faults.rot = true;  // in half of the seeds
+    const auto report = run(config, options);
+    ASSERT_TRUE(report.ok());
+    EXPECT_EQ(report->violations, std::vector<std::string>{}) << "seed " << seed;
+    rotted += report->lost_disks.rotted;
+    reloads += report->reloads;
+  }
+  EXPECT_GE(rotted, 5U);
+  EXPECT_GE(reloads, 1U);
 }
 
 class IdleSpace : public Repair {};

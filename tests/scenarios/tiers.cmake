@@ -12,12 +12,14 @@ set(ci_scenarios
   ByzantineSeeds.ThreeSites
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
+  Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
   Evidence.AServerThatWasDownHearsOfItLater
   Faults.EverythingAtOnceComesBack
   Faults.LeadersThatStopComeBack
   Leaders.NoneIsReplacedWithoutNeed
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Merges.InSpiteOfLyingSources
+  RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
   Milliseconds/OneKnowsBetter.*
