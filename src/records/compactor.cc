@@ -12,7 +12,9 @@ namespace {
 
 bool is_same_node(const Link& one, const Link& other) {
   if (one.unwritten || other.unwritten) return one.unwritten == other.unwritten;
-  return one.address == other.address && one.digest == other.digest;
+  // No digest covers the other fields, so one of two links may be damaged in any of them.
+  return one.address == other.address && one.size == other.size && one.oldest == other.oldest &&
+         one.digest == other.digest;
 }
 
 bool has_same_digest(const Link& one, const Link& other) {

@@ -118,6 +118,41 @@ TEST(Compaction, ReplacesNoSoundCopyByADamagedOne) {
   }
 }
 
+// No digest covers the end of a branch, which says where its children are.
+TEST(Compaction, ReplacesNoSoundLinkByADamagedOne) {
+  for (std::uint64_t from_end = 1; from_end <= 20; ++from_end) {
+    Holder holder(0);
+    holder.fill(2000);
+    holder.tree.put(spread(0), "changed");
+    const Link root = holder.tree.write().link;
+    holder.save();
+    storage::MemoryTape::flip_bit(root.address + root.size - from_end, 0, holder.store.pairs,
+                                  holder.tape.get());
+    holder.forest->begin_full_pass();
+    while (!holder.forest->continue_full_pass(100'000)) {
+    }
+    holder.save();
+    ASSERT_TRUE(holder.restart().ok());
+    for (std::uint64_t i = 0; i < 2000; i += 10) ASSERT_EQ(holder.tree.length(spread(i)), 200U);
+  }
+}
+
+TEST(Compaction, AFullPassMovesSnapshotsThoughTreesAreWrittenMeanwhile) {
+  Holder holder(16 << 10, 1 << 30);
+  for (int round = 0; round < 3; ++round) {
+    for (std::uint64_t i = 0; i < 4000; ++i) holder.tree.put(spread(i), Bytes(200, 'v'));
+    holder.checkpoint();
+  }
+  holder.forest->begin_full_pass();
+  while (!holder.forest->continue_full_pass(100'000)) {
+    holder.tree.put(spread(0), "changed");
+    holder.tree.write();
+    holder.forest->compact();
+  }
+  holder.save();
+  EXPECT_LT(holder.forest->figures().on_tape, holder.tree.stored_bytes() * 3 / 2);
+}
+
 TEST(Compaction, AFullPassReturnsTheSpaceOfDeletedValues) {
   Holder holder;
   fill_large(holder);

@@ -110,7 +110,8 @@ void Forest::compact() {
     // It moves some in advance, because the tree of a fetch does not live until it owes so much.
     const std::int64_t allowed = std::clamp(owed_, kLeastMoved, most);
     std::int64_t left = allowed;
-    if (owed_ > 0) compactor_.move(*this, root_links(held ? Scope::kAll : Scope::kTrees), left);
+    const Scope scope = held || in_full_pass_ ? Scope::kAll : Scope::kTrees;
+    if (owed_ > 0 && compactor_.move(*this, root_links(scope), left)) in_full_pass_ = false;
     owed_ -= allowed - left;
   }
   if (end_ - needed_.end < slack_bytes_ / kStepPart) return;
@@ -125,13 +126,14 @@ void Forest::begin_full_pass() {
   end_ += padding;
   flush();
   compactor_.set_cursor(0);
+  in_full_pass_ = true;
 }
 
 bool Forest::continue_full_pass(std::uint64_t bytes) {
   auto budget = static_cast<std::int64_t>(bytes);
-  const bool finished = compactor_.move(*this, root_links(Scope::kAll), budget);
-  if (finished || end_ - needed_.end >= slack_bytes_ / kStepPart) write_roots();
-  return finished;
+  in_full_pass_ = in_full_pass_ && !compactor_.move(*this, root_links(Scope::kAll), budget);
+  if (!in_full_pass_ || end_ - needed_.end >= slack_bytes_ / kStepPart) write_roots();
+  return !in_full_pass_;
 }
 
 // The tape is not read before what was needed earlier, whatever a damaged link claims.

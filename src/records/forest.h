@@ -147,6 +147,7 @@ class Forest {
   std::uint64_t erased_ = 0;  // since then
   std::int64_t owed_ = 0;     // bytes to be moved
   Compactor compactor_;
+  bool in_full_pass_ = false;  // compact() shares its cursor, and must skip no snapshot then
 
   std::set<Range> suspects_;
   std::vector<Range> failures_;

@@ -32,6 +32,7 @@ void IdleCompaction::on_look_timer(Stable stable, std::uint64_t repaired_bytes) 
   if (!idle) return;
   if (!in_pass_ && has_waste()) {
     in_pass_ = true;
+    before_pass_ = {0, forest.live_bytes(), written_};
     forest.begin_full_pass();
   }
   if (in_pass_ || forest.trim()) box_.set_timer(timer_id(TimerClass::kSpace, 1), kSpaceWorkPause);
@@ -115,7 +116,9 @@ void IdleCompaction::finish_pass() {
   box_.output().sync = true;
   const records::Forest::Figures now = forest.figures();
   const std::uint64_t live = forest.live_bytes();
-  after_pass_ = {now.on_tape - std::min(now.on_tape, live), live, now.written};
+  // What was deleted or written during the pass may be garbage that another pass can free.
+  after_pass_ = {now.on_tape - std::min(now.on_tape, live), std::max(live, before_pass_.live),
+                 before_pass_.written};
 }
 
 }  // namespace steward::replica

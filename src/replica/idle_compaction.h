@@ -58,11 +58,13 @@ class IdleCompaction {
   // A pass pauses while clients write, and is never begun anew: it might never reach the end.
   bool in_pass_ = false;
   std::uint64_t repaired_ = 0;
-  struct AfterPass {
+  struct Standing {
     std::uint64_t excess = 0;  // of the tape over the live records
     std::uint64_t live = 0;
     std::uint64_t written = 0;
-  } after_pass_;
+  };
+  Standing before_pass_;
+  Standing after_pass_;
 };
 
 }  // namespace steward::replica

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <tuple>
+#include <utility>
 
 namespace steward::storage {
 namespace {
@@ -21,6 +23,7 @@ constexpr std::uint64_t kShrinkBytes = 2 << 20;
 constexpr std::uint64_t kWriteBehind = 1 << 20;
 // Files can be dropped only after a sync, so a writer that outruns the disk by so many has to wait.
 constexpr std::uint64_t kMostFilesBehind = 4;
+constexpr std::size_t kMostRestoredAtOnce = 4;
 
 // The disk or the file system reports that this sector is bad.
 bool is_bad_sector(int error) { return error == EIO || error == EBADMSG || error == EUCLEAN; }
@@ -106,8 +109,18 @@ void FileTape::append(BytesView bytes) {
   failed_ = written.error();
 }
 
+rocksdb::Status FileTape::create_file(std::uint64_t number, BytesView content) const {
+  const std::string path = path_of(number);
+  auto status = rocksdb::WriteStringToFile(&options_.env, content, path, !content.empty());
+  std::error_code ignored;  // the directory keeps others out as well
+  std::filesystem::permissions(path, std::filesystem::perms(0600), ignored);
+  give_to_owner_of(options_.directory, path);
+  return status;
+}
+
 Status FileTape::begin_file() {
   const std::uint64_t number = file_of(end_);
+  restore_if_deleted(number);
   const std::string path = path_of(number);
   rocksdb::Env& env = options_.env;
   rocksdb::Status status = env.FileExists(path);
@@ -115,12 +128,7 @@ Status FileTape::begin_file() {
     const auto spare = take_spare(0);
     if (spare) status = env.RenameFile(path_of(*spare), path);
   }
-  if (status.IsNotFound() || status.IsPathNotFound()) {
-    status = rocksdb::WriteStringToFile(&env, "", path);
-    std::error_code ignored;  // the directory keeps others out as well
-    std::filesystem::permissions(path, std::filesystem::perms(0600), ignored);
-    give_to_owner_of(options_.directory, path);
-  }
+  if (status.IsNotFound() || status.IsPathNotFound()) status = create_file(number, {});
   std::unique_ptr<rocksdb::RandomRWFile> opened;
   if (status.ok()) status = env.NewRandomRWFile(path, &opened, {});
   if (!status.ok()) return to_error(status, options_.directory);
@@ -190,27 +198,38 @@ Status FileTape::sync(TapeSpan span) {
 
 // Reads through the open descriptor would go on to succeed, and hide the loss until a restart.
 std::size_t FileTape::restore_deleted() {
-  std::unique_lock lock(mutex_);
-  const auto open = readers_;
-  lock.unlock();
-  std::size_t restored = 0;
-  for (const auto& [number, fd] : open) {
-    struct stat about {};
-    if (::fstat(fd->get(), &about) != 0 || about.st_nlink > 0) continue;
-    Bytes content(static_cast<std::size_t>(about.st_size), '\0');
-    if (!read(number * options_.file_bytes, content)) content.clear();  // the scrubber finds it
-    lock.lock();
-    if (readers_.erase(number) > 0) {  // or else it has just been dropped
-      const auto status = rocksdb::WriteStringToFile(&options_.env, content, path_of(number), true);
-      const auto named = status.ok() ? sync_names(options_.env, options_.directory) : status;
-      if (!named.ok()) failed_ = to_error(named, options_.directory);
-      give_to_owner_of(options_.directory, path_of(number));
-      if (number == file_of(end_)) writer_ = nullptr;
-      ++restored;
-    }
-    lock.unlock();
+  std::vector<std::uint64_t> open;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [number, fd] : readers_) open.push_back(number);
   }
-  return restored;
+  for (auto file = open.begin(); file != open.end() && restored_ < kMostRestoredAtOnce; ++file) {
+    restore_if_deleted(*file);
+  }
+  return std::exchange(restored_, 0);
+}
+
+// What cannot be read stays zero, and the scrubber finds it.
+void FileTape::restore_if_deleted(std::uint64_t number) {
+  std::unique_lock lock(mutex_);
+  const auto known = readers_.find(number);
+  struct stat about {};
+  if (known == readers_.end() || ::fstat(known->second->get(), &about) != 0) return;
+  if (about.st_nlink > 0) return;
+  constexpr std::size_t kPage = 4096;
+  Bytes content(static_cast<std::size_t>(about.st_size), '\0');
+  for (std::size_t at = 0; at < content.size(); at += kPage) {
+    std::ignore = ::pread(known->second->get(), &content[at], std::min(kPage, content.size() - at),
+                          static_cast<off_t>(at));
+  }
+  readers_.erase(known);
+  rocksdb::Status status = create_file(number, content);
+  if (status.ok()) status = sync_names(options_.env, options_.directory);
+  if (!status.ok()) failed_ = to_error(status, options_.directory);
+  lock.unlock();
+  if (number == file_of(end_)) writer_ = nullptr;
+  (void)reader(number);
+  ++restored_;
 }
 
 // --- giving space back

@@ -56,9 +56,11 @@ class FileTape final : public Tape {
   std::string path_of(std::uint64_t number) const;
 
   Result<std::shared_ptr<const Fd>> reader(std::uint64_t number);
+  rocksdb::Status create_file(std::uint64_t number, BytesView content) const;
   Status begin_file();
   Status write(BytesView bytes);
   void write_behind();
+  void restore_if_deleted(std::uint64_t number);
   void retire(std::uint64_t first_file, std::uint64_t end_file);
   std::optional<std::uint64_t> take_spare(std::size_t kept);
   bool shrink_spare(std::size_t kept, std::uint64_t by);
@@ -69,6 +71,7 @@ class FileTape final : public Tape {
   std::uint64_t end_;
   std::uint64_t on_its_way_;  // to the disk
   Writer writer_;             // of the file that `end_` is in
+  std::size_t restored_ = 0;  // files, since restore_deleted last told
   TapeSpan trimmed_;          // the files held no other bytes when it was last trimmed
 
   // These belong to the store's thread.

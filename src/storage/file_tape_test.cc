@@ -107,5 +107,20 @@ TEST_F(TapeFiles, ThatAreDeletedWhileOpenAreWrittenAgain) {
   EXPECT_EQ(read(kFile + 6), "xxmo");
 }
 
+TEST_F(TapeFiles, ThatAreDeletedBeforeTheFirstAppendOfARunOrTwiceKeepAllBytes) {
+  tape_->append("abcd");
+  reopen({0, 4});
+  EXPECT_EQ(read(0), "abcd");
+  std::filesystem::remove(directory_ + "/0.records");
+  tape_->append("efgh");
+  for (int time = 0; time < 2; ++time) {
+    EXPECT_EQ(tape_->restore_deleted(), 1U);
+    std::filesystem::remove(directory_ + "/0.records");
+  }
+  EXPECT_EQ(tape_->restore_deleted(), 1U);
+  reopen({0, 8});
+  EXPECT_EQ(read(2), "cdef");
+}
+
 }  // namespace
 }  // namespace steward::storage

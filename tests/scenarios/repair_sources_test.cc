@@ -96,6 +96,7 @@ TEST_F(RepairSources, OneThatGivesLittleAndLateDoesNotHoldUpANewerCheckpoint) {
   world_->run_for(2s);
   world_->corrupt({{0, 2}}, std::make_unique<Dribble>(std::move(old)));
   cut_off_transfers(victim, false);
+  restart(victim);
   world_->run_for(40s);
   EXPECT_FALSE(server(victim).waits_for_repair());
 }

@@ -15,6 +15,7 @@ class Repair : public StoredKeys, public testing::WithParamInterface<NamedCluste
 
 TEST_P(Repair, OfWhatTheScrubberFindsDisturbsNothing) {
   rest();
+  world_->run_for(20s);  // until the idle server stores nothing for other reasons
   const ServerId victim{1, 0};
   rot(victim, 3);
   world_->run_for(6s);
