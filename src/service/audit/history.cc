@@ -30,6 +30,12 @@ void follow_with(Reserve& reserve, std::size_t bytes, const Account& account) {
   }
 }
 
+bool goes_in_pieces(BytesView payload, const TraceableService& service, Rules rules) {
+  if (!rules.has(Feature::kHistoryInRecords) || payload.size() <= kLargestInOnePiece) return false;
+  const auto* dividing = dynamic_cast<const NamesRecords*>(&service);
+  return dividing != nullptr && dividing->is_divisible(payload);
+}
+
 Error too_old(Node update, const std::string& to_be, Node base) {
   return {ErrorCode::kNotFound, "update " + std::to_string(update) + " would have to be " + to_be +
                                     ", and only those from " + std::to_string(base) +
@@ -143,8 +149,7 @@ std::size_t History::pass_one(const Account& account) {
       }
       reserve.take(*record, account);
     }
-    if (account.rules().has(Feature::kHistoryInRecords) &&
-        one.payload.size() > kLargestInOnePiece) {
+    if (goes_in_pieces(one.payload, *base_.service, account.rules())) {
       unfinished_ = {place};
     } else {
       one.apply_to(base_, account);
@@ -156,12 +161,15 @@ std::size_t History::pass_one(const Account& account) {
   return unfinished_ ? execute_piece(last_bytes_, account) : record->size();
 }
 
+// The limits on updates and on the graph matter more than a pause, so these force the whole rest.
 std::size_t History::execute_piece(std::size_t bytes, const Account& account) {
   PagedLog::Place place = unfinished_->place;
   Executed piece = *Executed::decode(*payloads_.next(place));
   const BytesView rest = piece.payload.substr(unfinished_->done);
-  const auto* divisible = dynamic_cast<const NamesRecords*>(base_.service.get());
-  piece.payload = divisible == nullptr ? rest : divisible->first_piece(rest, bytes);
+  const bool urgent = since_base_ > limits_.updates + limits_.updates / 4 ||
+                      (account.is_full() && base_node_ < account.next_horizon());
+  piece.payload =
+      urgent ? rest : dynamic_cast<const NamesRecords&>(*base_.service).first_piece(rest, bytes);
   piece.apply_to(base_, account);
   unfinished_->done += piece.payload.size();
   if (piece.payload.size() == rest.size()) unfinished_.reset();

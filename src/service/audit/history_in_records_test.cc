@@ -44,15 +44,40 @@ TEST_F(HistoryInRecords, AnUpdateThatDeletesAKeyDependsOnItsWriter) {
 }
 
 TEST_F(HistoryInRecords, ALargeUpdateLeavesItPieceByPiece) {
-  service_ = make_service(5);
+  service_ = make_service(8000);
   apply(ann_.key, increments(1, 2000));
   std::uint64_t before = 0;
-  for (int i = 0; i < 2000 && before < 1900; ++i) {
+  for (int i = 0; i < 10'000 && before < 1900; ++i) {
     run(i % 2 == 0 ? ann_ : bob_, {"SET", "small", "1"});
     ASSERT_LE(size_of(kBaseValues), before + 5);
     before = size_of(kBaseValues);
   }
   EXPECT_GE(before, 1900U);
+}
+
+TEST_F(HistoryInRecords, StaysNearItsLimitWhileLargeUpdatesLeaveIt) {
+  service_ = make_service(100);
+  for (int i = 0; i < 5; ++i) apply(ann_.key, increments(1, 2000));
+  for (int i = 0; i < 600; ++i) {
+    run(i % 2 == 0 ? ann_ : bob_, {"SET", "small", "1"});
+    ASSERT_LE(last_ - service_->base(), 140U);
+  }
+}
+
+TEST_F(HistoryInRecords, APipelineThatRanOutOfRoomUnderRules2DoesSoInTheBaseToo) {
+  service_ = make_service(400, 1 << 30, Rules(2));  // these rules keep its refused commands
+  run(bob_, {"SET", "big", Bytes(512 << 10, 'b')});
+  const Bytes get = kv_request({{"GET", "big"}});
+  Request pipeline;
+  for (int i = 0; i < 20; ++i) *pipeline.mutable_service() += get;
+  *pipeline.mutable_service() += kv_request({{"SET", "k", "1"}, {"SET", "p", Bytes(20'000, 'p')}});
+  apply(ann_.key, pipeline.SerializeAsString());
+  follow_rules(*service_, Rules::newest(), Rules(2));
+  while (service_->unmoved_bytes() > 0) service_->move_to_records(1 << 20);
+  for (int i = 0; i < 600; ++i) run(i % 2 == 0 ? ann_ : bob_, {"SET", "small", "1"});
+  ASSERT_FALSE(regenerate(VIEW_CLEAN).has_error());
+  EXPECT_EQ(read(ann_, "k"), "nil");
+  EXPECT_EQ(read(ann_, "k", VIEW_CLEAN), "nil");
 }
 
 // The twin takes the other's state now and then, as after a restart or a transfer.

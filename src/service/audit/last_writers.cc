@@ -41,7 +41,10 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
     if (!uses_records() || done.insert(record).second) note_one(record, update, account, tags);
   }
   if (uses_records() && !touched.deletes.empty()) {
-    settle_records(mix(update), kSettledForEach * touched.deletes.size(), account);
+    // The pieces of one update must not all look at the same deletions.
+    const bool in_pieces = account.rules().has(Feature::kHistoryInRecords);
+    const std::uint64_t from = mix(update + (in_pieces ? touched.deletes.front().hash : 0));
+    settle_records(from, kSettledForEach * touched.deletes.size(), account);
   }
   for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account, tags);
 }

@@ -48,8 +48,10 @@ class NamesRecords {
   virtual std::uint64_t tag_of(const RecordId& record) const = 0;
   virtual bool set_tag(const RecordId& record, std::uint64_t tag) = 0;
 
-  // The shortest beginning of an accepted payload with at least so many bytes, or all of it, that
-  // can be executed by itself. The rest then has the same effect as it would have had in the whole.
+  // Whether this payload has the same effect in pieces as it has whole, in every state.
+  virtual bool is_divisible(BytesView payload) const = 0;
+  // The shortest piece with at least so many bytes, if there are so many, at the beginning of such
+  // a payload or of what is left of it.
   virtual BytesView first_piece(BytesView payload, std::size_t bytes) const = 0;
 };
 

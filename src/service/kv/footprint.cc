@@ -45,6 +45,14 @@ bool was_declined(const Command& command, const Value& reply) {
   return says("xx") && reply.has_null();
 }
 
+bool has_short_reply(const Command& command) {
+  if (check_call(command)) return false;
+  const std::string_view name = find_command(command.args(0))->name;
+  if (name == "set") return command.args_size() == 3;
+  return name == "mset" || name == "setnx" || name == "del" || name == "append" ||
+         name.starts_with("incr") || name.starts_with("decr");
+}
+
 // The first command that changes which keys there are finds them as they are now. So it is enough
 // to see whether any would change them now.
 template <class Touched, class Identify>
@@ -92,6 +100,14 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
   return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
     return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key), Bytes(key)};
   });
+}
+
+// A request ends early when its replies fill the result, and each piece would have that room anew.
+// So only commands count whose replies are short whatever the state holds.
+bool KvStore::is_divisible(BytesView payload) const {
+  Request request;
+  if (!parse(payload, request) || request.commands_size() > kMaxRequestCommands / 2) return false;
+  return std::ranges::all_of(request.commands(), has_short_reply);
 }
 
 // An encoded request is a series of fields, most of them commands, and any part of it is a request.

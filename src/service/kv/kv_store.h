@@ -49,6 +49,7 @@ class KvStore final : public TraceableService, public audit::NamesRecords {
   bool set_tag(const audit::RecordId& record, std::uint64_t tag) override {
     return map_.set_tag(record.key, tag);
   }
+  bool is_divisible(BytesView payload) const override;
   BytesView first_piece(BytesView payload, std::size_t bytes) const override;
   std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
   void set_memory_limit(std::uint64_t bytes) override { map_.buckets().set_limit(bytes); }
