@@ -9,7 +9,8 @@ namespace {
 // A read from a cold disk costs about the same up to this size.
 constexpr std::int64_t kLeastReadCost = 2 << 10;
 
-// Reads a node from the disk, and a leaf's chunks too. Null: one of them is damaged.
+// Reads a node from the disk, and a leaf's chunks too. Null: one of them is damaged. The cache
+// would hide a damaged link in a branch, which shows only when that link is followed.
 std::shared_ptr<const Node> read_whole(Forest& forest, const Link& link, Range range) {
   auto node = forest.try_read(link, range, Forest::Use::kFromDisk);
   if (!node || node->is_branch()) return node;
@@ -23,8 +24,7 @@ void add_holes(Forest& forest, const Link& link, Range range, std::vector<Hole>&
   const std::set<Range>& suspects = forest.suspects();
   const auto suspect = suspects.lower_bound(range);
   if (link.empty() || suspect == suspects.end() || suspect->first > range.last()) return;
-  auto node = *suspect == range ? nullptr : forest.try_read(link, range, Forest::Use::kAgain);
-  if (!node || !node->is_branch()) node = read_whole(forest, link, range);
+  const auto node = read_whole(forest, link, range);
   if (!node) return holes.push_back({range, link});
   for (unsigned i = 0; node->is_branch() && i < kFanout; ++i) {
     add_holes(forest, node->links[i], range.child(i), holes);
@@ -52,9 +52,10 @@ bool Scrub::step(Forest& forest, const Root& root, std::int64_t budget) {
 bool Scrub::visit(Forest& forest, const Link& link, Range range, std::int64_t& budget) {
   if (link.empty() || range.last() < from_) return true;
   const bool seen = range.first < from_;  // it lies on the path to where the last step ended
-  const auto node =
-      seen ? forest.try_read(link, range, Forest::Use::kAgain) : read_whole(forest, link, range);
-  if (!node) ++holes_;
+  auto node = read_whole(forest, link, range);
+  if (!node && !seen) ++holes_;
+  // The repair of a branch that is cached keeps its children, so these have to be checked too.
+  if (!node) node = forest.try_read(link, range, Forest::Use::kOnce);
   if (!seen) {
     std::int64_t read = link.size;
     for (std::size_t i = 0; node && !node->is_branch() && i < node->links.size(); ++i) {

@@ -93,6 +93,28 @@ TEST(Damage, OfAnyNodeIsFoundAndRepairedDurably) {
   server.expect_all_values();
 }
 
+TEST(Damage, OfACachedBranchIsRepairedOnTheDisk) {
+  Holder donor;
+  donor.fill(kRecords);
+  for (std::uint64_t from_end = 1; from_end <= 30; ++from_end) {
+    Holder holder(1 << 20);
+    holder.fill(kRecords);
+    const Link root = holder.stored->root.link;
+    holder.forest->read(root, {}, Forest::Use::kAgain);
+    storage::MemoryTape::flip_bit(root.address + root.size - from_end, 0, holder.store.pairs,
+                                  holder.tape.get());
+    Scrub before;
+    while (!before.step(*holder.forest, holder.stored->root, 20'000)) {
+    }
+    review_suspects(*holder.forest, {holder.stored});
+    holder.fetch(donor.stored);
+    ASSERT_TRUE(holder.restart().ok());
+    Scrub after;
+    ASSERT_TRUE(after.step(*holder.forest, holder.stored->root, 1 << 30));
+    ASSERT_EQ(after.holes(), 0U) << from_end;
+  }
+}
+
 TEST(Damage, OfOneLeafCostsThatLeafAndIsMendedInATreeThatHasChanged) {
   Server donor;
   Server server;
