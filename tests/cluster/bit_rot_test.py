@@ -79,6 +79,8 @@ class BitRot(LoadedCase):
             self.assertEqual(result.returncode, 0, result.stderr)
             self.assertIn("are intact", result.stdout)
             self.cluster.start_server(*server, more=self.OPTIONS)
+            wait_for("all vote and hear each other", lambda: self.connected() and not any(
+                one.silent for one in self.cluster.status().values()))
         self.wait_equal()
 
     def test_three_of_four_under_load(self):
@@ -115,6 +117,7 @@ class BitRot(LoadedCase):
         self.all_are_repaired()
 
     def test_status_says_when_they_were_scrubbed(self):
+        wait_for("the cluster is healthy", lambda: self.cluster.health()[0] == 0)
         wait_for("status tells of the scrubs", lambda: "last finished a scrub of their records"
                  in self.cluster.run_as("operator", "status"))
 

@@ -3,10 +3,9 @@
 import unittest
 
 from cluster_case import LoadedCase, wait_for
-from damaged_disk_test import ERROR, run_server
 
 VALUE = b"precious" * 250
-KEYS = {b"filled:%d" % number for number in range(12_000)}  # more than a start checks
+KEYS = {b"filled:%d" % number for number in range(12_000)}
 
 
 class MoveFromOlderRules(LoadedCase):
@@ -44,14 +43,18 @@ class MoveFromOlderRules(LoadedCase):
         self.damage(3, last)
         cluster.start_server(0, 3, more=("--cache", "1MiB"))
 
-        def stopped():
+        def repaired():
             self.assertEqual(redis.command("GET", last), last + VALUE)
-            return cluster.ended(0, 3)
+            now = cluster.status().get((0, 3))
+            return now and now.records["repaired_bytes"] > 0 and not now.silent
 
-        self.assertEqual(wait_for("the server finds the damage", stopped), ERROR)
-        self.assertRegex(cluster.log(0, 3), "stopping: .* damaged")
-        self.assertIn("--repair", run_server(cluster, 0, 3).stderr)
-        cluster.start_server(0, 3, more=("--repair",))
+        wait_for("the server has repaired the damage, and votes", repaired)
+        self.assertEqual(cluster.stop_server(0, 3), 0)
+        cluster.start_server(0, 3)
+        wait_for("it has scrubbed its records",
+                 lambda: (now := cluster.status().get((0, 3))) and now.records["scrubs"] > 0)
+        records = cluster.status()[0, 3].records
+        self.assertEqual((records["damaged_ranges"], records["repaired_bytes"]), (0, 0))
         self.wait_equal()
         self.writers[0].verify(self, redis)
 
