@@ -28,7 +28,7 @@ struct Range {
   Range child(std::uint64_t index) const { return {first | index << shift(), depth + 1}; }
   // The range at that depth which holds this one.
   Range above(unsigned at) const { return {first & ~Range{0, at}.last(), at}; }
-  unsigned shift() const { return 62 - 2 * depth; }
+  unsigned shift() const { return depth < kMaxDepth ? 62 - 2 * depth : 0; }
   auto operator<=>(const Range&) const = default;
 };
 
