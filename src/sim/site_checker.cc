@@ -161,6 +161,8 @@ void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::
   if (known == batches.end() || !vector.ParseFromString(leaf.body())) return;
   const std::string where = "acknowledged: site " + text(site) + ", batch " + text(batch);
   for (const wire::LinkAck& ack : vector.links()) {
+    // A liar can make a site skip its messages, by claiming that they were acknowledged before.
+    if (distrusts(ack.site())) continue;
     const auto taken = known->second.taken.find(ack.site());
     const std::uint64_t last = taken == known->second.taken.end() ? 0 : taken->second;
     if (ack.cumulative() <= last) continue;
