@@ -304,7 +304,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
         find_different(config, statuses), find_diverged(config, statuses),
         find_accused(config, statuses), find_accused_sites(config, statuses),
         find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses),
-        find_damaged(statuses)}) {
+        find_damaged(config, statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!health.healthy) {

@@ -39,17 +39,19 @@ std::string describe_scrubs(const Statuses& statuses) {
                             all ? "These servers" : "The others", age_in_words(*oldest));
 }
 
-std::vector<std::string> find_damaged(const Statuses& statuses) {
+std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses) {
+  const bool alone = config.sites.size() == 1 && config.sites[0].servers.size() == 1;
+  const char* const without_source =
+      alone ? "and the cluster has no other copy: restore a backup (docs/recovery.md)"
+            : "and waits for a server that can give them: start those that are down";
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
     const auto health = wire::RecordHealth::of(status);
     if (health.damaged == 0) continue;
-    problems.push_back(
-        fmt::format("server {} has damaged records in {} range{}, {}", to_string(id),
-                    health.damaged, health.damaged == 1 ? "" : "s",
-                    health.without_source != 0
-                        ? "and waits for a server that can give them: start those that are down"
-                        : "and is fetching them from other servers"));
+    problems.push_back(fmt::format(
+        "server {} has damaged records in {} range{}, {}", to_string(id), health.damaged,
+        health.damaged == 1 ? "" : "s",
+        health.without_source != 0 ? without_source : "and is fetching them from other servers"));
   }
   return problems;
 }

@@ -13,6 +13,6 @@ namespace steward::cli {
 std::string describe_scrubs(const Statuses& statuses);
 
 // Servers whose records are damaged now.
-std::vector<std::string> find_damaged(const Statuses& statuses);
+std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses);
 
 }  // namespace steward::cli

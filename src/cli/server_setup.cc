@@ -174,7 +174,14 @@ class Run {
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
     host->reset();
-    if (!told_to_stop && failure_ == ErrorCode::kCorrupt) return std::nullopt;
+    if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
+      if (config_.sites.size() > 1 || config_.sites[0].servers.size() > 1) {
+        log::warning("loading the state again");
+        return std::nullopt;
+      }
+      log::error(
+          "no other server could give the records back: restore a backup (docs/recovery.md)");
+    }
     log::info("stopped");
     return failure_ ? kExitError : kExitOk;
   }

@@ -102,10 +102,11 @@ Status CommonServer::replay_only() try {
   return failure.error;
 }
 
-// Only damage that an earlier run has met in a step holds the start up.
+// Only damage that an earlier run has met in a step holds the start up, and only if there is a
+// server to wait for.
 bool CommonServer::must_wait() {
   records::Forest& forest = snapshots_.forest();
-  if (forest.failures().empty()) return false;
+  if (forest.failures().empty() || !repair_.has_sources()) return false;
   const bool widespread = forest.failures().size() >= kFailuresBeforeFullScrub;
   return !forest.suspects().empty() || (widespread && !scrubber_.has_finished());
 }

@@ -47,25 +47,25 @@ bool IdleCompaction::is_oversized(const PageMap& records) const {
   return bytes > live + live / 4 + least_bytes_;
 }
 
+bool IdleCompaction::any_oversized(Kept::const_iterator first, Kept::const_iterator end) const {
+  return std::any_of(first, end,
+                     [this](const auto& kept) { return is_oversized(records_pages(kept.second)); });
+}
+
 // The wide checkpoint in the store is replaced only at a checkpoint of the site.
 bool IdleCompaction::stores_outdated_wide() const {
   const StoredCheckpoint& stored = snapshots_.stored_wide();
-  const std::map<Sequence, Pages>& kept = snapshots_.kept(true);
+  const Kept& kept = snapshots_.kept(true);
   return kept.upper_bound(stored.sequence()) != kept.end() && is_oversized(stored.records());
 }
 
 // A server that lags needs the stable checkpoint, and none before it unless it is fetching that.
 void IdleCompaction::look_at_snapshots(bool wide, Sequence stable) {
-  const std::map<Sequence, Pages>& kept = snapshots_.kept(wide);
-  const auto oversized = [this](const auto& entry) {
-    return is_oversized(records_pages(entry.second));
-  };
-  has_seen_oversized_ = has_seen_oversized_ || std::ranges::any_of(kept, oversized);
-  if (std::any_of(kept.begin(), kept.lower_bound(stable), oversized)) {
-    snapshots_.forget_before(wide, stable);
-  }
-  const bool holds_deleted =
-      !kept.empty() && (oversized(*kept.rbegin()) || (!wide && stores_outdated_wide()));
+  const Kept& kept = snapshots_.kept(wide);
+  has_seen_oversized_ = has_seen_oversized_ || any_oversized(kept.begin(), kept.end());
+  if (any_oversized(kept.begin(), kept.lower_bound(stable))) snapshots_.forget_before(wide, stable);
+  const bool holds_deleted = !kept.empty() && (any_oversized(std::prev(kept.end()), kept.end()) ||
+                                               (!wide && stores_outdated_wide()));
   const Sequence newest = holds_deleted ? kept.rbegin()->first : 0;
   Oversized& state = oversized_.at(wide ? 1 : 0);
   state.wanted = std::exchange(state.seen, newest) == newest ? newest : 0;
@@ -74,16 +74,14 @@ void IdleCompaction::look_at_snapshots(bool wide, Sequence stable) {
 // After a restart a server may have no wide checkpoint, while other sites hold an oversized one.
 bool IdleCompaction::wants_checkpoint(bool wide) const {
   const Sequence wanted = oversized_.at(wide ? 1 : 0).wanted;
-  const std::map<Sequence, Pages>& kept = snapshots_.kept(wide);
+  const Kept& kept = snapshots_.kept(wide);
   return kept.empty() ? wide && has_seen_oversized_ : kept.rbegin()->first == wanted;
 }
 
 bool IdleCompaction::holds_oversized() const {
-  const auto oversized = [this](const auto& entry) {
-    return is_oversized(records_pages(entry.second));
-  };
-  return std::ranges::any_of(snapshots_.kept(false), oversized) ||
-         std::ranges::any_of(snapshots_.kept(true), oversized) ||
+  const Kept& own = snapshots_.kept(false);
+  const Kept& wide = snapshots_.kept(true);
+  return any_oversized(own.begin(), own.end()) || any_oversized(wide.begin(), wide.end()) ||
          is_oversized(snapshots_.stored_wide().records());
 }
 

@@ -35,7 +35,10 @@ class IdleCompaction {
   bool should_say(std::uint64_t turn) { return std::exchange(said_, turn) != turn; }
 
  private:
+  using Kept = std::map<Sequence, Pages>;
+
   bool is_oversized(const PageMap& records) const;
+  bool any_oversized(Kept::const_iterator first, Kept::const_iterator end) const;
   bool stores_outdated_wide() const;
   void look_at_snapshots(bool wide, Sequence stable);
   bool holds_oversized() const;

@@ -29,6 +29,7 @@ class RecordRepair {
   bool on(ServerId from, const wire::StateAnswer& answer);
   void on_timer();  // TimerClass::kRepair with the number 0
 
+  bool has_sources() const { return !sources_.empty(); }  // false in a cluster of one server
   // The sources that are left may all be faulty, so that only a newer checkpoint is sure to help.
   bool needs_newer_checkpoint() const { return failed_sources() + faults_ >= sources_.size(); }
   std::uint64_t repaired_bytes() const { return repaired_bytes_; }

@@ -579,8 +579,7 @@ void ServerHost::add_runtime_status(wire::StatusReply& reply) {
 void ServerHost::fail(const Error& error) {
   if (failed_.exchange(true)) return;
   const bool damage = error.code == ErrorCode::kCorrupt;
-  log::error("{}: {}", damage ? "loading the state again" : "the disk failed, stopping",
-             error.message);
+  log::error("{}: {}", damage ? "a step is abandoned" : "the disk failed, stopping", error.message);
   if (options_.on_fatal) options_.on_fatal(error);
 }
 

@@ -1,10 +1,11 @@
 """Bits flip in the stored records of running and stopped servers. No client sees a wrong value, no
 server stops or loses its vote, and the servers repair each other."""
 
+import socket
 import subprocess
 import unittest
 
-from cluster_case import PATIENCE_S, LoadedCase, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, LoadedCase, wait_for
 
 KEYS = 3000
 SERVERS = [(0, server) for server in range(4)]
@@ -120,6 +121,29 @@ class BitRot(LoadedCase):
         wait_for("the cluster is healthy", lambda: self.cluster.health()[0] == 0)
         wait_for("status tells of the scrubs", lambda: "last finished a scrub of their records"
                  in self.cluster.run_as("operator", "status"))
+
+
+class BitRotInTheOnlyServer(ClusterCase):
+    sites = 1
+    ordering = ("checkpoint_interval = 16",)
+
+    def test_it_serves_the_rest_and_exits_when_a_request_meets_the_damage(self):
+        cluster = self.cluster
+        redis = self.enterContext(self.redis())
+        redis.pipeline([("SET", key, value(key)) for key in range(300)])
+        for number in range(40):
+            redis.command("SET", "past a checkpoint", number)
+        cluster.stop_server(0, 0)
+        self.assertGreater(flip_a_bit_of(7, cluster.data(0, 0)), 0)
+        cluster.start_server(0, 0)
+        wait_for("status advises a backup", lambda: any(
+            "no other copy" in problem for problem in cluster.health()[1]["problems"]))
+        self.assertEqual(redis.command("GET", 8), value(8))
+
+        with socket.create_connection(("127.0.0.1", cluster.gateway_ports[0])) as reader:
+            reader.sendall(b"GET 7\r\n")
+            wait_for("the server exits", lambda: cluster.ended(0, 0) is not None)
+        self.assertIn("restore a backup", cluster.log(0, 0))
 
 
 if __name__ == "__main__":
