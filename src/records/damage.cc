@@ -93,7 +93,14 @@ void mend(Forest& forest, const Root& sound) {
 void review_suspects(Forest& forest, const std::vector<Pin>& snapshots) {
   std::set<Range> left;
   const auto look_at = [&](const Root& root) {
-    for (const Hole& hole : find_holes(forest, root.link)) left.insert(hole.range);
+    for (const Hole& hole : find_holes(forest, root.link)) {
+      left.insert(hole.range);
+      // Suspects below a damaged branch can be checked only when that branch is mended.
+      for (auto below = forest.suspects().lower_bound(hole.range);
+           below != forest.suspects().end() && below->first <= hole.range.last(); ++below) {
+        left.insert(*below);
+      }
+    }
   };
   for (const Root* root : forest.roots(Forest::Scope::kTrees)) look_at(*root);
   for (const Pin& snapshot : snapshots) look_at(snapshot->root);

@@ -115,6 +115,33 @@ TEST(Damage, OfACachedBranchIsRepairedOnTheDisk) {
   }
 }
 
+TEST(Damage, BelowADamagedCachedBranchStaysSuspect) {
+  Holder donor;
+  donor.fill(kRecords);
+  Holder holder(1 << 20);
+  holder.fill(kRecords);
+  ASSERT_TRUE(holder.restart().ok());
+  holder.save();
+  const Link root = holder.stored->root.link;
+  holder.forest->read(root, {}, Forest::Use::kAgain);
+  // One sector holds the root and the end of the child that was written before it.
+  for (std::uint64_t from_end = 1; from_end <= 512; ++from_end) {
+    storage::MemoryTape::flip_bit(root.address + root.size - from_end, 1, holder.store.pairs,
+                                  holder.tape.get());
+  }
+  Scrub before;
+  ASSERT_TRUE(before.step(*holder.forest, holder.stored->root, 1 << 30));
+  ASSERT_GE(before.holes(), 2U);
+  for (int attempt = 0; attempt < 3 && !holder.forest->suspects().empty(); ++attempt) {
+    review_suspects(*holder.forest, {holder.stored});
+    holder.fetch(donor.stored);
+  }
+  ASSERT_TRUE(holder.restart().ok());
+  Scrub after;
+  ASSERT_TRUE(after.step(*holder.forest, holder.stored->root, 1 << 30));
+  EXPECT_EQ(after.holes(), 0U);
+}
+
 TEST(Damage, OfOneLeafCostsThatLeafAndIsMendedInATreeThatHasChanged) {
   Server donor;
   Server server;

@@ -10,9 +10,9 @@ steward_library(replica
     idle_compaction.cc record_repair.cc scrubber.cc stored_records.cc
   DEPS steward_records steward_site steward_hierarchy steward_agreement steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(replica
-  SOURCES awaited_test.cc births_test.cc client_table_test.cc execution_test.cc page_set_test.cc
-    page_staging_test.cc readmission_backup_test.cc readmission_reach_test.cc
-    readmission_swarm_test.cc readmission_test.cc server_test.cc
+  SOURCES awaited_test.cc births_test.cc client_table_test.cc execution_test.cc idle_compaction_test.cc
+    page_set_test.cc page_staging_test.cc readmission_backup_test.cc
+    readmission_reach_test.cc readmission_swarm_test.cc readmission_test.cc server_test.cc
     state_donor_test.cc state_fetch_test.cc store_layout_test.cc verifier_limits_test.cc
     verifier_rules_test.cc verifier_test.cc verifier_views_test.cc verifier_wide_test.cc
     wide_certificates_test.cc wishes_test.cc order_trace_test.cc

@@ -112,6 +112,10 @@ void IdleCompaction::finish_pass() {
   in_pass_ = false;
   forest.save(box_.output().write);
   box_.output().sync = true;
+  if (holds_oversized()) {  // the next checkpoint will let another pass free more
+    after_pass_ = {};
+    return;
+  }
   const records::Forest::Figures now = forest.figures();
   const std::uint64_t live = forest.live_bytes();
   // What was deleted or written during the pass may be garbage that another pass can free.

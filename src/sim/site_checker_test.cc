@@ -189,6 +189,16 @@ TEST_F(SiteCheckerTest, NoticesAnAcknowledgementOfWhatWasNotTaken) {
   EXPECT_EQ(found(), "acknowledged") << "it was taken later";
 }
 
+TEST_F(SiteCheckerTest, LetsASiteAcknowledgeWhatAByzantineSiteMadeItSkip) {
+  checker_.distrust(0);
+  execute({1, 0}, 1);
+  send({1, 0}, data(1, 1, {acknowledgement(0, 5)}), {0, 0});
+  EXPECT_EQ(found(), "");
+  execute({1, 0}, 2);
+  send({1, 0}, data(1, 2, {acknowledgement(2, 5)}), {2, 0});
+  EXPECT_EQ(found(), "acknowledged");
+}
+
 TEST_F(SiteCheckerTest, NoticesAnAcknowledgementOfWhatIsNotDurable) {
   Sequence durable = 1;
   checker_.look_at_disks(

@@ -229,6 +229,7 @@ void FileTape::restore_if_deleted(std::uint64_t number) {
   lock.unlock();
   if (number == file_of(end_)) writer_ = nullptr;
   (void)reader(number);
+  trimmed_ = {};  // a trim could not reach the deleted file
   ++restored_;
 }
 

@@ -103,7 +103,8 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
 }
 
 // A request ends early when its replies fill the result, and each piece would have that room anew.
-// So only commands count whose replies are short whatever the state holds.
+// So only commands count whose replies are short whatever the state holds. A transaction may be
+// divided too, because the state that executes the history has no memory limit to undo it.
 bool KvStore::is_divisible(BytesView payload) const {
   Request request;
   if (!parse(payload, request) || request.commands_size() > kMaxRequestCommands / 2) return false;
