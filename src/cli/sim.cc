@@ -31,6 +31,7 @@ struct Flags {
   bool byzantine = false;
   bool json = false;
   bool shortest = false;
+  bool probes = false;
 };
 
 constexpr std::size_t kStoryLines = 40;
@@ -112,6 +113,7 @@ int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   sweep.first = range->first;
   sweep.last = range->second;
   sweep.jobs = flags.jobs;
+  sweep.print_probes = flags.probes;
   sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
     const std::string bad =
         flags.bad_clients > 0 ? fmt::format(" --bad-clients {}", flags.bad_clients) : "";
@@ -202,6 +204,10 @@ void add_sim(Verb app, int& exit_code) {
   verb.add_flag("--shortest", flags->shortest,
                 "If the seed fails, show the shortest run that fails in the same way")
       .excludes(seeds);
+  verb.add_flag("--probes", flags->probes,
+                "With --seeds, print how many runs have reached each rare path of the\n"
+                "code")
+      .excludes(seed);
   verb.add_option("--jobs", flags->jobs, "Number of parallel runs, each in its own process")
       .between(1, 256)
       .show_default();

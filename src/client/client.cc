@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "common/probe.h"
 #include "wire/sessions.h"
 
 namespace steward::client {
@@ -254,6 +255,7 @@ void Client::ask_others(RequestId id, Request& request, Output& out) {
   request.waits = 0;
   request.probes = probes_;
   std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
+  if (!request.few.empty()) steward::probe<"read from few servers goes to all">();
   if (!request.few.empty()) servers_.few_failed();
   for (const ServerIndex asked : std::exchange(request.few, {})) std::erase(to, asked);
   if (!to.empty()) out.sends.push_back({std::move(to), query_message(id, request)});
@@ -284,6 +286,7 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
   if (++request.attempts < kQueryAttempts) {
     send_query(id, request, out);
   } else {
+    steward::probe<"read falls back to ordering">();
     out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
     order(id, request, out);
   }
@@ -372,6 +375,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
     request.refuser = from;
     return send_update(id, request, out);
   }
+  steward::probe<"update moves to another session">();
   skip_sessions(request);
   sessions_.erase(request.session);
   // Those that were idle for longer have expired, too.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "wire/sessions.h"
 
 namespace steward::replica {
@@ -40,6 +41,7 @@ void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
   const bool in_line = (timer_ || resting_.contains(query.client())) && wire::is_probe(query) &&
                        parked_.contains(query.client());
   if (!in_line && query.min_sequence() <= execution_.executed()) return answer(connection, query);
+  probe<"read waits for a newer state">();
   Waiting& own = parked_[query.client()];
   own.queries.push_back({connection, query});
   own.bytes += room_of(query);

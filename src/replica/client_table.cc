@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "crypto/sha256.h"
 #include "wire/limits.h"
 #include "wire/state.pb.h"
@@ -92,6 +93,7 @@ void ClientTable::expire_oldest(const Bytes& name, Client& client, std::uint64_t
         oldest == client.sessions.end() || it->second.sequence < oldest->second.sequence;
     if (it->first != kept && older) oldest = it;
   }
+  probe<"session expired">();
   client.expired_up_to = std::max(client.expired_up_to, oldest->first);
   client.expired[oldest->first] = {oldest->second.timestamp, oldest->second.sequence};
   if (client.expired.size() > limits::kMaxSessionsPerClient) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "replica/store_layout.h"
 #include "wire/limits.h"
 
@@ -158,6 +159,7 @@ Output CommonServer::step(Input input) try {
 
 // To the others this is a crash. The note makes the next run repair the range before it starts.
 Output CommonServer::abandon_step(const records::Unreadable& failure) {
+  probe<"step abandoned for damaged records">();
   Output output;
   if (failure.error.code == ErrorCode::kCorrupt) {
     snapshots_.forest().note_failure(failure.range, output.write);

@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/features.h"
+#include "common/probe.h"
 #include "records/tree.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
@@ -99,6 +100,7 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   if (is_operator && wire::raises_rules(update)) {
     const Rules raised(update.raise_rules());
     if (!rules_.includes(raised)) set_rules(raised);
+    probe<"cluster version raised">();
     orders_.add(executed_, update.client(), "rules " + std::to_string(rules_.number()), rules_);
     ++updates_;
     return std::to_string(rules_.number());
@@ -106,6 +108,7 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
     return serve({update.client(), signed_part, is_operator}, update.payload());
   }
+  probe<"pack executed">();
   const crypto::Digest whole = crypto::sha256(signed_part);
   std::uint32_t number = 0;
   return run_pack(update.payload(), *service_, [&](BytesView part) {

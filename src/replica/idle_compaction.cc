@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+
 namespace steward::replica {
 namespace {
 
@@ -109,6 +111,7 @@ void IdleCompaction::on_work_timer() {
 
 void IdleCompaction::finish_pass() {
   records::Forest& forest = snapshots_.forest();
+  probe<"idle compaction ends a pass">();
   in_pass_ = false;
   forest.save(box_.output().write);
   box_.output().sync = true;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "common/probe.h"
+
 namespace steward::replica {
 namespace {
 
@@ -397,6 +399,7 @@ bool Readmission::note(ServerIndex from, const wire::Life& life, Actions& action
 // --- having forgotten
 
 void Readmission::lose_memory(Actions& actions) {
+  probe<"server notices that it has lost state">();
   std::uint64_t highest = own_.life().incarnation();
   std::vector<std::uint64_t> words;
   for (const auto& [peer, life] : refused_) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "records/damage.h"
 #include "wire/limits.h"
 
@@ -100,6 +101,7 @@ bool RecordRepair::on(ServerId from, const wire::StateAnswer& answer) {
     ask_another();
     return true;
   }
+  probe<"damaged range fetched">();
   repaired_bytes_ += taken;
   attempt_->in_vain = sources_[source_].in_vain = 0;
   source_ = (source_ + 1) % sources_.size();

@@ -1,6 +1,7 @@
 // How a server orders the events of its site, executes them and lets the site speak as one.
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "replica/composed_server.h"
 #include "replica/promises.h"
 #include "site/machine_timers.h"
@@ -119,6 +120,7 @@ void ComposedServer::propose() {
 void ComposedServer::commit(const agreement::Commit& commit) {
   if (commit.sequence <= machine_.executed()) return;  // the snapshot already holds it
   if (stalled_.empty() && !lacks_state(*commit.batch)) return execute(commit);
+  probe<"execution waits for the state of other sites">();
   stalled_.push_back(commit);
 }
 

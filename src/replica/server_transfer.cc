@@ -1,6 +1,7 @@
 // How a server that lags becomes what a snapshot says, and goes on from there.
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "replica/composed_server.h"
 #include "site/machine_timers.h"
 
@@ -74,6 +75,7 @@ void ComposedServer::apply(Snapshots::Outcome outcome) {
 void ComposedServer::install(StateFetch::Snapshot snapshot) {
   const Sequence sequence = snapshot.certificate.sequence();
   if (sequence <= machine_.executed()) return snapshots_.forget_fetched();
+  probe<"server installs a snapshot of its site">();
   PageChanges own;  // executed since the last checkpoint
   machine_.collect(own);
   snapshots_.pages().apply(own, 0);

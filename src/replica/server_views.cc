@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "replica/composed_server.h"
 #include "wire/limits.h"
 
@@ -98,6 +99,7 @@ void ComposedServer::watch_queues() {
   watched_ = std::move(watched);
   share_queues(to_share);
   if (!starved || now.changing || now.leader == self_.server || lags()) return;
+  probe<"local leader suspected of censoring">();
   reject("leader: passes over a client or a link");
   watched_.clear();
   step_core(agreement::SuspectLeader{now.view});

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "replica/composed_server.h"
 #include "wire/limits.h"
 
@@ -118,6 +119,7 @@ void ComposedServer::watch_forwarded() {
   }
   const ServerIndex leader = core_->progress().leader;
   for (const CheckedUpdate* update : late) {
+    probe<"late update ordered in its own site">();
     reject("forward: the leader site is late");
     order_here(*update);
     if (leader != self_.server) send_updates({in_site(leader)}, {update->encoded});
@@ -138,6 +140,7 @@ void ComposedServer::order_here(const CheckedUpdate& update) {
 void ComposedServer::follow_leader_site() {
   const agreement::Progress wide = machine_.wide();
   if (wide.changing || wide.view == followed_wide_view_) return;
+  probe<"wide view installed">();
   const bool led = followed_leader_ == self_.site;
   followed_wide_view_ = wide.view;
   followed_leader_ = machine_.leader_site();

@@ -1,6 +1,7 @@
 #include "replica/steward_server.h"
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "hierarchy/context.h"
 #include "hierarchy/decode.h"
 #include "hierarchy/time_outs.h"
@@ -250,6 +251,7 @@ void StewardServer::apply(Snapshots::Outcome outcome) {
   if (!outcome.snapshot) return;
   const wire::StableCheckpoint certificate = outcome.snapshot->certificate;
   if (certificate.sequence() <= execution_.executed()) return snapshots_.forget_fetched();
+  probe<"server of Steward installs a snapshot">();
   execution_.flush();
   const Pages before = snapshots_.replace(std::move(outcome.snapshot->pages));
   // Certified by a quorum of a site: that it does not load is our own mistake.

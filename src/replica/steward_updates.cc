@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/probe.h"
 #include "replica/steward_server.h"
 
 namespace steward::replica {
@@ -157,6 +158,7 @@ void StewardServer::watch_updates() {
   if (now.leader_site != self_.site || now.leader == self_) return;
   send_updates({now.leader}, waited.overdue, true);
   if (!waited.starved) return;
+  probe<"representative suspected of censoring">();
   reject("representative: passes over a client");
   step_core(hierarchy::SuspectRepresentative{});
 }

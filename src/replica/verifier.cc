@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/features.h"
+#include "common/probe.h"
 #include "replica/verifier_parts.h"
 #include "site/machine_timers.h"
 #include "wire/limits.h"
@@ -82,6 +83,7 @@ Result<wire::Verified<Inbound>> Verifier::from_server(ServerId from, BytesView f
   if (is_spare && from.site == self_.site && envelope->kind() == wire::KIND_AGREEMENT) {
     const auto body = wire::read<wire::AgreementMessage>(envelope->body(), "vote");
     if (body && is_spare(*body)) {
+      probe<"redundant vote skipped">();
       LocalAgreement nothing{{std::make_shared<agreement::Message>(), wire::Voucher{}},
                              life_of(*envelope)};
       return wire::Verified<Inbound>(std::move(nothing), wire::Voucher{});

@@ -11,6 +11,8 @@
 #include <map>
 #include <ostream>
 
+#include "common/probe.h"
+
 namespace steward::sim {
 namespace {
 
@@ -20,6 +22,7 @@ constexpr std::size_t kMaxTold = 400;  // lines kept of what is told
 constexpr char kOurs = '\1';
 constexpr char kViolation = 'V';
 constexpr char kTold = 'T';
+constexpr char kProbe = 'P';
 constexpr char kDone = 'D';
 
 constexpr std::string_view kViolationTold = "VIOLATION ";  // as World tells it
@@ -51,12 +54,16 @@ void say(int to, char what, std::string_view text) {
       _exit(0);
     };
   }
+  (void)take_probe_counts();  // those of the parent
   const auto report = run(config, options, plan);
   if (!report) {
     say(to, kViolation, "set-up: " + report.error().message);
     _exit(0);
   }
   for (const std::string& violation : report->violations) say(to, kViolation, violation);
+  for (const auto& [name, count] : take_probe_counts()) {
+    if (count > 0) say(to, kProbe, name);
+  }
   say(to, kDone,
       fmt::format("{} {} {}", report->updates, report->simulated.count(),
                   report->longest_wait.count()));
@@ -121,6 +128,7 @@ class Run {
     }
     const std::string text = line.substr(2);
     if (line[1] == kViolation) outcome_.violations.push_back(text);
+    if (line[1] == kProbe) outcome_.probes.push_back(text);
     if (line[1] == kTold) {
       told_.push_back(text);
       if (told_.size() > kMaxTold) told_.pop_front();
@@ -168,11 +176,18 @@ class Runner {
       out_ << fmt::format("longest wait with enough servers well: {:.1f} s, seed {} of {}\n",
                           to_ms(longest.first) / 1e3, longest.second, cluster);
     }
+    if (sweep_.print_probes) print_probes();
     out_ << all - failed_ << " passed, " << failed_ << " failed" << std::endl;
     return failed_ == 0;
   }
 
  private:
+  void print_probes() {
+    for (const auto& [name, count] : take_probe_counts()) {
+      out_ << fmt::format("probe reached in {:5} runs: {}\n", runs_by_probe_[name], name);
+    }
+  }
+
   const Composition& composition(std::uint64_t number) const {
     return sweep_.compositions[number / (sweep_.last - sweep_.first + 1)];
   }
@@ -209,6 +224,7 @@ class Runner {
       const Outcome& outcome = at->second;
       updates_ += outcome.updates;
       simulated_ += outcome.simulated;
+      for (const std::string& name : outcome.probes) ++runs_by_probe_[name];
       auto& longest = longest_[composition(reported_).arguments];
       longest = std::max(longest, std::pair(outcome.longest_wait, seed(reported_)));
       if (!outcome.passed()) {
@@ -230,6 +246,7 @@ class Runner {
   std::uint64_t failed_ = 0;
   std::uint64_t updates_ = 0;
   Duration simulated_{0};
+  ProbeCounts runs_by_probe_;
   std::map<std::string, std::pair<Duration, std::uint64_t>> longest_;  // wait, and its seed
 };
 

@@ -14,8 +14,9 @@ struct Outcome {
   std::vector<std::string> violations;
   std::uint64_t updates = 0;
   Duration simulated{0};
-  Duration longest_wait{0};       // see Report
-  std::vector<std::string> told;  // WorldOptions::tell, the last of it
+  Duration longest_wait{0};         // see Report
+  std::vector<std::string> probes;  // that it has reached (common/probe.h)
+  std::vector<std::string> told;    // WorldOptions::tell, the last of it
 
   bool passed() const { return violations.empty(); }
   std::string kind() const;  // of the first violation
@@ -37,7 +38,8 @@ struct Sweep {
   RunOptions options;
   std::uint64_t first = 1;  // seeds of each composition
   std::uint64_t last = 1;
-  std::uint32_t jobs = 1;  // runs at once
+  std::uint32_t jobs = 1;     // runs at once
+  bool print_probes = false;  // in how many runs each was reached
   // The command that replays one run.
   std::function<std::string(const Composition&, std::uint64_t seed)> replay;
 };

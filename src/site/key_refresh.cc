@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 
 namespace steward::site {
 namespace {
@@ -187,6 +188,7 @@ void KeyRefresh::change_epoch() {
   for (const auto& [server, offer] : offers_) spares_[server] = {offer.spare, next_epoch()};
   if (!offers_.empty() && done_with_next() == site_.peers) confirmed_ = next_epoch();
   activate(std::move(steps), next_key_);
+  probe<"key shares renewed">();
   ++completed_;
   rest();
 }
@@ -278,6 +280,7 @@ void KeyRefresh::retract_cheats() {
   }
   to_retract_.clear();
   if (deals.empty()) return;
+  probe<"wrong deal retracted">();
   activate(std::move(steps), renewable_->renewed(next_epoch(), deals));
 }
 

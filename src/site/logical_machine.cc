@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "crypto/merkle.h"
 #include "site/blink/acknowledgement.h"
 #include "site/leaf_header.h"
@@ -310,6 +311,7 @@ bool LogicalMachine::installs(const wire::Batch& batch) const {
 }
 
 void LogicalMachine::replace_virtual_link(SiteId site, bool forwarder, LmOutputs& out) {
+  probe<"virtual link replaced">();
   blink::Link& link = links_.at(site);
   if (forwarder) {
     link.replace_forwarder();
@@ -351,6 +353,7 @@ void LogicalMachine::prune_link(SiteId site, blink::Link& link) {
   if (!full && !anew && !link.silent() && !memory_.closed(site)) return;
   std::erase_if(outputs_, [site](const Output& output) { return output.destination == site; });
   if (!full && !anew) return;
+  if (full) probe<"link pruned">();
   if (anew) link.renumber();
   outputs_.push_back({site, wire::LEAF_SKIP, link.drop_all(), {}, nullptr});
   reject(anew ? "link: numbered anew" : "link: pruned");

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "site/leaf_header.h"
 #include "site/logical_machine.h"
 #include "site/machine_timers.h"
@@ -29,6 +30,7 @@ void LogicalMachine::on_start(const wire::LmTimeout& start, LmOutputs& out) {
     out.started.emplace(header.server(), said.nonce());
   }
   const std::uint64_t nonce = read_u64(crypto::sha256(start.SerializeAsString()).view(), 0);
+  if (memory_.starts() > 0) probe<"site restarts as a whole">();
   memory_.start(nonce);
   next_generation_ += nonce >> 32;  // what servers said of timers in a forgotten life is void
   disarm(kPatienceTimer, out);

@@ -3,6 +3,7 @@
 // in the order of events it comes in; the servers fetch it beside that (replica/server_state.cc).
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "site/logical_machine.h"
 #include "site/machine_timers.h"
 
@@ -34,6 +35,7 @@ void LogicalMachine::on_state_timer(LmTimerId timer, LmOutputs& out) {
     reject("wide state: nobody gives it");
     return step_wide(agreement::SnapshotGone{n}, out);
   }
+  probe<"site installs the state of other sites">();
   reject("wide state: installed");
   application_.install(n);
   pending_.forget_if([this](const UpdateKey& key) { return application_.settled(key); });

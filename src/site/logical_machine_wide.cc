@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "site/logical_machine.h"
 #include "site/machine_timers.h"
 #include "wire/bulk.h"
@@ -276,6 +277,7 @@ void LogicalMachine::commit_wide(const agreement::Commit& commit,
     if (const auto key = update_key(update)) pending_.forget(*key);
   }
   if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0) {
+    probe<"wide checkpoint taken">();
     loopback.emplace_back(agreement::CheckpointTaken{commit.sequence, application_.checkpoint()});
   }
 }
