@@ -11,6 +11,7 @@
 #include "cli/out_file.h"
 #include "cli/output.h"
 #include "cli/unlock.h"
+#include "config/rules.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {
@@ -63,6 +64,9 @@ Result<crypto::FileSecretPtr> protection_of(const KeygenFlags& flags) {
 int run(const KeygenFlags& flags) {
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
+  if (const auto broken = config::find_violation_in_new_cluster(*config)) {
+    return report(bad_input(flags.cluster + ": key '" + broken->key + "': " + broken->reason));
+  }
   if (Status plain = check_no_link(flags.out); !plain) return report(plain.error());
   const auto protection = protection_of(flags);
   if (!protection) return report(protection.error());

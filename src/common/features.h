@@ -39,6 +39,7 @@ enum class Feature : std::uint8_t {
   kRequestedWideCheckpoint,
   kWriterBesideValue,
   kHistoryInRecords,
+  kBoundedSiteOutput,
   kCount,
 };
 
@@ -88,6 +89,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The leader site orders empty batches up to a checkpoint when that frees deleted data."},
     {Feature::kWriterBesideValue, 7, "The last writer of a key is stored beside its value."},
     {Feature::kHistoryInRecords, 7, "The provenance log keeps its history on disk, as records."},
+    {Feature::kBoundedSiteOutput, 7,
+     "No other site can make a site send a message that is too large, or repeat its late updates "
+     "to third sites."},
 }};
 
 // New clusters begin with these rules.

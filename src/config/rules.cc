@@ -8,6 +8,7 @@
 
 #include "config/units.h"
 #include "wire/limits.h"
+#include "wire/wide_limits.h"
 
 namespace steward::config {
 namespace {
@@ -255,9 +256,7 @@ Check check_wide_timeouts(const ClusterConfig& config) {
                      std::max(timeouts.wide_view_change, kMinTimeout), kMaxTimeout);
 }
 
-// The same among the sites: one output of a site, with signatures of sites for proofs.
-Check check_wide_view_changes(const ClusterConfig& config) {
-  if (config.wide != WideProtocol::kPbft) return std::nullopt;
+std::size_t longest_site_signature(const ClusterConfig& config) {
   std::size_t signature = limits::kPlainSignatureBytes;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     const std::string scheme = site_scheme(config, site);
@@ -268,12 +267,22 @@ Check check_wide_view_changes(const ClusterConfig& config) {
       signature = std::max(signature, quorum * limits::kPlainSignatureBytes);
     }
   }
-  const std::uint32_t interval = config.ordering.wide_checkpoint_interval;
-  const std::size_t most =
-      limits::max_wide_view_change_bytes(config.quorums().quorum(), interval, signature);
-  if (most <= limits::kMaxSiteDataBytes) return std::nullopt;
-  return Violation{"ordering.wide_checkpoint_interval",
-                   fmt::format("{} is too long for {} sites", interval, config.sites.size())};
+  return signature;
+}
+
+Violation wide_interval_too_long(const ClusterConfig& config) {
+  return {"ordering.wide_checkpoint_interval",
+          fmt::format("{} is too long for {} sites", config.ordering.wide_checkpoint_interval,
+                      config.sites.size())};
+}
+
+// The same among the sites: one output of a site, with signatures of sites for proofs.
+Check check_wide_view_changes(const ClusterConfig& config) {
+  if (config.wide != WideProtocol::kPbft) return std::nullopt;
+  const std::size_t most = limits::max_wide_view_change_bytes(
+      config.quorums().quorum(), config.ordering.wide_checkpoint_interval,
+      longest_site_signature(config));
+  return most <= limits::kMaxSiteDataBytes ? Check() : wide_interval_too_long(config);
 }
 
 // The integrated protocol: sites of servers that may lie, keys whose shares stay, time-outs that
@@ -385,6 +394,17 @@ std::optional<Violation> find_violation(const ClusterConfig& config) {
   if (auto bad = check_wide_view_changes(config)) return bad;
   if (auto bad = check_steward(config)) return bad;
   return check_view_changes(config);
+}
+
+std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config) {
+  if (config.wide != WideProtocol::kPbft) return std::nullopt;
+  constexpr std::size_t kCandidateBytes = 96;
+  const std::size_t vote = limits::max_wide_vote_bytes(longest_site_signature(config));
+  const std::size_t candidates = std::size_t{2} * config.ordering.wide_checkpoint_interval;
+  const std::size_t births = config.sites.size() * 2 * vote;
+  const std::size_t most = limits::max_wide_certificate_bytes(config) + births +
+                           candidates * (config.quorums().quorum() * vote + kCandidateBytes);
+  return most <= limits::kMaxWideViewChangeBytes ? Check() : wide_interval_too_long(config);
 }
 
 }  // namespace steward::config

@@ -16,4 +16,8 @@ struct Violation {
 // The first rule that `config` breaks, in the order of the file's sections.
 std::optional<Violation> find_violation(const ClusterConfig& config);
 
+// A stricter rule, which existing clusters cannot be held to: a site's view change fits into one
+// message even if Byzantine sites make every proof in it as large as they may.
+std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config);
+
 }  // namespace steward::config

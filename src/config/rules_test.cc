@@ -199,5 +199,15 @@ INSTANTIATE_TEST_SUITE_P(
              "only wide steward has another form"}),
     testing::PrintToStringParamName());
 
+TEST(Rules, ANewClusterLeavesRoomForTheLargestProofsOfByzantineSites) {
+  ClusterConfig config = valid();
+  config.wide = WideProtocol::kPbft;
+  config.sites.resize(4, config.sites.front());
+  config.site_faults = 1;
+  EXPECT_FALSE(find_violation_in_new_cluster(config).has_value());
+  config.ordering.wide_checkpoint_interval = 900;
+  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "ordering.wide_checkpoint_interval");
+}
+
 }  // namespace
 }  // namespace steward::config

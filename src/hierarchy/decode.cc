@@ -90,9 +90,12 @@ Result<SiteWordPtr> Decoder::word(const wire::SiteData& data) const {
 }
 
 Result<SiteWordPtr> Decoder::shown_word(const Bytes& encoded) const {
-  wire::SiteData data;
-  if (!data.ParseFromString(encoded)) return bad_input("a malformed certificate");
-  return word(data);
+  const auto data = wire::read<wire::SiteData>(encoded, "certificate");
+  if (!data) return data.error();
+  if (data->leaves_size() == 1 && !data->leaves(0).attachment().empty()) {
+    return bad_input("an attachment without use");
+  }
+  return word(*data);
 }
 
 // A Proposal, then the Accepts of enough other sites.
@@ -132,7 +135,9 @@ Status Decoder::prepared(const proto::Evidence& evidence) const {
   std::set<ServerIndex> signers;
   for (const Bytes& proof : evidence.proofs()) {
     wire::SignedHeader header;
-    if (proof.size() > limits::kMaxVoteBytes || !header.ParseFromString(proof)) {
+    if (proof.size() > limits::kMaxVoteBytes ||
+        !wire::is_ours(wire::schema_of<wire::SignedHeader>(), proof) ||
+        !header.ParseFromString(proof)) {
       return bad_input("a malformed vote");
     }
     if (header.body() != (header.server() == representative ? proposal_body : echo_body)) {
@@ -321,10 +326,11 @@ Status Decoder::batch(const Bytes& attachment, Message& message, bool check_item
     return bad_input("a batch that does not match its digest");
   }
   // Others have been found valid by a site.
-  for (const Bytes& item : (*batch)->items) {
-    const Status status =
-        check_items && body.has_pre_prepare() ? signatures_.check_item(item) : Status();
-    if (!status) return status;
+  if (check_items && body.has_pre_prepare()) {
+    if (Status canonical = wire::check_canonical(**batch); !canonical) return canonical;
+    for (const Bytes& item : (*batch)->items) {
+      if (Status valid = signatures_.check_item(item); !valid) return valid;
+    }
   }
   message.batch = std::move(*batch);
   return {};

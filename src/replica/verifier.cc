@@ -204,13 +204,11 @@ Status Verifier::check_site_signature(const wire::SiteData& data, Work& work) co
 
 Status Verifier::check_event(BytesView item, Work& work) const {
   work.bytes += item.size();
-  const auto event = read_any<wire::LmEvent>(item, "event");
+  const auto event = wire::read<wire::LmEvent>(item, "event");
   if (!event) return event.error();
   switch (event->event_case()) {
-    case wire::LmEvent::kClientUpdate: {
-      const auto update = check_update(event->client_update(), work);
-      return update ? Status() : Status(update.error());
-    }
+    case wire::LmEvent::kClientUpdate:
+      return check_proposed_update(event->client_update(), work);
     case wire::LmEvent::kSiteData:
       return check_site_data(event->site_data(), work);
     case wire::LmEvent::kTimeout:
@@ -234,7 +232,7 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
   expired.set_generation(timeout.generation());
   std::set<ServerIndex> signers;
   for (const Bytes& proof : timeout.proofs()) {
-    auto header = read_any<wire::SignedHeader>(proof, "timer proof");
+    auto header = wire::read<wire::SignedHeader>(proof, "timer proof");
     if (!header) return header.error();
     wire::TimerExpired said;
     const bool start = timeout.timer() == site::kStartTimer && said.ParseFromString(header->body());
@@ -242,7 +240,7 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
     if (header->body() != expired.SerializeAsString()) return bad_input("a proof of another timer");
     const Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);
     if (!status) return status;
-    signers.insert(header->server());
+    if (!signers.insert(header->server()).second) return bad_input("a timer proof twice");
   }
   if (signers.size() < config_.sites[self_.site].quorums().one_correct()) {
     return bad_input("too few timer proofs");
@@ -283,6 +281,14 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
                        update->origin().substr(0, wire::kOriginBytes + 1)};
 }
 
+// What is proposed gets stored and sent on as it is, so nothing may stand beside the client's
+// bytes.
+Status Verifier::check_proposed_update(BytesView encoded, Work& work) const {
+  const auto update = check_update(encoded, work);
+  if (!update) return update.error();
+  return update->encoded == encoded ? Status() : bad_input("an update in an unusual encoding");
+}
+
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
                                                             Work& work) const {
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
@@ -311,8 +317,14 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   }
   if (message->has_status_request()) return verified(message->status_request());
   if (message->has_refresh_request()) {
+    const wire::RefreshOrder& sent = message->refresh_request().order();
+    wire::RefreshOrder order;  // without the fields that nobody knows
+    order.set_site(sent.site());
+    order.set_share_epoch(sent.share_epoch());
+    order.set_client(sent.client());
+    order.set_signature(sent.signature());
     wire::LmEvent event;
-    event.set_refresh_order(message->refresh_request().order().SerializeAsString());
+    event.set_refresh_order(order.SerializeAsString());
     const Status status = check_refresh_order(event.refresh_order(), work);
     if (!status) return status.error();
     return verified(RefreshOrdered{message->refresh_request().id(), event.SerializeAsString()});

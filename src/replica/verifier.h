@@ -108,6 +108,7 @@ class Verifier {
   Status check_timeout(const wire::LmTimeout& timeout, Work& work) const;
   Status check_header(const wire::SignedHeader& header, wire::Kind kind, Work& work) const;
   Result<CheckedUpdate> check_update(BytesView encoded, Work& work) const;
+  Status check_proposed_update(BytesView encoded, Work& work) const;
 
   // What sites say to each other, with a table of its own (verifier_wide.cc).
   enum class Wide;
@@ -122,8 +123,8 @@ class Verifier {
   Status check_wide_batch(const Bytes& attachment, const Bytes& digest, Work& work) const;
   Status check_wide_certificate(SiteId sender, const wire::AgreementMessage& body,
                                 Work& work) const;
-  Result<SiteId> check_wide_vote(BytesView proof, BytesView expected, bool or_word,
-                                 Work& work) const;
+  Status check_wide_proof(const wire::SiteData& proof, Work& work) const;
+  Status check_wide_vote(const wire::SiteData& proof, const Bytes& vote, Work& work) const;
   Status check_wide_new_view(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_evidence(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_view_change(SiteId sender, const wire::AgreementMessage& said,

@@ -90,6 +90,7 @@ Result<Inbound> Verifier::take_certificate(const Arrival& in) const {
 }
 
 Status Verifier::check_items(agreement::Message& message, Work& work) const {
+  if (Status canonical = wire::check_canonical(*message.batch); !canonical) return canonical;
   for (const Bytes& item : message.batch->items) {
     const Status status = check_event(item, work);
     if (!status) return status;

@@ -23,8 +23,7 @@ class Verifier::Lent final : public hierarchy::Signatures {
     return status ? verifier_.check_site_signature(data, work_) : status;
   }
   Status check_item(BytesView item) const override {
-    const auto update = verifier_.check_update(item, work_);
-    return update ? Status() : Status(update.error());
+    return verifier_.check_proposed_update(item, work_);
   }
 
  private:

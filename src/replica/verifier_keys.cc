@@ -35,12 +35,6 @@ Result<Inbound> Verifier::take_share_request(const Arrival& in) const {
 }
 
 Result<Inbound> Verifier::take_refresh(const Arrival& in) const {
-  const auto message = wire::read<wire::RefreshMessage>(in.envelope.body(), "renewal message");
-  if (!message) return message.error();
-  const bool chosen = message->message_case() != wire::RefreshMessage::MESSAGE_NOT_SET;
-  if (int{chosen} + int{message->has_offer()} + int{message->has_note()} > 1) {
-    return bad_input("several renewal messages in one");
-  }
   wire::LmEvent event;
   event.set_refresh(in.header);
   const Status status = in.trusted ? Status() : check_refresh(event.refresh(), in.work);
@@ -79,43 +73,39 @@ Result<Inbound> Verifier::take_proposals(const Arrival& in) const {
 }
 
 Status Verifier::check_proposal(const SignedProposal& proposal, Work& work) const {
-  wire::SignedHeader header;
-  wire::SiteData data;
   if (!proposal.of_site) {
-    if (!header.ParseFromString(proposal.proof)) return bad_input("malformed proposal");
-    return check_header(header, wire::KIND_AGREEMENT, work);
+    const auto header = wire::read<wire::SignedHeader>(proposal.proof, "proposal");
+    return header ? check_header(*header, wire::KIND_AGREEMENT, work) : header.error();
   }
-  const bool known = data.ParseFromString(proposal.proof) && data.site() < keys_->sites.size();
-  if (!known) return bad_input("a proposal of an unknown site");
-  const Status status = check_path(data, data.leaves(0));
-  return status ? check_site_signature(data, work) : status;
+  const auto data = wire::read<wire::SiteData>(proposal.proof, "proposal");
+  return data ? check_wide_proof(*data, work) : data.error();
 }
 
 // What the message says is for the logical machine to judge; here only who says it.
 Status Verifier::check_refresh(BytesView signed_header, Work& work) const {
-  wire::SignedHeader header;
-  wire::RefreshMessage message;
-  const bool parsed =
-      header.ParseFromArray(signed_header.data(), static_cast<int>(signed_header.size())) &&
-      message.ParseFromString(header.body());
-  if (!parsed) return bad_input("malformed renewal message");
+  const auto header = wire::read<wire::SignedHeader>(signed_header, "renewal message");
+  if (!header) return header.error();
+  const auto message = wire::read<wire::RefreshMessage>(header->body(), "renewal message");
+  if (!message) return message.error();
+  const bool chosen = message->message_case() != wire::RefreshMessage::MESSAGE_NOT_SET;
+  if (int{chosen} + int{message->has_offer()} + int{message->has_note()} > 1) {
+    return bad_input("several renewal messages in one");
+  }
   const std::size_t largest =
-      std::max({message.deal().deal().size(), message.complaint().complaint().size(),
-                message.offer().size(), message.note().size()});
-  if (largest > limits::kMaxDealBytes) {
+      std::max({message->deal().deal().size(), message->complaint().complaint().size(),
+                message->offer().size(), message->note().size()});
+  if (largest > limits::kMaxDealBytes || header->body().size() > limits::kMaxRenewalMessageBytes) {
     return Error{ErrorCode::kTooLarge, "a renewal message too large"};
   }
-  return check_header(header, wire::KIND_REFRESH, work);
+  return check_header(*header, wire::KIND_REFRESH, work);
 }
 
 Status Verifier::check_refresh_order(BytesView encoded, Work& work) const {
-  wire::RefreshOrder order;
-  constexpr std::size_t kOrderBytes = 1 << 10;
-  if (encoded.size() > kOrderBytes ||
-      !order.ParseFromArray(encoded.data(), static_cast<int>(encoded.size())) ||
-      order.site() != self_.site) {
+  const auto read = wire::read<wire::RefreshOrder>(encoded, "renewal order");
+  if (!read || read->site() != self_.site) {
     return bad_input("a renewal order that is malformed or for another site");
   }
+  const wire::RefreshOrder& order = *read;
   if (!keys_->is_operator(order.client())) {
     return bad_input("a renewal order of somebody who is not an operator");
   }

@@ -7,8 +7,8 @@
 
 namespace steward::replica {
 
-// In any encoding: clients may have an encoder of their own, and what was signed or ordered stays
-// as it is. What another server says itself is read by wire::read.
+// In any encoding, because clients may have an encoder of their own. Whatever a server or a site
+// has encoded is read by wire::read.
 template <class Message>
 Result<Message> read_any(BytesView bytes, const char* what) {
   Message message;

@@ -62,7 +62,7 @@ std::size_t most_bytes(Most most, std::size_t quorum, std::size_t checkpoint_int
     case Most::kEvidence:
       return 4 * limits::kMaxShareBytes;
     case Most::kDeal:
-      return limits::kMaxDealBytes + (1 << 10);
+      return limits::kMaxRenewalMessageBytes;
     case Most::kSiteData:
       return 2 * limits::kMaxSiteDataBytes;  // see check_site_data
     case Most::kWord:

@@ -131,7 +131,7 @@ TEST_F(VerifierTest, VotesInAnUnusualEncodingAreRefused) {
                 "malformed agreement message");
       wire::Leaf odd_leaf = leaf(1, {});
       odd_leaf.set_body(odd);
-      EXPECT_EQ(site_refusal(site_data(1, {odd_leaf})), "a vote in an unusual encoding");
+      EXPECT_EQ(site_refusal(site_data(1, {odd_leaf})), "malformed wide message");
     }
   }
   wire::TimerExpired timer;
@@ -226,7 +226,7 @@ TEST_F(VerifierTest, TimeOutsNeedServersThatSayTheSame) {
   };
   EXPECT_EQ(timeout({{0, 4}, {3, 4}}), "accepted");
   EXPECT_EQ(timeout({{0, 4}}), "too few timer proofs");
-  EXPECT_EQ(timeout({{3, 4}, {3, 4}}), "too few timer proofs");
+  EXPECT_EQ(timeout({{3, 4}, {3, 4}}), "a timer proof twice");
   EXPECT_EQ(timeout({{0, 4}, {3, 5}}), "a proof of another timer");
 }
 
@@ -286,6 +286,8 @@ TEST_F(VerifierTest, LeavesThatASiteShouldNotHaveSignedAreRefused) {
             "two acknowledgements at once");
   wire::Leaf skip = plain(9);
   skip.set_type(wire::LEAF_SKIP);
+  EXPECT_EQ(site_refusal(site_data(1, {skip, plain(10)})), "a skip with a body");
+  skip.clear_body();
   EXPECT_EQ(site_refusal(site_data(1, {skip, plain(10)})), "accepted");
   EXPECT_EQ(site_refusal(site_data(1, {plain(8), skip})), "a skip out of place");
   const auto forged = wire::make_batch({"not an update"});
@@ -317,7 +319,7 @@ TEST_F(VerifierTest, WideCertificatesNeedAQuorumOfSites) {
   const std::string few = "too few sites for a certificate";
   EXPECT_EQ(committed({}), few);
   EXPECT_EQ(committed({wide_proof(2, commit)}), few);
-  EXPECT_EQ(committed({wide_proof(2, commit), wide_proof(2, commit)}), few);
+  EXPECT_EQ(committed({wide_proof(2, commit), wide_proof(2, commit)}), "two proofs of one site");
   EXPECT_EQ(committed({wide_proof(1, commit), wide_proof(2, commit)}), few);
   EXPECT_EQ(stable({wide_proof(3, checkpoint)}), few);
   const std::string other = "a proof of something else";
@@ -337,7 +339,8 @@ TEST_F(VerifierTest, WideCertificatesNeedAQuorumOfSites) {
   EXPECT_EQ(spoilt([](auto& data) { data.set_site(4); }), "a proof of impossible shape");
   EXPECT_EQ(spoilt([](auto& data) { data.set_site(0); }), "a leaf that is not in its tree");
   EXPECT_EQ(spoilt([](auto& data) { data.set_batch(1); }), "a site's signature does not hold");
-  EXPECT_EQ(spoilt([](auto& data) { data.mutable_leaves(0)->set_attachment("x"); }), other);
+  EXPECT_EQ(spoilt([](auto& data) { data.mutable_leaves(0)->set_attachment("x"); }),
+            "an attachment without use");
   EXPECT_EQ(spoilt([](auto& data) { *data.add_leaves() = data.leaves(0); }),
             "a proof of impossible shape");
 }

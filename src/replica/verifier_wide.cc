@@ -7,24 +7,18 @@
 #include "replica/verifier.h"
 #include "replica/verifier_parts.h"
 #include "site/blink/link.h"
-#include "site/site_memory.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
+#include "wire/wide_limits.h"
 
 namespace steward::replica {
 namespace {
 
-// What has to be left free beside a word that another site passes on: for the signature and the way
-// to its root, and for what a site's machine leaves free itself.
-constexpr std::size_t kAroundWord = 72 << 10;
+// A message of a site that holds only numbers and a digest, or one of each for every site.
+constexpr std::size_t kShortWideBytes = 256;
+constexpr std::size_t kListOfSitesBytes = 64 * limits::kMaxSites + kShortWideBytes;
 
-// Is this a certificate for what `vote` is for?
-bool certifies(const Bytes& encoded, BytesView vote) {
-  wire::AgreementMessage body;
-  if (!body.ParseFromString(encoded)) return false;
-  const Certificate certificate = certificate_in(body);
-  return certificate.proofs != nullptr && certificate.vote == vote;
-}
+Error too_large(const char* what) { return {ErrorCode::kTooLarge, what}; }
 
 }  // namespace
 
@@ -35,9 +29,7 @@ enum class Verifier::Wide { kPbft, kPaxos, kBoth };
 struct Verifier::WideRule {
   int content;  // of the message in a leaf
   Wide where;
-  // Certificates compare votes byte by byte. One in another encoding than ours, though well signed,
-  // would spoil all that it became part of.
-  bool vote;
+  std::size_t most_bytes;  // of the body; its check may allow less
   Status (Verifier::*check)(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
 };
 
@@ -47,21 +39,22 @@ const std::vector<Verifier::WideRule>& Verifier::wide_rules() {
   using enum Wide;
   using A = wire::AgreementMessage;
   using V = Verifier;
+  constexpr std::size_t kAny = limits::kMaxSiteDataBytes;
   static const std::vector<WideRule> rules = {
-      {A::kPrePrepare, kPbft, true, nullptr},
-      {A::kPrepare, kPbft, true, nullptr},
-      {A::kCommit, kPbft, true, nullptr},
-      {A::kCheckpoint, kPbft, true, nullptr},
-      {A::kProposal, kPaxos, false, nullptr},
-      {A::kAccept, kPaxos, false, nullptr},
-      {A::kStatus, kBoth, false, nullptr},
-      {A::kCommitted, kBoth, false, &V::check_wide_certificate},
-      {A::kStableCheckpoint, kBoth, false, &V::check_wide_certificate},
-      {A::kFetchBatch, kBoth, false, nullptr},
-      {A::kBatchShown, kBoth, false, nullptr},
-      {A::kViewChange, kBoth, false, &V::check_wide_view_change},
-      {A::kNewView, kBoth, false, &V::check_wide_new_view},
-      {A::kEvidence, kPbft, false, &V::check_wide_evidence},
+      {A::kPrePrepare, kPbft, kShortWideBytes, nullptr},
+      {A::kPrepare, kPbft, kShortWideBytes, nullptr},
+      {A::kCommit, kPbft, kShortWideBytes, nullptr},
+      {A::kCheckpoint, kPbft, kShortWideBytes, nullptr},
+      {A::kProposal, kPaxos, kShortWideBytes, nullptr},
+      {A::kAccept, kPaxos, kShortWideBytes, nullptr},
+      {A::kStatus, kBoth, kShortWideBytes, nullptr},
+      {A::kCommitted, kBoth, kAny, &V::check_wide_certificate},
+      {A::kStableCheckpoint, kBoth, kAny, &V::check_wide_certificate},
+      {A::kFetchBatch, kBoth, kShortWideBytes, nullptr},
+      {A::kBatchShown, kBoth, kShortWideBytes, nullptr},
+      {A::kViewChange, kBoth, limits::kMaxWideViewChangeBytes, &V::check_wide_view_change},
+      {A::kNewView, kBoth, kListOfSitesBytes, &V::check_wide_new_view},
+      {A::kEvidence, kPbft, kAny, &V::check_wide_evidence},
   };
   return rules;
 }
@@ -75,13 +68,11 @@ const Verifier::WideRule* Verifier::wide_rule_for(const wire::AgreementMessage& 
 }
 
 Status Verifier::check_wide_message(SiteId sender, const wire::Leaf& leaf, Work& work) const {
-  const auto body = read_any<wire::AgreementMessage>(leaf.body(), "wide message");
+  const auto body = wire::read<wire::AgreementMessage>(leaf.body(), "wide message");
   if (!body) return body.error();
   const WideRule* rule = wide_rule_for(*body);
   if (rule == nullptr) return bad_input("a message that has no place among sites");
-  if (rule->vote && !wire::is_ours(wire::schema_of<wire::AgreementMessage>(), leaf.body())) {
-    return bad_input("a vote in an unusual encoding");
-  }
+  if (leaf.body().size() > rule->most_bytes) return too_large("a message too large for its kind");
   if (rule->check != nullptr) {
     const Status status = (this->*rule->check)(sender, *body, work);
     if (!status) return status;
@@ -141,14 +132,16 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   if (!message && !leaf.attachment().empty()) return bad_input("an attachment without use");
   const Status status = check_path(data, leaf);
   if (!status) return status;
-  // It is shown to others, so nothing may make it larger.
+  if (update) return check_proposed_update(leaf.body(), work);
   if (life && !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
     return bad_input("a site's life in an unusual encoding");
   }
-  if (update) {
-    const auto checked = check_update(leaf.body(), work);
-    return checked ? Status() : Status(checked.error());
+  if (acknowledgement && (leaf.body().size() > limits::kMaxSites * kShortWideBytes ||
+                          !wire::is_ours(wire::schema_of<wire::AckVector>(), leaf.body()))) {
+    return bad_input("an acknowledgement in an unusual encoding");
   }
+  if (leaf.type() == wire::LEAF_SKIP && !leaf.body().empty())
+    return bad_input("a skip with a body");
   return message ? check_wide_message(data.site(), leaf, work) : Status();
 }
 
@@ -179,10 +172,9 @@ Status Verifier::check_wide_batch(const Bytes& attachment, const Bytes& digest, 
     return bad_input("a wide batch that does not match its digest");
   }
   for (const Bytes& update : (*batch)->items) {
-    auto checked = check_update(update, work);
-    if (!checked) return checked.error();
+    if (Status checked = check_proposed_update(update, work); !checked) return checked;
   }
-  return {};
+  return wire::check_canonical(**batch);
 }
 
 // --- certificates
@@ -195,35 +187,46 @@ Status Verifier::check_wide_certificate(SiteId sender, const wire::AgreementMess
   if (config_.wide != WideProtocol::kPbft) return {};
   const Certificate certificate = certificate_in(body);
   if (static_cast<std::size_t>(certificate.proofs->size()) > limits::kMaxSites) {
-    return Error{ErrorCode::kTooLarge, "too many proofs"};
+    return too_large("too many proofs");
   }
-  std::set<SiteId> voters{sender};
-  for (const Bytes& proof : *certificate.proofs) {
-    const auto voter = check_wide_vote(proof, certificate.vote, true, work);
-    if (!voter) return voter.error();
-    voters.insert(*voter);
+  if (body.ByteSizeLong() > limits::max_wide_certificate_bytes(config_)) {
+    return too_large("a certificate too large");
   }
+  std::set<SiteId> voters;
+  for (const Bytes& encoded : *certificate.proofs) {
+    const auto proof = wire::read<wire::SiteData>(encoded, "proof");
+    if (!proof) return proof.error();
+    if (Status valid = check_wide_vote(*proof, certificate.vote, work); !valid) return valid;
+    if (!voters.insert(proof->site()).second) return bad_input("two proofs of one site");
+  }
+  voters.insert(sender);
   if (voters.size() < config_.quorums().quorum())
     return bad_input("too few sites for a certificate");
   return {};
 }
 
-// The site whose vote this is; or, with `or_word`, one that has sent such a certificate itself.
-Result<SiteId> Verifier::check_wide_vote(BytesView proof, BytesView expected, bool or_word,
-                                         Work& work) const {
-  auto data = read_any<wire::SiteData>(proof, "proof");
-  if (!data) return data.error();
-  const bool known = data->site() < keys_->sites.size();
-  if (!known || data->leaves_size() != 1) return bad_input("a proof of impossible shape");
-  const wire::Leaf& leaf = data->leaves(0);
-  const bool fits = leaf.body() == expected || (or_word && certifies(leaf.body(), expected));
-  if (leaf.type() != wire::LEAF_MESSAGE || !fits || !leaf.attachment().empty()) {
-    return bad_input("a proof of something else");
+// One message of a site, shown by another one. What it says is not examined.
+Status Verifier::check_wide_proof(const wire::SiteData& proof, Work& work) const {
+  if (proof.site() >= keys_->sites.size() || proof.leaves_size() != 1) {
+    return bad_input("a proof of impossible shape");
   }
-  Status status = check_path(*data, leaf);
-  if (status) status = check_site_signature(*data, work);
-  if (!status) return status.error();
-  return data->site();
+  if (!proof.leaves(0).attachment().empty()) return bad_input("an attachment without use");
+  const Status status = check_path(proof, proof.leaves(0));
+  return status ? check_site_signature(proof, work) : status;
+}
+
+// A site stands behind a vote if it has cast it, or has sent a valid certificate for it. The size
+// of the outermost certificate bounds the recursion.
+Status Verifier::check_wide_vote(const wire::SiteData& proof, const Bytes& vote, Work& work) const {
+  if (Status valid = check_wide_proof(proof, work); !valid) return valid;
+  const wire::Leaf& leaf = proof.leaves(0);
+  if (leaf.type() != wire::LEAF_MESSAGE) return bad_input("a proof of something else");
+  if (leaf.body() == vote) return {};
+  const auto body = wire::read<wire::AgreementMessage>(leaf.body(), "proof");
+  if (!body) return body.error();
+  const Certificate inner = certificate_in(*body);
+  if (inner.proofs == nullptr || inner.vote != vote) return bad_input("a proof of something else");
+  return check_wide_certificate(proof.site(), *body, work);
 }
 
 // --- who leads
@@ -238,20 +241,17 @@ Status Verifier::check_wide_new_view(SiteId /*sender*/, const wire::AgreementMes
 // Another site's word, passed on: it counts as if that one had sent it.
 Status Verifier::check_wide_evidence(SiteId /*sender*/, const wire::AgreementMessage& body,
                                      Work& work) const {
-  const auto data = read_any<wire::SiteData>(body.evidence().header(), "evidence");
-  if (!data) return data.error();
-  if (data->site() >= keys_->sites.size() || data->leaves_size() != 1) {
-    return bad_input("evidence of impossible shape");
+  const auto proof = wire::read<wire::SiteData>(body.evidence().header(), "evidence");
+  if (!proof) return proof.error();
+  if (Status valid = check_wide_proof(*proof, work); !valid) return valid;
+  const wire::Leaf& leaf = proof->leaves(0);
+  const auto content = static_cast<int>(wire::first_field(leaf.body()));
+  const bool about_views =
+      content == wire::AgreementMessage::kViewChange || content == wire::AgreementMessage::kNewView;
+  if (leaf.type() != wire::LEAF_MESSAGE || !about_views) {
+    return bad_input("evidence of something else");
   }
-  const wire::Leaf& leaf = data->leaves(0);
-  wire::AgreementMessage shown;
-  const bool fits = leaf.type() == wire::LEAF_MESSAGE && leaf.attachment().empty() &&
-                    shown.ParseFromString(leaf.body()) &&
-                    (shown.has_view_change() || shown.has_new_view());
-  if (!fits) return bad_input("evidence of something else");
-  Status status = check_path(*data, leaf);
-  if (status) status = check_site_signature(*data, work);
-  return status ? check_wide_message(data->site(), leaf, work) : status;
+  return check_wide_message(proof->site(), leaf, work);
 }
 
 Status Verifier::check_wide_view_change(SiteId sender, const wire::AgreementMessage& said,
@@ -261,12 +261,11 @@ Status Verifier::check_wide_view_change(SiteId sender, const wire::AgreementMess
   if (static_cast<std::size_t>(body.candidates_size()) > most) {
     return Error{ErrorCode::kTooLarge, "a view change for more than the window"};
   }
-  // The others have to be shown what a new view is made of.
-  if (said.ByteSizeLong() > limits::kMaxSiteDataBytes - kAroundWord) {
-    return Error{ErrorCode::kTooLarge, "a view change that could not be passed on"};
-  }
   if (config_.wide != WideProtocol::kPbft) return {};
-  if (body.checkpoint().sequence() > 0) {
+  if (static_cast<std::size_t>(body.known_size()) > limits::kMaxSites) {
+    return too_large("a view change that knows of more than all sites");
+  }
+  if (body.checkpoint().ByteSizeLong() > 0) {
     wire::AgreementMessage checkpoint;
     *checkpoint.mutable_stable_checkpoint() = body.checkpoint();
     const Status status = check_wide_certificate(sender, checkpoint, work);
@@ -279,19 +278,18 @@ Status Verifier::check_wide_view_change(SiteId sender, const wire::AgreementMess
   return check_wide_births(body, work);
 }
 
-// What is no birth is passed over, here and by the machine, as the first release passed over all.
 Status Verifier::check_wide_births(const wire::ViewChange& body, Work& work) const {
   std::set<SiteId> born;
   for (const Bytes& said : body.births()) {
-    const auto shown = site::read_birth(said);
-    if (!shown) continue;
-    const wire::SiteData& data = shown->data;
-    if (data.site() >= keys_->sites.size() || !born.insert(data.site()).second) {
-      return bad_input("a birth of an unknown site, or two of one");
+    const auto proof = wire::read<wire::SiteData>(said, "birth");
+    if (!proof) return proof.error();
+    if (Status valid = check_wide_proof(*proof, work); !valid) return valid;
+    const wire::Leaf& leaf = proof->leaves(0);
+    if (leaf.type() != wire::LEAF_LIFE ||
+        !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
+      return bad_input("something else where a birth is shown");
     }
-    Status status = check_path(data, data.leaves(0));
-    if (status) status = check_site_signature(data, work);
-    if (!status) return status;
+    if (!born.insert(proof->site()).second) return bad_input("two births of one site");
   }
   return {};
 }
@@ -306,15 +304,15 @@ Status Verifier::check_wide_candidate(SiteId sender, const wire::Candidate& cand
   }
   const auto leader = static_cast<SiteId>(candidate.view() % quorums.peers);
   const PreparedVotes votes = votes_for(candidate);
-  std::set<SiteId> voters{sender};
-  for (const Bytes& proof : candidate.proofs()) {
-    wire::SiteData data;
-    if (!data.ParseFromString(proof)) return bad_input("malformed proof");
-    const Bytes& expected = data.site() == leader ? votes.proposal : votes.echo;
-    const auto voter = check_wide_vote(proof, expected, false, work);
-    if (!voter) return voter.error();
-    voters.insert(*voter);
+  std::set<SiteId> voters;
+  for (const Bytes& encoded : candidate.proofs()) {
+    const auto proof = wire::read<wire::SiteData>(encoded, "proof");
+    if (!proof) return proof.error();
+    const Bytes& vote = proof->site() == leader ? votes.proposal : votes.echo;
+    if (Status valid = check_wide_vote(*proof, vote, work); !valid) return valid;
+    if (!voters.insert(proof->site()).second) return bad_input("two proofs of one site");
   }
+  voters.insert(sender);
   if (voters.size() < quorums.quorum() || !voters.contains(leader)) {
     return bad_input("a prepared certificate without a quorum");
   }

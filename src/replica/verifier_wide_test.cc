@@ -47,7 +47,7 @@ TEST_F(WidePbft, APreparedCertificateIsAQuorumWithTheLeader) {
   EXPECT_EQ(heard(1, view_change({proposal()})), few);
   EXPECT_EQ(heard(1, view_change({proposal(), prepare(1)})), few) << "itself twice";
   EXPECT_EQ(heard(1, view_change({prepare(2), prepare(3)})), few) << "no proposal";
-  EXPECT_EQ(heard(1, view_change({proposal(), proposal(), proposal()})), few);
+  EXPECT_EQ(heard(1, view_change({proposal(), proposal(), proposal()})), "two proofs of one site");
   EXPECT_EQ(heard(1, view_change({wide_proof(0, ballot("prepare")), prepare(2)})),
             "a proof of something else");
   EXPECT_EQ(heard(1, view_change({proposal(), wide_proof(2, ballot("commit"))})),
@@ -148,23 +148,41 @@ TEST_F(WidePbft, AnotherSitesCertificateIsItsWord) {
 }
 
 // The leader site makes a new view of it, and the others have to be shown what that rests on.
-TEST_F(WidePbft, AViewChangeThatCouldNotBePassedOnIsRefused) {
-  const wire::AgreementMessage body = view_change({proposal(), prepare(3)});
-  const auto swollen = [&](std::size_t bytes) {
-    wire::AgreementMessage out = body;
-    Bytes& room = *out.mutable_view_change()->mutable_checkpoint()->mutable_digest();
-    room.assign(bytes - (4 << 10), 'x');
-    room.append(bytes - out.ByteSizeLong(), 'x');
-    return out;
+TEST_F(WidePbft, ACertificateHoldsNothingButItsProofsAtAnyDepth) {
+  const Bytes unknown_field = "\xf8\x7c\x01";
+  const Bytes first = wide_proof(0, ballot("checkpoint"));
+  const Bytes second = wide_proof(3, ballot("checkpoint"));
+  const auto certificate = [&](const std::vector<Bytes>& proofs) {
+    wire::AgreementMessage body = ballot("stable");
+    for (const Bytes& proof : proofs) body.mutable_stable_checkpoint()->add_proofs(proof);
+    return body;
   };
-  const std::size_t most = limits::kMaxSiteDataBytes - (72 << 10);
-  EXPECT_EQ(heard(1, swollen(most)), "accepted");
-  EXPECT_EQ(heard(1, evidence(2, swollen(most))), "accepted");
-  EXPECT_LE(evidence(2, swollen(most)).ByteSizeLong(), limits::kMaxSiteDataBytes - (64 << 10));
-  EXPECT_EQ(heard(1, swollen(most + 1)), "a view change that could not be passed on");
+  const wire::AgreementMessage padded = certificate({first, second + unknown_field});
+  EXPECT_EQ(heard(1, padded), "malformed proof");
+  EXPECT_EQ(heard(1, certificate({first, wide_proof(2, padded)})), "malformed proof");
+  EXPECT_EQ(heard(1, certificate({first, second, second})), "two proofs of one site");
+
+  // Two Byzantine sites can nest each other's certificates.
+  wire::AgreementMessage nested = certificate({first, second});
+  for (int depth = 0; depth < 8; ++depth) {
+    nested = certificate({first, wide_proof(1, nested), wide_proof(2, nested)});
+  }
+  EXPECT_EQ(heard(1, nested), "a certificate too large");
 }
 
-// What is for the other protocol among sites has no place here, nor what is for none.
+TEST_F(WidePbft, AViewChangeHoldsNothingUnchecked) {
+  wire::AgreementMessage body = view_change({proposal(), prepare(3)});
+  EXPECT_EQ(heard(1, body), "accepted");
+  body.mutable_view_change()->add_births("\x08\x01");
+  EXPECT_EQ(heard(1, body), "a proof of impossible shape");
+  body.mutable_view_change()->clear_births();
+  body.mutable_view_change()->mutable_checkpoint()->set_digest("of no sequence");
+  EXPECT_EQ(heard(1, body), "too few sites for a certificate");
+  body.mutable_view_change()->mutable_checkpoint()->set_digest(
+      Bytes(limits::kMaxWideViewChangeBytes, 'x'));
+  EXPECT_EQ(heard(1, body), "a message too large for its kind");
+}
+
 TEST_F(WidePbft, EachContentIsOneThatSitesSay) {
   const char* none = "a message that has no place among sites";
   EXPECT_EQ(heard(1, ballot("proposal")), none);

@@ -103,6 +103,7 @@ class EquivocatingSite final : public LyingInMessages {
 
  private:
   static constexpr std::size_t kFaces = 4096;
+  static constexpr std::size_t kEarlier = 16;
 
   bool alter_message(SiteId to, wire::AgreementMessage& body, Bytes& attachment) const override {
     if (body.has_pre_prepare()) return propose(to, *body.mutable_pre_prepare(), attachment);
@@ -112,8 +113,8 @@ class EquivocatingSite final : public LyingInMessages {
     return body.has_commit() && vote(to, *body.mutable_commit());
   }
 
-  // Its last update as often as the site's number says; each third site does not get it at all. In
-  // company it deceives these only: the others go on, and the liars' own protocols with them.
+  // It adds as many earlier updates as the site's number says; each third site gets one update less
+  // instead. In company it deceives these only: the others go on, and the liars' own protocols too.
   template <class Proposal>
   bool propose(SiteId to, Proposal& proposal, Bytes& attachment) const {
     const bool alone = faces_.use_count() == 1;
@@ -121,9 +122,12 @@ class EquivocatingSite final : public LyingInMessages {
     const auto batch = wire::decode_batch(attachment);
     if (!batch || (*batch)->items.empty()) return false;
     std::vector<Bytes> items = (*batch)->items;
-    const Bytes last = items.back();
-    if (to % 3 == 0) items.pop_back();
-    if (to % 3 != 0) items.insert(items.end(), to, last);
+    if (earlier_.size() < kEarlier) earlier_.insert(items.back());
+    const std::size_t wanted = to % 3 == 0 ? items.size() - 1 : items.size() + to;
+    for (const Bytes& update : earlier_) {
+      if (std::ranges::find(items, update) == items.end()) items.push_back(update);
+    }
+    items.resize(std::min(wanted, items.size()));
     const wire::BatchPtr other = wire::make_batch(std::move(items));
     (*faces_)[{proposal.view(), proposal.sequence(), to}] = other->digest.str();
     if (faces_->size() > kFaces) faces_->erase(faces_->begin());
@@ -140,6 +144,7 @@ class EquivocatingSite final : public LyingInMessages {
   }
 
   const std::shared_ptr<Faces> faces_;
+  mutable std::set<Bytes> earlier_;
 };
 
 class MutatingSite final : public LyingSite {

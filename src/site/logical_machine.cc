@@ -179,7 +179,7 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
   if (config_.wide == WideProtocol::kPbft) {
     message->header = leaf_header(data, leaf);
     if (!follow_evidence(*message)) return reject("wide evidence: malformed");
-    keep_word(from, *message);
+    if (!keep_word(from, *message)) return reject("wide certificate: too large to show again");
     for (const Bytes& said : message->body.view_change().births()) {
       const auto shown = read_birth(said);
       if (shown && memory_.starts() > 0) message->births[shown->data.site()] = shown->birth;
@@ -361,7 +361,13 @@ void LogicalMachine::prune_link(SiteId site, blink::Link& link) {
 
 // It was silent, and is heard again.
 void LogicalMachine::resume_link(SiteId site, LmOutputs& out) {
-  pending_.tell_again();
+  if (application_.rules().has(Feature::kBoundedSiteOutput)) {
+    for (Bytes& update : pending_.told()) {
+      outputs_.push_back({site, wire::LEAF_UPDATE, 0, std::move(update), nullptr});
+    }
+  } else {
+    pending_.tell_again();
+  }
   link_lost(site, out);
 }
 

@@ -164,7 +164,7 @@ class LogicalMachine {
   void settle_work(LmOutputs& out);
   void on_pending_timer(LmOutputs& out);
   static bool follow_evidence(agreement::Message& message);
-  void keep_word(SiteId from, agreement::Message& message) const;
+  bool keep_word(SiteId from, agreement::Message& message) const;
   void want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out);
   void forget_state(LmOutputs& out);
   void on_state_timer(LmTimerId timer, LmOutputs& out);

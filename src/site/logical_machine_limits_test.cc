@@ -74,5 +74,29 @@ TEST(LogicalMachineLimits, AFloodOfStatusesHasNoAnswersMadeInVain) {
   }
 }
 
+// Each of these acknowledgements makes the link to site 0 resume and fall silent again.
+TEST(LogicalMachineLimits, AByzantineSiteCannotHaveLateUpdatesRepeatedToOthers) {
+  testing::Sites sites(4, WideProtocol::kPbft);
+  for (SiteId site = 0; site < 4; ++site) {
+    sites.execute(site, {testing::event_of_timeout(kStartTimer, 1)});
+  }
+  sites.deliver();
+  sites.execute(1, {testing::event_of_update(sites.update(1))});
+  const auto& links = sites.machine(1).links();
+  const std::uint64_t before = links.at(2).next_out();
+  for (int times = 0; times < 10; ++times) {
+    wire::AckVector vector;
+    vector.set_number(links.at(0).last_ack_number() + 1);
+    vector.add_links()->set_site(1);
+    vector.mutable_links(0)->set_cumulative(links.at(0).next_out() + 5);
+    wire::SiteData data;
+    data.add_leaves()->set_type(wire::LEAF_ACK);
+    data.mutable_leaves(0)->set_body(vector.SerializeAsString());
+    sites.execute(1, {testing::event(data)});
+  }
+  EXPECT_EQ(sites.machine(1).rejections().at("link: numbered anew"), 10U);
+  EXPECT_EQ(links.at(2).next_out(), before);
+}
+
 }  // namespace
 }  // namespace steward::site

@@ -9,6 +9,7 @@
 #include "site/machine_timers.h"
 #include "wire/bulk.h"
 #include "wire/limits.h"
+#include "wire/wide_limits.h"
 
 namespace steward::site {
 namespace {
@@ -188,10 +189,10 @@ bool LogicalMachine::follow_evidence(agreement::Message& message) {
 
 // The sender of a certificate is one of those who stand behind it, and the message itself is the
 // proof of that: kept where the proofs in it are fewer than a quorum, so that this site can show
-// the certificate to others.
-void LogicalMachine::keep_word(SiteId from, agreement::Message& message) const {
+// the certificate to others. False means that it has grown beyond what they accept.
+bool LogicalMachine::keep_word(SiteId from, agreement::Message& message) const {
   google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(message.body);
-  if (proofs == nullptr) return;
+  if (proofs == nullptr) return true;
   std::set<SiteId> voters;
   for (const Bytes& proof : *proofs) {
     wire::SiteData vote;
@@ -200,6 +201,8 @@ void LogicalMachine::keep_word(SiteId from, agreement::Message& message) const {
   if (voters.size() < config_.quorums().quorum() && !voters.contains(from)) {
     *proofs->Add() = message.header;
   }
+  return !application_.rules().has(Feature::kBoundedSiteOutput) ||
+         message.body.ByteSizeLong() <= limits::max_wide_certificate_bytes(config_);
 }
 
 // Runs the wide core to rest: what it sends to itself comes back at once, because local commitment
@@ -254,7 +257,10 @@ void LogicalMachine::send_wide(agreement::Send send, std::deque<agreement::Event
   if (send.to && ++answers_[*send.to] > kMaxAnswers) return reject("wide answer: too many");
   const Bytes body = send.body.SerializeAsString();
   // It would stand in the way of everything behind it (config/rules.cc).
-  if (body.size() > kMaxWideBodyBytes) return reject("wide message: too large");
+  const bool is_passed_on =
+      send.body.has_view_change() && application_.rules().has(Feature::kBoundedSiteOutput);
+  const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;
+  if (body.size() > most) return reject("wide message: too large");
   const bool proposal = send.body.has_proposal() || send.body.has_pre_prepare();
   for (const auto& [site, link] : links_) {
     if (send.to && *send.to != site) continue;

@@ -192,6 +192,14 @@ std::vector<Bytes> PendingUpdates::to_tell() {
   return out;
 }
 
+std::vector<Bytes> PendingUpdates::told() const {
+  std::vector<Bytes> out;
+  for (const auto& [place, one] : waiting_) {
+    if (one.told) out.push_back(one.update);
+  }
+  return out;
+}
+
 void PendingUpdates::tell_again() {
   for (auto& [place, one] : waiting_) one.told = false;
   told_ = {};

@@ -58,7 +58,8 @@ class PendingUpdates {
   // Own ones of which the other sites are to be told now: so many at a time as make them expect
   // work, and cannot burden them.
   std::vector<Bytes> to_tell();
-  void tell_again();  // what was told may be lost
+  std::vector<Bytes> told() const;  // for one site that may have lost them
+  void tell_again();                // for all sites
 
   // Some time has passed in which this site did not lead. What waits for more than one tick, and
   // then each fourth, is for the leader site, whoever told of it.

@@ -1,5 +1,9 @@
 #include "wire/batch.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
+#include <algorithm>
+
 #include "wire/agreement.pb.h"
 #include "wire/limits.h"
 
@@ -35,6 +39,20 @@ Result<BatchPtr> decode_batch(Bytes encoded) {
   batch->digest = batch_digest(encoded);
   batch->encoded = std::move(encoded);
   return BatchPtr(std::move(batch));
+}
+
+steward::Status check_canonical(const Batch& batch) {
+  std::size_t shortest = 0;
+  for (const Bytes& item : batch.items) {
+    shortest +=
+        1 + google::protobuf::io::CodedOutputStream::VarintSize64(item.size()) + item.size();
+  }
+  if (batch.encoded.size() != shortest) return bad_input("a batch in an unusual encoding");
+  std::vector<BytesView> sorted(batch.items.begin(), batch.items.end());
+  std::ranges::sort(sorted);
+  if (std::ranges::adjacent_find(sorted) != sorted.end())
+    return bad_input("a batch with an item twice");
+  return {};
 }
 
 }  // namespace steward::wire

@@ -23,4 +23,8 @@ BatchPtr make_batch(std::vector<Bytes> items);
 // Refuses what is malformed or beyond limits.h.
 Result<BatchPtr> decode_batch(Bytes encoded);
 
+// Refuses a batch that no correct leader makes: one in another encoding than that of make_batch, or
+// with an item twice. The items themselves are not examined.
+steward::Status check_canonical(const Batch& batch);
+
 }  // namespace steward::wire

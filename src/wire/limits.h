@@ -24,7 +24,8 @@ inline constexpr std::size_t kMaxWideBatchBytes =
     kMaxSiteDataBytes / 2;                              // updates in one of its batches
 inline constexpr std::size_t kMaxShareBytes = 4 << 10;  // a signature share, or its proof
 inline constexpr std::size_t kMaxDealBytes = 16 << 10;  // one server's part in a share renewal
-inline constexpr std::size_t kMaxLeafPath = 16;         // hashes from a leaf to its root
+inline constexpr std::size_t kMaxRenewalMessageBytes = kMaxDealBytes + (1 << 10);
+inline constexpr std::size_t kMaxLeafPath = 16;  // hashes from a leaf to its root
 inline constexpr std::size_t kMaxSites = 32;
 inline constexpr std::size_t kMaxServersPerSite = 64;
 inline constexpr std::size_t kMaxProofs = 64;              // signatures in one certificate
@@ -63,6 +64,21 @@ constexpr std::size_t max_wide_view_change_bytes(std::size_t quorum,
   const std::size_t vote = kVoteBytes + signature_bytes;
   return kRest + 2 * quorum * quorum * vote +
          2 * checkpoint_interval * (quorum * vote + kCandidateBytes);
+}
+
+// A view change among sites leaves room for the signature and the Merkle path with which another
+// site passes it on.
+inline constexpr std::size_t kMaxWideViewChangeBytes = kMaxSiteDataBytes - (72 << 10);
+
+// The signed vote of a site with the longest Merkle path, which a Byzantine site may choose.
+constexpr std::size_t max_wide_vote_bytes(std::size_t signature_bytes) {
+  return 160 + kMaxLeafPath * 34 + signature_bytes;
+}
+
+// A certificate of sites. A site that passes one on may have to include the message in which it
+// came, which doubles the size. The bound leaves room for that three times.
+constexpr std::size_t max_wide_certificate_bytes(std::size_t quorum, std::size_t signature_bytes) {
+  return 8 * quorum * max_wide_vote_bytes(signature_bytes);
 }
 
 // Of the reports of a quorum of servers of Steward, together.
