@@ -13,7 +13,6 @@ VALUE_BYTES = 200
 CONNECTIONS = 64
 KEYS_AT_ONCE = 100_000
 PATIENCE_S = 120
-WATCHED = (0, 1)
 # As redis-benchmark names its keys.
 SET = b"*3\r\n$3\r\nSET\r\n$16\r\nkey:%%012d\r\n$%d\r\n%s\r\n" % (VALUE_BYTES, b"v" * VALUE_BYTES)
 
@@ -23,6 +22,7 @@ class Growth:
         self.cluster = cluster
         self.screen = screen
         self.port = cluster.gateway_ports[0]
+        self.watched = (0, min(1, cluster.servers_at(0) - 1))  # a follower, if there is one
         self.keys = 0
 
     def start(self) -> None:
@@ -46,7 +46,7 @@ class Growth:
         written, records, moved, cpu_s = ((now - then) / updates
                                           for now, then in zip(self._totals(), before))
         self.screen.step(f"{rate:,.0f} updates a second")
-        disk = self.cluster.status()[WATCHED].counters["bytes.records_on_disk"]
+        disk = self.cluster.status()[self.watched].counters["bytes.records_on_disk"]
         return {"keys": f"{self.keys:,}", "updates/s": f"{rate:,.0f}", "99.9 %": f"{tail_ms:.0f} ms",
                 "time": f"{cpu_s * 1e6:.0f} us", "written": f"{written - moved:,.0f} B",
                 "as records": f"{records:,.0f} B", "compaction": f"{moved:,.0f} B",
@@ -94,19 +94,19 @@ class Growth:
                 min(float(ms) for percent, ms in within if float(percent) >= 99.9))
 
     def _totals(self) -> tuple[float, float, float, float]:
-        counters = self.cluster.status()[WATCHED].counters
+        counters = self.cluster.status()[self.watched].counters
         return (self._figure("io", "wchar"), counters["bytes.records_written"],
                 counters["bytes.records_compacted"] + self._compacted_by_rocksdb(),
-                self.cluster.server_cpu_seconds(*WATCHED))
+                self.cluster.server_cpu_seconds(*self.watched))
 
     def _compacted_by_rocksdb(self) -> int:
         """Its flushes have other threads, and count as written."""
-        threads = Path(f"/proc/{self.cluster.pid(*WATCHED)}/task").iterdir()
+        threads = Path(f"/proc/{self.cluster.pid(*self.watched)}/task").iterdir()
         return sum(self._figure(f"task/{thread.name}/io", "wchar") for thread in threads
                    if (thread / "comm").read_text().startswith("rocksdb:low"))
 
     def _figure(self, file: str, name: str) -> int:
-        text = Path(f"/proc/{self.cluster.pid(*WATCHED)}/{file}").read_text()
+        text = Path(f"/proc/{self.cluster.pid(*self.watched)}/{file}").read_text()
         return int(re.findall(rf"{name}:\s+(\d+)", text)[0])
 
     def _run(self, program: str, *arguments: object, feed: bytes = b"") -> str:
