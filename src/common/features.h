@@ -40,6 +40,7 @@ enum class Feature : std::uint8_t {
   kWriterBesideValue,
   kHistoryInRecords,
   kBoundedSiteOutput,
+  kWatchedRenewals,
   kCount,
 };
 
@@ -92,6 +93,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kBoundedSiteOutput, 7,
      "No other site can make a site send a message that is too large, or repeat its late updates "
      "to third sites."},
+    {Feature::kWatchedRenewals, 7,
+     "Servers pass on the messages of a key renewal, and replace a leader that does not order "
+     "them."},
 }};
 
 // New clusters begin with these rules.

@@ -113,6 +113,8 @@ class ComposedServer final : public CommonServer {
 
   // --- the key share (server_keys.cc)
   void follow_refresh();
+  void forget_useless_renewals();
+  void queue_renewal(const Bytes& event);
   void apply(site::KeeperActions actions);
   void on_refresh_timer();
   void add_key_status(wire::StatusReply& reply) const;

@@ -24,6 +24,7 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_STATE_REQUEST:
     case wire::KIND_STATE:
     case wire::KIND_PROPOSALS:
+    case wire::KIND_RENEWAL_EVENT:
       return Binding::kNever;
     default:
       return Binding::kAlways;  // nobody has decided

@@ -25,7 +25,13 @@ const char* to_string(site::KeyRefresh::Phase phase) {
 
 }  // namespace
 
+void ComposedServer::forget_useless_renewals() {
+  queue_.forget_renewals_unless(
+      [this](const Bytes& event) { return machine_.renewal_slot(event).has_value(); });
+}
+
 void ComposedServer::follow_refresh() {
+  forget_useless_renewals();
   site::KeeperActions actions;
   keeper_.set_rules(machine_.refresh_rules());
   keeper_.follow(machine_.key_refresh(), actions);
@@ -61,16 +67,20 @@ void ComposedServer::on_refresh_timer() {
   apply(std::move(actions));
 }
 
-void ComposedServer::on(ServerId from, const RefreshReceived& in) {
-  queue_.add_refresh(from.server, in.event);
+// A sender repeats what comes too early.
+void ComposedServer::queue_renewal(const Bytes& event) {
+  const auto slot = machine_.renewal_slot(event);
+  if (!slot) return reject("refresh: of no use now");
+  queue_.add_renewal(*slot, event, execution_.rules().has(Feature::kWatchedRenewals));
 }
 
-// Operators tell every server of the site, so none need pass it on.
+void ComposedServer::on(ServerId /*from*/, const RefreshReceived& in) { queue_renewal(in.event); }
+
 void ComposedServer::on(ConnectionId connection, const RefreshOrdered& in) {
   if (!machine_.key_refresh().possible()) {
     reject("refresh order: shares of this scheme cannot be renewed");
   } else {
-    queue_.add_refresh(site::EventQueue::kOperator, in.event);
+    queue_renewal(in.event);
   }
   ToClient answer{connection, {}, {}};
   wire::RefreshReply* reply = answer.message.mutable_refresh_reply();

@@ -174,13 +174,12 @@ void ComposedServer::apply(const site::LmOutputs& outputs) {
     const site::blink::Link& link = machine_.links().at(site);
     queue_.forget_site_data(site, link.next_in(), link.last_ack_number());
   }
-  for (const Bytes& event : outputs.refreshes) queue_.forget_refresh(event);
   for (const SiteId site : outputs.not_taken) {
     queue_.rewind(site, machine_.links().at(site).next_in());
   }
   if (replaying_) return;
   if (outputs.started.contains({self_.server, nonce_})) start_.sure = true;
-  if (!outputs.refreshes.empty() || !outputs.timeouts.empty()) follow_refresh();
+  if (outputs.renews || !outputs.timeouts.empty()) follow_refresh();
   for (const site::LmTimerArm& arm : outputs.timers) arm_lm_timer(arm);
   if (outputs.signing) start_signing(*outputs.signing);
   for (const SiteId site : outputs.changed_links) pump(site);

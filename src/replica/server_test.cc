@@ -195,7 +195,7 @@ const std::map<int, Binding> kBinding = {
     {wire::KIND_REFRESH, Binding::kNever},         {wire::KIND_ACCUSATION, Binding::kAlways},
     {wire::KIND_VIEW_CHANGE, Binding::kByContent}, {wire::KIND_INTRODUCTION, Binding::kByContent},
     {wire::KIND_HIERARCHY, Binding::kByContent},   {wire::KIND_SITE_WORD, Binding::kByContent},
-    {wire::KIND_PROPOSALS, Binding::kNever}};
+    {wire::KIND_PROPOSALS, Binding::kNever},       {wire::KIND_RENEWAL_EVENT, Binding::kNever}};
 
 using Agreement = wire::AgreementMessage;
 const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},

@@ -68,6 +68,7 @@ void ComposedServer::watch_queues() {
   const Duration tick = config_.timeouts.view_change / kWatchPart;
   const agreement::Progress now = core_->progress();
   forget_settled();
+  forget_useless_renewals();
   watch_links(tick);
   watch_window(tick);
   const Duration for_bulk = transit_.times().within(transit_.expected_bytes());
@@ -146,6 +147,10 @@ void ComposedServer::share(const site::EventQueue::Waiting& waiting,
                            const std::vector<ServerId>& to, bool overdue) {
   if (waiting.data) send(to, wire::KIND_SITE_DATA, *waiting.data);
   send_updates(to, waiting.updates, overdue);
+  if (wire::LmEvent event; !waiting.renewal.empty() && event.ParseFromString(waiting.renewal)) {
+    probe<"renewal message passed on">();
+    send(to, wire::KIND_RENEWAL_EVENT, event);
+  }
 }
 
 }  // namespace steward::replica

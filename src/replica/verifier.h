@@ -99,6 +99,7 @@ class Verifier {
   Result<Inbound> take_share(const Arrival& in) const;
   Result<Inbound> take_share_request(const Arrival& in) const;
   Result<Inbound> take_refresh(const Arrival& in) const;
+  Result<Inbound> take_renewal_event(const Arrival& in) const;
   Result<Inbound> take_accusation(const Arrival& in) const;
   Result<Inbound> take_proposals(const Arrival& in) const;
   Status check_proposal(const SignedProposal& proposal, Work& work) const;

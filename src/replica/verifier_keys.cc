@@ -42,6 +42,13 @@ Result<Inbound> Verifier::take_refresh(const Arrival& in) const {
   return Inbound(RefreshReceived{event.SerializeAsString()});
 }
 
+// It counts as if its signer had brought it.
+Result<Inbound> Verifier::take_renewal_event(const Arrival& in) const {
+  const Status status = check_event(in.envelope.body(), in.work);
+  if (!status) return status.error();
+  return Inbound(RefreshReceived{in.envelope.body()});
+}
+
 Result<Inbound> Verifier::take_accusation(const Arrival& in) const {
   const auto header = wire::read<wire::SignedHeader>(in.envelope.body(), "accusation");
   if (!header) return header.error();

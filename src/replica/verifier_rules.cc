@@ -32,6 +32,7 @@ enum class Most {
   kShare,
   kEvidence,
   kDeal,
+  kSignedDeal,
   kSiteData,
   kWord,
   kStateRequest,
@@ -63,6 +64,8 @@ std::size_t most_bytes(Most most, std::size_t quorum, std::size_t checkpoint_int
       return 4 * limits::kMaxShareBytes;
     case Most::kDeal:
       return limits::kMaxRenewalMessageBytes;
+    case Most::kSignedDeal:
+      return limits::kMaxRenewalMessageBytes + kAround;
     case Most::kSiteData:
       return 2 * limits::kMaxSiteDataBytes;  // see check_site_data
     case Most::kWord:
@@ -101,6 +104,7 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
   using enum Beside;
   using enum Most;
   using A = wire::AgreementMessage;
+  using E = wire::LmEvent;
   using I = wire::Introduction;
   using R = wire::RefreshMessage;
   using S = wire::hierarchy::ServerMessage;
@@ -155,6 +159,10 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
        &V::take_refresh},
       {KIND_REFRESH, R::kNoteFieldNumber, kComposed, kSite, kNow, kNothing, kDeal,
        &V::take_refresh},
+      {KIND_RENEWAL_EVENT, E::kRefresh, kComposed, kSite, kNot, kNothing, kSignedDeal,
+       &V::take_renewal_event},
+      {KIND_RENEWAL_EVENT, E::kRefreshOrder, kComposed, kSite, kNot, kNothing, kLittle,
+       &V::take_renewal_event},
       // In all compositions.
       {KIND_SHARE, 0, kAll, kSite, kLater, kNothing, kShare, &V::take_share},
       {KIND_SHARE_REQUEST, 0, kAll, kSite, kNot, kNothing, kLittle, &V::take_share_request},

@@ -106,7 +106,7 @@ class EdgeTable : public VerifierTest {
   // sender says; where the body of a kind has no choice that is not looked at.
   void expect_nothing_else() {
     for (const Said& one : said_) {
-      for (int kind = 0; kind <= 18; ++kind) {
+      for (int kind = 0; kind <= wire::Kind_MAX + 1; ++kind) {
         for (const bool sign : {false, true}) {
           const auto as = static_cast<wire::Kind>(kind);
           const std::string what = "content " + std::to_string(wire::first_field(one.body)) +
@@ -151,7 +151,7 @@ class EdgeTable : public VerifierTest {
   static bool has_choice(wire::Kind kind) {
     return kind == wire::KIND_AGREEMENT || kind == wire::KIND_VIEW_CHANGE ||
            kind == wire::KIND_INTRODUCTION || kind == wire::KIND_REFRESH ||
-           kind == wire::KIND_HIERARCHY;
+           kind == wire::KIND_HIERARCHY || kind == wire::KIND_RENEWAL_EVENT;
   }
 
   const crypto::Digest digest_ = wire::make_batch({})->digest;

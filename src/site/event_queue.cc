@@ -8,9 +8,6 @@
 namespace steward::site {
 namespace {
 
-// Complaints about as many dealers as a site has, and a little.
-constexpr std::size_t kRefreshesPerServer = 72;
-
 // How far behind what is held back something is looked for: votes beyond a window of usual size.
 constexpr std::size_t kLookAhead = 1024;
 
@@ -171,21 +168,19 @@ bool EventQueue::add_timeout(wire::LmTimeout timeout) {
   return true;
 }
 
-bool EventQueue::add_refresh(ServerIndex from, Bytes event) {
-  std::deque<Bytes>& waiting = refreshes_[from];
-  if (std::find(waiting.begin(), waiting.end(), event) != waiting.end()) return false;
-  waiting.push_back(std::move(event));
-  if (waiting.size() > kRefreshesPerServer) waiting.pop_front();
+bool EventQueue::add_renewal(const RenewalSlot& slot, Bytes event, bool watched) {
+  if (drawn_renewals_.contains(slot) || renewals_.contains(slot)) return false;
+  renewals_[slot] = {std::move(event), ++last_stamp_, watched};
   return true;
 }
 
-void EventQueue::forget_refresh(const Bytes& event) {
-  for (auto& [from, waiting] : refreshes_) std::erase(waiting, event);
-  std::erase_if(refreshes_, [](const auto& entry) { return entry.second.empty(); });
+void EventQueue::forget_renewals_unless(const std::function<bool(const Bytes&)>& fits) {
+  std::erase_if(renewals_, [&](const auto& entry) { return !fits(entry.second.event); });
+  std::erase_if(drawn_renewals_, [&](const auto& entry) { return !fits(entry.second); });
 }
 
 bool EventQueue::empty() const {
-  if (!timeouts_.empty() || !refreshes_.empty()) return false;
+  if (!timeouts_.empty() || !renewals_.empty()) return false;
   for (const auto& [key, client] : clients_) {
     if (!client.waiting.empty()) return false;
   }
@@ -202,7 +197,9 @@ bool EventQueue::has_update(const std::function<bool(const UpdateKey&)>& what) c
 
 bool EventQueue::has_work() const {
   const auto waits = [](const auto& entry) { return !entry.second.waiting.empty(); };
-  return !timeouts_.empty() || std::any_of(clients_.begin(), clients_.end(), waits) ||
+  const auto is_watched = [](const auto& entry) { return entry.second.watched; };
+  return !timeouts_.empty() || std::ranges::any_of(renewals_, is_watched) ||
+         std::any_of(clients_.begin(), clients_.end(), waits) ||
          std::any_of(links_.begin(), links_.end(),
                      [this](const auto& entry) { return may_draw(entry.second); });
 }
@@ -227,6 +224,10 @@ std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) co
   // Servers repeat by themselves that one has run out.
   for (const auto& [key, waiting] : timeouts_) {
     out.push_back({waiting.stamp, {}, nullptr, false, false});
+  }
+  for (const auto& [slot, waiting] : renewals_) {
+    if (waiting.watched)
+      out.push_back({waiting.stamp, {}, nullptr, false, false, 0, waiting.event});
   }
   return out;
 }
@@ -268,9 +269,8 @@ void EventQueue::let_through_to(const std::function<bool(const wire::SiteData&)>
 }
 
 std::size_t EventQueue::size() const {
-  std::size_t count = timeouts_.size();
+  std::size_t count = timeouts_.size() + renewals_.size();
   for (const auto& [key, client] : clients_) count += client.waiting.size();
-  for (const auto& [from, waiting] : refreshes_) count += waiting.size();
   for (const auto& [site, link] : links_) count += link.waiting.size() + (link.ack_only ? 1 : 0);
   return count;
 }
@@ -279,7 +279,7 @@ std::vector<Bytes> EventQueue::take(UpdateWindow* window) {
   Drawer drawer(limits_);
   drawer.window = window;
   draw_timeouts(drawer);
-  draw_refreshes(drawer);
+  draw_renewals(drawer);
   if (std::exchange(clients_first_, !clients_first_)) draw_clients(drawer);
   for (bool any = true; any;) {
     any = draw_links(drawer);
@@ -315,9 +315,11 @@ bool EventQueue::draw_clients(Drawer& drawer) {
   return any;
 }
 
-void EventQueue::draw_refreshes(Drawer& drawer) {
-  for (const auto& [from, waiting] : std::exchange(refreshes_, {})) {
-    for (const Bytes& event : waiting) drawer.add_encoded(event);
+void EventQueue::draw_renewals(Drawer& drawer) {
+  while (!renewals_.empty() && !drawer.full()) {
+    auto next = renewals_.extract(renewals_.begin());
+    drawer.add_encoded(next.mapped().event);
+    drawn_renewals_.emplace(next.key(), std::move(next.mapped().event));
   }
 }
 
@@ -446,6 +448,7 @@ void EventQueue::forget_site_data(SiteId site, std::uint64_t next_in, std::uint6
 
 void EventQueue::forget_drawn() {
   drawn_timeouts_.clear();
+  drawn_renewals_.clear();
   known_updates_.clear();
   for (const auto& [name, client] : clients_) {
     for (const auto& [key, update] : client.waiting) known_updates_.insert(key);

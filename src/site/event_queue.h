@@ -20,6 +20,7 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "site/application.h"
+#include "site/renewal_slot.h"
 #include "site/update_window.h"
 #include "wire/site.pb.h"
 
@@ -45,10 +46,9 @@ class EventQueue {
   void hurry_update(const UpdateKey& key, Bytes signed_update);
   bool add_site_data(std::shared_ptr<const wire::SiteData> data);
   bool add_timeout(wire::LmTimeout timeout);
-  // A renewal message of a server of the site, or (kOperator) an order: LmEvents, encoded. Senders
-  // repeat what is not executed, so what was drawn may be added again.
-  static constexpr ServerIndex kOperator = UINT32_MAX;
-  bool add_refresh(ServerIndex from, Bytes event);
+  // A message or an order of a key renewal, as an encoded LmEvent. The leader is held to it only if
+  // it is `watched`. False when one is known for this slot already.
+  bool add_renewal(const RenewalSlot& slot, Bytes event, bool watched);
 
   bool empty() const;
   // Waits here what its site has to order? Not what is held back; nor an acknowledgement alone: it
@@ -88,12 +88,13 @@ class EventQueue {
   // goes on to wait where this one stopped.
   void drop_update(const UpdateKey& key);
   void forget_timeout(std::uint64_t timer, std::uint64_t generation);
-  void forget_refresh(const Bytes& event);
   // What else need not be ordered any more, as the caller judges; updates are dropped.
   void forget_timeouts_unless(const std::function<bool(std::uint64_t, std::uint64_t)>& armed);
+  void forget_renewals_unless(const std::function<bool(const Bytes& event)>& fits);
   void forget_updates_if(const std::function<bool(const UpdateKey&)>& settled);
 
-  // What could be ordered now: a client's queue, a link's data, its acknowledgement, a time-out.
+  // What could be ordered now: a client's queue, a link's data, its acknowledgement, a time-out,
+  // an event of a key renewal.
   // The stamp is a new one whenever it begins to wait or something of it has been executed. Of a
   // client all must have been executed that waited when it got the stamp, or the first kOldest of
   // them: it has many users where it is a gateway, and a leader may not serve some in place of the
@@ -106,6 +107,7 @@ class EventQueue {
     bool held_back = false;       // so that no leader is to blame for it
     bool dropped = false;         // nothing waits, but what came next would have waited before
     std::size_t first_bytes = 0;  // of the update that comes next
+    Bytes renewal = {};
   };
   // With at most so many updates of each client.
   std::vector<Waiting> waiting(std::size_t max_updates) const;
@@ -150,7 +152,7 @@ class EventQueue {
 
   class Drawer;
   void draw_timeouts(Drawer& drawer, std::optional<std::uint64_t> only = std::nullopt);
-  void draw_refreshes(Drawer& drawer);
+  void draw_renewals(Drawer& drawer);
   bool draw_links(Drawer& drawer);
   bool draw_clients(Drawer& drawer);
   bool draw_link(LinkQueue& link, Drawer& drawer);
@@ -177,7 +179,13 @@ class EventQueue {
   };
   std::map<std::pair<std::uint64_t, std::uint64_t>, WaitingTimeout> timeouts_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> drawn_timeouts_;
-  std::map<ServerIndex, std::deque<Bytes>> refreshes_;
+  struct WaitingRenewal {
+    Bytes event;
+    std::uint64_t stamp = 0;
+    bool watched = false;
+  };
+  std::map<RenewalSlot, WaitingRenewal> renewals_;
+  std::map<RenewalSlot, Bytes> drawn_renewals_;
   std::set<UpdateKey> known_updates_;  // waiting or drawn
   std::size_t bytes_ = 0;
   std::uint64_t last_stamp_ = 0;

@@ -46,12 +46,17 @@ bool KeyRefresh::judged(crypto::ShareEpoch epoch, ServerIndex dealer, ServerInde
 
 // --- events
 
-const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
+const char* KeyRefresh::refuse_order(std::uint64_t share_epoch) const {
   if (!possible()) return "refresh order: shares of this scheme cannot be renewed";
   if (share_epoch > key_->epoch() || renewed_since(share_epoch)) {
     return "refresh order: for another epoch";
   }
-  return on_interval();
+  return phase_ == Phase::kIdle ? nullptr : "refresh order: under way already";
+}
+
+const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
+  const char* const refusal = refuse_order(share_epoch);
+  return refusal != nullptr ? refusal : on_interval();
 }
 
 // Deals that were taken back make an epoch, too, and no share new.
@@ -81,23 +86,42 @@ const char* KeyRefresh::on_interval() {
   return nullptr;
 }
 
-const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage& message) {
+const char* KeyRefresh::refuse(ServerIndex from, const wire::RefreshMessage& message) const {
   if (!possible() || from >= site_.peers) return "refresh: not possible";
-  if (message.has_deal()) return on_deal(from, message.deal());
+  if (message.has_deal()) return refuse_deal(from, message.deal());
+  if (message.has_complaint()) return refuse_complaint(from, message.complaint());
+  if (message.has_done()) return refuse_done(message.done());
+  if (message.has_offer()) return refuse_offer(from, message.offer());
+  return message.has_note() ? refuse_note(from, message.note()) : "refresh: empty";
+}
+
+const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage& message) {
+  if (const char* refusal = refuse(from, message)) return refusal;
   if (message.has_complaint()) return on_complaint(from, message.complaint());
-  if (message.has_done()) return on_done(from, message.done());
-  if (message.has_offer()) return on_offer(from, message.offer());
-  if (message.has_note() && rules_.has(Feature::kShareEpochRecovery))
-    return on_note(from, message.note());
-  return "refresh: empty";
+  if (message.has_deal()) {
+    on_deal(from, message.deal());
+  } else if (message.has_done()) {
+    on_done(from, message.done());
+  } else if (message.has_offer()) {
+    on_offer(from, message.offer());
+  } else {
+    return rules_.has(Feature::kShareEpochRecovery) ? on_note(from, message.note())
+                                                    : "refresh: empty";
+  }
+  return nullptr;
 }
 
 // A correct server has a note only of an epoch that was ordered. So it comes too late, unless the
 // site has lost that order.
-const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
+const char* KeyRefresh::refuse_note(ServerIndex from, const Bytes& note) const {
   wire::RefreshPage page;
   if (!page.ParseFromString(note)) return "refresh: malformed note";
-  if (has_noted(from, page.confirmed_epoch())) return "refresh: late note";
+  return has_noted(from, page.confirmed_epoch()) ? "refresh: late note" : nullptr;
+}
+
+const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
+  wire::RefreshPage page;
+  STEWARD_CHECK(page.ParseFromString(note));
   notes_[from] = {page.confirmed_epoch(), crypto::sha256(note).str()};
   std::uint32_t alike = 0;
   for (const auto& [server, one] : notes_) alike += one == notes_.at(from) ? 1U : 0U;
@@ -115,36 +139,40 @@ const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
   return nullptr;
 }
 
-const char* KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
+const char* KeyRefresh::refuse_offer(ServerIndex from, const Bytes& offer) const {
   wire::RefreshOffer in;
   if (!in.ParseFromString(offer)) return "refresh: malformed offer";
   if (phase_ != Phase::kOffering || in.round() != round()) return "refresh: late offer";
   if (has_offered(from)) return "refresh: second offer";
-  if (!renewable_->is_recipient(in.key()) || !renewable_->is_recipient(in.spare())) {
-    return "refresh: malformed offer";
-  }
-  offers_[from] = {in.key(), in.spare()};
-  if (offers_.size() == site_.peers) begin(Phase::kDealing);
-  return nullptr;
+  const bool sound = renewable_->is_recipient(in.key()) && renewable_->is_recipient(in.spare());
+  return sound ? nullptr : "refresh: malformed offer";
 }
 
-const char* KeyRefresh::on_deal(ServerIndex from, const wire::RefreshDeal& in) {
+void KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
+  wire::RefreshOffer in;
+  STEWARD_CHECK(in.ParseFromString(offer));
+  offers_[from] = {in.key(), in.spare()};
+  if (offers_.size() == site_.peers) begin(Phase::kDealing);
+}
+
+const char* KeyRefresh::refuse_deal(ServerIndex from, const wire::RefreshDeal& in) const {
   if (phase_ != Phase::kDealing || in.share_epoch() != next_epoch()) return "refresh: late deal";
   if (deals_.contains(from) || is_retracted(next_epoch(), from)) return "refresh: second deal";
   crypto::Deal deal = blank_deal(from);
   deal.deal = in.deal();
-  if (!renewable_->well_formed(deal)) return "refresh: malformed deal";
+  return renewable_->well_formed(deal) ? nullptr : "refresh: malformed deal";
+}
+
+void KeyRefresh::on_deal(ServerIndex from, const wire::RefreshDeal& in) {
+  crypto::Deal deal = blank_deal(from);
+  deal.deal = in.deal();
   deals_.emplace(from, std::move(deal));
   if (deals_.size() == site_.peers) begin(Phase::kChecking);
-  return nullptr;
 }
 
 const char* KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshComplaint& in) {
   const crypto::ShareEpoch epoch = in.share_epoch();
   const crypto::Deal* deal = find(epoch, in.dealer());
-  if (deal == nullptr) return "refresh: complaint about no deal";
-  if (const char* refusal = refuse_complaint(from, in, *deal)) return refusal;
-  if (judged(epoch, in.dealer(), from)) return "refresh: repeated complaint";
   const bool upheld = renewable_->proves_wrong(*deal, from, in.complaint());
   complained_[{epoch, in.dealer(), from}] = upheld;
   if (!upheld) return "refresh: false complaint";
@@ -158,23 +186,28 @@ const char* KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshCompla
   return nullptr;
 }
 
-const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshComplaint& in,
-                                         const crypto::Deal& deal) const {
-  if (!rules_.has(Feature::kCheckedComplaints)) return nullptr;
-  if (in.deal_digest() != crypto::sha256(deal.deal).view()) {
-    return "refresh: complaint about another deal";
+const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshComplaint& in) const {
+  const crypto::Deal* deal = find(in.share_epoch(), in.dealer());
+  if (deal == nullptr) return "refresh: complaint about no deal";
+  if (rules_.has(Feature::kCheckedComplaints)) {
+    if (in.deal_digest() != crypto::sha256(deal->deal).view()) {
+      return "refresh: complaint about another deal";
+    }
+    if (in.share_epoch() <= confirmed_) return "refresh: complaint after all were done";
+    const bool late = in.share_epoch() != next_epoch();
+    if (late && from == in.dealer()) return "refresh: late complaint about itself";
   }
-  if (in.share_epoch() <= confirmed_) return "refresh: complaint after all were done";
-  const bool late = in.share_epoch() != next_epoch();
-  return late && from == in.dealer() ? "refresh: late complaint about itself" : nullptr;
+  return judged(in.share_epoch(), in.dealer(), from) ? "refresh: repeated complaint" : nullptr;
 }
 
-const char* KeyRefresh::on_done(ServerIndex from, const wire::RefreshDone& in) {
+const char* KeyRefresh::refuse_done(const wire::RefreshDone& in) const {
   if (phase_ != Phase::kChecking || in.share_epoch() != next_epoch()) return "refresh: late done";
-  if (in.key_digest() != next_digest_) return "refresh: done with another key";
+  return in.key_digest() == next_digest_ ? nullptr : "refresh: done with another key";
+}
+
+void KeyRefresh::on_done(ServerIndex from, const wire::RefreshDone& in) {
   done_[from] = in.key_digest();
   if (done_with_next() == site_.peers) change_epoch();
-  return nullptr;
 }
 
 std::size_t KeyRefresh::done_with_next() const {

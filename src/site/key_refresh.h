@@ -75,6 +75,11 @@ class KeyRefresh {
   const char* on_message(ServerIndex from, const wire::RefreshMessage& message);
   const char* on_interval();
   const char* on_phase_timer();
+  // Why one of these does not fit the state, or null.
+  const char* refuse_order(std::uint64_t share_epoch) const;
+  const char* refuse(ServerIndex from, const wire::RefreshMessage& message) const;
+  bool has_note_of(ServerIndex server) const { return has_noted(server, next_epoch()); }
+
   // The phase timer has to be armed anew: a phase began or goes on. Resets itself.
   bool take_timer_change() { return std::exchange(timer_change_, false); }
 
@@ -130,14 +135,18 @@ class KeyRefresh {
     crypto::ShareEpoch since = 0;
   };
 
-  const char* on_offer(ServerIndex from, const Bytes& offer);
+  const char* refuse_note(ServerIndex from, const Bytes& note) const;
+  const char* refuse_offer(ServerIndex from, const Bytes& offer) const;
+  const char* refuse_deal(ServerIndex from, const wire::RefreshDeal& deal) const;
+  const char* refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint) const;
+  const char* refuse_done(const wire::RefreshDone& done) const;
   const char* on_note(ServerIndex from, const Bytes& note);
-  const char* on_deal(ServerIndex from, const wire::RefreshDeal& deal);
+  void on_offer(ServerIndex from, const Bytes& offer);
+  void on_deal(ServerIndex from, const wire::RefreshDeal& deal);
   const char* on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
-  const char* on_done(ServerIndex from, const wire::RefreshDone& done);
+  void on_done(ServerIndex from, const wire::RefreshDone& done);
+
   crypto::ShareEpoch next_epoch() const { return key_->epoch() + 1; }
-  const char* refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint,
-                               const crypto::Deal& deal) const;
   Spare spare_of(ServerIndex server) const;
   bool renewed_since(crypto::ShareEpoch epoch) const;
   const crypto::Deal* find(crypto::ShareEpoch epoch, ServerIndex dealer) const;

@@ -33,6 +33,7 @@
 #include "site/jobs.h"
 #include "site/key_refresh.h"
 #include "site/pending_updates.h"
+#include "site/renewal_slot.h"
 #include "site/site_memory.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -64,7 +65,7 @@ struct LmOutputs {
   std::vector<std::pair<LmTimerId, std::uint64_t>> timeouts;  // timeouts among the events
   std::set<SiteId> heard_from;                          // sites whose data was among the events
   std::vector<std::pair<SiteId, std::uint64_t>> taken;  // messages of theirs, by link sequence
-  std::vector<Bytes> refreshes;                         // events of a renewal, as they were ordered
+  bool renews = false;         // a message or an order of a key renewal was among the events
   std::set<SiteId> not_taken;  // their messages came while the site did not listen
   std::set<std::pair<ServerIndex, std::uint64_t>> started;  // servers, with their nonces
   std::vector<std::pair<Bytes, std::uint64_t>> renewals;    // orders taken: whose, of which epoch
@@ -87,6 +88,8 @@ class LogicalMachine {
   const agreement::Core& wide_core() const { return *wide_; }
   const KeyRefresh& key_refresh() const { return refresh_; }
   Rules refresh_rules() const;  // by which that takes the next batch
+  // The slot that this event of a renewal would fill now, or nullopt if it would have no effect.
+  std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const;
   const SiteMemory& memory() const { return memory_; }
   // Does it take the messages of this site now?
   bool listens_to(SiteId site) const { return !memory_.asks() && !memory_.closed(site); }
