@@ -41,6 +41,7 @@ enum class Feature : std::uint8_t {
   kHistoryInRecords,
   kBoundedSiteOutput,
   kWatchedRenewals,
+  kBoundedTablePages,
   kCount,
 };
 
@@ -96,6 +97,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kWatchedRenewals, 7,
      "Servers pass on the messages of a key renewal, and replace a leader that does not order "
      "them."},
+    {Feature::kBoundedTablePages, 7,
+     "A page of the client table that outgrows its limit is stored in pieces."},
 }};
 
 // New clusters begin with these rules.

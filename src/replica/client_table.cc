@@ -1,6 +1,7 @@
 #include "replica/client_table.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr PageKey kClientsPage = 0;  // what is kept per client
 constexpr PageKey kSessionPages = 1024;
+constexpr PageKey kPieceStride = 2048;  // from the key of one piece of a page to that of the next
 
 // Results above the first size are forgotten before those above the second, which all may keep.
 constexpr std::size_t kLargeResultBytes = 64 << 10;
@@ -44,7 +46,7 @@ void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes re
   STEWARD_CHECK(judge(key) == Verdict::kExecute);
   Client& client = clients_[key.client];
   if (!client.sessions.contains(key.session)) {
-    if (client.sessions.size() >= limits::kMaxSessionsPerClient) {
+    if (client.sessions.size() >= limits_.sessions) {
       expire_oldest(key.client, client, key.session);
     }
     if (client.sessions.empty()) dirty_.insert(kClientsPage);
@@ -143,55 +145,81 @@ std::size_t ClientTable::sessions() const {
   return count;
 }
 
+void ClientTable::bound_pages() {
+  bounds_pages_ = true;
+  for (const auto& [key, pieces] : pieces_) dirty_.insert(key);
+}
+
+Bytes ClientTable::encode(PageKey key) {
+  wire::ClientTablePage page;
+  if (key == kClientsPage) {
+    for (const auto& [name, client] : clients_) {
+      wire::ClientEntry* entry = page.add_clients();
+      entry->set_client(name);
+      entry->set_expired_up_to(client.expired_up_to);
+    }
+  }
+  for (const auto& [name, session] : pages_[key]) {
+    const Session& state = *find(name, session);
+    wire::SessionEntry* entry = page.add_sessions();
+    entry->set_client(name);
+    entry->set_session(session);
+    entry->set_timestamp(state.timestamp);
+    entry->set_sequence(state.sequence);
+    entry->set_result(state.result);
+    entry->set_origin(state.owner);
+    entry->set_result_gone(state.result_gone);
+  }
+  return page.SerializeAsString();
+}
+
 PageChanges ClientTable::collect() {
   PageChanges changes;
-  for (const PageKey key : dirty_) {
-    wire::ClientTablePage page;
-    if (key == kClientsPage) {
-      for (const auto& [name, client] : clients_) {
-        wire::ClientEntry* entry = page.add_clients();
-        entry->set_client(name);
-        entry->set_expired_up_to(client.expired_up_to);
-      }
+  for (const PageKey key : std::exchange(dirty_, {})) {
+    const Bytes content = encode(key);
+    const std::size_t most = bounds_pages_ ? limits_.page_bytes : content.size();
+    if (content.size() > most) probe<"page of the client table stored in pieces">();
+    PageKey pieces = 0;
+    for (std::size_t offset = 0; offset < content.size(); offset += most) {
+      changes[key + kPieceStride * pieces++] = content.substr(offset, most);
     }
-    for (const auto& [name, session] : pages_[key]) {
-      const Session& state = *find(name, session);
-      wire::SessionEntry* entry = page.add_sessions();
-      entry->set_client(name);
-      entry->set_session(session);
-      entry->set_timestamp(state.timestamp);
-      entry->set_sequence(state.sequence);
-      entry->set_result(state.result);
-      entry->set_origin(state.owner);
-      entry->set_result_gone(state.result_gone);
-    }
-    const bool gone = page.clients().empty() && page.sessions().empty();
-    changes[key] = gone ? std::nullopt : std::optional(page.SerializeAsString());
+    const PageKey before = std::max<PageKey>(std::exchange(pieces_[key], pieces), 1);
+    for (; pieces < before; ++pieces) changes[key + kPieceStride * pieces] = std::nullopt;
   }
-  dirty_.clear();
   return changes;
 }
 
-bool ClientTable::load(const std::map<PageKey, Bytes>& pages, Sequence sequence) {
-  *this = ClientTable();
-  for (const auto& [key, content] : pages) {
-    wire::ClientTablePage page;
-    if (key > kSessionPages || !page.ParseFromString(content)) return false;
-    for (const wire::ClientEntry& entry : page.clients()) {
-      Client& client = clients_[entry.client()];
-      client.expired_up_to = entry.expired_up_to();
-      client.others_executed_by = sequence;
-    }
-    for (const wire::SessionEntry& entry : page.sessions()) {
-      if (page_of(entry.client(), entry.session()) != key) return false;
-      pages_[key].insert({entry.client(), entry.session()});
-      Client& client = clients_[entry.client()];
-      client.result_bytes += entry.result().size();
-      client.sessions[entry.session()] = {entry.timestamp(), entry.sequence(), entry.result(),
-                                          entry.origin(), entry.result_gone()};
-    }
+bool ClientTable::decode(PageKey key, const Bytes& content, Sequence sequence) {
+  wire::ClientTablePage page;
+  if (key > kSessionPages || !page.ParseFromString(content)) return false;
+  for (const wire::ClientEntry& entry : page.clients()) {
+    Client& client = clients_[entry.client()];
+    client.expired_up_to = entry.expired_up_to();
+    client.others_executed_by = sequence;
+  }
+  for (const wire::SessionEntry& entry : page.sessions()) {
+    if (page_of(entry.client(), entry.session()) != key) return false;
+    pages_[key].insert({entry.client(), entry.session()});
+    Client& client = clients_[entry.client()];
+    client.result_bytes += entry.result().size();
+    client.sessions[entry.session()] = {entry.timestamp(), entry.sequence(), entry.result(),
+                                        entry.origin(), entry.result_gone()};
   }
   return true;
+}
+
+bool ClientTable::load(const std::map<PageKey, Bytes>& pages, Sequence sequence) {
+  clients_.clear();
+  pages_.clear();
+  dirty_.clear();
+  pieces_.clear();
+  std::map<PageKey, Bytes> joined;
+  for (const auto& [key, piece] : pages) {
+    if (pieces_[key % kPieceStride]++ != key / kPieceStride) return false;
+    joined[key % kPieceStride] += piece;
+  }
+  return std::ranges::all_of(
+      joined, [&](const auto& page) { return decode(page.first, page.second, sequence); });
 }
 
 }  // namespace steward::replica

@@ -15,11 +15,21 @@
 #include "common/ids.h"
 #include "site/application.h"
 #include "steward/state_machine.h"
+#include "wire/limits.h"
 
 namespace steward::replica {
 
 class ClientTable {
  public:
+  // Equal on all servers of a cluster. Only the simulator chooses smaller ones.
+  struct Limits {
+    std::size_t sessions = limits::kMaxSessionsPerClient;
+    std::size_t page_bytes = 256 << 10;
+  };
+
+  ClientTable() = default;
+  explicit ClientTable(const Limits& limits) : limits_(limits) {}
+
   struct Session {
     std::uint64_t timestamp = 0;  // of the last executed update
     Sequence sequence = 0;        // where it was executed
@@ -50,6 +60,8 @@ class ClientTable {
 
   std::size_t sessions() const;
 
+  // From now on no page exceeds its limit (Feature::kBoundedTablePages).
+  void bound_pages();
   PageChanges collect();
   // `sequence`: of this state.
   bool load(const std::map<PageKey, Bytes>& pages, Sequence sequence);
@@ -72,10 +84,15 @@ class ClientTable {
   void expire_oldest(const Bytes& client, Client& state, std::uint64_t kept);
   void forget_results(const Bytes& name, Client& client);
   void touch(const Bytes& client, std::uint64_t session);
+  Bytes encode(PageKey key);
+  bool decode(PageKey key, const Bytes& content, Sequence sequence);
 
+  Limits limits_;
+  bool bounds_pages_ = false;
   std::map<Bytes, Client> clients_;
   std::map<PageKey, std::set<std::pair<Bytes, std::uint64_t>>> pages_;  // sessions by page
   std::set<PageKey> dirty_;
+  std::map<PageKey, PageKey> pieces_;  // in how many each page was last stored
 };
 
 }  // namespace steward::replica

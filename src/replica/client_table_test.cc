@@ -156,6 +156,31 @@ TEST(ClientTable, PagesCarryAnyHistory) {
   }
 }
 
+TEST(ClientTable, LargeResultsOnOnePageAreStoredInPiecesOnceThatIsInForce) {
+  const Bytes large(7 << 20, 'r');
+  const auto largest = [](const PlainPages& pages) {
+    std::size_t bytes = 0;
+    for (const auto& [page, content] : pages) bytes = std::max(bytes, content.size());
+    return bytes;
+  };
+  ClientTable table;
+  PlainPages pages;
+  for (const char* client : {"a", "b", "c"}) table.record(key(1, 1, client), 1, large, "owner");
+  update_pages(pages, table.collect());
+  EXPECT_GT(largest(pages), limits::kMaxFrameBytes);
+  table.bound_pages();
+  update_pages(pages, table.collect());
+  EXPECT_EQ(largest(pages), ClientTable::Limits().page_bytes);
+
+  ClientTable loaded;
+  loaded.bound_pages();
+  ASSERT_TRUE(loaded.load(pages, 1));
+  EXPECT_EQ(loaded.find("c", 1)->result, large);
+  for (const char* client : {"a", "b", "c"}) loaded.record(key(1, 2, client), 2, "", "owner");
+  update_pages(pages, loaded.collect());
+  EXPECT_EQ(pages.size(), 2U);
+}
+
 TEST(ClientTable, RefusesPagesThatMakeNoSense) {
   ClientTable table;
   table.record(key(1, 1), 1, "");

@@ -47,7 +47,7 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       scrubber_(snapshots_, options.records.scrub_interval, *this),
       repair_(config_, nonce_, snapshots_, *this),
       idle_compaction_(snapshots_, options.records.slack_bytes / kLeastWastePart, *this),
-      execution_(std::move(options.state_machine), snapshots_.pages(), keys_),
+      execution_(std::move(options.state_machine), snapshots_.pages(), keys_, options.table),
       answers_(execution_, *this),
       signing_({self_.server, static_cast<std::uint32_t>(site_.servers.size()),
                 keys_->sites[self_.site].site->threshold(),
@@ -94,13 +94,20 @@ Output CommonServer::start() try {
 
 Status CommonServer::replay_only() try {
   if (!loaded_ && !load_snapshot(snapshots_.stored().sequence)) return snapshot_mismatch();
-  loaded_ = replaying_ = true;
-  replay();
+  loaded_ = true;
+  replay_silently();
   out_ = {};
-  (void)execution_.take_replies();
   return {};
 } catch (const records::Unreadable& failure) {
   return failure.error;
+}
+
+void CommonServer::replay_silently() {
+  replaying_ = true;
+  execution_.make_replies(false);
+  replay();
+  execution_.make_replies(true);
+  replaying_ = false;
 }
 
 // Only damage that an earlier run has met in a step holds the start up, and only if there is a
@@ -124,10 +131,7 @@ void CommonServer::begin(const std::optional<wire::StableCheckpoint>& installed)
   if (!loaded_) STEWARD_CHECK(load_snapshot(snapshots_.stored().sequence));
   loaded_ = started_ = true;
   (void)execution_.take_orders();  // those of its own snapshot were told in an earlier run
-  replaying_ = true;
-  replay();
-  replaying_ = false;
-  (void)execution_.take_replies();
+  replay_silently();
   for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
   for (std::string& line : out_.orders) line += " (replayed at the start)";
   if (installed) tell_installed(*installed);

@@ -118,6 +118,7 @@ class CommonServer : public Server, protected Outbox {
   Output finish();
   Output abandon_step(const records::Unreadable& failure);
 
+  void replay_silently();
   bool must_wait();
   void on_waiting_timer();
   void follow_fetch(Snapshots::Outcome outcome);

@@ -36,8 +36,9 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 }  // namespace
 
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
-                     std::shared_ptr<const crypto::KeyDirectory> keys)
-    : keys_(std::move(keys)), service_(std::move(service)), pages_(pages) {
+                     std::shared_ptr<const crypto::KeyDirectory> keys,
+                     const ClientTable::Limits& table)
+    : keys_(std::move(keys)), service_(std::move(service)), pages_(pages), table_(table) {
   set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
 
@@ -46,6 +47,7 @@ Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
 void Execution::set_rules(Rules rules) {
   STEWARD_CHECK(rules.is_known());
   service_->set_rules(rules.number());
+  if (rules.has(Feature::kBoundedTablePages)) table_.bound_pages();
   if (!std::exchange(rules_, rules).has(Feature::kRecords) && rules.has(Feature::kRecords)) {
     service_->use_records(Records(records::Tree(pages_.forest())));
   }
@@ -80,17 +82,21 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
       rules_.has(Feature::kSessionOwners) ? wire::owner_of(update.origin()) : BytesView();
   // Not answered here: that would go to the owner too, which may be an older program.
   if (table_.taken(key, owner)) return;
-  if (table_.judge(key) == ClientTable::Verdict::kExecute) {
-    Bytes result = apply(update, outer.update());
-    // Told also if the table has no room for it.
+  const ClientTable::Verdict verdict = table_.judge(key);
+  if (verdict == ClientTable::Verdict::kExpired && makes_replies_) {
+    replies_.push_back(reply(key, update.origin()).value());
+  }
+  // A repeat gets no reply, which could be far larger than it. A client that has missed the first
+  // one asks again.
+  if (verdict != ClientTable::Verdict::kExecute) return;
+  Bytes result = apply(update, outer.update());
+  if (makes_replies_) {  // also if the table has no room for the result
     wire::Reply& answer = replies_.emplace_back(reply_to(key));
     answer.set_sequence(sequence);
     answer.set_result(result);
     answer.set_origin(Bytes(owner));
-    table_.record(key, sequence, std::move(result), owner);
-  } else if (auto answer = reply(key, update.origin())) {
-    replies_.push_back(std::move(*answer));
   }
+  table_.record(key, sequence, std::move(result), owner);
 }
 
 // Of anybody else it is an update like any other, as for the first release, which may have ordered

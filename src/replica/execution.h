@@ -24,7 +24,8 @@ class Execution : public site::Application {
   // `keys` say with which rules the cluster began, and who may raise them. Without keys
   // the newest rules apply.
   Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
-            std::shared_ptr<const crypto::KeyDirectory> keys = nullptr);
+            std::shared_ptr<const crypto::KeyDirectory> keys = nullptr,
+            const ClientTable::Limits& table = {});
 
   void execute(Sequence sequence, const wire::BatchPtr& batch) override;
   crypto::Digest checkpoint() override;
@@ -34,6 +35,9 @@ class Execution : public site::Application {
   bool due(const site::UpdateKey& key) const {
     return table_.judge(key) == ClientTable::Verdict::kExecute;
   }
+
+  // Nobody waits for the replies while a server replays its log.
+  void make_replies(bool wanted) { makes_replies_ = wanted; }
 
   // Digest of the state now, for whoever asks.
   crypto::Digest digest();
@@ -98,6 +102,7 @@ class Execution : public site::Application {
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
   std::optional<std::pair<Sequence, Pages>> held_;
   std::vector<Done> done_;
+  bool makes_replies_ = true;
   std::vector<wire::Reply> replies_;
 };
 

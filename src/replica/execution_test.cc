@@ -30,22 +30,28 @@ class ExecutionTest : public ::testing::Test {
   Execution execution_{std::make_unique<testing::Notebook>(), pages_};
 };
 
-TEST_F(ExecutionTest, ExecutesEachUpdateOnceAndAnswersEachTime) {
+TEST_F(ExecutionTest, ExecutesAndAnswersEachUpdateOnce) {
   const Bytes first = update(1, 1, "x1");
   execute({first, first, update(1, 2, "x2")});
   EXPECT_EQ(execution_.query("", "x"), "x1x2");
   EXPECT_EQ(execution_.updates(), 2U);
   const auto replies = execution_.take_replies();
-  ASSERT_EQ(replies.size(), 3U);
+  ASSERT_EQ(replies.size(), 2U);
   EXPECT_EQ(replies[0].result(), "x1");
-  EXPECT_EQ(replies[1].SerializeAsString(), replies[0].SerializeAsString());
-  EXPECT_EQ(replies[2].result(), "x1x2");
-  EXPECT_EQ(replies[2].sequence(), 1U);
-  execute({first});
-  EXPECT_TRUE(execution_.take_replies().empty());  // only the last answer is kept
+  EXPECT_EQ(replies[1].result(), "x1x2");
+  EXPECT_EQ(replies[1].sequence(), 1U);
+  execute({first, update(1, 2, "x2")});
+  EXPECT_TRUE(execution_.take_replies().empty());
   EXPECT_EQ(execution_.query("", "x"), "x1x2");
   EXPECT_EQ(execution_.take_executed().size(), 2U);
   EXPECT_TRUE(execution_.take_executed().empty());
+}
+
+TEST_F(ExecutionTest, AReplayMakesNoRepliesButKeepsTheResults) {
+  execution_.make_replies(false);
+  execute({update(1, 1, "x1")});
+  EXPECT_TRUE(execution_.take_replies().empty());
+  EXPECT_EQ(execution_.reply({keys_.client->public_key(), 1, 1}, {}).value().result(), "x1");
 }
 
 TEST_F(ExecutionTest, TakesTheStateOfAnotherSiteAndKeepsWhatIsOfItsOwn) {

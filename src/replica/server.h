@@ -19,6 +19,7 @@
 #include "common/features.h"
 #include "crypto/key_directory.h"
 #include "records/forest.h"
+#include "replica/client_table.h"
 #include "replica/inbound.h"
 #include "site/jobs.h"
 #include "steward/cluster_config.h"
@@ -137,6 +138,7 @@ class Server {
     // Drawn anew for each run, so that two runs on copies of one disk differ.
     std::uint64_t nonce = 0;
     RecordOptions records = {};
+    ClientTable::Limits table = {};
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds
