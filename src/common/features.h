@@ -42,6 +42,7 @@ enum class Feature : std::uint8_t {
   kBoundedSiteOutput,
   kWatchedRenewals,
   kBoundedTablePages,
+  kReservedResults,
   kCount,
 };
 
@@ -99,6 +100,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "them."},
     {Feature::kBoundedTablePages, 7,
      "A page of the client table that outgrows its limit is stored in pieces."},
+    {Feature::kReservedResults, 7,
+     "A request may reserve room for its result, each client key has a budget of work in each "
+     "batch, and no limit splits a transaction."},
 }};
 
 // New clusters begin with these rules.

@@ -7,6 +7,7 @@
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
+#include "wire/schema.h"
 
 namespace steward::gateway {
 namespace {
@@ -16,8 +17,8 @@ namespace {
 constexpr std::size_t kMaxReadyBytes = 1 << 20;
 constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
-constexpr std::string_view kRepliesTooLarge =
-    "ERR not executed: the replies of this transaction exceed 8 MiB, send shorter ones";
+constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
+constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a shorter one";
 constexpr std::size_t kAuthorBytes = limits::kMaxUserBytes + 1;  // a longer name is still too long
 constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
@@ -43,6 +44,14 @@ bool allowed_to_strangers(const LocalCommand* command) {
 bool writes(const kv::Request& request) {
   return std::any_of(request.commands().begin(), request.commands().end(),
                      [](const auto& one) { return needs_update(*kv::find_command(one.args(0))); });
+}
+
+// How many commands an audit::Response answers.
+int values_in(const Bytes& result) {
+  audit::Response response;
+  if (!response.ParseFromString(result)) return 0;
+  return static_cast<int>(
+      wire::count_fields(response.service(), {kv::Response::kValuesFieldNumber}));
 }
 
 // Clients repeat by themselves what was answered CLUSTERDOWN, as they may with reads; an error that
@@ -139,6 +148,7 @@ std::size_t Connection::held_input() const {
 
 std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (waiting_) return std::nullopt;
+  if (pieces_) return ask_next_piece();
   const bool whole = gather(turn.work);
   const bool asks = request_.commands_size() > 0;
   if (whole && asks) return make_request(turn.values);
@@ -182,6 +192,13 @@ Connection::Request Connection::make_request(std::size_t values) {
     if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
   }
+  asked_values_ = out.load.values;
+  // The result of a read is not kept, and cannot be lost.
+  if (out.update) {
+    out.load.reserved = reservation_.bytes_for(out.load, static_cast<std::size_t>(asked_));
+  }
+  request_.set_reserved_bytes(
+      static_cast<std::uint32_t>(out.update ? out.load.reserved : limits::kMaxResultBytes));
   if (asked_ == request_.commands_size()) {
     out.payload = request_.SerializeAsString();
   } else {
@@ -191,11 +208,26 @@ Connection::Request Connection::make_request(std::size_t values) {
     out.payload = request_.SerializeAsString();
     request_.mutable_commands()->Swap(&others);
   }
+  wrap(out);
+  return out;
+}
+
+Connection::Request Connection::ask_next_piece() {
+  waiting_ = true;
+  kv::Request scan;
+  *scan.add_commands() = pieces_->next_command();
+  scan.set_reserved_bytes(limits::kMaxResultBytes);
+  Request out{false, scan.SerializeAsString(), {}};
+  out.load.add(scan.commands(0));
+  wrap(out);
+  return out;
+}
+
+void Connection::wrap(Request& out) {
   if (shared_.accountability) {
     out.payload = reader_.request(std::move(out.payload), out.update, session_.view, author_);
   }
   out.load.bytes = out.payload.size();
-  return out;
 }
 
 bool Connection::fits_round(const ParsedCommand& next) const {
@@ -245,7 +277,7 @@ void Connection::reject(std::string_view name, std::string_view problem) {
   if (name != "exec") return reply_error(problem);
   end_transaction();
   if (problem.starts_with("ERR ")) problem.remove_prefix(4);
-  reply_error("EXECABORT Transaction discarded because of: " + std::string(problem));
+  reply_error(std::string(kDiscarded) + std::string(problem));
 }
 
 // The commands that a transaction does not queue. False: it is none of them.
@@ -309,14 +341,16 @@ void Connection::exec() {
   std::reverse(to_run_.begin(), to_run_.end());
 }
 
-// The service bounds its replies to a transaction in the same way.
+// The service bounds its replies to a transaction in the same way. Nothing has been sent to it yet.
 void Connection::run_queued() {
   ParsedCommand parsed = std::move(to_run_.back());
   to_run_.pop_back();
   to_run_cost_ -= parsed.cost;
   if (to_run_.empty()) to_run_.shrink_to_fit();
   if (ready_bytes_ > limits::kMaxResultBytes && find_local(parsed.command) != nullptr) {
-    return reply_error(kRepliesTooLarge);
+    to_run_ = std::vector<ParsedCommand>();
+    to_run_cost_ = 0;
+    return fill_all(std::string(kDiscarded) + std::string(kRepliesTooLarge));
   }
   run(std::move(parsed.command));
 }
@@ -433,8 +467,8 @@ void Connection::complete(const Result<Bytes>& result) {
   waiting_ = false;
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
   if (!shared_.accountability) return fill(*result);
-  const Result<Bytes> inner =
-      reader_.result(*result, asked_ < request_.commands_size(), other_names_);
+  const bool goes_on = has_write_ && values_in(*result) < request_.commands().size();
+  const Result<Bytes> inner = reader_.result(*result, goes_on, other_names_);
   // Its errors are worded for Redis' clients.
   if (!inner) return fill_all(inner.error().message);
   fill(*inner);
@@ -443,24 +477,51 @@ void Connection::complete(const Result<Bytes>& result) {
 void Connection::fill(const Bytes& result) {
   google::protobuf::Arena arena;
   auto& response = *google::protobuf::Arena::CreateMessage<kv::Response>(&arena);
-  if (!response.ParseFromString(result) || response.values_size() == 0 ||
-      response.values_size() > asked_) {
+  const bool parsed = response.ParseFromString(result);
+  const kv::Stop stop = response.stop();
+  const int most = stop == kv::STOP_NONE ? asked_ : asked_ - 1;
+  if (!parsed || (stop == kv::STOP_NONE && response.values().empty()) ||
+      response.values_size() > most) {
     return fill_all("ERR the service's answer makes no sense");
   }
+  if (pieces_) return take_piece(response);
+  if (stop == kv::STOP_NEEDS_ROOM) {
+    reservation_.was_too_small(response.needed_bytes(), !response.values().empty());
+  } else if (stop == kv::STOP_NONE) {
+    reservation_.was_enough(result.size(), asked_values_);
+  }
   if (response.discarded()) {
-    return fill_all("EXECABORT Transaction discarded because of: " + response.values(0).error());
+    // With a stop the transaction is sent again.
+    if (stop == kv::STOP_NONE) fill_all(std::string(kDiscarded) + response.values(0).error());
+    return;
   }
   memory_ = response.has_memory() ? std::optional(response.memory()) : std::nullopt;
   output_.reserve(output_.size() + result.size() + result.size() / 16);
+  fill(response.values());
+  if (stop == kv::STOP_NEEDS_SCAN) pieces_.emplace(*request_.commands(0).args().rbegin());
+}
+
+void Connection::take_piece(const kv::Response& response) {
+  if (response.values().empty()) return;
+  auto reply = pieces_->take(response.values(0));
+  if (!reply) return;
+  pieces_.reset();
+  google::protobuf::RepeatedPtrField<kv::Value> values;
+  values.Add(*std::move(reply));
+  fill(values);
+}
+
+// Takes the replies to the first commands of the round.
+void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& values) {
   int used = 0;
   std::size_t done = 0;
   for (; done < slots_.size(); ++done) {
     const bool ready = slots_[done].kind == Slot::Kind::kReady;
-    if (!ready && used == response.values_size()) break;
-    fill(slots_[done], ready ? kv::Value::default_instance() : response.values(used++));
+    if (!ready && used == values.size()) break;
+    fill(slots_[done], ready ? kv::Value::default_instance() : values[used++]);
   }
   if (done == slots_.size()) return finish_round();
-  // The rest of the round goes out next: its replies would have made this result too long.
+  // The rest of the round goes out next, because a limit has ended this request.
   slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(done));
   request_.mutable_commands()->DeleteSubrange(0, used);
 }
@@ -506,6 +567,7 @@ void Connection::fill_all(std::string_view error) {
 
 void Connection::finish_round() {
   request_ = kv::Request();  // Clear() would keep the memory
+  pieces_.reset();
   slots_.clear();
   slots_.shrink_to_fit();
   round_cost_ = round_arguments_ = ready_bytes_ = 0;

@@ -12,7 +12,9 @@
 #include <vector>
 
 #include "common/result.h"
+#include "gateway/keys_in_pieces.h"
 #include "gateway/load.h"
+#include "gateway/reservation.h"
 #include "gateway/session.h"
 #include "gateway/users.h"
 
@@ -51,7 +53,9 @@ class Connection {
 
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;
-  std::size_t held_replies() const { return ready_bytes_ + output_.size(); }
+  std::size_t held_replies() const {
+    return ready_bytes_ + output_.size() + (pieces_ ? pieces_->held_bytes() : 0);
+  }
   bool within_command() const { return parser_.within_request(); }
   const Session& session() const { return session_; }
 
@@ -83,6 +87,8 @@ class Connection {
   void end_broken_input();
   bool gather(std::size_t work);
   Request make_request(std::size_t values);
+  Request ask_next_piece();
+  void wrap(Request& out);
   bool fits_round(const ParsedCommand& next) const;
   void take(ParsedCommand parsed);
   void reject(std::string_view name, std::string_view problem);
@@ -105,6 +111,8 @@ class Connection {
   void fill(const Slot& slot, const kv::Value& value);
   void fill_all(std::string_view error);
   void fill(const Bytes& result);
+  void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);
+  void take_piece(const kv::Response& response);
   void finish_round();
 
   Shared& shared_;
@@ -125,9 +133,12 @@ class Connection {
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
   std::size_t ready_bytes_ = 0;
-  bool round_closed_ = false;          // a transaction travels alone
-  int asked_ = 0;                      // the first commands of request_, which are under way
-  std::vector<ParsedCommand> to_run_;  // what is left of a transaction after EXEC, the next last
+  bool round_closed_ = false;     // a transaction travels alone
+  int asked_ = 0;                 // the first commands of request_, which are under way
+  std::size_t asked_values_ = 0;  // replies to them that may be long
+  Reservation reservation_;
+  std::optional<KeysInPieces> pieces_;  // of the first command of request_
+  std::vector<ParsedCommand> to_run_;   // what is left of a transaction after EXEC, the next last
   std::size_t to_run_cost_ = 0;
 
   std::size_t queued_cost_ = 0;  // of session_.queued

@@ -159,25 +159,60 @@ TEST_F(ConnectionTest, LongLocalRepliesComeInPortions) {
   EXPECT_GT(total, 4U << 20);
 }
 
-TEST_F(ConnectionTest, ALongTransactionTakesManyTurnsAndHasBoundedReplies) {
+TEST_F(ConnectionTest, ALongTransactionTakesManyTurnsAndIsDiscardedForItsReplies) {
   Bytes lines = "CLIENT SETNAME " + Bytes(1000, 'n') + "\nMULTI\nINCR a\n";
   for (int i = 0; i < 20'000; ++i) lines += "CLIENT GETNAME\n";
   connection_.receive(lines + "INCR a\nEXEC\n");
-  std::optional<Connection::Request> request;
-  while (!request) {
-    ASSERT_TRUE(connection_.has_backlog());
+  Bytes last;
+  while (connection_.has_backlog()) {
     const std::size_t before = connection_.held_replies();
-    request = connection_.advance({100, 1});
+    ASSERT_FALSE(connection_.advance({100, 1}).has_value());
     ASSERT_LT(connection_.held_replies(), before + 8192);
-    output();
+    last = output();
   }
-  EXPECT_EQ(commands_in(*request), 2);
-  answer(*request);
-  const Bytes replies = output();
-  EXPECT_LT(replies.size(), 10U << 20);
-  EXPECT_TRUE(replies.starts_with("*20002\r\n:1\r\n$1000\r\n"));
-  EXPECT_TRUE(replies.ends_with("send shorter ones\r\n:2\r\n"));
+  EXPECT_EQ(last,
+            "-EXECABORT Transaction discarded because of: its replies exceed 8 MiB, send a "
+            "shorter one\r\n");
   EXPECT_LT(connection_.held_input() + connection_.held_replies(), 2000U);
+}
+
+TEST_F(ConnectionTest, AnUpdateIsSentAgainWithTheRoomThatItsResultNeeds) {
+  const Bytes value(50'000, 'v');
+  const Bytes reply = "$50000\r\n" + value + "\r\n";
+  for (const bool atomic : {false, true}) {
+    Connection fresh{shared_, "1.2.3.4:6", "6.7.8.9:10"};
+    answer(send("SET job " + value + "\n").value());
+    fresh.receive(atomic ? "MULTI\nINCR n\nGETDEL job\nEXEC\n" : "INCR n\nGETDEL job\n");
+    std::vector<std::size_t> reserved;
+    for (int turns = 0; turns < 10; ++turns) {
+      const auto request = fresh.advance();
+      if (!request) continue;
+      const Bytes result = store_.apply(request->payload);
+      EXPECT_LE(result.size(), reserved.emplace_back(request->load.reserved));
+      fresh.complete(result);
+    }
+    EXPECT_EQ(reserved.size(), 2U);
+    EXPECT_TRUE(fresh.output().ends_with((atomic ? "*2\r\n:2\r\n" : ":1\r\n") + reply));
+  }
+}
+
+TEST_F(ConnectionTest, KeysBeyondTheBudgetIsServedInPiecesBetweenItsNeighbours) {
+  const Bytes prefix(1000, 'a');
+  for (int i = 0; i < 1000; ++i) answer(send("SET " + prefix + std::to_string(i) + " v\n").value());
+  output();
+  int requests = 0;
+  for (auto request = send("INCR n\nKEYS " + prefix + "*7\nINCR n\n"); request;
+       request = connection_.advance()) {
+    answer(*request);
+    ++requests;
+  }
+  EXPECT_GT(requests, 4);
+  const Bytes replies = output();
+  EXPECT_TRUE(replies.starts_with(":1\r\n*100\r\n"));
+  EXPECT_TRUE(replies.ends_with("7\r\n:2\r\n"));
+  for (int i = 7; i < 1000; i += 10) {
+    EXPECT_NE(replies.find(prefix + std::to_string(i) + "\r\n"), Bytes::npos) << i;
+  }
 }
 
 TEST_F(ConnectionTest, TurnsCutQueries) {

@@ -1,7 +1,5 @@
 #include "gateway/load.h"
 
-#include <algorithm>
-
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
 
@@ -10,15 +8,6 @@ namespace {
 
 constexpr std::size_t kWholeWalk = 16'384;
 constexpr std::size_t kPartOfWalk = 2048;
-
-bool returns_values(std::string_view name, const kv::Command& command) {
-  if (name != "set") {
-    return name.starts_with("get") || name == "mget" || name == "keys" || name == "scan";
-  }
-  return std::any_of(command.args().begin() + 3, command.args().end(), [](const Bytes& option) {
-    return option.size() == 3 && kv::lower_case(option) == "get";
-  });
-}
 
 }  // namespace
 
@@ -31,7 +20,7 @@ void Load::add(const kv::Command& command) {
   } else {
     commands += spec.name == "scan" ? kPartOfWalk : keys;
   }
-  if (returns_values(spec.name, command)) values += keys;
+  if (spec.searches || kv::returns_values(spec, command)) values += keys;
 }
 
 }  // namespace steward::gateway

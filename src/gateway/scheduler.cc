@@ -28,7 +28,7 @@ constexpr std::size_t cost_of(std::size_t bytes, std::size_t commands) {
 
 std::size_t Scheduler::expected_bytes(const User& user, std::size_t if_unknown) const {
   const std::size_t answer = user.load.values * user.value_bytes.value_or(if_unknown);
-  return user.load.bytes + std::min(answer, limits::kMaxResultBytes);
+  return user.load.bytes + std::clamp(answer, user.load.reserved, limits::kMaxResultBytes);
 }
 
 bool Scheduler::is_heavy(const User& user) const {

@@ -4,6 +4,7 @@
 #include "common/features.h"
 #include "common/probe.h"
 #include "records/tree.h"
+#include "service/batch_budget.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -60,6 +61,7 @@ std::uint64_t Execution::unmoved_bytes() const {
 void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   STEWARD_CHECK(sequence == executed_ + 1);
   executed_ = sequence;
+  begin_batch_of(*service_);
   for (const Bytes& update : batch->items) execute_update(sequence, update);
   if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
   pages_.forest()->compact();

@@ -7,11 +7,12 @@
 #include <utility>
 
 #include "common/time.h"
+#include "service/batch_budget.h"
 #include "steward/state_machine.h"
 
 namespace steward::runtime {
 
-class MeteredService final : public StateMachine {
+class MeteredService final : public StateMachine, public BatchBudget {
  public:
   // `bytes`: of request and result.
   using Meter = std::function<void(const Bytes& client, std::size_t bytes, Duration work)>;
@@ -27,6 +28,7 @@ class MeteredService final : public StateMachine {
     return measure(reads_, client, payload, [&] { return inner_->query_from(client, payload); });
   }
 
+  void begin_batch() override { begin_batch_of(*inner_); }
   void set_rules(std::uint32_t rules) override { inner_->set_rules(rules); }
   Bytes apply(BytesView payload) override { return inner_->apply(payload); }
   Bytes query(BytesView payload) const override { return inner_->query(payload); }

@@ -181,9 +181,7 @@ class Overload(ClusterCase):
                     self.assertEqual(self.other.command("INCR", "n"), count)
             finally:
                 enough.set()
-        replies = long.receive(1)[0]
-        self.assertEqual(len(replies), 50_000)
-        self.assertIn("exceed 8 MiB", str(replies[-1]))
+        self.assertRegex(str(long.receive(1)[0]), "EXECABORT .* exceed 8 MiB")
 
     def test_stopping_answers_what_was_sent_on(self):
         self.start_gateway()

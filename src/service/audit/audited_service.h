@@ -15,6 +15,7 @@
 #include <set>
 
 #include "service/audit/history.h"
+#include "service/batch_budget.h"
 
 namespace steward::audit {
 
@@ -24,13 +25,14 @@ struct AuditOptions {
   std::uint64_t memory_bytes = 1ULL << 30;  // for these and the graph, half each
 };
 
-class AuditedService final : public StateMachine {
+class AuditedService final : public StateMachine, public BatchBudget {
  public:
   // `fresh` is in its first state.
   AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options);
 
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   void set_rules(std::uint32_t rules) override;
+  void begin_batch() override { begin_batch_of(*live_.service); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override { return query_from({}, payload); }
   Bytes query_from(BytesView client, BytesView payload) const override;

@@ -19,7 +19,8 @@ class Keyspace;
 struct Call {
   const Command& command;
   std::size_t reply_budget;
-  std::uint64_t& work;  // of the request so far; commands that search add theirs
+  std::uint64_t& work;          // of the request so far; commands that search add theirs
+  std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
 };
 using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
 using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);

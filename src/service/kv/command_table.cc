@@ -291,6 +291,13 @@ std::optional<std::string> check_call(const Command& command) {
   return std::nullopt;
 }
 
+bool returns_values(const CommandSpec& spec, const Command& command) {
+  if (spec.name != "set") return spec.name.starts_with("get") || spec.name == "mget";
+  return std::any_of(command.args().begin() + 3, command.args().end(), [](const Bytes& option) {
+    return option.size() == 3 && lower_case(option) == "get";
+  });
+}
+
 bool searches(const Command& command) {
   return !check_call(command) && find_command(command.args(0))->searches;
 }

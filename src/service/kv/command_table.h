@@ -25,6 +25,7 @@ std::string arity_error(const CommandSpec& spec);
 std::optional<std::string> check_call(const Command& command);
 
 bool searches(const Command& command);  // its work grows with the number of keys
+bool returns_values(const CommandSpec& spec, const Command& command);  // one for each of its keys
 
 // Calls visit(key) for every key of a command that `spec` accepts.
 template <class Visit>

@@ -19,8 +19,6 @@ namespace steward::kv {
 namespace {
 
 constexpr std::string_view kPatternTooLarge = "ERR pattern exceeds 1024 bytes";
-constexpr std::string_view kPageFull =
-    "ERR the bucket that this key falls into is full (7340032 bytes)";
 
 // One call of SCAN returns no more keys than this many bytes hold, or one bucket.
 constexpr std::size_t kScanBytes = 256 << 10;
@@ -50,6 +48,8 @@ class Search {
         work_(work) {
     work_ += kPerPatternByte * pattern.size();
   }
+
+  std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
 
   bool finds(BytesView key) {
     work_ += per_key_ + per_byte_ * key.size();
@@ -256,8 +256,12 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   Values& keys = *reply.mutable_array();
   std::size_t bytes = 0;
   Search search(map, call.command.args(1), call.work);
+  if (search.least_work(map.size()) > call.search_budget) return set_error(reply, kSearchTooLong);
+  const std::uint64_t work_before = call.work;
+  const auto is_too_long = [&] { return call.work - work_before > call.search_budget; };
   std::uint64_t last = 0;
   map.scan(0, [&](RecordKey key) {
+    if (is_too_long()) return false;
     if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
       return false;
     if (!search.finds(key.name)) return true;
@@ -265,6 +269,7 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
     bytes += key.name.size();
     return true;
   });
+  if (is_too_long()) set_error(reply, kSearchTooLong);
 }
 
 void run_set(Keyspace& map, const Call& call, Value& reply) {

@@ -124,14 +124,13 @@ bool Keyspace::has_room(std::span<const Pair> pairs) const {
 }
 
 void Keyspace::begin_transaction() {
-  if (memory().limit == 0) return;
   transaction_ = Before{memory().used, records_};
   buckets_.begin_transaction();
 }
 
-bool Keyspace::end_transaction() {
-  if (!transaction_) return true;
-  const bool fits = memory().used <= std::max(memory().limit, transaction_->used);
+bool Keyspace::end_transaction(bool keep) {
+  const auto [used, limit] = memory();
+  const bool fits = keep && (limit == 0 || used <= std::max(limit, transaction_->used));
   buckets_.end_transaction(fits);
   if (!fits) records_ = transaction_->records;
   transaction_.reset();

@@ -37,9 +37,10 @@ class Keyspace {
   bool has_room(std::uint64_t more) const;
   bool has_room(std::span<const Pair> pairs) const;
 
-  // Between these everything has room. False: the changes together had none, and are undone.
+  // Between these everything has room. False means that the changes are undone, because they
+  // together had no room or were not to be kept.
   void begin_transaction();
-  [[nodiscard]] bool end_transaction();
+  [[nodiscard]] bool end_transaction(bool keep);
 
   // As in steward::StateMachine.
   void use_records(const Records& empty) { records_ = empty; }

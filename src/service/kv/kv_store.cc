@@ -1,94 +1,17 @@
 #include "service/kv/kv_store.h"
 
 #include <algorithm>
-#include <limits>
 
-#include "service/kv/command_table.h"
 #include "service/kv/reply.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
 namespace {
 
-constexpr std::string_view kTooMuchWork =
-    "ERR too much work in one pipeline or transaction: send this command by itself";
-constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
-// A pipeline that is out of work goes on in another request if it has come one part in so many of
-// its way. Otherwise sending the rest again and again would cost more than the searches.
-constexpr int kMostPipelineParts = 32;
-// Kept free for each command of a transaction still to come, so that it can be told that error.
-constexpr std::size_t kReservePerCommand = 64;
-// No write replies with more than one value or a short line.
-constexpr std::size_t kMaxWriteReply = limits::kMaxValueBytes + 1024;
-constexpr std::size_t kFramingBytes = 8;  // tag and length of a value within a response
-
 Bytes only_error(std::string_view message) {
   Response response;
   set_error(*response.add_values(), message);
   return response.SerializeAsString();
-}
-
-// False: the reply might not fit and nothing was changed. `map` is a const map for queries.
-template <class Map>
-bool try_command(Map& map, const Call& call, Value& reply) {
-  if (const auto problem = check_call(call.command)) {
-    set_error(reply, *problem);
-    return reply.ByteSizeLong() <= call.reply_budget;
-  }
-  const CommandSpec& spec = *find_command(call.command.args(0));
-  if (spec.read != nullptr) {
-    spec.read(map, call, reply);
-    return reply.error() != kReplyTooLarge && reply.ByteSizeLong() <= call.reply_budget;
-  }
-  if constexpr (std::is_const_v<Map>) {
-    set_error(reply, "ERR this query contains a command that writes");
-    return reply.ByteSizeLong() <= call.reply_budget;
-  } else {
-    if (call.reply_budget < kMaxWriteReply) return false;
-    spec.write(map, call, reply);
-    return true;
-  }
-}
-
-// Runs the commands as long as their replies fit into one result. Only searches are refused for
-// their work, and never the first: a transaction loses no write to that.
-template <class Map>
-void run_commands(Map& map, const Request& request, std::uint64_t most_work, std::uint64_t& work,
-                  Response& response) {
-  bool may_pause = !request.atomic();
-  std::size_t room = limits::kMaxServiceResultBytes;
-  std::size_t left = static_cast<std::size_t>(request.commands_size());
-  for (const Command& command : request.commands()) {
-    --left;
-    if (!request.atomic() && room < kReservePerCommand) return;
-    const std::size_t reserved = request.atomic() ? left * kReservePerCommand : 0;
-    const std::size_t budget = room - reserved - kFramingBytes;
-    const bool refused = work >= most_work && searches(command);
-    if (refused && std::exchange(may_pause, false) &&
-        response.values_size() * kMostPipelineParts >= request.commands_size()) {
-      return;
-    }
-    Value& reply = *response.add_values();
-    if (refused) set_error(reply, kTooMuchWork);
-    const bool fits =
-        refused ? reply.ByteSizeLong() <= budget : try_command(map, {command, budget, work}, reply);
-    if (!fits) {
-      if (!request.atomic() && response.values_size() > 1) {
-        response.mutable_values()->RemoveLast();
-        return;
-      }
-      set_error(reply, kReplyTooLarge);
-    }
-    room -= reply.ByteSizeLong() + kFramingBytes;
-  }
-}
-
-void run_update(Keyspace& map, const Request& request, std::uint64_t& work, Response& response) {
-  if (request.atomic()) map.begin_transaction();
-  run_commands(map, request, kMaxRequestWork, work, response);
-  if (!request.atomic() || map.end_transaction()) return;
-  response.set_discarded(true);
-  for (Value& reply : *response.mutable_values()) set_error(reply, kOutOfMemory);
 }
 
 void tell_memory(const MemoryFigures& memory, Response& response) {
@@ -120,15 +43,21 @@ Bytes KvStore::apply_from(const Author& author, BytesView payload) {
   order_.reset();
   work_ = 0;
   return run_request(payload, [&](const Request& request, Response& response) {
-    if (!rules_.has(Feature::kWorkBudget))
-      return run_commands(map_, request, kAnyWork, work_, response);
-    if (request.has_new_maxmemory() && request.commands_size() == 0) {
+    const bool knows_memory = rules_.has(Feature::kWorkBudget);
+    if (knows_memory && request.has_new_maxmemory() && request.commands_size() == 0) {
       order_maxmemory(author, request.new_maxmemory(), *response.add_values());
     } else {
-      run_update(map_, request, work_, response);
+      work_ = run_update(map_, request, rules_, spent_by(author.client), response);
+      if (work_ > 0 && spent_) (*spent_)[Bytes(author.client)] += work_;
     }
-    if (request.wants_memory()) tell_memory(memory(), response);
+    if (knows_memory && request.wants_memory()) tell_memory(memory(), response);
   });
+}
+
+std::uint64_t KvStore::spent_by(BytesView client) const {
+  if (!spent_) return 0;
+  const auto found = spent_->find(client);
+  return found == spent_->end() ? 0 : found->second;
 }
 
 void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply) {
@@ -141,7 +70,7 @@ void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& 
 Bytes KvStore::query(BytesView payload) const {
   work_ = 0;
   return run_request(payload, [this](const Request& request, Response& response) {
-    run_commands(map_, request, kMaxRequestWork, work_, response);
+    work_ = run_query(map_, request, rules_, response);
     if (request.wants_memory()) tell_memory(memory(), response);
   });
 }

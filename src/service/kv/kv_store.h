@@ -6,8 +6,10 @@
 
 #include "common/features.h"
 #include "service/audit/touched.h"
+#include "service/batch_budget.h"
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
+#include "service/kv/request_runner.h"
 #include "steward/state_machine.h"
 
 namespace steward::kv {
@@ -15,15 +17,12 @@ namespace steward::kv {
 // More commands in one request are refused: the shortest replies of all must fit into one result.
 inline constexpr int kMaxRequestCommands = 1 << 16;
 
-// No further KEYS or SCAN begins in a request whose searches have cost so much (handlers.cc has the
-// prices). Part of rules 3.
-inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
-
-class KvStore final : public TraceableService, public audit::NamesRecords {
+class KvStore final : public TraceableService, public audit::NamesRecords, public BatchBudget {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
   void set_rules(std::uint32_t rules) override { rules_ = Rules(rules); }
+  void begin_batch() override { spent_.emplace(); }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
@@ -61,11 +60,14 @@ class KvStore final : public TraceableService, public audit::NamesRecords {
 
  private:
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
+  std::uint64_t spent_by(BytesView client) const;
 
   Keyspace map_;
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   std::optional<Bytes> order_;
   mutable std::uint64_t work_ = 0;  // of the searches of the last request
+  // The work of each client key in this batch. A store that is told of no batches has no budgets.
+  std::optional<std::map<Bytes, std::uint64_t, std::less<>>> spent_;
 };
 
 }  // namespace steward::kv

@@ -139,7 +139,8 @@ TEST_F(KvStoreTest, APipelineStopsWhereItsRepliesNoLongerFit) {
   EXPECT_EQ(run({"strlen", "a"}), ":524288");  // the rest did not run
 }
 
-TEST_F(KvStoreTest, ATransactionRunsWholeWhateverItsReplies) {
+TEST_F(KvStoreTest, UnderOlderRulesATransactionGoesOnWhateverItsReplies) {
+  store_ = new_store(Rules(6));
   run({"set", "a", Bytes(limits::kMaxValueBytes, 'v')});
   std::vector<Words> commands(20, {"get", "a"});
   commands.push_back({"getset", "a", "new"});
@@ -207,6 +208,7 @@ TEST_F(KvBoundsTest, SearchesBeyondTheBudgetAreRefusedAndNothingElse) {
   std::vector<Words> commands = slow(40);
   commands[39] = {"scan", "0"};
   for (const bool atomic : {false, true}) {
+    if (atomic) store_.set_rules(6);  // newer ones undo the transaction
     const Words texts = texts_of(store_.apply(request_of(commands, atomic)));
     ASSERT_EQ(texts.size(), 41U);
     EXPECT_EQ(texts[0], "[]");

@@ -24,7 +24,11 @@ inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kKeyTooLarge = "ERR key exceeds 1024 bytes";
 inline constexpr std::string_view kValueTooLarge = "ERR value exceeds 524288 bytes";
+inline constexpr std::string_view kPageFull =
+    "ERR the bucket that this key falls into is full (7340032 bytes)";
 inline constexpr std::string_view kReplyTooLarge = "ERR reply would exceed the result limit";
+inline constexpr std::string_view kSearchTooLong =
+    "ERR too many keys to search at once: use SCAN, or KEYS outside a transaction";
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 

@@ -1,0 +1,44 @@
+// How much room one connection's updates reserve for their results
+// (docs/protocols/request-limits.md). Too little costs another attempt, and too much delays other
+// connections. Not thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+#include "gateway/load.h"
+#include "wire/limits.h"
+
+namespace steward::gateway {
+
+class Reservation {
+ public:
+  std::size_t bytes_for(const Load& load, std::size_t commands) {
+    const std::size_t usual = kLeastBytes + commands * kCommandBytes + load.values * value_bytes_;
+    last_ = std::min(std::max(usual, needed_), limits::kMaxResultBytes);
+    return last_;
+  }
+
+  // The last attempt stopped at a reply of about this size. Growth in any case ends the attempts.
+  void was_too_small(std::size_t needed, bool made_progress) {
+    needed_ = std::max(needed, made_progress ? last_ : 2 * last_);
+    value_bytes_ = std::max(value_bytes_, std::min(needed, limits::kMaxValueBytes + kLeastBytes));
+  }
+
+  void was_enough(std::size_t result_bytes, std::size_t values) {
+    needed_ = 0;
+    if (values == 0) return;
+    value_bytes_ = std::max({result_bytes / values * 5 / 4, value_bytes_ / 2, kLeastValueBytes});
+  }
+
+ private:
+  static constexpr std::size_t kLeastBytes = 256;
+  static constexpr std::size_t kCommandBytes = 32;
+  static constexpr std::size_t kLeastValueBytes = 512;
+
+  std::size_t value_bytes_ = kLeastValueBytes;  // expected of each reply that may be long
+  std::size_t needed_ = 0;                      // by the next attempt
+  std::size_t last_ = 0;
+};
+
+}  // namespace steward::gateway

@@ -1,0 +1,253 @@
+#include "service/kv/request_runner.h"
+
+#include <algorithm>
+#include <limits>
+#include <type_traits>
+#include <utility>
+
+#include "common/probe.h"
+#include "service/kv/command_table.h"
+#include "service/kv/reply.h"
+#include "wire/limits.h"
+
+namespace steward::kv {
+namespace {
+
+constexpr std::string_view kTooMuchWork =
+    "ERR too much work in one pipeline or transaction: send this command by itself";
+
+constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
+// An ordered KEYS of a client that cannot continue with SCAN: about a million keys.
+constexpr std::uint64_t kMaxUnreservedWork = 1 << 30;
+// A pipeline that is out of work goes on in another request if it has come one part in so many of
+// its way. Otherwise sending the rest again and again would cost more than the searches.
+constexpr int kMostPipelineParts = 32;
+
+// Kept free for each command of a transaction still to come, so that it can be told an error.
+constexpr std::size_t kReservePerCommand = 64;
+// No write replies with more than one value or a short line.
+constexpr std::size_t kMaxWriteReply = limits::kMaxValueBytes + 1024;
+constexpr std::size_t kShortReplyBytes = 128;
+// A search stops when its reply is too large, so the whole size is a guess.
+constexpr std::size_t kSearchGrowth = 8;
+constexpr std::size_t kFramingBytes = 8;  // tag and length of a value within a response
+
+// An upper bound of the room that the reply would take now, unless the command searches.
+std::size_t room_for(const Keyspace& map, const Command& command) {
+  std::size_t bytes = kShortReplyBytes;
+  if (check_call(command)) return bytes;
+  const CommandSpec& spec = *find_command(command.args(0));
+  if (!returns_values(spec, command)) return bytes;
+  for_each_key(spec, command,
+               [&](const Bytes& key) { bytes += map.length(key).value_or(0) + 2 * kFramingBytes; });
+  return bytes;
+}
+
+struct Budget {
+  std::uint64_t request = kAnyWork;  // no search begins beyond this
+  std::uint64_t search = kAnyWork;   // of one KEYS
+  bool batch_is_spent = false;
+};
+
+// `Map` is a const Keyspace for queries.
+template <class Map>
+class Runner {
+ public:
+  Runner(Map& map, const Request& request, Rules rules, Budget budget, Response& response)
+      : map_(map),
+        request_(request),
+        response_(response),
+        budget_(budget),
+        is_whole_(request.atomic() && rules.has(Feature::kReservedResults)),
+        reserves_(request.reserved_bytes() > 0 && rules.has(Feature::kReservedResults)) {}
+
+  // False means that a limit has struck inside a transaction, which the caller has to undo.
+  bool run() {
+    for (const Command& command : request_.commands()) {
+      if (!request_.atomic() && room_ < kReservePerCommand) return true;
+      const Outcome outcome = try_command(command);
+      if (outcome != Outcome::kDone && !goes_on_after(outcome)) return !is_whole_;
+      room_ -= response_.values().rbegin()->ByteSizeLong() + kFramingBytes;
+    }
+    return true;
+  }
+
+  std::uint64_t work() const { return work_; }
+
+ private:
+  // Unless a command is done, it has changed nothing.
+  enum class Outcome {
+    kDone,
+    kNoRoom,
+    kBeyondReservation,
+    kNoWork,
+    kSearchTooLong,
+    kNoRoomInStore
+  };
+
+  // The room for the reply that was added last: in the largest result, and in the reservation.
+  std::size_t room_in_result() const {
+    const auto left = static_cast<std::size_t>(request_.commands_size() - response_.values_size());
+    return room_ - (request_.atomic() ? left * kReservePerCommand : 0) - kFramingBytes;
+  }
+  std::size_t used() const { return limits::kMaxServiceResultBytes - room_ + kFramingBytes; }
+  std::size_t room_in_reservation() const {
+    if (!reserves_) return room_;
+    return request_.reserved_bytes() - std::min<std::size_t>(used(), request_.reserved_bytes());
+  }
+
+  Outcome try_command(const Command& command) {
+    Value& reply = *response_.add_values();
+    if ((work_ >= budget_.request || budget_.batch_is_spent) && searches(command)) {
+      return Outcome::kNoWork;
+    }
+    const std::size_t in_result = room_in_result();
+    const std::size_t in_reservation = room_in_reservation();
+    const Outcome too_large =
+        in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
+    const Call call{command, std::min(in_result, in_reservation), work_, budget_.search};
+    const auto problem = check_call(command);
+    const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
+    if (problem) {
+      set_error(reply, *problem);
+    } else if (spec->read != nullptr) {
+      spec->read(map_, call, reply);
+      if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
+      if (reply.error() == kReplyTooLarge) return too_large;
+    } else if constexpr (std::is_const_v<Map>) {
+      set_error(reply, "ERR this query contains a command that writes");
+    } else {
+      return try_write(*spec, call, reply);
+    }
+    return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+  }
+
+  Outcome try_write(const CommandSpec& spec, const Call& call, Value& reply) {
+    // The accountability history is executed under the oldest rules, which know only this test.
+    if (room_in_result() < kMaxWriteReply) return Outcome::kNoRoom;
+    if (call.reply_budget < kMaxWriteReply && call.reply_budget < room_for(map_, call.command)) {
+      return Outcome::kBeyondReservation;
+    }
+    spec.write(map_, call, reply);
+    const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull;
+    return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
+  }
+
+  // The last command was not done. It either gets an error, or the request ends before it.
+  bool goes_on_after(Outcome outcome) {
+    if (outcome == Outcome::kNoRoomInStore) return false;
+    if (const Stop reason = stop_for(outcome); reason != STOP_NONE) {
+      stop(reason);
+      return false;
+    }
+    Value& reply = *response_.mutable_values()->rbegin();
+    set_error(reply, outcome == Outcome::kNoWork          ? kTooMuchWork
+                     : outcome == Outcome::kSearchTooLong ? kSearchTooLong
+                                                          : kReplyTooLarge);
+    if (is_whole_) return false;
+    if (outcome == Outcome::kNoWork && pauses_for_work()) return end_before_last();
+    const bool fits = outcome != Outcome::kNoRoom && reply.ByteSizeLong() <= room_in_result();
+    if (fits && reply.ByteSizeLong() > room_in_reservation()) {
+      stop(STOP_NEEDS_ROOM);
+      return false;
+    }
+    if (fits) return true;
+    if (!request_.atomic() && response_.values_size() > 1) return end_before_last();
+    set_error(reply, kReplyTooLarge);
+    return true;
+  }
+
+  Stop stop_for(Outcome outcome) const {
+    if (outcome == Outcome::kBeyondReservation) return STOP_NEEDS_ROOM;
+    if (!reserves_) return STOP_NONE;
+    if (outcome == Outcome::kNoWork && budget_.batch_is_spent) return STOP_BUDGET_SPENT;
+    return outcome == Outcome::kSearchTooLong && !request_.atomic() ? STOP_NEEDS_SCAN : STOP_NONE;
+  }
+
+  void stop(Stop reason) {
+    const int stopped = response_.values_size() - 1;
+    response_.set_stop(reason);
+    if (reason == STOP_NEEDS_ROOM) {
+      probe<"result outgrows its reservation">();
+      std::size_t needed = request_.atomic() ? used() : kFramingBytes;
+      needed += kSearchGrowth * response_.values(stopped).ByteSizeLong();
+      const int end = request_.atomic() ? request_.commands_size() : stopped + 1;
+      for (int i = stopped; i < end && needed < limits::kMaxResultBytes; ++i) {
+        needed += room_for(map_, request_.commands(i));
+      }
+      response_.set_needed_bytes(
+          static_cast<std::uint32_t>(std::min(needed, limits::kMaxResultBytes)));
+    }
+    response_.mutable_values()->RemoveLast();
+  }
+
+  bool pauses_for_work() {
+    const int done = response_.values_size() - 1;
+    return !request_.atomic() && std::exchange(may_pause_, false) &&
+           done * kMostPipelineParts >= request_.commands_size();
+  }
+
+  bool end_before_last() {
+    response_.mutable_values()->RemoveLast();
+    return false;
+  }
+
+  Map& map_;
+  const Request& request_;
+  Response& response_;
+  const Budget budget_;
+  const bool is_whole_;  // a transaction that no limit may split
+  const bool reserves_;
+  std::size_t room_ = limits::kMaxServiceResultBytes;
+  std::uint64_t work_ = 0;
+  bool may_pause_ = true;
+};
+
+Budget budget_of(const Request& request, Rules rules) {
+  if (!rules.has(Feature::kReservedResults)) return {kMaxRequestWork};
+  return {request.atomic() ? kMaxBatchWork : kMaxRequestWork,
+          request.reserved_bytes() > 0 ? kMaxBatchWork : kAnyWork};
+}
+
+// The response of a transaction of which nothing was done. Its last value says why, unless it has a
+// stop.
+void discard(Response& response) {
+  response.set_discarded(true);
+  if (response.stop() != STOP_NONE) return response.clear_values();
+  response.mutable_values()->DeleteSubrange(0, response.values_size() - 1);
+}
+
+}  // namespace
+
+std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
+                         Response& response) {
+  const bool has_budgets = rules.has(Feature::kWorkBudget);
+  Budget budget = has_budgets ? budget_of(request, rules) : Budget();
+  const bool undoes = rules.has(Feature::kReservedResults);
+  if (undoes) {
+    budget.search = std::min(budget.search, kMaxUnreservedWork);
+    budget.batch_is_spent = spent >= kMaxBatchWork;
+  }
+  Runner runner(map, request, rules, budget, response);
+  const bool is_transaction = request.atomic() && has_budgets && (undoes || map.memory().limit > 0);
+  if (is_transaction) map.begin_transaction();
+  const bool is_done = runner.run();
+  if (!is_transaction || map.end_transaction(is_done)) return runner.work();
+  if (is_done) {
+    response.set_discarded(true);
+    for (Value& reply : *response.mutable_values()) set_error(reply, kOutOfMemory);
+  } else {
+    probe<"transaction undone by a limit">();
+    discard(response);
+  }
+  return runner.work();
+}
+
+std::uint64_t run_query(const Keyspace& map, const Request& request, Rules rules,
+                        Response& response) {
+  Runner runner(map, request, rules, budget_of(request, rules), response);
+  if (!runner.run()) discard(response);
+  return runner.work();
+}
+
+}  // namespace steward::kv

@@ -1,0 +1,28 @@
+// Runs the commands of one request within its limits on the size of the result and on work
+// (docs/protocols/request-limits.md). Results of updates depend on these limits, so they change
+// only with a feature.
+#pragma once
+
+#include <cstdint>
+
+#include "common/features.h"
+#include "service/kv/keyspace.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::kv {
+
+// Work is counted in units of about a nanosecond; handlers.cc has the prices.
+// No further KEYS or SCAN begins in a pipeline whose searches have cost so much.
+inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
+// The same for a transaction, and for all updates of one client key in one batch. It is also the
+// most that one KEYS may cost in a request with a reservation.
+inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
+
+// Both return the work that the request has cost. `spent` is that of its client's key in this batch
+// so far.
+std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
+                         Response& response);
+std::uint64_t run_query(const Keyspace& map, const Request& request, Rules rules,
+                        Response& response);
+
+}  // namespace steward::kv
