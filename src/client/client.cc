@@ -69,6 +69,7 @@ wire::SignedUpdate sign_update(const wire::Domain& domain, const crypto::Signer&
 Client::Client(Options options)
     : options_(std::move(options)),
       servers_(options_.servers),
+      floor_(options_.servers, options_.thresholds, !options_.origin.empty()),
       next_session_(options_.first_session),
       lies_(options_.servers, 0),
       probed_(options_.servers, 0),
@@ -97,8 +98,23 @@ void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration d
   request.is_query = request.is_read = true;
   request.min_sequence = min_sequence;
   request.packed = packed;
+  begin_read(*id, request, out);
+}
+
+void Client::begin_read(RequestId id, Request& request, Output& out) {
+  if (!floor_.sequence()) {
+    probe(out);
+    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
+  }
+  request.min_sequence = std::max(request.min_sequence, *floor_.sequence());
   if (options_.few_timeout > Duration(0)) request.few = servers_.next_readers();
-  request.few.empty() ? send_query(*id, request, out) : ask_few(*id, request, out);
+  request.few.empty() ? send_query(id, request, out) : ask_few(id, request, out);
+}
+
+void Client::begin_waiting_reads(Output& out) {
+  for (auto& [id, request] : requests_) {
+    if (request.is_query) begin_read(id, request, out);
+  }
 }
 
 std::optional<RequestId> Client::admit(Bytes payload, Token token, Duration deadline, Output& out) {
@@ -274,6 +290,12 @@ bool Client::round_is_over(const Request& request) const {
 }
 
 void Client::query_is_late(RequestId id, Request& request, Output& out) {
+  if (!floor_.sequence()) {  // reads go on without a quorum
+    if (floor_.heard() >= servers_.connected().size() || ++request.waits >= kProbeAttempts) {
+      floor_.settle();
+    }
+    return floor_.sequence() ? begin_waiting_reads(out) : begin_read(id, request, out);
+  }
   if (!request.few.empty()) return ask_others(id, request, out);
   if (!round_is_over(request)) {
     ++request.waits;
@@ -398,7 +420,7 @@ void Client::skip_to(std::uint64_t session) {
 void Client::query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out) {
   if (reply.id() >= wire::kProbeIds) return probe_answered(from, reply, out);
   const auto found = requests_.find(reply.id() / kQueryAttempts);
-  if (found == requests_.end() || !found->second.is_query) return;
+  if (found == requests_.end() || !found->second.is_query || !floor_.sequence()) return;
   const RequestId id = found->first;
   Request& request = found->second;
   if (reply.id() != query_id(id, request.attempts)) return;
@@ -472,11 +494,12 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
 
 void Client::connected(ServerIndex server, Output& out) {
   if (server >= options_.servers || !servers_.connect(server)) return;
-  if (!uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
+  const bool reads_wait = !floor_.sequence() && !requests_.empty();
+  if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
   const bool needed = servers_.connected().size() <= options_.thresholds.quorum;
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
-      out.sends.push_back({{server}, query_message(id, request)});
+      if (!reads_wait) out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
     } else if (request.signed_message && (needed || request.patience == 0)) {
@@ -524,6 +547,10 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   said_rules_[from] = reply.rules();
   believed_rules_ =
       Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.thresholds)));
+  if (!floor_.sequence()) {
+    floor_.hear(from, reply.sequence());
+    if (floor_.sequence()) begin_waiting_reads(out);
+  }
   if (uninformed_.empty()) return;
   const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
   standings_[from] = said;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "client/answers.h"
+#include "client/read_floor.h"
 #include "client/servers.h"
 #include "common/bytes.h"
 #include "common/features.h"
@@ -177,6 +178,8 @@ class Client {
   void update_is_late(RequestId id, Request& request, Output& out);
   bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
+  void begin_read(RequestId id, Request& request, Output& out);
+  void begin_waiting_reads(Output& out);
   void send_query(RequestId id, Request& request, Output& out);
   void ask_few(RequestId id, Request& request, Output& out);
   void ask_others(RequestId id, Request& request, Output& out);
@@ -198,6 +201,7 @@ class Client {
 
   const Options options_;
   Servers servers_;
+  ReadFloor floor_;  // reads wait until it is known
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive
