@@ -51,6 +51,20 @@ StrategyPtr accuse_falsely();  // shows right shares of others around as wrong
 // Asks for ever that the site move on, as if it had to be readmitted: all, or all but the leader.
 StrategyPtr wait_for_ever(bool leader_too);
 
+// --- More bytes than are due, and events that go missing (attacks_effects.cc).
+// With one message of every `one_in`, a copy first that is padded at some depth.
+StrategyPtr pad_messages(std::uint32_t one_in);
+// As leader or representative shows all others batches with padding, or with an item many times.
+enum class Swelling { kPadsBatch, kPadsItem, kRepeatsItem };
+StrategyPtr swell_proposals(Swelling how);
+StrategyPtr flood_renewals();  // sends large deals that fit no phase
+// Ignores one kind of event for a `turn`, so that it never proposes it, and then the next kind.
+enum class EventKind { kUpdates, kSiteData, kTimeouts, kRenewals, kComplaints };
+StrategyPtr censor_in_turn(EventKind first, Duration turn);
+// Adds some of these, by chance.
+void draw_effect_strategies(const ClusterConfig& config, Random random,
+                            std::vector<StrategyPtr>& strategies);
+
 // --- In the names of others (attacks_forgery.cc).
 // Certificates of empty batches and of states that are not, without a quorum's signatures; view
 // changes that others never sent.
@@ -72,6 +86,8 @@ StrategyPtr equivocating_site(SiteSeal seal,
                               std::shared_ptr<Faces> faces = std::make_shared<Faces>());
 // One of every `one_in` things that it says to other sites is changed in a random field.
 StrategyPtr mutating_site(SiteSeal seal, std::uint32_t one_in);
+// The same, padded at some depth.
+StrategyPtr padding_site(SiteSeal seal, std::uint32_t one_in);
 // Takes no updates from `site`, and nothing of what it or others say of late ones.
 StrategyPtr starve_site(SiteId site);
 // One of these, by chance. Its servers do not lie to each other: they are of one mind, and where
@@ -98,6 +114,8 @@ StrategyPtr anything_as_anything(std::uint32_t one_in);
 StrategyPtr mutate(std::uint32_t one_in);
 // The same to an encoded message, at once.
 void change_somewhere(Bytes& message, Random& random);
+// Appends padding to an encoded message, or to one that it holds at any depth.
+void pad_somewhere(Bytes& message, Random& random);
 // The fields of an encoded message, with those of what it holds; and one of them changed.
 std::size_t count_fields(const Bytes& message);
 void change_field(Bytes& message, std::size_t which, Random& random);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/attacks.h"
+#include "sim/effects.h"
 
 namespace steward::sim {
 namespace {
@@ -204,6 +205,21 @@ class Mutate final : public Strategy {
 
 void change_somewhere(Bytes& message, Random& random) { change(message, random); }
 
+void pad_somewhere(Bytes& message, Random& random) {
+  constexpr std::size_t kPaddingBytes = 20 << 10;  // more than any field that is not a message
+  auto fields = parse(message).value_or(std::vector<Field>());
+  std::vector<Field*> nested;
+  for (Field& field : fields) {
+    if ((field.tag & 7) == kBytes && parse(field.bytes)) nested.push_back(&field);
+  }
+  if (nested.empty() || random.below(4) == 0) {
+    message += padding(kPaddingBytes);
+    return;
+  }
+  pad_somewhere(nested[random.below(nested.size())]->bytes, random);
+  message = encode(fields);
+}
+
 std::size_t count_fields(const Bytes& message) {
   const auto fields = parse(message);
   if (!fields) return 0;
@@ -295,6 +311,7 @@ std::vector<StrategyPtr> draw_strategies(const ClusterConfig& config,
   if (apart.below(4) == 0) {
     strategies.push_back(anything_as_anything(static_cast<std::uint32_t>(1 + apart.below(16))));
   }
+  draw_effect_strategies(config, apart.fork(), strategies);
   return strategies;
 }
 

@@ -256,6 +256,7 @@ std::vector<StrategyPtr> draw_steward_strategies(const ClusterConfig& config,
   if (apart.below(4) == 0) {
     strategies.push_back(anything_as_anything(static_cast<std::uint32_t>(1 + apart.below(16))));
   }
+  draw_effect_strategies(config, apart.fork(), strategies);
   return strategies;
 }
 

@@ -162,6 +162,24 @@ class MutatingSite final : public LyingSite {
   const std::uint32_t one_in_;
 };
 
+class PaddingSite final : public LyingSite {
+ public:
+  PaddingSite(SiteSeal seal, std::uint32_t one_in) : LyingSite(std::move(seal)), one_in_(one_in) {}
+  std::string name() const override { return "padding site"; }
+
+ private:
+  // Certificates are rare, and the most worth it.
+  bool alter(const Scene& scene, SiteId /*to*/, wire::Leaf& leaf) const override {
+    constexpr std::size_t kCertificateBytes = 256;
+    const bool is_long = leaf.body().size() > kCertificateBytes;
+    if (scene.random.below(is_long ? 2 : one_in_) != 0) return false;
+    pad_somewhere(*leaf.mutable_body(), scene.random);
+    return true;
+  }
+
+  const std::uint32_t one_in_;
+};
+
 class StarveSite final : public Strategy {
  public:
   explicit StarveSite(SiteId site) : site_(site) {}
@@ -196,6 +214,9 @@ StrategyPtr equivocating_site(SiteSeal seal, std::shared_ptr<Faces> faces) {
 StrategyPtr mutating_site(SiteSeal seal, std::uint32_t one_in) {
   return std::make_unique<MutatingSite>(std::move(seal), one_in);
 }
+StrategyPtr padding_site(SiteSeal seal, std::uint32_t one_in) {
+  return std::make_unique<PaddingSite>(std::move(seal), one_in);
+}
 StrategyPtr starve_site(SiteId site) { return std::make_unique<StarveSite>(site); }
 
 StrategyPtr draw_site_strategy(const SiteSeal& seal, const ClusterConfig& config, Random& random) {
@@ -203,7 +224,8 @@ StrategyPtr draw_site_strategy(const SiteSeal& seal, const ClusterConfig& config
   if (choice == 0) return silent_leader_site(seal);
   if (choice == 1) return equivocating_site(seal);
   if (choice == 2) return starve_site(static_cast<SiteId>(random.below(config.sites.size())));
-  return mutating_site(seal, static_cast<std::uint32_t>(1 + random.below(20)));
+  const auto one_in = static_cast<std::uint32_t>(1 + random.below(20));
+  return choice == 3 ? padding_site(seal, 8 * one_in) : mutating_site(seal, one_in);
 }
 
 }  // namespace steward::sim

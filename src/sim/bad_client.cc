@@ -7,7 +7,6 @@
 namespace steward::sim {
 namespace {
 
-constexpr Duration kInterval{20'000};
 constexpr std::uint64_t kSessions = 4;
 constexpr std::uint64_t kMostVersions = 4;  // of an update, with one timestamp
 constexpr std::uint64_t kFarthestAhead = 3;
@@ -44,13 +43,17 @@ Bytes value_in(const Bytes& result, bool accountability) {
 }  // namespace
 
 BadClient::BadClient(std::shared_ptr<const crypto::Signer> key, const Environment& environment,
-                     Random random, Carry carry)
-    : key_(std::move(key)), env_(environment), random_(random), carry_(std::move(carry)) {
+                     Duration pause, Random random, Carry carry)
+    : key_(std::move(key)),
+      env_(environment),
+      pause_(pause),
+      random_(random),
+      carry_(std::move(carry)) {
   turn();
 }
 
 void BadClient::turn() {
-  env_.events.after(kInterval, [this] { turn(); });
+  env_.events.after(pause_, [this] { turn(); });
   if (stopped_) return;
   const std::uint64_t session = 1 + random_.below(kSessions);
   const Place place{session, draw_timestamp(session)};
@@ -89,7 +92,7 @@ Frame BadClient::sign(const Place& place) {
 }
 
 void BadClient::receive(ServerId from, const wire::Reply& reply) {
-  if (env_.checker.distrusts(from)) return;
+  if (env_.checker.distrusts(from) || reply.outcome() == wire::OUTCOME_SESSION_EXPIRED) return;
   const auto [first, is_first] = answers_.emplace(Place{reply.session(), reply.timestamp()}, reply);
   if (!is_first) {
     if (first->second.SerializeAsString() == reply.SerializeAsString()) return;

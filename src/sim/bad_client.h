@@ -18,7 +18,7 @@ class BadClient {
   using Carry = std::function<void(ServerId to, const Frame& frame)>;
 
   BadClient(std::shared_ptr<const crypto::Signer> key, const Environment& environment,
-            Random random, Carry carry);
+            Duration pause, Random random, Carry carry);
 
   void start() { stopped_ = false; }
   void stop() { stopped_ = true; }  // what is under way goes on
@@ -37,6 +37,7 @@ class BadClient {
 
   const std::shared_ptr<const crypto::Signer> key_;
   const Environment& env_;
+  const Duration pause_;
   Random random_;
   const Carry carry_;
   bool stopped_ = true;

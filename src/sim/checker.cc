@@ -6,7 +6,6 @@
 #include "sim/steward_words.h"
 #include "wire/client.pb.h"
 #include "wire/offence.h"
-#include "wire/pack.h"
 
 namespace steward::sim {
 namespace {
@@ -17,8 +16,10 @@ constexpr std::size_t kMaxSlots = 16 << 10;  // votes of one server that are rem
 }  // namespace
 
 Checker::Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain,
-                 std::unique_ptr<StateMachine> reference)
-    : keys_(std::move(keys)), domain_(std::move(domain)), reference_(std::move(reference)) {}
+                 std::unique_ptr<StateMachine> reference, std::size_t most_sessions)
+    : keys_(std::move(keys)),
+      domain_(std::move(domain)),
+      reference_(keys_, std::move(reference), most_sessions) {}
 
 void Checker::violation(std::string what) {
   if (hear_) hear_(what);
@@ -29,6 +30,7 @@ void Checker::server_started(ServerId server) {
   executed_.erase(server);
   reached_.erase(server);
   sites_.server_started(server);
+  effects_.server_started(server);
 }
 
 void Checker::server_refused(ServerId server, ServerId from, const std::string& why) {
@@ -155,12 +157,8 @@ void Checker::server_executed(ServerId server, const replica::Executed& executed
   }
   if (sequence != agreed_ + 1) violation("order: " + where + " came before its predecessor");
   agreed_ = sequence;
-  execute_reference(sequence, *executed.batch);
-}
-
-void Checker::execute_reference(Sequence sequence, const wire::Batch& batch) {
-  for (const Bytes& item : batch.items) execute_update(sequence, item);
-  (void)reference_->collect();  // keeps the list of changed pages short
+  reference_.begin_batch();
+  for (const Bytes& item : executed.batch->items) execute_update(sequence, item);
 }
 
 void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
@@ -175,20 +173,10 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;
   }
-  std::uint64_t& timestamp = sessions_[{update.client(), update.session()}];
-  if (update.timestamp() != timestamp + 1) return;  // a duplicate, or out of order
-  timestamp = update.timestamp();
+  auto result = reference_.execute(sequence, update, outer.update());
+  if (!result) return;
   ++updates_;
-  const auto apply = [&](BytesView one) {
-    return reference_->apply_from({update.client(), outer.update()}, one);
-  };
-  const bool packed = update.packed() && Rules(keys_->rules).has(Feature::kPacks);
-  Bytes result = packed ? Bytes() : apply(update.payload());
-  for (const BytesView part : wire::parts_of(packed ? BytesView(update.payload()) : BytesView())) {
-    append_framed(result, apply(part));
-    if (reference_->took_long() || result.size() >= wire::kEnoughResultBytes) break;
-  }
-  outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(result)}});
+  outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(*result)}});
 }
 
 void Checker::server_at(ServerId server, Sequence sequence, const crypto::Digest& state) {

@@ -10,8 +10,9 @@
 //   no refusal     servers take what correct ones say
 //   fairness       no client waits much longer than most of them, where all are to be served
 //   sites          speak with one voice, links lose and repeat nothing (site_checker.h)
+//   effects        inputs cause no more bytes than is their due (effects.h)
 //   exactly once   what clients are told equals what an own, naive execution of the agreed history
-//                  gives, in which each session's timestamps count once and in order
+//                  gives, in which each session's timestamps count once and in order (reference.h)
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,8 @@
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "replica/server.h"
+#include "sim/effects.h"
+#include "sim/reference.h"
 #include "sim/site_checker.h"
 #include "steward/state_machine.h"
 #include "wire/hierarchy.pb.h"
@@ -36,11 +39,13 @@ class Checker {
  public:
   // `reference` is a fresh state machine of the kind that the servers run.
   Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain,
-          std::unique_ptr<StateMachine> reference);
+          std::unique_ptr<StateMachine> reference,
+          std::size_t most_sessions = limits::kMaxSessionsPerClient);
 
   // From now on a Byzantine server.
   void distrust(ServerId server) { distrusted_.insert(server); }
   bool distrusts(ServerId server) const { return distrusted_.contains(server); }
+  Effects& effects() { return effects_; }
   SiteChecker& sites() { return sites_; }
   const SiteChecker& sites() const { return sites_; }
 
@@ -75,6 +80,7 @@ class Checker {
 
   const std::vector<std::string>& violations() const { return violations_; }
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
+  Rules rules() const { return reference_.rules(); }  // after that sequence
   std::uint64_t updates_executed() const { return updates_; }
   std::uint64_t digests_compared() const { return digests_compared_; }
   // Where sites run Steward: Proposals and Accepts that were sent to other sites, each once for
@@ -114,12 +120,12 @@ class Checker {
   void count_wide(ServerId server, const replica::Outgoing& outgoing,
                   const wire::hierarchy::SiteMessage& body);
   void server_voted(ServerId server, const Slot& slot, const Bytes& digest);
-  void execute_reference(Sequence sequence, const wire::Batch& batch);
   void execute_update(Sequence sequence, const Bytes& signed_update);
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;
   const wire::Domain domain_;
-  const std::unique_ptr<StateMachine> reference_;
+  Reference reference_;
+  Effects effects_{keys_->sites.size(), [this](std::string what) { violation(std::move(what)); }};
   Sequence agreed_ = 0;
   std::map<Sequence, crypto::Digest> batches_;
   std::map<Sequence, crypto::Digest> states_;
@@ -131,7 +137,6 @@ class Checker {
   std::map<std::tuple<Sequence, View, Bytes>, std::set<SiteId>> voters_;  // for a batch there
   std::map<Sequence, std::pair<View, Bytes>> ordered_;                    // since which view
   std::set<ServerId> distrusted_;
-  std::map<std::pair<Bytes, std::uint64_t>, std::uint64_t> sessions_;  // last timestamp executed
   std::multimap<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
   std::uint64_t updates_ = 0;
   std::uint64_t digests_compared_ = 0;

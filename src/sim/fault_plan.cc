@@ -388,6 +388,9 @@ struct Describe {
     return fmt::format("bits flip in {} nodes of {}{}, if its site can bear it", fault.nodes,
                        to_string(fault.server), fault.restarts ? ", which restarts" : "");
   }
+  std::string operator()(const RaiseRules& fault) const {
+    return fmt::format("an operator of site {} raises the rules", fault.site);
+  }
   std::string operator()(const Block& fault) const {
     return fmt::format("{} from {} to {}", fault.on ? "nothing gets" : "again", list(fault.from),
                        list(fault.to));
@@ -443,6 +446,7 @@ struct End {
   Maybe operator()(FailDisk fault) const { return off(fault); }
   Maybe operator()(const LoseDisk& fault) const { return Restart{fault.server}; }
   Maybe operator()(const Rot& /*fault*/) const { return std::nullopt; }
+  Maybe operator()(const RaiseRules& /*fault*/) const { return std::nullopt; }
   Maybe operator()(Block fault) const { return off(std::move(fault)); }
   Maybe operator()(Ambush fault) const { return off(std::move(fault)); }
 

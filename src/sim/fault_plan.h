@@ -91,6 +91,11 @@ struct Rot {
   std::uint32_t nodes = 1;
   bool restarts = false;  // at once, so that it reads its records before it has replaced them
 };
+// No fault, but an event that faults should meet: an operator at this site marks all stores, and
+// raises the cluster to the newest rules.
+struct RaiseRules {
+  SiteId site = 0;
+};
 struct Block {  // nothing gets from any of these to any of those; the way back is not touched
   std::vector<ServerId> from;
   std::vector<ServerId> to;
@@ -128,7 +133,7 @@ struct Ambush {
 };
 using Fault = std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk,
                            SlowLinks, SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback,
-                           FailDisk, LoseDisk, Ambush, Rot>;
+                           FailDisk, LoseDisk, Ambush, Rot, RaiseRules>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);

@@ -57,8 +57,8 @@ TEST(FaultPlan, NeverMoreThanTheClusterTolerates) {
     }
   }
   EXPECT_GT(cuts, 100U);
-  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 3)
-      << "all kinds but Restart, and disks that are lost whatever else is, are drawn";
+  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 4)
+      << "all kinds but Restart, RaiseRules, and disks that are lost whatever else is, are drawn";
 }
 
 TEST(FaultPlan, KeepsFaultsOutsideOfACoreOnly) {

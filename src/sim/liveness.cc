@@ -118,6 +118,27 @@ std::optional<Duration> waiting_since(World& world, const std::vector<SiteId>& s
   return oldest;
 }
 
+// Every correct server of the core has to get a share of its site's key, however often that is
+// renewed.
+bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bound) {
+  if (world.config().crypto.refresh_interval == Duration(0)) return true;
+  std::set<ServerId> lacking;
+  for (const auto& [id, machine] : world.machines()) {
+    if (!outside.contains(id) && !world.checker().distrusts(id)) lacking.insert(id);
+  }
+  for (const Duration end = world.now() + bound; world.now() < end; world.run_for(kStep)) {
+    std::erase_if(lacking, [&world](ServerId id) {
+      if (!world.machine(id).running()) return false;
+      const wire::StatusReply status = world.machine(id).server().status();
+      return status.own_share_epoch() == status.share_epoch();
+    });
+    if (lacking.empty()) return true;
+  }
+  world.checker().violation("progress: server " + to_string(*lacking.begin()) +
+                            " gets no share of its site's key");
+  return false;
+}
+
 bool fair(World& world, const std::vector<SiteId>& sites, Duration allowance) {
   std::vector<Duration> waits;
   for (const SiteId site : sites) {
@@ -154,9 +175,10 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
       return std::nullopt;
     }
     if (!fair(world, sites, demand.allowance)) return std::nullopt;
-    if (stopped && !since) return longest;
+    if (stopped && !since) break;
     world.run_for(kStep);
   }
+  return demand_shares(world, outside, demand.bound) ? std::optional(longest) : std::nullopt;
 }
 
 }  // namespace steward::sim

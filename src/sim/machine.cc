@@ -18,6 +18,13 @@ constexpr std::size_t kMaxPausedJobs = 4096;      // what sockets hold for a mac
 constexpr std::uint64_t kSlackBytes = 256 << 10;
 constexpr Duration kScrubInterval = 4s;
 
+bool is_vote(const Bytes& frame) {
+  constexpr std::size_t kVoteBytes = 512;
+  wire::Envelope envelope;
+  return frame.size() <= kVoteBytes && envelope.ParseFromString(frame) &&
+         envelope.kind() == wire::KIND_AGREEMENT;
+}
+
 Duration hashing(const Costs& costs, std::size_t bytes) {
   return costs.hash_per_kib * static_cast<std::int64_t>(bytes / 1024);
 }
@@ -49,6 +56,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.share = env_.keys.load_share(self_, share_);
   options.state_machine = env_.new_state_machine();
   options.nonce = ++runs_;
+  options.table = env_.table;
   // Records are read from the disk at every other server, and are looked after at a small scale.
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;
@@ -75,6 +83,7 @@ void Machine::start() {
                                   " does not start: " + opened.error().message);
   }
   server_ = std::move(*opened);
+  server_->expect_rules(expected_rules_);
   replica::Output output = server_->start();
   if (abandons(output)) return;
   observe(output);
@@ -125,18 +134,26 @@ void Machine::receive(ServerId from, const Frame& sent) {
   const Frame frame = adversary_ ? adversary_->receive(self_, env_.events.now(), from, sent) : sent;
   if (!frame) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
-  const auto verify = [this, from, frame, slot] {
-    replica::Work work;
-    auto message = verifier_.from_server(from, *frame, work);
-    if (message) {
-      slot->emplace(replica::FromServer{from, std::move(*message)});
-    } else {
-      ++refused_[message.error().message];
-      if (!adversary_) env_.checker.server_refused(self_, from, message.error().message);
-    }
-    return cost_of(work);
-  };
-  cpu_.run(Cpu::Lane::kVerify, verify, [this, slot] { step(slot); });
+  if (env_.skips_spare_votes && from.site == self_.site && is_vote(*frame)) {
+    const auto is_spare = [this](const auto& body) { return server_->is_spare(body); };
+    return step(slot, [=, this] { return verify(from, *frame, slot, is_spare); });
+  }
+  cpu_.run(
+      Cpu::Lane::kVerify, [=, this] { return verify(from, *frame, slot, {}); },
+      [this, slot] { step(slot); });
+}
+
+Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,
+                         const replica::Verifier::IsSpare& is_spare) {
+  replica::Work work;
+  auto message = verifier_.from_server(from, frame, work, is_spare);
+  if (message) {
+    input->emplace(replica::FromServer{from, std::move(*message)});
+  } else {
+    ++refused_[message.error().message];
+    if (!adversary_) env_.checker.server_refused(self_, from, message.error().message);
+  }
+  return cost_of(work);
 }
 
 void Machine::receive_damaged(ServerId from, const Frame& frame) {
@@ -148,11 +165,12 @@ void Machine::receive_damaged(ServerId from, const Frame& frame) {
 void Machine::receive_from_client(replica::ConnectionId connection, const Bytes& client,
                                   const Frame& sent) {
   if (!running()) return;
+  env_.checker.effects().client_sent(sent->size());
   const Frame frame =
       adversary_ ? adversary_->receive_from_client(self_, env_.events.now(), client, sent) : sent;
   if (!frame) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
-  const auto verify = [this, connection, client, frame, slot] {
+  const auto check = [this, connection, client, frame, slot] {
     replica::Work work;
     auto message = verifier_.from_client(client, *frame, work);
     if (message) {
@@ -162,19 +180,21 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
     }
     return cost_of(work);
   };
-  cpu_.run(Cpu::Lane::kVerify, verify, [this, slot] { step(slot); });
+  cpu_.run(Cpu::Lane::kVerify, check, [this, slot] { step(slot); });
 }
 
-void Machine::step(Slot input) {
-  if (!*input) return;
+void Machine::step(Slot input, std::function<Duration()> prepare) {
+  if (!*input && !prepare) return;
   const auto output = std::make_shared<replica::Output>();
-  const auto work = [this, input, output] {
+  const auto work = [this, input, output, prepare = std::move(prepare)] {
     if (abandoned_) return Duration(0);
+    const Duration prepared = prepare ? prepare() : Duration(0);
+    if (!*input) return prepared;
     *output = server_->step(std::move(**input));
     if (abandons(*output)) return Duration(0);
     if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
     observe(*output);
-    return cost_of(*output);
+    return prepared + cost_of(*output);
   };
   cpu_.run(Cpu::Lane::kProtocol, work, [this, output] { perform(std::move(*output)); });
 }
@@ -299,6 +319,11 @@ void Machine::jump_clock(Duration by) {
   }
 }
 
+void Machine::expect_rules(Rules rules) {
+  expected_rules_ = rules;
+  if (running()) server_->expect_rules(rules);
+}
+
 void Machine::rest(std::set<Bytes> clients) {
   step(std::make_shared<std::optional<replica::Input>>(replica::Resting{std::move(clients)}));
 }
@@ -313,6 +338,7 @@ void Machine::tell(const replica::Output& output) const {
 
 void Machine::observe(const replica::Output& output) {
   if (env_.tell) tell(output);
+  if (!env_.checker.distrusts(self_)) env_.checker.effects().server_stepped(self_, output);
   for (const replica::Executed& executed : output.executed) {
     env_.trace.add(Trace::Event::kExecuted);
     env_.trace.add(executed.sequence);

@@ -35,6 +35,8 @@ struct Environment {
   std::function<void(const std::string& who, const std::string& what)> tell;
   // This server has met damaged records, and has to be stopped and started again.
   std::function<void(ServerId)> reload;
+  replica::ClientTable::Limits table = {};
+  bool skips_spare_votes = false;  // as a real server does that is not busy
 };
 
 // Time between a server's marks (replica::Mark).
@@ -80,6 +82,7 @@ class Machine {
   void set_clock(std::uint32_t percent) { clock_percent_ = percent; }
   // Timers run out so much earlier, or later.
   void jump_clock(Duration by);
+  void expect_rules(Rules rules);      // an operator has marked its store
   void rest(std::set<Bytes> clients);  // as a real server does by its clock: replica::Resting
 
   void receive(ServerId from, const Frame& sent);
@@ -101,7 +104,10 @@ class Machine {
   using Slot = std::shared_ptr<std::optional<replica::Input>>;
 
   Result<std::unique_ptr<replica::Server>> open();
-  void step(Slot input);
+  Duration verify(ServerId from, const Bytes& frame, const Slot& input,
+                  const replica::Verifier::IsSpare& is_spare);
+  // `prepare` fills the slot on the protocol thread, and returns what that has cost.
+  void step(Slot input, std::function<Duration()> prepare = {});
   bool abandons(replica::Output& output);
   void perform(replica::Output output);
   void transmit(const replica::Outgoing& outgoing);
@@ -131,6 +137,7 @@ class Machine {
   Disk::Image backup_;
   std::uint64_t jobs_ = 0;
   std::uint64_t runs_ = 0;
+  Rules expected_rules_ = Rules::oldest();
   bool has_rotted_ = false;
   bool abandoned_ = false;  // a step of this run, so that it takes no further one
   std::uint64_t reloads_ = 0;

@@ -7,74 +7,17 @@
 #include <set>
 
 #include "sim/liveness.h"
+#include "sim/swarm.h"
 
 namespace steward::sim {
 namespace {
 
 constexpr Duration kProbeInterval{50'000};
-constexpr std::uint64_t kFullLoad = 32;  // one run in so many
-constexpr Duration kShortestThought{10'000};
-constexpr Duration kLongestThought{200'000};
-constexpr Duration kShortestPatience{200'000};
-constexpr Duration kLongestWay{10'000};  // between servers of a site
-constexpr Duration kNearestSites{1'000};
-constexpr std::uint32_t kSmallestBatch = 512;   // bytes
-constexpr std::uint32_t kShortestInterval = 4;  // sequences between checkpoints
 
 std::string text(const Latency& latency) {
   if (latency.count == 0) return "none";
   return fmt::format("{}, median {:.1f} ms, p99 {:.1f} ms, longest {:.1f} ms", latency.count,
                      to_ms(latency.median), to_ms(latency.p99), to_ms(latency.max));
-}
-
-// Messages for one update, as so many times those of a site of four: the more, the less often users
-// ask, so that runs of all clusters take about as long.
-std::int64_t weight(const ClusterConfig& config) {
-  std::size_t pairs = 0;
-  for (const SiteConfig& site : config.sites) {
-    const bool lies = site.protocol == LocalProtocol::kPbft;
-    pairs += site.servers.size() * (lies ? site.servers.size() : 1);
-  }
-  return 1 + static_cast<std::int64_t>(pairs / 16);
-}
-
-WorldOptions with_drawn_load(const ClusterConfig& config, const RunOptions& options) {
-  WorldOptions world = options.world;
-  Random random(options.world.seed ^ 0x10adULL);
-  world.workload.users = 1 + static_cast<std::uint32_t>(random.below(world.workload.users));
-  // Some runs as fast as it goes.
-  if (random.below(kFullLoad) == 0) return world;
-  world.workload.think = random.between(kShortestThought, kLongestThought) * weight(config);
-  return world;
-}
-
-// The time-outs of Steward are multiples of T1, which is three round trips and what the sites take
-// meanwhile. Where sites are near, leader sites change several times in a run.
-void draw_distance(ClusterConfig& config, Random& random) {
-  Duration& wide = config.topology.wide.latency;
-  wide = random.between(std::min(wide, kNearestSites), wide);
-  const Duration shortest = 6 * longest_latency(config) + 16 * config.topology.local.latency + 20ms;
-  config.timeouts.view_change = random.between(shortest, 2 * shortest);
-}
-
-// Most runs have short windows, little patience and longer ways, so that checkpoints, snapshots and
-// new leaders come often in the little that a run orders, and find much of it under way.
-ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options) {
-  Random random(options.world.seed ^ 0x817d0ULL);
-  OrderingConfig& ordering = config.ordering;
-  if (random.below(4) == 0) return config;
-  const std::uint32_t interval = kShortestInterval << random.below(5);
-  const std::uint32_t window = 1 + static_cast<std::uint32_t>(random.below(ordering.local_window));
-  ordering.checkpoint_interval = std::min(ordering.checkpoint_interval, interval);
-  ordering.local_window = window;
-  // A full window takes batches that are full.
-  ordering.max_batch_bytes = std::min(ordering.max_batch_bytes, kSmallestBatch << random.below(7));
-  Duration& patience = config.timeouts.view_change;
-  patience = random.between(std::min(patience, kShortestPatience), patience);
-  Duration& latency = config.topology.local.latency;
-  latency = random.between(latency, std::max(latency, kLongestWay));
-  if (config.wide == WideProtocol::kSteward) draw_distance(config, random);
-  return config;
 }
 
 }  // namespace
@@ -142,8 +85,12 @@ Report report_of(const World& world) {
 
 FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options) {
   // Apart from the world's own numbers, so that a run without faults is the same run otherwise.
-  return make_fault_plan(config, options.faults, options.duration,
-                         Random(options.world.seed ^ 0xfa017ULL));
+  FaultPlan plan = make_fault_plan(config, options.faults, options.duration,
+                                   Random(options.world.seed ^ 0xfa017ULL));
+  for (const Episode& episode : draw_run(config, options).episodes)
+    plan.episodes.push_back(episode);
+  std::ranges::stable_sort(plan.episodes, {}, &Episode::from);
+  return plan;
 }
 
 Result<Report> run(const ClusterConfig& config, const RunOptions& options) {
@@ -151,11 +98,11 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options) {
 }
 
 Result<Report> run(const ClusterConfig& config, const RunOptions& options, FaultPlan plan) {
-  auto made = options.vary_load ? World::make(with_drawn_limits(config, options),
-                                              with_drawn_load(config, options))
-                                : World::make(config, options.world);
+  DrawnRun drawn = draw_run(config, options);
+  auto made = World::make(drawn.config, drawn.world);
   if (!made) return made.error();
   World& world = **made;
+  world.checker().effects().bound_volume();
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corrupt_at_random();
   world.schedule(plan);
@@ -187,6 +134,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   report.seed = options.world.seed;
   report.plan = std::move(plan);
   report.byzantine = std::move(byzantine);
+  report.mechanisms = std::move(drawn.mechanisms);
   return report;
 }
 
@@ -194,6 +142,7 @@ void print(const Report& report, std::ostream& out) {
   const double seconds = static_cast<double>(report.simulated.count()) / 1e6;
   out << fmt::format("seed {}: trace {:016x}, {:.1f} simulated seconds, {} messages, {} events\n",
                      report.seed, report.trace_hash, seconds, report.messages, report.events);
+  for (const std::string& line : report.mechanisms) out << "  drawn: " << line << '\n';
   for (const std::string& line : report.byzantine) out << "  " << line << '\n';
   for (const Episode& episode : report.plan.episodes) out << to_string(episode) << '\n';
   out << fmt::format("{} updates in {} batches, {} requests given up\n", report.updates,

@@ -16,9 +16,9 @@ struct RunOptions {
   Duration duration{20'000'000};  // under load and faults, virtual
   FaultKinds faults;
   bool byzantine = false;  // up to f servers of each site attack from the start, healed or not
-  // The seed also draws how many users there are, up to the workload's, how long they think, and
-  // how short the local windows and the patience with a leader and how long the local links are.
+  // The seed also draws the load, the limits of the protocols and the mechanisms in use (swarm.h).
   bool vary_load = false;
+  bool vary_mechanisms = true;     // false for a seed that shows a fault only without them
   Duration load{5'000'000};        // of the liveness phase, virtual
   std::optional<Duration> bound;   // of the liveness phase; nullopt: progress_bound()
   std::optional<Duration> settle;  // until all rests when all is healed; nullopt: the same
@@ -47,8 +47,9 @@ struct Report {
   std::uint64_t trace_hash = 0;
   std::vector<std::string> violations;
   FaultPlan plan;
-  std::vector<std::string> byzantine;  // who attacks, and how
-  std::uint64_t updates = 0;           // executed
+  std::vector<std::string> byzantine;   // who attacks, and how
+  std::vector<std::string> mechanisms;  // that the seed has drawn
+  std::uint64_t updates = 0;            // executed
   Sequence sequences = 0;
   std::uint64_t failed = 0;             // requests that clients gave up
   std::vector<Latency> update_latency;  // by site

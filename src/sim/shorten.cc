@@ -6,7 +6,7 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kShortestRun{100'000};
-constexpr Duration kShortestOutage{20'000};
+constexpr Duration kShortestEpisode{20'000};
 
 class Shortener {
  public:
@@ -90,7 +90,7 @@ class Shortener {
         FaultPlan plan = best_.plan;
         Episode& each = plan.episodes[i];
         const Duration half = (each.until - each.from) / 2;
-        if (half < kShortestOutage || !ended(each.fault)) break;
+        if (half < kShortestEpisode || !ended(each.fault)) break;
         each.until = each.from + half;
         if (!accept(std::move(plan))) break;
         changed = true;

@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t kCounters = 8;
 constexpr Duration kPauseAfterFailure{100'000};
 constexpr std::size_t kMostOperators = 8;
+constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
 client::Options client_options(SiteId site, const Environment& env, const Workload& workload) {
   const Quorums quorums = env.config.sites[site].quorums();
@@ -69,12 +70,11 @@ void SiteClients::disconnected(ServerIndex server) {
   }
 }
 
-void SiteClients::receive(ServerIndex from, const wire::ClientMessage& message) {
-  for (client::Client& client : clients_) {
-    client::Output output;
-    client.received(from, message, output);
-    perform(client, std::move(output));
-  }
+void SiteClients::receive(std::size_t process, ServerIndex from,
+                          const wire::ClientMessage& message) {
+  client::Output output;
+  clients_[process].received(from, message, output);
+  perform(clients_[process], std::move(output));
 }
 
 void SiteClients::start() {
@@ -127,21 +127,27 @@ void SiteClients::ask(std::size_t index) {
   // Spread evenly, with no need for chance.
   user.reading = user.operations * workload_.read_percent / 100 !=
                  (user.operations - 1) * workload_.read_percent / 100;
-  user.payload = user.reading ? read_payload(user) : write_payload(user);
-  if (env_.config.accountability.enabled) {
-    user.payload = user.provenance.request(std::move(user.payload), !user.reading, audit::VIEW_LIVE,
-                                           "user" + std::to_string(index));
+  user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
+                                 !user.reading);
+  user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
+  if (user.packed) {
+    const Bytes read = with_provenance(index, read_payload(user), false);
+    user.payload = wire::pack_of({user.payload, read, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
   client::Output output;
   if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);
   } else {
-    if (workload_.as_gateway)
-      user.payload = wire::pack_of({user.payload, read_payload(user), user.payload});
-    client.submit(user.payload, index, workload_.deadline, output, workload_.as_gateway);
+    client.submit(user.payload, index, workload_.deadline, output, user.packed);
   }
   perform(client, std::move(output));
+}
+
+Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) const {
+  if (!env_.config.accountability.enabled) return payload;
+  return users_[user].provenance.request(std::move(payload), update, audit::VIEW_LIVE,
+                                         "user" + std::to_string(user));
 }
 
 Bytes SiteClients::write_payload(User& user) {
@@ -156,6 +162,12 @@ Bytes SiteClients::write_payload(User& user) {
     user.writing.append(workload_.payload_bytes - bytes, 'x');
     request.mutable_commands(0)->set_args(2, user.writing);
   }
+  if (workload_.reserves) {
+    add_command(request, {"GET", key});
+    request.set_atomic(true);
+    const bool is_enough = user.operations % 3 != 0;
+    request.set_reserved_bytes(kRoomForWrites + (is_enough ? workload_.payload_bytes : 0));
+  }
   return request.SerializeAsString();
 }
 
@@ -165,6 +177,9 @@ Bytes SiteClients::read_payload(const User& user) {
   add_command(request, {"GET", "u" + std::to_string(site_) + "." + std::to_string(user.name)});
   add_command(request,
               {"EXISTS", "r" + std::to_string(site_) + "." + std::to_string(next_nonce_++)});
+  for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
+    add_command(request, {"GET", "c" + std::to_string(i)});
+  }
   return request.SerializeAsString();
 }
 
@@ -181,6 +196,14 @@ void SiteClients::query(Bytes payload, Done done) {
   asked_[token] = {payload, false, std::move(done)};
   client::Output output;
   clients_.front().query(std::move(payload), 0, token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::raise_rules(Rules rules) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, [](const Result<Bytes>&) {}};
+  client::Output output;
+  clients_.front().raise_rules(rules.number(), token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
 }
 
@@ -216,16 +239,27 @@ void SiteClients::completed(const client::Completion& completion) {
     if (!deceived_) check_read(user, *completion.result, completion.sequence);
   } else {
     update_latencies_.push_back(latency);
-    user.stored = user.writing;
-    if (!deceived_) {
-      env_.checker.update_completed(user.payload, *completion.result, completion.sequence);
-    }
+    write_completed(user, *completion.result, completion.sequence);
   }
-  if (completion.result && env_.config.accountability.enabled) {
+  if (completion.result && !user.packed && env_.config.accountability.enabled) {
     (void)user.provenance.result(*completion.result);
   }
   user.seen = std::max(user.seen, completion.sequence);
   env_.events.after(pause, [this, index = completion.token] { ask(index); });
+}
+
+void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequence) {
+  if (deceived_) return;
+  env_.checker.update_completed(user.payload, result, sequence);
+  const std::vector<BytesView> parts =
+      user.packed ? wire::parts_of(result) : std::vector<BytesView>{result};
+  if (user.packed && env_.config.accountability.enabled) {
+    for (const BytesView part : parts) (void)user.provenance.result(part);
+  }
+  kv::Response response;
+  const bool was_undone = workload_.reserves && !parts.empty() &&
+                          response.ParseFromString(Bytes(parts.front())) && response.discarded();
+  if (!was_undone) user.stored = user.writing;
 }
 
 void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
@@ -234,7 +268,7 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
   if (env_.config.accountability.enabled) {
     inner = audit::Provenance().result(result).value();
   }
-  const bool sound = response.ParseFromString(inner) && response.values_size() == 2;
+  const bool sound = response.ParseFromString(inner) && response.values_size() >= 2;
   if (!sound || (response.values(0).bulk() != user.stored && !may_lose_writes_)) {
     env_.checker.violation("reads: a client does not find its own write at sequence " +
                            std::to_string(sequence));
@@ -248,7 +282,8 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
 void SiteClients::perform(client::Client& client, client::Output output) {
   for (const client::Send& send : output.sends) {
     const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
-    for (const ServerIndex to : send.to) carry_(to, frame);
+    const auto process = static_cast<std::size_t>(&client - clients_.data());
+    for (const ServerIndex to : send.to) carry_(process, to, frame);
   }
   for (client::SignRequest& request : output.to_sign) {
     auto update =

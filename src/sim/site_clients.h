@@ -26,19 +26,22 @@ struct Workload {
   std::uint32_t processes = 1;
   std::function<Bytes(std::uint64_t number)> update = {};  // for WorldOptions::service
   bool as_gateway = false;  // writes travel in packs, and reads go to a few servers first
+  // Writes are transactions that return their value, and some reserve too little room for that.
+  bool reserves = false;
+  bool reads_counters = false;  // too, on which servers often disagree
 };
 
 class SiteClients {
  public:
   // Carries a message to a server of the site.
-  using Carry = std::function<void(ServerIndex to, const Frame& frame)>;
+  using Carry = std::function<void(std::size_t process, ServerIndex to, const Frame& frame)>;
 
   SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry);
 
   // Connections to the site's servers.
   void connected(ServerIndex server);
   void disconnected(ServerIndex server);
-  void receive(ServerIndex from, const wire::ClientMessage& message);
+  void receive(std::size_t process, ServerIndex from, const wire::ClientMessage& message);
 
   void start();
   void stop() { stopped_ = true; }  // what is under way goes on
@@ -52,6 +55,7 @@ class SiteClients {
   using Done = std::function<void(const Result<Bytes>& result)>;
   void submit(Bytes payload, Done done, bool packed = false);
   void query(Bytes payload, Done done);
+  void raise_rules(Rules rules);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   // How long each user has waited at most since watch_waits. What it had asked before counts for
   // `most_before` at most: it may have backed off by then.
@@ -73,6 +77,7 @@ class SiteClients {
     Bytes payload;  // under way
     audit::Provenance provenance;
     bool reading = false;
+    bool packed = false;
     bool waiting = false;
     Duration asked{0};
     Duration longest{0};
@@ -83,7 +88,9 @@ class SiteClients {
   void ask(std::size_t user);
   Bytes write_payload(User& user);
   Bytes read_payload(const User& user);
+  Bytes with_provenance(std::size_t user, Bytes payload, bool update) const;
   void completed(const client::Completion& completion);
+  void write_completed(User& user, const Bytes& result, Sequence sequence);
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
   void perform(client::Client& client, client::Output output);

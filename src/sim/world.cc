@@ -1,6 +1,7 @@
 #include "sim/world.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/check.h"
 #include "service/audit/audited_service.h"
@@ -35,12 +36,7 @@ NewStateMachine state_machines(const ClusterConfig& config, const ClusterKeys& k
 }
 
 std::unique_ptr<StateMachine> reference(const ClusterConfig& config, const NewStateMachine& own) {
-  if (own) {
-    auto service = own();
-    service->set_rules(kNewestRules);
-    service->use_records(Records::in_memory());
-    return service;
-  }
+  if (own) return own();
   if (config.accountability.enabled) return std::make_unique<NaiveAccount>();
   return std::make_unique<kv::KvStore>(kHashKey);
 }
@@ -62,7 +58,8 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
       keys_(std::move(keys)),
       domain_{keys_.directory->cluster_id().str(), config_.epoch},
       random_(options.seed),
-      checker_(keys_.directory, domain_, reference(config_, options.service)),
+      checker_(keys_.directory, domain_, reference(config_, options.service),
+               options.table.sessions),
       network_(
           config_, events_, random_.fork(),
           [this](ServerId from, ServerId to, const Frame& f) { deliver(from, to, f); },
@@ -84,7 +81,10 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    ambushes_,
                    options.service ? options.service : state_machines(config_, keys_),
                    {},
-                   [this](ServerId server) { reload(server); }},
+                   [this](ServerId server) { reload(server); },
+                   options.table,
+                   options.skips_spare_votes},
+      processes_(options.workload.processes),
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {
   if (tell_) {
@@ -102,7 +102,9 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     clients_.push_back(std::make_unique<SiteClients>(
         site, environment_, options.workload,
-        [this, site](ServerIndex to, const Frame& frame) { carry_to_server(site, to, frame); }));
+        [this, site](std::size_t process, ServerIndex to, const Frame& frame) {
+          carry_to_server({site, to}, process, frame);
+        }));
     for (ServerIndex index = 0; index < config_.sites[site].servers.size(); ++index) {
       const ServerId id{site, index};
       machines_[id] = std::make_unique<Machine>(
@@ -111,12 +113,14 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
     }
   }
   Random bad(options.seed ^ kBadClientSeed);
-  for (const auto& key : keys_.bad_clients) add_bad_client(key, bad.fork());
+  for (const auto& key : keys_.bad_clients)
+    add_bad_client(key, options.bad_client_pause, bad.fork());
   for (const auto& [id, machine] : machines_) start(id);
   events_.after(kSampleInterval, [this] { sample(); });
 }
 
-void World::add_bad_client(std::shared_ptr<const crypto::Signer> key, Random random) {
+void World::add_bad_client(std::shared_ptr<const crypto::Signer> key, Duration pause,
+                           Random random) {
   const auto carry = [this, key, id = next_connection_++](ServerId to, const Frame& frame) {
     events_.after(config_.topology.local.latency, [this, key, id, to, frame] {
       trace_.add(Trace::Event::kClient);
@@ -124,7 +128,7 @@ void World::add_bad_client(std::shared_ptr<const crypto::Signer> key, Random ran
       machine(to).receive_from_client(id, key->public_key(), frame);
     });
   };
-  bad_clients_.push_back(std::make_unique<BadClient>(key, environment_, random, carry));
+  bad_clients_.push_back(std::make_unique<BadClient>(key, environment_, pause, random, carry));
 }
 
 void World::start_clients() {
@@ -174,7 +178,7 @@ void World::start(ServerId server) {
   started.start();
   if (!started.running()) return;
   if (const auto twin = twins_.find(server); twin != twins_.end()) twin->second.machine->start();
-  connections_[server] = next_connection_++;
+  connections_[server] = std::exchange(next_connection_, next_connection_ + processes_);
   clients(server.site).connected(server.server);
 }
 
@@ -343,16 +347,16 @@ void World::deliver(ServerId from, ServerId to, const Frame& frame) {
   (second ? *twin->second.machine : machine(to)).receive(from, frame);
 }
 
-void World::carry_to_server(SiteId site, ServerIndex to, const Frame& frame) {
-  const ServerId server{site, to};
+void World::carry_to_server(ServerId server, std::size_t process, const Frame& frame) {
   const auto connection = connections_.find(server);
   if (connection == connections_.end()) return;
-  events_.after(config_.topology.local.latency, [this, server, frame, id = connection->second] {
+  events_.after(config_.topology.local.latency, [=, this, id = connection->second] {
     const auto open = connections_.find(server);
     if (open == connections_.end() || open->second != id) return;
     trace_.add(Trace::Event::kClient);
     trace_.add(*frame);
-    machine(server).receive_from_client(id, keys_.clients[server.site]->public_key(), frame);
+    machine(server).receive_from_client(id + process, keys_.clients[server.site]->public_key(),
+                                        frame);
   });
 }
 
@@ -363,15 +367,18 @@ void World::carry_to_client(ServerId from, const replica::ToClient& message) {
   }
   const auto connection = connections_.find(from);
   if (connection == connections_.end()) return;
-  const bool meant = message.connection == 0
-                         ? message.client == keys_.clients[from.site]->public_key()
-                         : message.connection == connection->second;
+  const bool to_all = message.connection == 0;
+  const std::uint64_t process = message.connection - connection->second;
+  const bool meant =
+      to_all ? message.client == keys_.clients[from.site]->public_key() : process < processes_;
   if (!meant) return;
   const auto carried = std::make_shared<const wire::ClientMessage>(message.message);
-  events_.after(config_.topology.local.latency, [this, from, carried, id = connection->second] {
+  events_.after(config_.topology.local.latency, [=, this, id = connection->second] {
     const auto open = connections_.find(from);
     if (open == connections_.end() || open->second != id) return;
-    clients(from.site).receive(from.server, *carried);
+    for (std::size_t each = 0; each < processes_; ++each) {
+      if (to_all || each == process) clients(from.site).receive(each, from.server, *carried);
+    }
   });
 }
 

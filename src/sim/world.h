@@ -25,6 +25,9 @@ struct WorldOptions {
   DiskModel disk;
   // More may lie than the cluster tolerates. Agreement may break then, and the checker says so.
   bool beyond_tolerance = false;
+  Duration bad_client_pause = 20ms;  // between its turns
+  replica::ClientTable::Limits table = {};
+  bool skips_spare_votes = false;
   // What happens, for people to read, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;
 };
@@ -101,9 +104,9 @@ class World {
   World(const ClusterConfig& config, const WorldOptions& options, ClusterKeys keys);
 
   void deliver(ServerId from, ServerId to, const Frame& frame);
-  void carry_to_server(SiteId site, ServerIndex to, const Frame& frame);
+  void carry_to_server(ServerId server, std::size_t process, const Frame& frame);
   void carry_to_client(ServerId from, const replica::ToClient& message);
-  void add_bad_client(std::shared_ptr<const crypto::Signer> key, Random random);
+  void add_bad_client(std::shared_ptr<const crypto::Signer> key, Duration pause, Random random);
   void start(ServerId server);
   void crash(ServerId server);
   void distrust(ServerId server);
@@ -141,6 +144,7 @@ class World {
   void apply(const FailDisk& fault);
   void apply(const LoseDisk& fault);
   void apply(const Rot& fault);
+  void apply(const RaiseRules& fault);
   bool can_bear_loss_of(ServerId server);
   void reload(ServerId server);
   void mind_copy(ServerId server);
@@ -165,9 +169,11 @@ class World {
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
-  // The connection of its site's clients to each running server.
+  // To each running server, the connection of the first process of its site. Those of the other
+  // processes follow it.
   std::map<ServerId, replica::ConnectionId> connections_;
   replica::ConnectionId next_connection_ = 1;
+  const std::uint32_t processes_;
   // The second of each pair of twins, and the peers that talk to it.
   struct Twin {
     std::unique_ptr<Machine> machine;

@@ -91,6 +91,11 @@ void World::apply(const Rot& fault) {
   if (fault.restarts) reload(fault.server);
 }
 
+void World::apply(const RaiseRules& fault) {
+  for (const auto& [id, machine] : machines_) machine->expect_rules(Rules::newest());
+  clients(fault.site).raise_rules(Rules::newest());
+}
+
 void World::reload(ServerId server) {
   hold(server);
   events_.after(kReloadTime, [this, server] { release(server); });

@@ -396,6 +396,7 @@ void passes(const ClusterConfig& config, std::uint64_t seed, Duration duration) 
   RunOptions options;
   options.world.seed = seed;
   options.vary_load = true;
+  options.vary_mechanisms = false;
   options.duration = duration;
   const auto report = run(config, options);
   ASSERT_TRUE(report.ok());

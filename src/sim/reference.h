@@ -1,0 +1,50 @@
+// Executes the agreed history once more, as directly as it can be written. The checker compares
+// what clients are told with its results. It shares no code with replica::Execution.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "common/features.h"
+#include "common/ids.h"
+#include "crypto/key_directory.h"
+#include "steward/state_machine.h"
+#include "wire/client.pb.h"
+
+namespace steward::sim {
+
+class Reference {
+ public:
+  // `service` is fresh, and of the kind that the servers run. A client keeps `most_sessions`.
+  Reference(std::shared_ptr<const crypto::KeyDirectory> keys, std::unique_ptr<StateMachine> service,
+            std::size_t most_sessions);
+
+  void begin_batch();
+  // The result, or nullopt for an update that is repeated, out of order or of an expired session.
+  std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded);
+
+  Rules rules() const { return rules_; }
+
+ private:
+  struct Session {
+    std::uint64_t timestamp = 0;
+    Sequence sequence = 0;
+  };
+  struct Client {
+    std::map<std::uint64_t, Session> sessions;
+    std::uint64_t expired_up_to = 0;
+  };
+
+  bool admit(Sequence sequence, const wire::Update& update);
+  void set_rules(Rules rules);
+
+  const std::shared_ptr<const crypto::KeyDirectory> keys_;
+  const std::unique_ptr<StateMachine> service_;
+  const std::size_t most_sessions_;
+  Rules rules_ = Rules::oldest();
+  std::map<Bytes, Client> clients_;
+};
+
+}  // namespace steward::sim

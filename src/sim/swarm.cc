@@ -1,0 +1,199 @@
+#include "sim/swarm.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crypto/sha256.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr std::uint64_t kFullLoad = 32;  // one run in so many
+constexpr Duration kShortestThought{10'000};
+constexpr Duration kLongestThought{200'000};
+constexpr Duration kShortestPatience{200'000};
+constexpr Duration kLongestWay{10'000};  // between servers of a site
+constexpr Duration kNearestSites{1'000};
+constexpr std::uint32_t kSmallestBatch = 512;   // bytes
+constexpr std::uint32_t kShortestInterval = 4;  // sequences between checkpoints
+
+// Messages for one update, as so many times those of a site of four: the more, the less often users
+// ask, so that runs of all clusters take about as long.
+std::int64_t weight(const ClusterConfig& config) {
+  std::size_t pairs = 0;
+  for (const SiteConfig& site : config.sites) {
+    const bool lies = site.protocol == LocalProtocol::kPbft;
+    pairs += site.servers.size() * (lies ? site.servers.size() : 1);
+  }
+  return 1 + static_cast<std::int64_t>(pairs / 16);
+}
+
+WorldOptions with_drawn_load(const ClusterConfig& config, const RunOptions& options) {
+  WorldOptions world = options.world;
+  Random random(options.world.seed ^ 0x10adULL);
+  world.workload.users = 1 + static_cast<std::uint32_t>(random.below(world.workload.users));
+  // Some runs as fast as it goes.
+  if (random.below(kFullLoad) == 0) return world;
+  world.workload.think = random.between(kShortestThought, kLongestThought) * weight(config);
+  return world;
+}
+
+// The time-outs of Steward are multiples of T1, which is three round trips and what the sites take
+// meanwhile. Where sites are near, leader sites change several times in a run.
+void draw_distance(ClusterConfig& config, Random& random) {
+  Duration& wide = config.topology.wide.latency;
+  wide = random.between(std::min(wide, kNearestSites), wide);
+  const Duration shortest = 6 * longest_latency(config) + 16 * config.topology.local.latency + 20ms;
+  config.timeouts.view_change = random.between(shortest, 2 * shortest);
+}
+
+// Most runs have short windows, little patience and longer ways, so that checkpoints, snapshots and
+// new leaders come often in the little that a run orders, and find much of it under way.
+ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options) {
+  Random random(options.world.seed ^ 0x817d0ULL);
+  OrderingConfig& ordering = config.ordering;
+  if (random.below(4) == 0) return config;
+  const std::uint32_t interval = kShortestInterval << random.below(5);
+  const std::uint32_t window = 1 + static_cast<std::uint32_t>(random.below(ordering.local_window));
+  ordering.checkpoint_interval = std::min(ordering.checkpoint_interval, interval);
+  ordering.local_window = window;
+  // A full window takes batches that are full.
+  ordering.max_batch_bytes = std::min(ordering.max_batch_bytes, kSmallestBatch << random.below(7));
+  Duration& patience = config.timeouts.view_change;
+  patience = random.between(std::min(patience, kShortestPatience), patience);
+  Duration& latency = config.topology.local.latency;
+  latency = random.between(latency, std::max(latency, kLongestWay));
+  if (config.wide == WideProtocol::kSteward) draw_distance(config, random);
+  return config;
+}
+
+// Draws from the seed and the name of what is drawn.
+class MechanismDraw {
+ public:
+  MechanismDraw(DrawnRun& run, const RunOptions& options) : run_(run), options_(options) {}
+
+  void draw() {
+    draw_wide_limits();
+    run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
+    if (options_.faults.storms) draw_storms();
+    if (options_.world.service) return;  // the rest is about the key-value service, or old rules
+    run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
+    run_.world.workload.reads_counters = chosen("reads of data that changes", 2);
+    if (run_.world.bad_clients == 0 && chosen("a bad client", 6)) {
+      run_.world.bad_clients = 1;
+      run_.world.bad_client_pause = random_.between(100ms, 400ms);
+    }
+    // Older rules have faults that later features have fixed.
+    if (chosen("the rules are raised from 0", 8)) return draw_raise();
+    draw_sessions();
+    draw_values();
+    draw_renewal();
+  }
+
+ private:
+  // True in one run out of so many. Further numbers for this mechanism come from `random_`.
+  bool chosen(const std::string& mechanism, std::uint64_t one_in) {
+    random_ = Random(options_.world.seed ^ read_u64(crypto::sha256(mechanism).view(), 0));
+    if (random_.below(one_in) != 0) return false;
+    run_.mechanisms.push_back(mechanism);
+    return true;
+  }
+
+  std::uint32_t power_of_two(std::uint64_t exponents) { return 1U << random_.below(exponents); }
+  Duration some_moment() { return random_.between(Duration(0), options_.duration); }
+
+  void draw_wide_limits() {
+    OrderingConfig& ordering = run_.config.ordering;
+    if (run_.config.sites.size() == 1) return;
+    const bool composed = run_.config.wide != WideProtocol::kSteward;
+    if (composed && chosen("short wide checkpoint intervals", 2)) {
+      ordering.wide_checkpoint_interval = power_of_two(5);
+    }
+    if (chosen("another wide window", 4)) ordering.wide_window = power_of_two(7);
+    if (composed && chosen("small links", 4)) {
+      // With less, a site that only listens gets messages more slowly than the others make them.
+      ordering.link_window = 8 * ordering.wide_window;
+      ordering.link_queue_bytes = 1 << 20;
+    }
+  }
+
+  void add_storm(const std::function<bool(ServerId)>& hits,
+                 const std::function<Fault(ServerId)>& fault) {
+    const Duration from = some_moment();
+    const Duration until = std::min(from + random_.between(200ms, 3s), options_.duration);
+    for (SiteId site = 0; site < run_.config.sites.size(); ++site) {
+      for (ServerIndex i = 0; i < run_.config.sites[site].servers.size(); ++i) {
+        if (hits({site, i})) run_.episodes.push_back({from, until, false, fault({site, i})});
+      }
+    }
+  }
+
+  void draw_storms() {
+    if (chosen("all processors are slow for a while", 6)) {
+      const std::uint32_t times = 4 * power_of_two(5);
+      add_storm([](ServerId) { return true; }, [times](ServerId id) { return SlowCpu{id, times}; });
+    }
+    if (run_.config.sites.size() > 1 && chosen("a whole site restarts", 4)) {
+      const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
+      add_storm([site](ServerId id) { return id.site == site; },
+                [](ServerId id) { return Crash{id}; });
+    }
+  }
+
+  void draw_raise() {
+    run_.world.rules = Rules::oldest().number();
+    const Duration at = some_moment();
+    const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
+    run_.episodes.push_back({at, at, false, RaiseRules{site}});
+  }
+
+  void draw_sessions() {
+    if (chosen("several processes share a key", 4))
+      run_.world.workload.processes = 1 + power_of_two(2);
+    if (chosen("sessions expire", 6)) run_.world.table.sessions = 2 + random_.below(2);
+    if (chosen("small pages of the client table", 4)) run_.world.table.page_bytes = 64;
+  }
+
+  void draw_values() {
+    Workload& workload = run_.world.workload;
+    if (chosen("large values", 8)) {
+      workload.payload_bytes = (4 << 10) * power_of_two(6);
+      workload.think = std::max<Duration>(workload.think, 100ms);
+    }
+    run_.config.accountability.enabled =
+        run_.config.accountability.enabled || chosen("accountability", 6);
+    // The checker's model of accountability knows no refused writes.
+    workload.reserves =
+        !run_.config.accountability.enabled && chosen("results outgrow their reservations", 4);
+  }
+
+  // Only sites that run PBFT have shares that can be renewed. A server that misses more epochs than
+  // are kept cannot get a share again, so a run has few of them.
+  void draw_renewal() {
+    ClusterConfig& config = run_.config;
+    const auto has_shares = [](const SiteConfig& site) {
+      return site.protocol == LocalProtocol::kPbft;
+    };
+    const bool possible = config.wide != WideProtocol::kSteward &&
+                          options_.world.crypto == Crypto::kIdeal &&
+                          std::ranges::all_of(config.sites, has_shares);
+    if (!possible || !chosen("key shares are renewed", 4)) return;
+    config.crypto.scheme = "bls12-381";
+    config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);
+  }
+
+  DrawnRun& run_;
+  const RunOptions& options_;
+  Random random_{0};
+};
+
+}  // namespace
+
+DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options) {
+  if (!options.vary_load) return {config, options.world, {}, {}};
+  DrawnRun run{with_drawn_limits(config, options), with_drawn_load(config, options), {}, {}};
+  if (options.vary_mechanisms) MechanismDraw(run, options).draw();
+  return run;
+}
+
+}  // namespace steward::sim

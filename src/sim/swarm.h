@@ -1,0 +1,22 @@
+// What a seed draws besides its faults: the load, the limits of the protocols, and which mechanisms
+// are in use. Small limits reach in seconds what the usual ones reach in days. Each draw has its
+// own random numbers, so that a further one leaves the others as they are.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/run.h"
+
+namespace steward::sim {
+
+struct DrawnRun {
+  ClusterConfig config;
+  WorldOptions world;
+  std::vector<Episode> episodes;        // besides those of the fault plan
+  std::vector<std::string> mechanisms;  // as people read them
+};
+
+DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
+
+}  // namespace steward::sim
