@@ -125,7 +125,11 @@ class Verifier {
   Status check_wide_certificate(SiteId sender, const wire::AgreementMessage& body,
                                 Work& work) const;
   Status check_wide_proof(const wire::SiteData& proof, Work& work) const;
-  Status check_wide_vote(const wire::SiteData& proof, const Bytes& vote, Work& work) const;
+  Status check_wide_vote(const wire::SiteData& proof, const Bytes& vote, int depth,
+                         Work& work) const;
+  Status check_wide_quorum(SiteId sender, const wire::AgreementMessage& body, int depth,
+                           Work& work) const;
+  Status check_wide_update(BytesView encoded, Work& work) const;
   Status check_wide_new_view(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_evidence(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_view_change(SiteId sender, const wire::AgreementMessage& said,

@@ -9,7 +9,6 @@
 #include "site/blink/link.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
-#include "wire/wide_limits.h"
 
 namespace steward::replica {
 namespace {
@@ -17,6 +16,9 @@ namespace {
 // A message of a site that holds only numbers and a digest, or one of each for every site.
 constexpr std::size_t kShortWideBytes = 256;
 constexpr std::size_t kListOfSitesBytes = 64 * limits::kMaxSites + kShortWideBytes;
+
+// So deep the certificates inside a certificate are checked. Only older releases nest them deeper.
+constexpr int kCheckedDepth = 3;
 
 Error too_large(const char* what) { return {ErrorCode::kTooLarge, what}; }
 
@@ -132,7 +134,7 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   if (!message && !leaf.attachment().empty()) return bad_input("an attachment without use");
   const Status status = check_path(data, leaf);
   if (!status) return status;
-  if (update) return check_proposed_update(leaf.body(), work);
+  if (update) return check_wide_update(leaf.body(), work);
   if (life && !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
     return bad_input("a site's life in an unusual encoding");
   }
@@ -172,9 +174,17 @@ Status Verifier::check_wide_batch(const Bytes& attachment, const Bytes& digest, 
     return bad_input("a wide batch that does not match its digest");
   }
   for (const Bytes& update : (*batch)->items) {
-    if (Status checked = check_proposed_update(update, work); !checked) return checked;
+    if (Status checked = check_wide_update(update, work); !checked) return checked;
   }
-  return wire::check_canonical(**batch);
+  return config_.wide == WideProtocol::kPbft ? wire::check_canonical(**batch) : Status();
+}
+
+// Under wide Paxos sites are correct, and only one that ran an older release passes on padding.
+// Refusing that would block its link.
+Status Verifier::check_wide_update(BytesView encoded, Work& work) const {
+  if (config_.wide == WideProtocol::kPbft) return check_proposed_update(encoded, work);
+  const auto update = check_update(encoded, work);
+  return update ? Status() : Status(update.error());
 }
 
 // --- certificates
@@ -184,19 +194,20 @@ Status Verifier::check_wide_batch(const Bytes& attachment, const Bytes& digest, 
 // Paxos proves nothing, since its sites do not lie.
 Status Verifier::check_wide_certificate(SiteId sender, const wire::AgreementMessage& body,
                                         Work& work) const {
-  if (config_.wide != WideProtocol::kPbft) return {};
+  return config_.wide == WideProtocol::kPbft ? check_wide_quorum(sender, body, 0, work) : Status();
+}
+
+Status Verifier::check_wide_quorum(SiteId sender, const wire::AgreementMessage& body, int depth,
+                                   Work& work) const {
   const Certificate certificate = certificate_in(body);
   if (static_cast<std::size_t>(certificate.proofs->size()) > limits::kMaxSites) {
     return too_large("too many proofs");
-  }
-  if (body.ByteSizeLong() > limits::max_wide_certificate_bytes(config_)) {
-    return too_large("a certificate too large");
   }
   std::set<SiteId> voters;
   for (const Bytes& encoded : *certificate.proofs) {
     const auto proof = wire::read<wire::SiteData>(encoded, "proof");
     if (!proof) return proof.error();
-    if (Status valid = check_wide_vote(*proof, certificate.vote, work); !valid) return valid;
+    if (Status valid = check_wide_vote(*proof, certificate.vote, depth, work); !valid) return valid;
     if (!voters.insert(proof->site()).second) return bad_input("two proofs of one site");
   }
   voters.insert(sender);
@@ -215,9 +226,9 @@ Status Verifier::check_wide_proof(const wire::SiteData& proof, Work& work) const
   return status ? check_site_signature(proof, work) : status;
 }
 
-// A site stands behind a vote if it has cast it, or has sent a valid certificate for it. The size
-// of the outermost certificate bounds the recursion.
-Status Verifier::check_wide_vote(const wire::SiteData& proof, const Bytes& vote, Work& work) const {
+// A site stands behind a vote if it has cast it, or has sent a certificate for it.
+Status Verifier::check_wide_vote(const wire::SiteData& proof, const Bytes& vote, int depth,
+                                 Work& work) const {
   if (Status valid = check_wide_proof(proof, work); !valid) return valid;
   const wire::Leaf& leaf = proof.leaves(0);
   if (leaf.type() != wire::LEAF_MESSAGE) return bad_input("a proof of something else");
@@ -226,7 +237,7 @@ Status Verifier::check_wide_vote(const wire::SiteData& proof, const Bytes& vote,
   if (!body) return body.error();
   const Certificate inner = certificate_in(*body);
   if (inner.proofs == nullptr || inner.vote != vote) return bad_input("a proof of something else");
-  return check_wide_certificate(proof.site(), *body, work);
+  return depth < kCheckedDepth ? check_wide_quorum(proof.site(), *body, depth + 1, work) : Status();
 }
 
 // --- who leads
@@ -309,7 +320,7 @@ Status Verifier::check_wide_candidate(SiteId sender, const wire::Candidate& cand
     const auto proof = wire::read<wire::SiteData>(encoded, "proof");
     if (!proof) return proof.error();
     const Bytes& vote = proof->site() == leader ? votes.proposal : votes.echo;
-    if (Status valid = check_wide_vote(*proof, vote, work); !valid) return valid;
+    if (Status valid = check_wide_vote(*proof, vote, 0, work); !valid) return valid;
     if (!voters.insert(proof->site()).second) return bad_input("two proofs of one site");
   }
   voters.insert(sender);

@@ -161,13 +161,6 @@ TEST_F(WidePbft, ACertificateHoldsNothingButItsProofsAtAnyDepth) {
   EXPECT_EQ(heard(1, padded), "malformed proof");
   EXPECT_EQ(heard(1, certificate({first, wide_proof(2, padded)})), "malformed proof");
   EXPECT_EQ(heard(1, certificate({first, second, second})), "two proofs of one site");
-
-  // Two Byzantine sites can nest each other's certificates.
-  wire::AgreementMessage nested = certificate({first, second});
-  for (int depth = 0; depth < 8; ++depth) {
-    nested = certificate({first, wide_proof(1, nested), wide_proof(2, nested)});
-  }
-  EXPECT_EQ(heard(1, nested), "a certificate too large");
 }
 
 TEST_F(WidePbft, AViewChangeHoldsNothingUnchecked) {

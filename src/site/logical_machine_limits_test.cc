@@ -2,6 +2,7 @@
 
 #include "site/testing/copied_sites.h"
 #include "site/testing/sites.h"
+#include "wire/wide_limits.h"
 
 namespace steward::site {
 namespace {
@@ -96,6 +97,23 @@ TEST(LogicalMachineLimits, AByzantineSiteCannotHaveLateUpdatesRepeatedToOthers) 
   }
   EXPECT_EQ(sites.machine(1).rejections().at("link: numbered anew"), 10U);
   EXPECT_EQ(links.at(2).next_out(), before);
+}
+
+TEST(LogicalMachineLimits, ACertificateThatIsTooLargeToShowAgainIsNotAdopted) {
+  testing::Sites sites(4, WideProtocol::kPbft);
+  wire::SiteData nested;
+  nested.set_site(2);
+  nested.add_leaves()->set_body(Bytes(limits::max_wide_certificate_bytes(sites.config) / 2, 'n'));
+  wire::AgreementMessage body;
+  body.mutable_stable_checkpoint()->add_proofs(nested.SerializeAsString());
+  wire::SiteData data;
+  data.set_site(3);
+  wire::Leaf& leaf = *data.add_leaves();
+  leaf.set_destination(1);
+  leaf.set_link_sequence(1);
+  leaf.set_body(body.SerializeAsString());
+  sites.execute(1, {testing::event(data)});
+  EXPECT_EQ(sites.machine(1).rejections().at("wide certificate: too large to show again"), 1U);
 }
 
 }  // namespace

@@ -229,13 +229,15 @@ void LogicalMachine::step_wide(agreement::Event event, LmOutputs& out) {
   }
 }
 
-// Leaves in a certificate what others can check: proofs of distinct other sites. The sender's own
-// vote is proven by its sending. False when that is no quorum.
+// Leaves in a certificate what others can check: proofs of distinct sites. The sender's own vote is
+// proven by its sending, but a proof of it stays in, so that an adopted certificate need not grow
+// again at the next site. False when that is no quorum.
 bool LogicalMachine::make_transferable(wire::AgreementMessage& body) const {
   if (config_.wide != WideProtocol::kPbft) return true;
   google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(body);
   if (proofs == nullptr) return true;
-  std::set<SiteId> voters{self_};
+  std::set<SiteId> voters;
+  if (!application_.rules().has(Feature::kBoundedSiteOutput)) voters.insert(self_);
   google::protobuf::RepeatedPtrField<Bytes> others;
   for (Bytes& proof : *proofs) {
     wire::SiteData vote;
@@ -243,6 +245,7 @@ bool LogicalMachine::make_transferable(wire::AgreementMessage& body) const {
     if (known && voters.insert(vote.site()).second) *others.Add() = std::move(proof);
   }
   proofs->Swap(&others);
+  voters.insert(self_);
   return voters.size() >= config_.quorums().quorum();
 }
 

@@ -75,8 +75,8 @@ constexpr std::size_t max_wide_vote_bytes(std::size_t signature_bytes) {
   return 160 + kMaxLeafPath * 34 + signature_bytes;
 }
 
-// A certificate of sites. A site that passes one on may have to include the message in which it
-// came, which doubles the size. The bound leaves room for that three times.
+// A certificate of sites that a site adopts. Its proofs may be whole messages with certificates of
+// their own, and older releases nest those further.
 constexpr std::size_t max_wide_certificate_bytes(std::size_t quorum, std::size_t signature_bytes) {
   return 8 * quorum * max_wide_vote_bytes(signature_bytes);
 }
