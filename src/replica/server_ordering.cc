@@ -174,6 +174,7 @@ void ComposedServer::apply(const site::LmOutputs& outputs) {
     const site::blink::Link& link = machine_.links().at(site);
     queue_.forget_site_data(site, link.next_in(), link.last_ack_number());
   }
+  for (const site::RenewalSlot& slot : outputs.filled) queue_.forget_renewal(slot);
   for (const SiteId site : outputs.not_taken) {
     queue_.rewind(site, machine_.links().at(site).next_in());
   }

@@ -174,6 +174,11 @@ bool EventQueue::add_renewal(const RenewalSlot& slot, Bytes event, bool watched)
   return true;
 }
 
+void EventQueue::forget_renewal(const RenewalSlot& slot) {
+  renewals_.erase(slot);
+  drawn_renewals_.erase(slot);
+}
+
 void EventQueue::forget_renewals_unless(const std::function<bool(const Bytes&)>& fits) {
   std::erase_if(renewals_, [&](const auto& entry) { return !fits(entry.second.event); });
   std::erase_if(drawn_renewals_, [&](const auto& entry) { return !fits(entry.second); });

@@ -88,6 +88,7 @@ class EventQueue {
   // goes on to wait where this one stopped.
   void drop_update(const UpdateKey& key);
   void forget_timeout(std::uint64_t timer, std::uint64_t generation);
+  void forget_renewal(const RenewalSlot& slot);
   // What else need not be ordered any more, as the caller judges; updates are dropped.
   void forget_timeouts_unless(const std::function<bool(std::uint64_t, std::uint64_t)>& armed);
   void forget_renewals_unless(const std::function<bool(const Bytes& event)>& fits);

@@ -101,9 +101,12 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
     if (event.has_client_update()) on_client_update(event.client_update(), out);
     if (event.has_site_data()) on_site_data(event.site_data(), out);
     if (event.has_timeout()) on_timeout(event.timeout(), out);
+    if (event.has_refresh() || event.has_refresh_order()) {
+      out.renews = true;
+      if (const auto slot = renewal_slot(item)) out.filled.push_back(*slot);
+    }
     if (event.has_refresh()) on_refresh(event.refresh(), out);
     if (event.has_refresh_order()) on_refresh_order(event.refresh_order(), out);
-    if (event.has_refresh() || event.has_refresh_order()) out.renews = true;
   }
   const bool level =
       wanted_state_ && wanted_state_->certificate.sequence() <= wide_->progress().committed;
@@ -252,38 +255,6 @@ Rules LogicalMachine::refresh_rules() const {
   const Rules known = application_.rules();
   if (memory_.starts() == 0 || known.has(Feature::kRestartHandshake)) return known;
   return Rules::first_with(Feature::kRestartHandshake);
-}
-
-std::optional<RenewalSlot> LogicalMachine::renewal_slot(const Bytes& encoded_event) const {
-  using enum RenewalSlot::Kind;
-  wire::LmEvent event;
-  if (!event.ParseFromString(encoded_event)) return std::nullopt;
-  if (wire::RefreshOrder order; event.has_refresh_order()) {
-    const bool fits = order.ParseFromString(event.refresh_order()) &&
-                      refresh_.refuse_order(order.share_epoch()) == nullptr;
-    return fits ? std::optional(RenewalSlot{kOrder}) : std::nullopt;
-  }
-  wire::SignedHeader header;
-  wire::RefreshMessage message;
-  if (!header.ParseFromString(event.refresh()) || !message.ParseFromString(header.body()) ||
-      refresh_.refuse(header.server(), message) != nullptr) {
-    return std::nullopt;
-  }
-  const ServerIndex from = header.server();
-  if (message.has_deal()) return RenewalSlot{kDeal, from};
-  if (message.has_complaint()) {
-    const wire::RefreshComplaint& complaint = message.complaint();
-    return RenewalSlot{kComplaint, from, complaint.share_epoch(), complaint.dealer()};
-  }
-  if (message.has_done()) {
-    return refresh_.is_done(from) ? std::nullopt : std::optional(RenewalSlot{kDone, from});
-  }
-  if (message.has_offer()) return RenewalSlot{kOffer, from};
-  // A faulty server could claim ever later epochs. A correct one has a second note only after the
-  // site has lost its state again.
-  const bool is_due = !refresh_.has_note_of(from) || memory_.asks() || memory_.learns();
-  const bool counts = refresh_rules().has(Feature::kShareEpochRecovery);
-  return is_due && counts ? std::optional(RenewalSlot{kNote, from}) : std::nullopt;
 }
 
 void LogicalMachine::on_refresh(const Bytes& signed_header, LmOutputs& out) {

@@ -65,6 +65,7 @@ struct LmOutputs {
   std::vector<std::pair<LmTimerId, std::uint64_t>> timeouts;  // timeouts among the events
   std::set<SiteId> heard_from;                          // sites whose data was among the events
   std::vector<std::pair<SiteId, std::uint64_t>> taken;  // messages of theirs, by link sequence
+  std::vector<RenewalSlot> filled;                      // by events of a key renewal
   bool renews = false;         // a message or an order of a key renewal was among the events
   std::set<SiteId> not_taken;  // their messages came while the site did not listen
   std::set<std::pair<ServerIndex, std::uint64_t>> started;  // servers, with their nonces
@@ -89,7 +90,9 @@ class LogicalMachine {
   const KeyRefresh& key_refresh() const { return refresh_; }
   Rules refresh_rules() const;  // by which that takes the next batch
   // The slot that this event of a renewal would fill now, or nullopt if it would have no effect.
-  std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const;
+  std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const {
+    return slot_filled_by(encoded_event, refresh_, refresh_rules(), memory_.asks());
+  }
   const SiteMemory& memory() const { return memory_; }
   // Does it take the messages of this site now?
   bool listens_to(SiteId site) const { return !memory_.asks() && !memory_.closed(site); }

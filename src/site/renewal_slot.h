@@ -4,7 +4,10 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 
+#include "common/bytes.h"
+#include "common/features.h"
 #include "common/ids.h"
 
 namespace steward::site {
@@ -20,5 +23,12 @@ struct RenewalSlot {
 
   auto operator<=>(const RenewalSlot&) const = default;
 };
+
+class KeyRefresh;
+
+// The slot that this LmEvent would fill now, or nullopt if it would have no effect. `site_asks`
+// says that the site has restarted and is not yet answered.
+std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
+                                          Rules rules, bool site_asks);
 
 }  // namespace steward::site

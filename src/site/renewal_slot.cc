@@ -1,0 +1,45 @@
+#include "site/renewal_slot.h"
+
+#include "site/key_refresh.h"
+#include "wire/agreement.pb.h"
+#include "wire/client.pb.h"
+#include "wire/site.pb.h"
+
+namespace steward::site {
+
+std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
+                                          Rules rules, bool site_asks) {
+  using enum RenewalSlot::Kind;
+  wire::LmEvent event;
+  if (!event.ParseFromString(encoded_event)) return std::nullopt;
+  if (wire::RefreshOrder order; event.has_refresh_order()) {
+    if (!order.ParseFromString(event.refresh_order())) return std::nullopt;
+    // The operator may have seen another server end this renewal, and does not ask again.
+    const bool is_next = refresh.next_key() && order.share_epoch() == refresh.next_key()->epoch();
+    const bool fits = is_next || refresh.refuse_order(order.share_epoch()) == nullptr;
+    return fits ? std::optional(RenewalSlot{kOrder}) : std::nullopt;
+  }
+  wire::SignedHeader header;
+  wire::RefreshMessage message;
+  if (!header.ParseFromString(event.refresh()) || !message.ParseFromString(header.body()) ||
+      refresh.refuse(header.server(), message) != nullptr) {
+    return std::nullopt;
+  }
+  const ServerIndex from = header.server();
+  if (message.has_deal()) return RenewalSlot{kDeal, from};
+  if (message.has_complaint()) {
+    const wire::RefreshComplaint& complaint = message.complaint();
+    return RenewalSlot{kComplaint, from, complaint.share_epoch(), complaint.dealer()};
+  }
+  if (message.has_done()) {
+    return refresh.is_done(from) ? std::nullopt : std::optional(RenewalSlot{kDone, from});
+  }
+  if (message.has_offer()) return RenewalSlot{kOffer, from};
+  // A faulty server could claim ever later epochs. A correct one has a second note only after the
+  // site has lost its state again.
+  const bool is_due = !refresh.has_note_of(from) || site_asks;
+  const bool counts = rules.has(Feature::kShareEpochRecovery);
+  return is_due && counts ? std::optional(RenewalSlot{kNote, from}) : std::nullopt;
+}
+
+}  // namespace steward::site
