@@ -26,7 +26,9 @@ std::optional<wire::StableCheckpoint> ComposedServer::certificate_in(const Inbou
   return (*in->message)->body.stable_checkpoint();
 }
 
+// The core may deliver later batches at once, and their outputs have to be signed.
 void ComposedServer::tell_installed(const wire::StableCheckpoint& certificate) {
+  follow_refresh();
   store_wide_state();
   step_core(agreement::SnapshotInstalled{certificate});
 }
