@@ -73,7 +73,8 @@ void SiteChecker::take(ServerId server, const replica::Ordered& ordered) {
   }
   for (const auto& [from, number] : ordered.taken) {
     std::uint64_t& taken = site.taken[from];
-    const bool skips_there = number > taken && skips.contains({from, number});
+    // A Byzantine site can also claim that its messages were acknowledged before.
+    const bool skips_there = number > taken && (skips.contains({from, number}) || distrusts(from));
     if (number != taken + 1 && !skips_there) {
       violation_("links: " + where + ": took message " + text(number) + " of site " + text(from) +
                  " after " + text(taken));

@@ -194,7 +194,8 @@ TEST_F(SiteCheckerTest, LetsASiteAcknowledgeWhatAByzantineSiteMadeItSkip) {
   execute({1, 0}, 1);
   send({1, 0}, data(1, 1, {acknowledgement(0, 5)}), {0, 0});
   EXPECT_EQ(found(), "");
-  execute({1, 0}, 2);
+  execute({1, 0}, 2, {data(0, 1, {message(1, 6)})}, {{0, 6}});
+  EXPECT_EQ(found(), "");
   send({1, 0}, data(1, 2, {acknowledgement(2, 5)}), {2, 0});
   EXPECT_EQ(found(), "acknowledged");
 }
