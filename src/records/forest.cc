@@ -56,7 +56,7 @@ Pin Forest::pin(const Root& root) {
   std::weak_ptr<Snapshot>& known = snapshots_[root.summary()];
   std::shared_ptr<Snapshot> snapshot = known.lock();
   if (!snapshot) known = snapshot = std::make_shared<Snapshot>(Snapshot{*this, root});
-  // Or a tree that does not change would hold the tape for ever.
+  // The younger copy holds less of the tape, which spares compaction a move.
   if (root.link.oldest >= snapshot->root.link.oldest) snapshot->root = root;
   return snapshot;
 }
