@@ -48,9 +48,9 @@ bool was_set_aside(const std::string& directory) {
   return false;
 }
 
-Result<std::string> set_aside(const std::string& directory) {
-  const auto lock = lock_directory(directory);
-  if (!lock) return lock.error();
+namespace {
+
+Result<std::vector<std::filesystem::path>> files_to_move(const std::string& directory) {
   std::vector<std::filesystem::path> files;
   std::error_code failed;
   std::filesystem::directory_iterator entry(directory, failed);
@@ -59,11 +59,21 @@ Result<std::string> set_aside(const std::string& directory) {
     if (!is_set_aside(name) && name != "lost+found") files.push_back(entry->path());
   }
   if (failed) return system_error("cannot list " + directory, failed.value());
+  return files;
+}
+
+}  // namespace
+
+Result<std::string> set_aside(const std::string& directory) {
+  const auto lock = lock_directory(directory);
+  if (!lock) return lock.error();
+  const auto files = files_to_move(directory);
+  if (!files) return files.error();
   auto folder = make_aside_folder(directory);
   if (!folder) return folder.error();
   give_to_owner_of(directory, *folder);
   for (int turn = 0; turn <= turn_to_move(StoreMarker::kName); ++turn) {
-    for (const std::filesystem::path& file : files) {
+    for (const std::filesystem::path& file : *files) {
       if (turn_to_move(file) != turn) continue;
       if (::rename(file.c_str(), (*folder / file.filename()).c_str()) != 0) {
         return system_error("cannot move " + file.string() + " into " + *folder, errno);
