@@ -117,6 +117,8 @@ struct ClusterConfig {
   TimeoutConfig timeouts;
   OrderingConfig ordering;
   AccountabilityConfig accountability;
+  // Whether every restart waits for the peers, as one on empty or restored disks does.
+  bool strict_recovery = false;
 
   // Among the sites.
   Quorums quorums() const {
@@ -153,8 +155,8 @@ Result<ClusterConfig> parse_cluster_config(const std::string& toml, const std::s
 // The rules of PROTOCOLS, ground rule 1: sizes against fault counts. parse_ and load_ call it.
 Status check_cluster_config(const ClusterConfig& config);
 
-// The cluster file that parse_cluster_config reads as `config`, every key written out. `config`
-// obeys check_cluster_config.
+// The cluster file that parse_cluster_config reads as `config`, every key written out except an
+// automatic `recovery`. `config` obeys check_cluster_config.
 std::string to_toml(const ClusterConfig& config);
 
 const char* to_string(LocalProtocol protocol);

@@ -13,7 +13,8 @@ add_library(steward_verbs OBJECT
   health.cc key_shares.cc keygen.cc keys.cc keys_redeal.cc keys_refresh.cc
   keys_test_signature.cc keys_verify.cc main.cc operator_client.cc reach.cc rules.cc server.cc
   maxmemory.cc presentable.cc site_client.cc status.cc stored.cc witnesses.cc
-  host_archive.cc init.cc new_cluster.cc record_status.cc stopped_server.cc verify.cc)
+  host_archive.cc init.cc new_cluster.cc record_status.cc stopped_server.cc verify.cc
+  gone.cc recovery_status.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_cli_server steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
@@ -34,6 +35,6 @@ steward_test(cli SOURCES archived_graph.cc archived_graph_test.cc cluster_keys_t
   exported_updates.cc graph_names.cc graph_names_test.cc health.cc
   health_test.cc key_shares.cc key_shares_test.cc options_test.cc reach.cc reach_test.cc witnesses.cc
   presentable.cc presentable_test.cc time_of_day.cc time_of_day_test.cc
-  advisory.cc advisory_test.cc record_status.cc
+  advisory.cc advisory_test.cc record_status.cc recovery_status.cc recovery_status_test.cc
   DEPS steward_cli_server steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)

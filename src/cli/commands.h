@@ -18,6 +18,7 @@ void add_keys(Verb app, int& exit_code);
 void add_server(Verb app, int& exit_code);
 void add_gateway(Verb app, int& exit_code);
 void add_status(Verb app, int& exit_code);
+void add_gone(Verb app, int& exit_code);
 void add_cut(Verb app, int& exit_code);
 void add_rules(Verb app, int& exit_code);
 void add_maxmemory(Verb app, int& exit_code);

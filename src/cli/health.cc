@@ -9,6 +9,7 @@
 #include "cli/key_shares.h"
 #include "cli/reach.h"
 #include "cli/record_status.h"
+#include "cli/recovery_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 
@@ -304,12 +305,18 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
         find_different(config, statuses), find_diverged(config, statuses),
         find_accused(config, statuses), find_accused_sites(config, statuses),
         find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses),
-        find_damaged(config, statuses)}) {
+        find_damaged(config, statuses), find_waiting(config, statuses),
+        find_forks(config, statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!health.healthy) {
     health.can_lose =
         "It cannot order updates now; reads go on where enough servers of a site live.";
+    return health;
+  }
+  if (has_stopped_site(config, statuses)) {
+    health.healthy = false;
+    health.can_lose = "The clients of a site get no answers, and writes may be lost.";
     return health;
   }
   const std::size_t more_sites = reach.able_sites().size() - config.quorums().quorum();

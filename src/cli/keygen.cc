@@ -44,7 +44,9 @@ crypto::KeygenProgress show_progress(const ClusterConfig& config) {
   const bool terminal = isatty(STDERR_FILENO) != 0;
   return [&config, terminal](SiteId site, std::uint64_t candidates) {
     const std::string& name = config.sites[site].name;
-    if (terminal) {
+    if (terminal && candidates == 0) {
+      remark("\r\x1b[Ksite {} ({} of {})", name, site + 1, config.sites.size());
+    } else if (terminal) {
       remark("\rsite {} ({} of {}): searching safe primes, {} candidates tried   ", name, site + 1,
              config.sites.size(), candidates);
     } else if (candidates == 0) {

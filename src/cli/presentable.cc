@@ -18,7 +18,7 @@ void sift(List& list, const Check& check) {
   for (int i = 0; i < list.size() && kept < kMostSaidItems; ++i) {
     if (check(list[i])) list.SwapElements(kept++, i);
   }
-  list.DeleteSubrange(kept, list.size() - kept);
+  list.erase(list.begin() + kept, list.end());
 }
 
 }  // namespace
@@ -46,6 +46,12 @@ void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusRepl
   sift(*status.mutable_evidence(), [&](const wire::Evidence& one) {
     return one.has_site() ? exists(one.site()) : exists(id.site, one.server());
   });
+  if (status.has_wait()) {
+    sift(*status.mutable_wait()->mutable_sites(), exists);
+    sift(*status.mutable_wait()->mutable_servers(),
+         [&](ServerIndex server) { return exists(id.site, server); });
+  }
+  if (status.has_fork()) sift(*status.mutable_fork()->mutable_sites(), exists);
   std::set<ServerId> named;  // each once: opinions of a peer are counted
   sift(*status.mutable_peers(), [&](wire::PeerStatus& one) {
     sift(*one.mutable_differs(), as_text);

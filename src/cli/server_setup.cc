@@ -85,6 +85,7 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const Clust
   options.directory = std::make_shared<crypto::KeyDirectory>(std::move(own->cluster.directory));
   options.state_machine = make_service(options.config, *options.directory);
   if (wrap) options.state_machine = wrap(std::move(options.state_machine));
+  options.restored = flags.restored;
   options.verify_threads = flags.threads;
   return options;
 }
@@ -233,6 +234,10 @@ void add_server_options(Verb verb, ServerFlags& flags) {
                 "If the write-ahead log is damaged, move the files into a folder inside\n"
                 "the data directory and fetch the state from the other servers of the\n"
                 "site. Damaged records are repaired without this option");
+  verb.add_flag("--restored", flags.restored,
+                "Declare that the data directory is a copy from an earlier time. The\n"
+                "server does not vote until the peers that could know what it has\n"
+                "forgotten have answered, or have been declared gone (steward gone)");
   verb.add_option("--scrub-interval", flags.scrub_interval,
                   "Pause between two checks of all stored records. The first check\n"
                   "begins when the server starts")

@@ -28,6 +28,7 @@ struct ServerFlags {
   std::string cache = "64MiB";
   std::string scrub_interval = "24h";
   bool repair = false;
+  bool restored = false;
 };
 
 // Puts another state machine around the server's own.

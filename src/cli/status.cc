@@ -43,6 +43,10 @@ WideBytes wide_bytes(const wire::StatusReply& status) {
 
 double seconds(std::uint64_t microseconds) { return static_cast<double>(microseconds) / 1e6; }
 
+nlohmann::json as_json(const google::protobuf::RepeatedField<std::uint32_t>& numbers) {
+  return std::vector<std::uint32_t>(numbers.begin(), numbers.end());
+}
+
 nlohmann::json to_json(const wire::RecordHealth& health) {
   return {{"scrubs", health.scrubs},
           {"scrub_percent", health.scrub_percent},
@@ -59,6 +63,20 @@ nlohmann::json to_json(const wire::TransferStatus& transfer) {
           {"all_known", transfer.all_known()},
           {"fetched_bytes", transfer.fetched_bytes()},
           {"given_bytes", transfer.given_bytes()}};
+}
+
+nlohmann::json links_of(const wire::StatusReply& status) {
+  nlohmann::json links = nlohmann::json::array();
+  for (const wire::LinkStatus& link : status.links()) {
+    links.push_back({{"site", link.site()},
+                     {"forwarder", link.forwarder()},
+                     {"peer", link.peer()},
+                     {"next_out", link.next_out()},
+                     {"acknowledged", link.acked()},
+                     {"next_in", link.next_in()},
+                     {"failures", link.failures()}});
+  }
+  return links;
 }
 
 nlohmann::json to_json(const wire::StatusReply& status) {
@@ -91,6 +109,11 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   out["unmoved_bytes"] = status.unmoved_bytes();
   out["transfer"] = to_json(status.transfer());
   out["records"] = to_json(wire::RecordHealth::of(status));
+  out["waits_for"] = {{"sites", as_json(status.wait().sites())},
+                      {"servers", as_json(status.wait().servers())}};
+  out["fork"] = {{"sites", as_json(status.fork().sites())},
+                 {"sequence", status.fork().sequence()},
+                 {"stopped", status.fork().stopped()}};
   out["peers"] = nlohmann::json::array();
   for (const wire::PeerStatus& peer : status.peers()) {
     out["peers"].push_back(
@@ -105,16 +128,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
          {"twin", peer.twin()},
          {"differs", std::vector<std::string>(peer.differs().begin(), peer.differs().end())}});
   }
-  out["links"] = nlohmann::json::array();
-  for (const wire::LinkStatus& link : status.links()) {
-    out["links"].push_back({{"site", link.site()},
-                            {"forwarder", link.forwarder()},
-                            {"peer", link.peer()},
-                            {"next_out", link.next_out()},
-                            {"acknowledged", link.acked()},
-                            {"next_in", link.next_in()},
-                            {"failures", link.failures()}});
-  }
+  out["links"] = links_of(status);
   out["site_key"] = {{"scheme", status.site_key_scheme()},
                      {"share_epoch", status.share_epoch()},
                      {"own_share_epoch", status.own_share_epoch()},

@@ -43,6 +43,9 @@ enum class Feature : std::uint8_t {
   kWatchedRenewals,
   kBoundedTablePages,
   kReservedResults,
+  kUntimedStart,
+  kComparedCheckpoints,
+  kShareRecovery,
   kCount,
 };
 
@@ -103,6 +106,14 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kReservedResults, 7,
      "A request may reserve room for its result, each client key has a budget of work in each "
      "batch, and no limit splits a transaction."},
+    {Feature::kUntimedStart, 7,
+     "A site that starts empty waits for the other sites, or for an operator, and not for a "
+     "timeout."},
+    {Feature::kComparedCheckpoints, 7,
+     "Servers compare the digests of their checkpoints with other sites."},
+    {Feature::kShareRecovery, 7,
+     "A server gets a lost key share from its peers, and scheduled renewals pause before they "
+     "forget a deal that a server needs."},
 }};
 
 // New clusters begin with these rules.

@@ -133,6 +133,8 @@ std::string to_toml(const ClusterConfig& config) {
           "accountability = {}\naccountability_history = {}\naccountability_memory = \"{}\"\n",
           config.accountability.enabled, config.accountability.history,
           format_size(config.accountability.memory_bytes));
+  // Earlier releases refuse the key.
+  if (config.strict_recovery) out += "recovery = \"strict\"\n";
   for (const SiteConfig& site : config.sites) out += site_toml(site);
   return out + topology_toml(config) + tuning_toml(config);
 }

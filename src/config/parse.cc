@@ -260,6 +260,12 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes) {
   root.integer("site_faults", config.site_faults);
   if (!root.has("site_faults")) root.fail("site_faults", "missing: how many sites may fail");
   root.boolean("open_gateways", config.open_gateways);
+  std::string recovery = "automatic";
+  if (root.has("recovery")) root.text("recovery", recovery);
+  config.strict_recovery = recovery == "strict";
+  if (!config.strict_recovery && recovery != "automatic") {
+    root.fail("recovery", "must be \"automatic\" or \"strict\"");
+  }
   root.boolean("accountability", config.accountability.enabled);
   root.integer("accountability_history", config.accountability.history);
   root.size("accountability_memory", config.accountability.memory_bytes);

@@ -1,7 +1,7 @@
 steward_library(hierarchy
   SOURCES messages.cc history.cc context.cc given_outside.cc assign_sequence.cc assign_global_order.cc
     local_view_change.cc construct_local_constraint.cc global_leader_election.cc
-    global_view_change.cc reconciliation.cc time_outs.cc decode.cc core.cc
+    global_view_change.cc reconciliation.cc time_outs.cc decode.cc core.cc last_votes.cc
   DEPS steward_common steward_crypto steward_wire steward_agreement HEADERS wire JOINED)
 if(NOT STEWARD_TESTS)
   return()

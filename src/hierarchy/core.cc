@@ -39,6 +39,10 @@ class StewardCore : public Core {
   void step(Event event, Actions& actions) override;
   bool can_propose() const override { return assign_sequence_.can_propose(); }
   Progress progress() const override;
+  const LastVotes& last_votes() const override { return last_votes_; }
+  Position last_possible_vote() const override {
+    return hierarchy::last_possible_vote(context_.history, context_.views.now.global);
+  }
   const std::map<std::string, std::uint64_t>& rejections() const override {
     return context_.rejections;
   }
@@ -81,6 +85,7 @@ class StewardCore : public Core {
   ConstructLocalConstraint local_constraint_;
   Reconciliation reconciliation_;
   TimeOuts time_outs_;
+  LastVotes last_votes_;
 
   struct Early {
     std::deque<std::shared_ptr<const Message>> messages;
@@ -156,6 +161,7 @@ Status StewardCore::load(std::span<const agreement::Record> records, Sequence ex
     if (record.sequence == 0) loaded = loaded && load_state(record);
   }
   if (!loaded) return Error{ErrorCode::kCorrupt, "a record of the protocol among sites is damaged"};
+  last_votes_.load(context_.history);
   return {};
 }
 
@@ -250,6 +256,7 @@ void StewardCore::take_early() {
 }
 
 void StewardCore::hear(ServerId from, const SiteWordPtr& word) {
+  last_votes_.hear(*word);
   const proto::SiteMessage& body = word->body;
   if (body.has_proposal()) return assign_global_order_.on_proposal(from, word);
   if (body.has_accept()) return assign_global_order_.on_accept(from, word);

@@ -30,6 +30,7 @@
 #include <vector>
 
 #include "agreement/core.h"
+#include "hierarchy/last_votes.h"
 #include "hierarchy/messages.h"
 
 namespace steward::hierarchy {
@@ -156,6 +157,8 @@ class Core {
   // Is this server the representative of the leader site, with room in its windows?
   virtual bool can_propose() const = 0;
   virtual Progress progress() const = 0;
+  virtual const LastVotes& last_votes() const = 0;
+  virtual Position last_possible_vote() const = 0;  // of this server
   virtual const std::map<std::string, std::uint64_t>& rejections() const = 0;
   virtual void check_invariants() const = 0;
 };

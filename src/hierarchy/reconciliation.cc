@@ -167,6 +167,11 @@ void Reconciliation::give_views(ServerId to, const proto::Standing& standing) {
   const auto own = context_.local_views.find(context_.options.self.site);
   if (to.site != context_.options.self.site) {
     if (own != context_.local_views.end()) context_.send_word({to}, own->second);
+    // A site that has lost its state has forgotten whom the others take for its representative.
+    const auto known = context_.local_views.find(to.site);
+    const bool is_newer = known != context_.local_views.end() &&
+                          known->second->body.local_view_proof().local_view() > theirs.local;
+    if (is_newer) context_.send_word({to}, known->second);
     return;
   }
   proto::ServerMessage message;

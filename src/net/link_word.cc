@@ -47,7 +47,8 @@ std::vector<Difference> compare(const Settings& ours, const wire::LinkWord& thei
     }
     if (other != others.end()) others.erase(other);
   }
-  if (!others.empty()) {
+  // A known setting that differs usually explains the unknown ones.
+  if (differences.empty() && !others.empty()) {
     differences.push_back({"a setting that is not known here", "not there",
                            printable(others.begin()->first + " = " + others.begin()->second)});
   }

@@ -55,8 +55,11 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       evidence_(signing_, keys_, domain_, *this),
       transit_(config_, *this),
       window_(window_bytes(config_), wire::longest_hold(config_)),
+      start_wait_(config_, nonce_, *this),
+      forks_(config_, *this),
       awaited_(kind.awaited),
-      integrated_(kind.integrated) {}
+      integrated_(kind.integrated),
+      restored_(options.restored) {}
 
 Status CommonServer::open(const storage::Store& store) try {
   if (Status opened = snapshots_.forest().open(store); !opened) return opened;
@@ -73,11 +76,14 @@ Status CommonServer::open(const storage::Store& store) try {
   }
   repair_.review();
   const bool blank = !stored->own_life && stored->records.empty() && stored->snapshot == 0;
-  // Who is silent for as long as a leader may be is taken for gone.
-  readmission_.emplace(Readmission::Options{self_.server, site_.quorums(), nonce_,
-                                            config_.ordering.checkpoint_interval, integrated_,
-                                            config_.timeouts.view_change},
-                       Readmission::Stored{stored->own_life, stored->lives, stored->said, blank});
+  start_wait_.open(stored->start, blank, restored_);
+  forks_.open(stored->fork, stored->digests);
+  // After a plain restart, a peer that is silent for as long as a leader may be is taken for gone.
+  readmission_.emplace(
+      Readmission::Options{self_.server, site_.quorums(), nonce_,
+                           config_.ordering.checkpoint_interval, integrated_,
+                           config_.timeouts.view_change, start_wait_.is_declared()},
+      Readmission::Stored{stored->own_life, stored->lives, stored->said, blank});
   return open_core(stored->records);
 } catch (const records::Unreadable& failure) {
   return failure.error;
@@ -136,10 +142,12 @@ void CommonServer::begin(const std::optional<wire::StableCheckpoint>& installed)
   for (std::string& line : out_.orders) line += " (replayed at the start)";
   if (installed) tell_installed(*installed);
   if (!installed && snapshots_.fetching()) snapshots_.forget_fetched();
+  start_wait_.start(remembered());
   resume();
   Readmission::Actions asking;
   readmission_->start(asking);
   apply(std::move(asking));
+  forks_.start();
   evidence_.start();
   idle_compaction_.start();
 }
@@ -155,10 +163,24 @@ void CommonServer::follow_fetch(Snapshots::Outcome outcome) {
 }
 
 Output CommonServer::step(Input input) try {
+  if (forks_.has_stopped()) {
+    step_while_stopped(std::move(input));
+    return std::exchange(out_, {});
+  }
   std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(input));
   return finish();
 } catch (const records::Unreadable& failure) {
   return abandon_step(failure);
+}
+
+// The other sites and the operator can still find out what has happened.
+void CommonServer::step_while_stopped(Input input) {
+  if (const auto* server = std::get_if<FromServer>(&input)) {
+    const auto* in = std::get_if<Introduced>(&*server->message);
+    if (in != nullptr && in->body.has_digest_question()) take_comparison(server->from, in->body);
+  } else if (auto* client = std::get_if<FromClient>(&input)) {
+    if (std::holds_alternative<wire::StatusRequest>(*client->message)) handle(std::move(*client));
+  }
 }
 
 // To the others this is a crash. The note makes the next run repair the range before it starts.
@@ -176,7 +198,11 @@ Output CommonServer::abandon_step(const records::Unreadable& failure) {
 Output CommonServer::finish() {
   records::Forest& forest = snapshots_.forest();
   if (!started_ && !must_wait()) begin(std::nullopt);
-  if (started_) settle();
+  if (started_) {
+    settle();
+    if (readmission_->state() != Readmission::State::kAsking) start_wait_.erase_record_if_ended();
+    forks_.on_transfer(snapshots_.transferring());
+  }
   repair_.follow();
   if (scrubber_.has_finished() && forest.suspects().empty()) forest.forget_failures(out_.write);
   if (forest.should_save()) {
@@ -186,6 +212,11 @@ Output CommonServer::finish() {
   if (!started_) return std::exchange(out_, {});
   for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
   Output output = take_output();
+  if (forks_.has_stopped()) {
+    output.sends.clear();
+    output.to_clients.clear();
+    output.jobs.clear();
+  }
   transit_.finish(output);
   return output;
 }
@@ -194,7 +225,11 @@ Output CommonServer::finish() {
 void CommonServer::handle(FromServer input) {
   const auto* answer = std::get_if<wire::StateAnswer>(&*input.message);
   if (answer != nullptr && repair_.on(input.from, *answer)) return;
-  if (started_) return hear(std::move(input));
+  if (started_) {
+    const auto* in = std::get_if<Introduced>(&*input.message);
+    if (in == nullptr || !take_comparison(input.from, in->body)) hear(std::move(input));
+    return;
+  }
   if (answer != nullptr) return follow_fetch(snapshots_.on(input.from, *answer));
   if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
     return snapshots_.on(input.from, *request);
@@ -207,7 +242,50 @@ void CommonServer::handle(FromServer input) {
   }
 }
 
+// False if this is none of the messages by which servers compare their states.
+bool CommonServer::take_comparison(ServerId from, const wire::Introduction& in) {
+  if (in.has_start_question()) {
+    start_wait_.on_question(from, in.start_question(), here(), last_vote_of(from.site));
+  } else if (in.has_start_answer()) {
+    start_wait_.on_answer(from, in.start_answer());
+  } else if (in.has_digest_question()) {
+    forks_.on_question(from, in.digest_question());
+  } else if (in.has_digest_answer()) {
+    forks_.on_answer(from, in.digest_answer());
+  } else {
+    return false;
+  }
+  return true;
+}
+
+StartWait::Here CommonServer::here() const {
+  return {execution_.rules().has(Feature::kUntimedStart) ||
+          expected_rules_.has(Feature::kUntimedStart)};
+}
+
+void CommonServer::on_gone(ConnectionId connection, const DeclaredGone& in) {
+  const wire::GoneRequest& request = in.request;
+  const bool is_near = request.site() == self_.site;
+  if (std::ranges::count(request.runs(), nonce_) == 0 || request.has_server() != is_near) {
+    reject("statement: not for this run of this server");
+  } else {
+    probe<"operator declares a peer gone">();
+    const std::string peer = is_near ? "server " + to_string(in_site(request.server()))
+                                     : "site " + std::to_string(request.site());
+    out_.orders.push_back("statement of " + to_hex(in.client) + ": " + peer + " is gone");
+    Readmission::Actions actions;
+    if (is_near) readmission_->declare_gone(request.server(), actions);
+    if (!is_near) start_wait_.declare_gone(request.site());
+    apply(std::move(actions));
+  }
+  answers_.tell_status(connection, request.id(), status());
+}
+
 void CommonServer::handle(FromClient input) {
+  if (const auto* gone = std::get_if<DeclaredGone>(&*input.message)) {
+    if (started_) on_gone(input.connection, *gone);
+    return;
+  }
   const auto* request = std::get_if<wire::StatusRequest>(&*input.message);
   if (started_ || (loaded_ && request != nullptr)) return hear(std::move(input));
   if (request != nullptr) answers_.tell_status(input.connection, request->id(), status());
@@ -267,6 +345,10 @@ void CommonServer::handle(TimerFired input) {
       return number == 0 ? repair_.on_timer() : on_waiting_timer();
     case TimerClass::kSpace:
       return on_space_timer(number);
+    case TimerClass::kStartWait:
+      return start_wait_.on_timer();
+    case TimerClass::kForkWatch:
+      return forks_.on_timer();
     case TimerClass::kCore:
     case TimerClass::kLogicalMachine:
     case TimerClass::kRetransmit:
@@ -342,6 +424,23 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
   evidence_.add_status(reply);
   snapshots_.add_status(reply);
   reply.set_silent(started_ ? to_string(readmission_->state()) : "repairs its damaged records");
+  forks_.add_status(reply);
+  if (forks_.has_stopped()) {
+    reply.set_silent("has stopped, because a quorum of sites holds another state");
+  } else if (started_) {
+    add_wait_status(reply);
+  }
+}
+
+void CommonServer::add_wait_status(wire::StatusReply& reply) const {
+  wire::WaitStatus wait;
+  for (const ServerIndex server : readmission_->insisted_on()) wait.add_servers(server);
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (site != self_.site && start_wait_.insists_on(site) && is_silent(site)) wait.add_sites(site);
+  }
+  if (wait.ByteSizeLong() == 0) return;
+  wait.set_run(nonce_);
+  *reply.mutable_wait() = std::move(wait);
 }
 
 }  // namespace steward::replica

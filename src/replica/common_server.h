@@ -11,6 +11,7 @@
 #include "replica/client_answers.h"
 #include "replica/evidence_keeper.h"
 #include "replica/execution.h"
+#include "replica/fork_watch.h"
 #include "replica/idle_compaction.h"
 #include "replica/outbox.h"
 #include "replica/readmission.h"
@@ -18,6 +19,7 @@
 #include "replica/scrubber.h"
 #include "replica/server.h"
 #include "replica/snapshots.h"
+#include "replica/start_wait.h"
 #include "replica/transit.h"
 #include "site/threshold_sign.h"
 #include "site/update_window.h"
@@ -55,6 +57,12 @@ class CommonServer : public Server, protected Outbox {
   virtual void ask_for_certificate() = 0;
   virtual std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const = 0;
   virtual void tell_installed(const wire::StableCheckpoint& certificate) = 0;  // to the core
+
+  // --- the wait for other sites after a start (start_wait.h)
+  virtual StartWait::Position remembered() const { return {}; }
+  virtual StartWait::Here here() const;
+  virtual StartWait::Position last_vote_of(SiteId /*site*/) const { return {}; }
+  virtual bool is_silent(SiteId site) const = 0;
 
   // --- inputs, and what comes of them
   virtual void hear(FromServer input) = 0;
@@ -99,7 +107,9 @@ class CommonServer : public Server, protected Outbox {
   Rules expected_rules_ = Rules::oldest();
 
   std::optional<Readmission> readmission_;  // from open on
-  std::vector<Outgoing> held_back_;         // said once this server may
+  StartWait start_wait_;
+  ForkWatch forks_;
+  std::vector<Outgoing> held_back_;  // said once this server may
   Awaited awaited_;
   bool idle_timer_ = false;
   Sequence idle_at_ = 0;    // how far all was when the timer was set
@@ -114,6 +124,10 @@ class CommonServer : public Server, protected Outbox {
     window_.rest(std::move(input.clients));
     answers_.rest(std::move(input.readers));
   }
+  bool take_comparison(ServerId from, const wire::Introduction& in);
+  void on_gone(ConnectionId connection, const DeclaredGone& in);
+  void step_while_stopped(Input input);
+  void add_wait_status(wire::StatusReply& reply) const;
   void on_space_timer(std::uint64_t number);
   Output finish();
   Output abandon_step(const records::Unreadable& failure);
@@ -125,6 +139,7 @@ class CommonServer : public Server, protected Outbox {
   void begin(const std::optional<wire::StableCheckpoint>& installed);
 
   const bool integrated_;
+  const bool restored_;
   bool loaded_ = false;   // the service holds the snapshot
   bool started_ = false;  // the log has been replayed, and the protocols run
   bool signing_timer_ = false;

@@ -65,6 +65,7 @@ class ComposedServer final : public CommonServer {
   void on(ConnectionId connection, const wire::Query& in);
   void on(ConnectionId connection, const wire::StatusRequest& in);
   void on(ConnectionId connection, const RefreshOrdered& in);
+  void on(ConnectionId /*connection*/, const DeclaredGone& /*in*/) {}  // CommonServer takes it
 
   // --- ordering (server_ordering.cc)
   void step_core(agreement::Event event);
@@ -107,7 +108,10 @@ class ComposedServer final : public CommonServer {
   void follow_greetings();
   void on_greeting_timer();
   bool hear_greeting(ServerId from, const wire::SiteData& data);
+  bool is_silent(SiteId site) const override;
+  void follow_start_wait();
   bool answer_waits() const;
+  bool may_give_up_on_sites() const;
   bool may_read() const;
   wire::SiteSilence site_silence() const;
 

@@ -196,6 +196,7 @@ void Execution::add_status(wire::StatusReply& reply) {
 crypto::Digest Execution::checkpoint() {
   const crypto::Digest now = digest();
   const Pages& pages = pages_.pages();
+  if (rules_.has(Feature::kComparedCheckpoints)) digests_.emplace_back(executed_, now);
   checkpoint_.emplace(executed_, Pages(pages.lower_bound(group_of(kExecutionPage)), pages.end()));
   return now;
 }

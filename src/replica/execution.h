@@ -51,6 +51,11 @@ class Execution : public site::Application {
     return std::exchange(checkpoint_, std::nullopt);
   }
 
+  // The checkpoints since the last call that the other sites can be asked about.
+  std::vector<std::pair<Sequence, crypto::Digest>> take_digests() {
+    return std::exchange(digests_, {});
+  }
+
   Sequence executed() const { return executed_; }
   std::uint64_t updates() const { return updates_; }
   Rules rules() const override { return rules_; }
@@ -100,6 +105,7 @@ class Execution : public site::Application {
   Rules rules_ = Rules::oldest();
   std::optional<std::pair<Sequence, crypto::Digest>> digest_;  // the last that was computed
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
+  std::vector<std::pair<Sequence, crypto::Digest>> digests_;
   std::optional<std::pair<Sequence, Pages>> held_;
   std::vector<Done> done_;
   bool makes_replies_ = true;

@@ -101,6 +101,13 @@ struct RefreshOrdered {
   Bytes event;
 };
 
-using ClientInbound = std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered>;
+// A statement that a site or server is gone, signed by this operator.
+struct DeclaredGone {
+  wire::GoneRequest request;
+  Bytes client;
+};
+
+using ClientInbound =
+    std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered, DeclaredGone>;
 
 }  // namespace steward::replica

@@ -62,6 +62,10 @@ bool binds(const wire::Introduction& body) {
     case wire::Introduction::kAwaited:
     case wire::Introduction::kDoubt:
     case wire::Introduction::kSure:
+    case wire::Introduction::kStartQuestion:
+    case wire::Introduction::kStartAnswer:
+    case wire::Introduction::kDigestQuestion:
+    case wire::Introduction::kDigestAnswer:
     case wire::Introduction::MESSAGE_NOT_SET:
       return false;
   }

@@ -223,8 +223,25 @@ bool Readmission::recognised() const {
   if (confirmed_.size() + 1 < options_.quorums.quorum()) return false;
   // As many have forgotten as may at once, so this server has not.
   if (forgetful_.size() >= std::max(options_.quorums.faults, 1U)) return true;
+  if (!insisted_on().empty()) return false;
   // Whoever is silent may be gone for good. A new server has nothing but their word.
-  return !own_.fresh() && waited_ >= options_.patience;
+  return !gone_.empty() || (!own_.fresh() && waited_ >= options_.patience);
+}
+
+std::vector<ServerIndex> Readmission::insisted_on() const {
+  std::vector<ServerIndex> silent;
+  if (state_ != State::kAsking || !(own_.fresh() || options_.insists)) return silent;
+  for (ServerIndex peer = 0; peer < options_.quorums.peers; ++peer) {
+    const bool is_settled = confirmed_.contains(peer) || gone_.contains(peer);
+    if (peer != options_.self && !is_settled) silent.push_back(peer);
+  }
+  return silent;
+}
+
+void Readmission::declare_gone(ServerIndex peer, Actions& actions) {
+  if (!std::ranges::binary_search(insisted_on(), peer)) return;
+  gone_.insert(peer);
+  admit_if_recognised(actions);
 }
 
 void Readmission::admit_if_recognised(Actions& actions) {

@@ -15,8 +15,9 @@
 //
 // Asking. A server that starts asks all others. Each has the asker's life put on record, durably,
 // and says so, or refuses it, since what stands on record was forgotten. It votes once so many know
-// nothing against it that one of them would; where some are silent, after a while, once a quorum
-// has it on record. After as many refusals that one is by a correct peer it is *amnesiac*.
+// nothing against it that one of them would; where some are silent, once a quorum has it on record,
+// after a while or after an operator's statement. After as many refusals that one is by a correct
+// peer it is *amnesiac*.
 //
 // Learning. An amnesiac server takes a new life whose memory begins now (`since`). Every peer that
 // answers it has this on record durably, counts no older view change of it any more, and says which
@@ -68,6 +69,7 @@ class Readmission {
     bool by_reach = false;
     Duration patience{
         0};  // with silent peers, before fewer are enough for a server that is not new
+    bool insists = false;  // silent peers have to be declared gone as well
   };
 
   // Nothing was promised in a view above, nor for a sequence above.
@@ -114,6 +116,10 @@ class Readmission {
 
   void start(Actions& actions);
   void on_timer(Actions& actions);
+  // An operator states that this peer will never answer.
+  void declare_gone(ServerIndex peer, Actions& actions);
+  // The peers for which this server waits without a timeout.
+  std::vector<ServerIndex> insisted_on() const;
   void receive(ServerIndex from, const Introduced& in, const Standing& standing, Actions& actions);
   // The life with which a vote came. False: of an earlier one, or of a copy.
   bool heard(ServerIndex from, const wire::Life& life, Actions& actions);
@@ -186,6 +192,7 @@ class Readmission {
   std::set<ServerIndex> confirmed_;  // have this life on record
   std::set<ServerIndex> knowing_;    // of these, who would know if it had forgotten anything
   std::set<ServerIndex> forgetful_;  // who have forgotten themselves, and learn
+  std::set<ServerIndex> gone_;       // by an operator's statement
   Duration waited_{0};               // for them
   std::map<ServerIndex, wire::Life> refused_;  // the life that they hold against us
   std::set<ServerIndex> heeded_;               // whose refusal cost a number since we asked

@@ -135,6 +135,7 @@ void ComposedServer::settle() {
   apply(std::move(readmission));
   follow_start();
   follow_greetings();
+  follow_start_wait();
   follow_view();
   follow_leader_site();
   ask_for_checkpoints();

@@ -139,6 +139,7 @@ class Server {
     std::uint64_t nonce = 0;
     RecordOptions records = {};
     ClientTable::Limits table = {};
+    bool restored = false;  // an operator declares that the store is a backup
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds

@@ -134,6 +134,7 @@ void ComposedServer::execute(const agreement::Commit& commit) {
   if (auto taken = execution_.take_checkpoint(); taken && config_.sites.size() > 1) {
     snapshots_.keep_wide(taken->first, std::move(taken->second));
   }
+  for (const auto& [n, digest] : execution_.take_digests()) forks_.on_checkpoint(n, digest);
   for (const auto& [client, epoch] : outputs.renewals) {
     out_.orders.push_back("order of " + to_hex(client) + " at event " +
                           std::to_string(commit.sequence) +
@@ -179,7 +180,10 @@ void ComposedServer::apply(const site::LmOutputs& outputs) {
     queue_.rewind(site, machine_.links().at(site).next_in());
   }
   if (replaying_) return;
-  if (outputs.started.contains({self_.server, nonce_})) start_.sure = true;
+  if (outputs.started.contains({self_.server, nonce_})) {
+    start_.sure = true;
+    start_wait_.note_own_start(machine_.memory().starts());
+  }
   if (outputs.renews || !outputs.timeouts.empty()) follow_refresh();
   for (const site::LmTimerArm& arm : outputs.timers) arm_lm_timer(arm);
   if (outputs.signing) start_signing(*outputs.signing);
@@ -215,7 +219,7 @@ void ComposedServer::on_lm_timer(site::LmTimerId timer) {
   wire::TimerExpired expired;
   expired.set_timer(timer);
   expired.set_generation(it->second);
-  if (timer != site::kPatienceTimer || !answer_waits()) say_expired(expired);
+  if (timer != site::kPatienceTimer || may_give_up_on_sites()) say_expired(expired);
   set_timer(timer_id(TimerClass::kLogicalMachine, timer), kRepeatExpiry);
 }
 

@@ -140,10 +140,29 @@ bool ComposedServer::hear_greeting(ServerId from, const wire::SiteData& data) {
   return machine_.memory().starts() > 0;
 }
 
+bool ComposedServer::is_silent(SiteId site) const {
+  return machine_.memory().asks() && machine_.memory().closed(site);
+}
+
+// Below cluster version 2 a site does not ask at all.
+void ComposedServer::follow_start_wait() {
+  start_wait_.follow(here());
+  const site::SiteMemory& memory = machine_.memory();
+  if (!start_wait_.waits() || memory.asks() || doubts()) return;
+  start_wait_.on_site_sure(memory.starts());
+  if (memory.starts() == 0 && execution_.executed() > 0) start_wait_.end_unless_raised();
+}
+
 // A site whose answer the leader does not order is not silent.
 bool ComposedServer::answer_waits() const {
   return std::any_of(machine_.links().begin(), machine_.links().end(), [this](const auto& link) {
     return machine_.memory().closed(link.first) && queue_.has_acknowledgement(link.first);
+  });
+}
+
+bool ComposedServer::may_give_up_on_sites() const {
+  return !answer_waits() && std::ranges::none_of(machine_.links(), [this](const auto& link) {
+    return is_silent(link.first) && start_wait_.insists_on(link.first);
   });
 }
 

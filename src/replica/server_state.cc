@@ -82,7 +82,8 @@ void ComposedServer::store_installed(Sequence local) {
   store_wide_state();
 }
 
-// It may double what a checkpoint writes, so only while another site may need it.
+// Without records it may double what a checkpoint writes, so it is then stored only while another
+// site is known to need it.
 void ComposedServer::store_wide_state() {
   constexpr Sequence kIntervalsAfterwards = 8;
   const Sequence executed = execution_.executed();
@@ -92,7 +93,8 @@ void ComposedServer::store_wide_state() {
   }
   const Sequence interval = config_.ordering.wide_checkpoint_interval;
   const bool needed = machine_.memory().starts() > 0 &&
-                      executed <= others_lagged_ + kIntervalsAfterwards * interval;
+                      (execution_.rules().has(Feature::kRecords) ||
+                       executed <= others_lagged_ + kIntervalsAfterwards * interval);
   snapshots_.store_wide(needed ? executed / interval * interval : 0);
 }
 

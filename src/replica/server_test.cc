@@ -213,11 +213,12 @@ const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},
                                              {Agreement::kFetchBatch, false},
                                              {Agreement::kBatchShown, false}};
 
-const std::map<int, bool> kIntroductionBinds = {{wire::Introduction::kHello, true},
-                                                {wire::Introduction::kAnswer, true},
-                                                {wire::Introduction::kAwaited, false},
-                                                {wire::Introduction::kDoubt, false},
-                                                {wire::Introduction::kSure, false}};
+const std::map<int, bool> kIntroductionBinds = {
+    {wire::Introduction::kHello, true},        {wire::Introduction::kAnswer, true},
+    {wire::Introduction::kAwaited, false},     {wire::Introduction::kDoubt, false},
+    {wire::Introduction::kSure, false},        {wire::Introduction::kStartQuestion, false},
+    {wire::Introduction::kStartAnswer, false}, {wire::Introduction::kDigestQuestion, false},
+    {wire::Introduction::kDigestAnswer, false}};
 
 using Hierarchy = wire::hierarchy::ServerMessage;
 const std::map<int, bool> kHierarchyBinds = {

@@ -6,6 +6,7 @@
 #include "hierarchy/context.h"
 #include "replica/lives.h"
 #include "replica/steward_server.h"
+#include "wire/sessions.h"
 
 namespace steward::replica {
 namespace {
@@ -37,7 +38,9 @@ Readmission::Standing StewardServer::standing() const {
   return {view, view, false, execution_.executed()};
 }
 
-bool StewardServer::may_promise() const { return voting() && readmission_->granted(reach()); }
+bool StewardServer::may_promise() const {
+  return voting() && !start_wait_.waits() && readmission_->granted(reach());
+}
 
 void StewardServer::on(ServerId from, const Introduced& in) {
   if (in.body.has_awaited()) {
@@ -62,24 +65,67 @@ bool StewardServer::heard_in_time(ServerId from, const std::optional<wire::Life>
 void StewardServer::apply(Readmission::Actions actions) {
   if (actions.memory_lost) {
     reject("readmission: this server has forgotten what it promised");
-    held_back_.clear();
-    held_signs_.clear();
+    forget_held_promises();
     for (const auto& [id, group] : std::exchange(groups_, {})) signing_.release(id);
     statements_.clear();
     about_views_.clear();
     together_ = {};
   }
   perform(actions, true, *this);
-  // The sequence that a server waits for is for the leader site to reach: all of it has to know.
-  const SiteId leader = core_->progress().leader_site;
   for (const auto& [to, message] : actions.sends) {
-    if (!message.has_awaited() || leader == self_.site) continue;
-    std::vector<ServerId> all;
-    for (ServerIndex one = 0; one < config_.sites[leader].servers.size(); ++one) {
-      all.push_back({leader, one});
-    }
-    return send(std::move(all), wire::KIND_INTRODUCTION, message);
+    if (message.has_awaited()) return tell_leader_site(message);
   }
+}
+
+void StewardServer::forget_held_promises() {
+  held_back_.clear();
+  held_signs_.clear();
+}
+
+// The sequence that a server waits for is for the leader site to reach: all of it has to know.
+void StewardServer::tell_leader_site(const wire::Introduction& message) {
+  const SiteId leader = core_->progress().leader_site;
+  if (leader == self_.site) return;
+  std::vector<ServerId> all;
+  for (ServerIndex one = 0; one < config_.sites[leader].servers.size(); ++one) {
+    all.push_back({leader, one});
+  }
+  send(std::move(all), wire::KIND_INTRODUCTION, message);
+}
+
+// --- may its site? (start_wait.h)
+
+StartWait::Here StewardServer::here() const {
+  return {CommonServer::here().raised, reach().view >> 32, execution_.executed(),
+          core_->progress().leader_site == self_.site};
+}
+
+wire::SiteSilence StewardServer::site_silence() const {
+  if (!start_wait_.waits() || start_wait_.has_voting_site()) return wire::SITE_VOTES;
+  return start_wait_.awaited() ? wire::SITE_LEARNS : wire::SITE_ASKS;
+}
+
+void StewardServer::follow_start_wait() {
+  const StartWait::Here now = here();
+  // Its peers remember it, so its site is not empty. They may run a release that does not answer.
+  if (readmission_->state() == Readmission::State::kLearning) start_wait_.end_unless_binding();
+  // What was decided in an earlier view may break a forgotten promise for a later one.
+  if (start_wait_.follow(now) && now.view != start_wait_.remembered().view) forget_held_promises();
+  if (!start_wait_.waits()) return;
+  if (std::exchange(awaited_in_round_, start_wait_.rounds()) == start_wait_.rounds()) return;
+  const Sequence awaited = start_wait_.awaited().value_or(0);
+  if (awaited <= now.executed) return;
+  wire::Introduction out;
+  const Sequence furthest = now.executed + kExtendWindows * config_.ordering.wide_window;
+  out.mutable_awaited()->set_sequence(std::min(awaited, furthest));
+  tell_leader_site(out);
+}
+
+void StewardServer::on(ConnectionId connection, const wire::Query& in) {
+  if (start_wait_.is_outdated(execution_.executed()) && !wire::is_probe(in)) {
+    return reject("read: the site may have forgotten");
+  }
+  answers_.read(connection, in);
 }
 
 // Asks in time to be allowed more, and says what had to wait for it.

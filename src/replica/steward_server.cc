@@ -197,6 +197,7 @@ void StewardServer::take_checkpoint(Sequence sequence) {
   execution_.flush();
   const crypto::Digest digest = snapshots_.pages().root();
   snapshots_.keep(sequence, digest, replaying_);
+  if (execution_.rules().has(Feature::kComparedCheckpoints)) forks_.on_checkpoint(sequence, digest);
   step_core(hierarchy::CheckpointTaken{sequence, digest});
 }
 
@@ -271,6 +272,7 @@ void StewardServer::settle() {
   Readmission::Actions readmission;
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
+  follow_start_wait();
   follow_leader();
   ask_for_checkpoint();
   follow_awaited();
@@ -295,6 +297,7 @@ wire::StatusReply StewardServer::status() {
   reply.set_wide_view(now.view.global);
   reply.set_wide_changing(now.waits_for_global || !now.global_installed);
   reply.set_leader_site(now.leader_site);
+  reply.set_site_silence(site_silence());
   reply.set_queued_events(pending_.size() + proposed_.size());
   const auto due = [this](const site::UpdateKey& key) { return execution_.due(key); };
   reply.set_updates_wait(pending_.has_update(due));

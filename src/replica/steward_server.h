@@ -57,9 +57,10 @@ class StewardServer final : public CommonServer {
   }
 
   void on(ConnectionId connection, const CheckedUpdate& in);
-  void on(ConnectionId connection, const wire::Query& in) { answers_.read(connection, in); }
+  void on(ConnectionId connection, const wire::Query& in);
   void on(ConnectionId connection, const wire::StatusRequest& in);
   void on(ConnectionId connection, const RefreshOrdered& in);
+  void on(ConnectionId /*connection*/, const DeclaredGone& /*in*/) {}  // CommonServer takes it
 
   // --- the core, and execution (steward_server.cc)
   void step_core(hierarchy::Event event);
@@ -109,6 +110,16 @@ class StewardServer final : public CommonServer {
   bool may_promise() const;
   bool heard_in_time(ServerId from, const std::optional<wire::Life>& life);
   void apply(Readmission::Actions actions) override;
+  StartWait::Position remembered() const override { return core_->last_possible_vote(); }
+  StartWait::Here here() const override;
+  StartWait::Position last_vote_of(SiteId site) const override {
+    return core_->last_votes().of(site);
+  }
+  bool is_silent(SiteId site) const override { return start_wait_.is_silent(site); }
+  wire::SiteSilence site_silence() const;
+  void follow_start_wait();
+  void tell_leader_site(const wire::Introduction& message);
+  void forget_held_promises();
   void follow_reach();
   void hold_back();
   void follow_awaited();
@@ -143,6 +154,7 @@ class StewardServer final : public CommonServer {
   hierarchy::ViewPair followed_view_;
   ServerId followed_leader_;
 
+  std::uint32_t awaited_in_round_ = 0;       // of the start wait
   std::vector<hierarchy::Sign> held_signs_;  // promises that the others have no record for yet
 };
 

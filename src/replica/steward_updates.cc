@@ -126,7 +126,11 @@ void StewardServer::propose() {
 // --- whoever leads is watched
 
 void StewardServer::expect_work() {
-  const bool expected = !pending_.empty() || !proposed_.empty() || empty_due_;
+  // A leader site that recovers cannot order the batches for which it waits.
+  const SiteId leader_site = core_->progress().leader_site;
+  start_wait_.forget_recovering_but(leader_site);
+  const bool is_leaderless = leader_site != self_.site && start_wait_.is_recovering(leader_site);
+  const bool expected = !pending_.empty() || !proposed_.empty() || empty_due_ || is_leaderless;
   if (expected != std::exchange(work_expected_, expected)) {
     step_core(hierarchy::WorkExpected{expected});
   }

@@ -77,6 +77,25 @@ void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch)
   batch.puts.emplace_back(std::move(key), said);
 }
 
+void put_start(const wire::StartRecord& record, storage::WriteBatch& batch) {
+  batch.puts.emplace_back("v", record.SerializeAsString());
+}
+
+void erase_start(storage::WriteBatch& batch) { erase_range("v", "w", batch); }
+
+void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
+                storage::WriteBatch& batch) {
+  Bytes key = "y";
+  append_u32(key, slot);
+  Bytes value;
+  append_u64(value, sequence);
+  batch.puts.emplace_back(std::move(key), value + digest.str());
+}
+
+void put_fork(const wire::ForkStatus& fork, storage::WriteBatch& batch) {
+  batch.puts.emplace_back("z", fork.SerializeAsString());
+}
+
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch) {
   wire::SnapshotMarker marker;
@@ -117,13 +136,33 @@ Status load_wide(const storage::Store& store, Stored& stored) {
   return {};
 }
 
+Status load_digests(const storage::Store& store, Stored& stored) {
+  auto pairs = store.scan("y");
+  if (!pairs) return pairs.error();
+  for (const auto& [key, value] : *pairs) {
+    if (value.size() < 8 || !crypto::Digest::from(value.substr(8))) return corrupt("digest");
+    stored.digests[read_u64(value, 0)] = value.substr(8);
+  }
+  return {};
+}
+
+// A message under a key of one letter.
+template <class Message>
+Status load_single(const storage::Store& store, const char* letter, const char* what,
+                   std::optional<Message>& into) {
+  auto pairs = store.scan(letter);
+  if (!pairs) return pairs.error();
+  for (const auto& [key, value] : *pairs) {
+    if (key.size() != 1 || !into.emplace().ParseFromString(value)) return corrupt(what);
+  }
+  return {};
+}
+
 Status load_lives(const storage::Store& store, Stored& stored) {
-  auto own = store.scan("i");
-  if (!own) return own.error();
-  for (const auto& [key, value] : *own) {
-    if (key.size() != 1 || !stored.own_life.emplace().ParseFromString(value)) {
-      return corrupt("life");
-    }
+  for (const Status& status : {load_single(store, "i", "life", stored.own_life),
+                               load_single(store, "v", "start record", stored.start),
+                               load_single(store, "z", "fork record", stored.fork)}) {
+    if (!status) return status;
   }
   auto lives = store.scan("l");
   if (!lives) return lives.error();
@@ -185,6 +224,7 @@ Result<Stored> load(const storage::Store& store) {
   if (Status status = load_lives(store, stored); !status) return status.error();
   if (Status status = load_snapshot(store, stored); !status) return status.error();
   if (Status status = load_wide(store, stored); !status) return status.error();
+  if (Status status = load_digests(store, stored); !status) return status.error();
   auto records = store.scan("r");
   if (!records) return records.error();
   for (auto& [key, value] : *records) {

@@ -13,6 +13,9 @@
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
 //   l <server:4>              Life: the newest known of another server of the site
 //   b <server:4>              SignedHeader: its word on when its memory began, if not at first
+//   v                         StartRecord: the server waits after its start (start_wait.h)
+//   y <slot:4>                <sequence:8> <digest:32> of a recent checkpoint (fork_watch.h)
+//   z                         ForkStatus: the server has stopped for good (fork_watch.h)
 #pragma once
 
 #include <map>
@@ -42,6 +45,11 @@ void put_evidence(const wire::Evidence& evidence, storage::WriteBatch& batch);
 void put_own_life(const wire::OwnLife& life, storage::WriteBatch& batch);
 void put_life(ServerIndex server, const wire::Life& life, storage::WriteBatch& batch);
 void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch);
+void put_start(const wire::StartRecord& record, storage::WriteBatch& batch);
+void erase_start(storage::WriteBatch& batch);
+void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
+                storage::WriteBatch& batch);
+void put_fork(const wire::ForkStatus& fork, storage::WriteBatch& batch);
 // Erases the fetched pages of this number, those put into `batch` before included.
 void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 // `overlay`: the number of the fetched pages that stand over the stored ones; 0: none do.
@@ -66,6 +74,9 @@ struct Stored {
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;
+  std::optional<wire::StartRecord> start;
+  std::optional<wire::ForkStatus> fork;
+  std::map<Sequence, Bytes> digests;
 };
 Result<Stored> load(const storage::Store& store);
 

@@ -289,6 +289,22 @@ Status Verifier::check_proposed_update(BytesView encoded, Work& work) const {
   return update->encoded == encoded ? Status() : bad_input("an update in an unusual encoding");
 }
 
+Status Verifier::check_gone(const wire::GoneRequest& request, BytesView client, Work& work) const {
+  if (!keys_->is_operator(client)) return bad_input("a statement of somebody who is no operator");
+  const bool exists = request.site() < config_.sites.size() &&
+                      request.server() < config_.sites[request.site()].servers.size();
+  const auto runs = static_cast<std::size_t>(request.runs_size());
+  if (!exists || runs > limits::kMaxSites * limits::kMaxServersPerSite) {
+    return bad_input("a statement about a site or server that is not in the cluster file");
+  }
+  ++work.server_signatures;
+  const Bytes statement = wire::gone_statement(domain_, request);
+  if (!keys_->signatures->verify(client, statement, request.signature())) {
+    return bad_input("an operator's signature does not hold");
+  }
+  return {};
+}
+
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
                                                             Work& work) const {
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
@@ -316,6 +332,12 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     return verified(std::move(*message->mutable_query()));
   }
   if (message->has_status_request()) return verified(message->status_request());
+  if (message->has_gone_request()) {
+    if (Status status = check_gone(message->gone_request(), client, work); !status) {
+      return status.error();
+    }
+    return verified(DeclaredGone{message->gone_request(), Bytes(client)});
+  }
   if (message->has_refresh_request()) {
     const wire::RefreshOrder& sent = message->refresh_request().order();
     wire::RefreshOrder order;  // without the fields that nobody knows

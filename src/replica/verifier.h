@@ -105,6 +105,7 @@ class Verifier {
   Status check_proposal(const SignedProposal& proposal, Work& work) const;
   Status check_event(BytesView item, Work& work) const;
   Status check_refresh(BytesView signed_header, Work& work) const;
+  Status check_gone(const wire::GoneRequest& request, BytesView client, Work& work) const;
   Status check_refresh_order(BytesView encoded, Work& work) const;
   Status check_timeout(const wire::LmTimeout& timeout, Work& work) const;
   Status check_header(const wire::SignedHeader& header, wire::Kind kind, Work& work) const;

@@ -70,6 +70,15 @@ class EdgeTable : public VerifierTest {
     wire::Introduction awaited;
     awaited.mutable_awaited()->set_sequence(1);
     say(wire::KIND_INTRODUCTION, awaited, false, awaited_anywhere);
+    wire::Introduction comparison;
+    comparison.mutable_start_question()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_start_answer()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_digest_question()->set_sequence(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_digest_answer()->set_sequence(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
   }
   // The site as one machine, in the composed architecture.
   void say_as_machine() {

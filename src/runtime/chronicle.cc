@@ -1,6 +1,7 @@
 #include "runtime/chronicle.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "wire/record_health.h"
 #include "wire/site_silence.h"
@@ -9,7 +10,7 @@ namespace steward::runtime {
 
 std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
   const std::string silence = wire::to_string(status.site_silence());
-  const std::array<std::string, 6> now = {
+  const std::array<std::string, 8> now = {
       local_leader(status),
       leader_site(status),
       status.silent().empty() ? "this server votes"
@@ -18,6 +19,8 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
                                         : "this server lags, and fetches the state of others",
       silence.empty() ? "this site votes" : "this site does not vote: it " + silence,
       damage(status),
+      wait(status),
+      fork(status),
   };
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < now.size(); ++i) {
@@ -38,6 +41,19 @@ std::string Chronicle::damage(const wire::StatusReply& status) {
   if (health.repaired_bytes == 0) return "no stored records are known to be damaged";
   return fmt::format("damaged records are repaired, with {} bytes so far: check the disk",
                      health.repaired_bytes);
+}
+
+std::string Chronicle::wait(const wire::StatusReply& status) {
+  if (!status.has_wait()) return kNoWait;
+  return "this server waits for silent peers, because its disk may have lost state: `steward "
+         "status` names them";
+}
+
+std::string Chronicle::fork(const wire::StatusReply& status) {
+  if (!status.has_fork()) return kNoFork;
+  return fmt::format(
+      "other sites ({}) hold another state at the same checkpoint: see docs/recovery.md",
+      fmt::join(status.fork().sites(), ", "));
 }
 
 // Where there is a choice. Nothing that each failed attempt would change stands in the text.

@@ -22,17 +22,24 @@ class Chronicle {
   std::vector<std::string> look(const wire::StatusReply& status);
 
  private:
+  static constexpr const char* kNoWait = "this server no longer waits for silent peers";
+  static constexpr const char* kNoFork = "no other site is known to hold another state";
+
   static std::string damage(const wire::StatusReply& status);
+  static std::string wait(const wire::StatusReply& status);
+  static std::string fork(const wire::StatusReply& status);
   std::string local_leader(const wire::StatusReply& status) const;
   std::string leader_site(const wire::StatusReply& status) const;
 
   const ClusterConfig& config_;
-  std::array<std::string, 6> last_ = {"",
+  std::array<std::string, 8> last_ = {"",
                                       "",
                                       "this server votes",
                                       "this server has the state",
                                       "this site votes",
-                                      "no stored records are known to be damaged"};
+                                      "no stored records are known to be damaged",
+                                      kNoWait,
+                                      kNoFork};
 };
 
 }  // namespace steward::runtime

@@ -126,6 +126,7 @@ Status ServerHost::open() {
                                           metered(std::move(options_.state_machine)),
                                           draw_nonce(),
                                           options_.records};
+  server_options.restored = options_.restored;
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
   auto server = replica::Server::open(std::move(server_options), *options_.store);
   if (!server) return server.error();

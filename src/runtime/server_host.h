@@ -54,6 +54,7 @@ struct ServerHostOptions {
   std::unique_ptr<storage::Store> store;
   std::string folder;  // of the store
   replica::RecordOptions records;
+  bool restored = false;  // an operator declares that the store is a backup
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
   // Called once, from any thread, when the server cannot go on (its disk failed). If the code is

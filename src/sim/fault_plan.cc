@@ -391,6 +391,19 @@ struct Describe {
   std::string operator()(const RaiseRules& fault) const {
     return fmt::format("an operator of site {} raises the rules", fault.site);
   }
+  std::string operator()(const BackUpSite& fault) const {
+    return fmt::format("back up site {}", fault.site);
+  }
+  std::string operator()(const LoseSite& fault) const {
+    return fmt::format("site {} {} on {}, if the cluster can bear it", fault.site,
+                       fault.on ? "stops, to start" : "starts",
+                       fault.restores ? "its backups" : "empty disks");
+  }
+  std::string operator()(const DeclareGone& fault) const {
+    return "an operator declares gone: " + (fault.server
+                                                ? to_string(ServerId{fault.site, *fault.server})
+                                                : "site " + std::to_string(fault.site));
+  }
   std::string operator()(const Block& fault) const {
     return fmt::format("{} from {} to {}", fault.on ? "nothing gets" : "again", list(fault.from),
                        list(fault.to));
@@ -447,6 +460,9 @@ struct End {
   Maybe operator()(const LoseDisk& fault) const { return Restart{fault.server}; }
   Maybe operator()(const Rot& /*fault*/) const { return std::nullopt; }
   Maybe operator()(const RaiseRules& /*fault*/) const { return std::nullopt; }
+  Maybe operator()(const BackUpSite& /*fault*/) const { return std::nullopt; }
+  Maybe operator()(LoseSite fault) const { return off(fault); }
+  Maybe operator()(const DeclareGone& /*fault*/) const { return std::nullopt; }
   Maybe operator()(Block fault) const { return off(std::move(fault)); }
   Maybe operator()(Ambush fault) const { return off(std::move(fault)); }
 

@@ -77,12 +77,28 @@ struct FailDisk {
 // The server stops, and what it stored is gone, damaged or as it was backed up last: unless as many
 // of its site lie, or have lost their memory and were not readmitted yet, as may be faulty. Then it
 // only stops. Damaged data is refused when the server is started, and put aside. Restart starts it.
-// Where servers only crash, one on an old copy is started again until those that are away have told
-// it that it has forgotten something: docs/protocols/state-loss.md, "What is not detected".
+// Where servers only crash, the operator declares an old copy: docs/protocols/start-wait.md.
 struct LoseDisk {
   enum class How { kWiped, kDamaged, kRolledBack };
   ServerId server;
   How how = How::kWiped;
+};
+// All disks of a site are copied at one moment.
+struct BackUpSite {
+  SiteId site = 0;
+};
+// All servers of a site stop, and come back on empty disks or, as declared, on those copies. If
+// that is more than the cluster tolerates or can detect, they come back on their own disks.
+struct LoseSite {
+  SiteId site = 0;
+  bool restores = false;
+  bool on = true;
+};
+// No fault: an operator states that a site, or one server, is gone. Servers that have lost their
+// state are not told, because the operator would accept the loss of writes.
+struct DeclareGone {
+  SiteId site = 0;
+  std::optional<ServerIndex> server = {};
 };
 // Bits flip in the live records of a server, running or not: unless as many of its site lie, or
 // have lost their memory or records and are not back yet, as may be faulty.
@@ -131,9 +147,10 @@ struct Ambush {
   bool on = true;
   bool operator==(const Ambush&) const = default;
 };
-using Fault = std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk,
-                           SlowLinks, SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback,
-                           FailDisk, LoseDisk, Ambush, Rot, RaiseRules>;
+using Fault =
+    std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk, SlowLinks,
+                 SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback, FailDisk, LoseDisk,
+                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);

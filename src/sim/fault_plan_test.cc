@@ -57,8 +57,9 @@ TEST(FaultPlan, NeverMoreThanTheClusterTolerates) {
     }
   }
   EXPECT_GT(cuts, 100U);
-  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 4)
-      << "all kinds but Restart, RaiseRules, and disks that are lost whatever else is, are drawn";
+  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 7)
+      << "every kind is drawn except Restart, RaiseRules, forced disk loss and faults of a whole "
+         "site";
 }
 
 TEST(FaultPlan, KeepsFaultsOutsideOfACoreOnly) {

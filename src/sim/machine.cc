@@ -57,6 +57,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.state_machine = env_.new_state_machine();
   options.nonce = ++runs_;
   options.table = env_.table;
+  options.restored = is_declared_restored_;
   // Records are read from the disk at every other server, and are looked after at a small scale.
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;
@@ -120,6 +121,7 @@ bool Machine::abandons(replica::Output& output) {
 }
 
 void Machine::crash(Random& random) {
+  if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
   server_.reset();
   abandoned_ = false;
   cpu_.reset();

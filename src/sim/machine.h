@@ -57,9 +57,14 @@ class Machine {
   // A backup of the disk as it is now; and, while it does not run, an empty disk, the backup, or
   // another one.
   void back_up() { backup_ = disk_.image(); }
-  void wipe() { disk_.replace({}); }
+  void wipe() {
+    disk_.replace({});
+    expected_rules_ = Rules::oldest();
+  }
   void replace_disk(Disk::Image image) { disk_.replace(std::move(image)); }
   void restore() { disk_.replace(backup_); }
+  // Until the server has recorded it, each start says that the disk is a backup.
+  void declare_restored(bool on = true) { is_declared_restored_ = on; }
   void damage(Random& random) { disk_.damage(random); }
   bool rot(Random& random);  // false: it has no records yet
   void rot(const records::Link& node, Random& random);
@@ -138,6 +143,7 @@ class Machine {
   std::uint64_t jobs_ = 0;
   std::uint64_t runs_ = 0;
   Rules expected_rules_ = Rules::oldest();
+  bool is_declared_restored_ = false;
   bool has_rotted_ = false;
   bool abandoned_ = false;  // a step of this run, so that it takes no further one
   std::uint64_t reloads_ = 0;

@@ -120,7 +120,9 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config)};
+    // The clients of a lost site wait for its recovery.
+    const Demand demand{options.load, bound,
+                        world.has_lost_site() ? bound : fairness_allowance(config)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

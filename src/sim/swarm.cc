@@ -85,6 +85,7 @@ class MechanismDraw {
     }
     // Older rules have faults that later features have fixed.
     if (chosen("the rules are raised from 0", 8)) return draw_raise();
+    if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
     draw_values();
     draw_renewal();
@@ -138,6 +139,38 @@ class MechanismDraw {
       add_storm([site](ServerId id) { return id.site == site; },
                 [](ServerId id) { return Crash{id}; });
     }
+  }
+
+  void draw_recovery() {
+    run_.config.strict_recovery = chosen("strict recovery", 6);
+    const auto sites = static_cast<SiteId>(run_.config.sites.size());
+    if (run_.config.site_faults == 0) return;
+    if (chosen("a site is missing at the first start", 10)) {
+      const auto site = static_cast<SiteId>(random_.below(sites));
+      const Duration until = random_.between(options_.duration / 2, options_.duration);
+      for (ServerIndex i = 0; i < run_.config.sites[site].servers.size(); ++i) {
+        run_.episodes.push_back({Duration(0), until, false, Crash{{site, i}}});
+      }
+      run_.episodes.push_back({until / 4, until / 4, false, DeclareGone{site}});
+    } else if (chosen("a whole site is lost", 4)) {
+      draw_site_loss(static_cast<SiteId>(random_.below(sites)));
+    }
+  }
+
+  // One site is cut off before the loss and another one after it, so that the site that returns
+  // hears only one that knows too little.
+  void draw_site_loss(SiteId site) {
+    const auto sites = static_cast<SiteId>(run_.config.sites.size());
+    const Duration part = options_.duration / 10;
+    const Duration stop = random_.between(3 * part, 5 * part);
+    const Duration start = stop + std::min<Duration>(2s, part);
+    const bool restores = random_.below(2) == 0;
+    if (restores) run_.episodes.push_back({part, part, false, BackUpSite{site}});
+    run_.episodes.push_back({stop, start, false, LoseSite{site, restores}});
+    if (!options_.faults.cuts || random_.below(3) == 0) return;
+    const Duration end = random_.between(8 * part, options_.duration);
+    run_.episodes.push_back({stop - part, stop, false, CutSite{(site + 1) % sites, true}});
+    run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
   }
 
   void draw_raise() {

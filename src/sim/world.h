@@ -59,7 +59,7 @@ class World {
   void inject(const Fault& fault);
   void schedule(const FaultPlan& plan);
   // All servers of the site start again at once: on empty disks, or on their backups.
-  enum class Disks { kEmpty, kBackups };
+  enum class Disks { kEmpty, kBackups, kDeclaredBackups };
   void lose_site(SiteId site, Disks disks);
   void heal();  // restarts, reconnects and calms everything
   // The same for all servers but these, among those healed. Whole sites outside stay cut.
@@ -74,6 +74,7 @@ class World {
   // The same for all servers of a site, of at most F in a run, under wide pbft. Its clients may be
   // told anything.
   void corrupt_site(SiteId site, StrategyPtr strategy);
+  bool has_lost_site() const { return doomed_ && doomed_->is_lost; }  // by its fault plan
   bool lies(SiteId site) const { return lying_sites_.contains(site); }  // as a whole
   SiteSeal seal_of(SiteId site) const;
   // From now on there are two of this server, the second with an empty disk; each peer talks to
@@ -85,6 +86,7 @@ class World {
   std::vector<std::string> corrupt_at_random();
 
   Machine& machine(ServerId server) { return *machines_.at(server); }
+  std::vector<ServerId> servers_of(SiteId site) const;
   SiteClients& clients(SiteId site) { return *clients_.at(site); }
   const std::map<ServerId, std::unique_ptr<Machine>>& machines() const { return machines_; }
   const std::vector<std::unique_ptr<SiteClients>>& all_clients() const { return clients_; }
@@ -147,7 +149,14 @@ class World {
   void apply(const RaiseRules& fault);
   bool can_bear_loss_of(ServerId server);
   void reload(ServerId server);
-  void mind_copy(ServerId server);
+  void apply(const BackUpSite& fault);
+  void apply(const LoseSite& fault);
+  void apply(const DeclareGone& fault);
+  void replace_disks(SiteId site, Disks disks);
+  bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
+  bool can_bear_loss_of(SiteId site);
+  bool has_silent_site();
+  void declare_gone_while_outside();
   std::set<ServerId> lost_of(SiteId site);
   void apply(const Ambush& fault) { ambushes_.lay(fault); }
   void apply(const CutSite& fault);
@@ -189,6 +198,15 @@ class World {
   std::set<ServerId> failed_;                 // stopped, since their disks failed
   std::set<ServerId> lost_;                   // lost their memory, and maybe readmitted since
   std::map<ServerId, Loop> loops_;
+  // The site that the plan loses as a whole. Its servers lose no disks of their own.
+  struct Doomed {
+    SiteId site = 0;
+    Sequence backed_up = 0;
+    bool is_bearable = false;
+    bool is_lost = false;
+  };
+  std::optional<Doomed> doomed_;
+  std::set<ServerId> outside_;  // not healed for the liveness phase
   LostDisks lost_disks_;
   std::size_t max_backlog_ = 0;
   std::uint64_t max_queued_events_ = 0;

@@ -2,14 +2,16 @@
 
 #include <algorithm>
 
-#include "replica/readmission.h"
+#include "common/probe.h"
 #include "sim/world.h"
 
 namespace steward::sim {
 namespace {
 
-constexpr int kLooksAtCopy = 8;  // while it waits for silent servers
+// Other sites notice the loss of a site that has voted for so many batches which its disks lack.
+constexpr Sequence kNoticeableBatches = 4;
 constexpr Duration kSiteRestart = 1s;
+constexpr Duration kOperatorPause = 500ms;
 constexpr Duration kReloadTime = 50ms;
 
 }  // namespace
@@ -22,6 +24,7 @@ void World::inject(const Fault& fault) {
 
 void World::schedule(const FaultPlan& plan) {
   for (const Episode& episode : plan.episodes) {
+    if (const auto* loss = std::get_if<LoseSite>(&episode.fault)) doomed_ = Doomed{loss->site};
     events_.after(episode.from, [this, fault = episode.fault] { inject(fault); });
     const auto end = ended(episode.fault);
     if (!end || episode.kept) continue;
@@ -39,6 +42,7 @@ void World::apply(const CutSite& fault) {
 }
 
 void World::apply(const Backup& fault) {
+  if (is_doomed(fault.server.site)) return;
   machine(fault.server).back_up();
   checker_.server_backed_up(fault.server);
 }
@@ -72,6 +76,7 @@ void World::apply(const FailDisk& fault) {
 }
 
 bool World::can_bear_loss_of(ServerId server) {
+  if (is_doomed(server.site)) return false;
   std::set<ServerId> faulty = lost_of(server.site);
   for (const auto& [id, machine] : machines_) {
     if (id.site == server.site && checker_.distrusts(id)) faulty.insert(id);
@@ -130,40 +135,116 @@ void World::apply(const LoseDisk& fault) {
   ++*count;
   if (fault.how == LoseDisk::How::kRolledBack) {
     checker_.server_rolled_back(fault.server);
-    mind_copy(fault.server);
+    const bool only_crashes = config_.sites[fault.server.site].protocol == LocalProtocol::kPaxos;
+    if (only_crashes) victim.declare_restored();
   } else {
     checker_.server_lost_memory(fault.server);
   }
   if (tell_) tell_(events_.now(), "the disk of server " + to_string(fault.server) + " " + what);
 }
 
+std::vector<ServerId> World::servers_of(SiteId site) const {
+  std::vector<ServerId> servers;
+  for (const auto& [id, machine] : machines_) {
+    if (id.site == site) servers.push_back(id);
+  }
+  return servers;
+}
+
 void World::lose_site(SiteId site, Disks disks) {
   trace_.add(Trace::Event::kFault);
   if (tell_) tell_(events_.now(), "FAULT site " + std::to_string(site) + " loses its memory");
-  const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
-  for (ServerIndex index = 0; index < servers; ++index) hold({site, index});
+  for (const ServerId id : servers_of(site)) hold(id);
   // Connections end with their processes; here what is on its way would reach the next ones.
   run_for(kSiteRestart);
+  replace_disks(site, disks);
+  for (const ServerId id : servers_of(site)) release(id);
+}
+
+void World::replace_disks(SiteId site, Disks disks) {
   checker_.site_lost_memory(site);
-  for (ServerIndex index = 0; index < servers; ++index) {
-    Machine& each = machine({site, index});
+  for (const ServerId id : servers_of(site)) {
+    Machine& each = machine(id);
     disks == Disks::kEmpty ? each.wipe() : each.restore();
-    release({site, index});
+    if (disks == Disks::kDeclaredBackups) each.declare_restored();
   }
 }
 
-// Where servers only crash, one on an old copy votes in the end though others are silent that know
-// better. That is not tolerated (docs/protocols/state-loss.md), so it is not left waiting for
-// them.
-void World::mind_copy(ServerId server) {
-  if (config_.sites[server.site].protocol != LocalProtocol::kPaxos) return;
-  if (!lost_of(server.site).contains(server)) return;
-  const std::string asks = to_string(replica::Readmission::State::kAsking);
-  if (machine(server).running() && machine(server).server().status().silent() == asks) {
-    crash(server);
-    start(server);
+void World::apply(const BackUpSite& fault) {
+  for (const ServerId id : servers_of(fault.site)) machine(id).back_up();
+  if (is_doomed(fault.site)) doomed_->backed_up = checker_.agreed();
+}
+
+void World::apply(const LoseSite& fault) {
+  const std::vector<ServerId> servers = servers_of(fault.site);
+  if (fault.on) {
+    if (is_doomed(fault.site)) doomed_->is_bearable = can_bear_loss_of(fault.site);
+    for (const ServerId id : servers) hold(id);
+    return;
   }
-  events_.after(config_.timeouts.view_change / kLooksAtCopy, [this, server] { mind_copy(server); });
+  if (is_doomed(fault.site) && doomed_->is_bearable) {
+    probe<"whole site loses its disks">();
+    for (const ServerId id : servers) crash(id);
+    replace_disks(fault.site, fault.restores ? Disks::kDeclaredBackups : Disks::kEmpty);
+    doomed_->is_lost = true;
+  }
+  for (const ServerId id : servers) release(id);
+}
+
+// A Byzantine server could replay what its site has forgotten: docs/protocols/site-recovery.md.
+bool World::can_bear_loss_of(SiteId site) {
+  const std::vector<ServerId> servers = servers_of(site);
+  const auto lies = [this](ServerId id) { return checker_.distrusts(id); };
+  const auto has_voted = [this](ServerId id) {
+    return machine(id).running() &&
+           machine(id).server().executed() >= doomed_->backed_up + kNoticeableBatches;
+  };
+  return lying_sites_.empty() && !has_silent_site() && std::ranges::none_of(servers, lies) &&
+         std::ranges::count_if(servers, has_voted) >= config_.sites[site].quorums().quorum();
+}
+
+bool World::has_silent_site() {
+  return std::ranges::any_of(machines_, [this](const auto& entry) {
+    Machine& each = *entry.second;
+    return each.running() && !checker_.distrusts(entry.first) &&
+           each.server().status().site_silence() != wire::SITE_VOTES;
+  });
+}
+
+void World::apply(const DeclareGone& fault) {
+  const crypto::Signer& key = *keys_.clients.front();
+  for (const auto& [id, each] : machines_) {
+    const bool has_lost_state =
+        lost_of(id.site).contains(id) || (is_doomed(id.site) && doomed_->is_lost);
+    if (!each->running() || has_lost_state) continue;
+    const wire::WaitStatus wait = each->server().status().wait();
+    const bool waits = fault.server ? id.site == fault.site &&
+                                          std::ranges::count(wait.servers(), *fault.server) > 0
+                                    : std::ranges::count(wait.sites(), fault.site) > 0;
+    if (!waits) continue;
+    wire::ClientMessage message;
+    wire::GoneRequest& request = *message.mutable_gone_request();
+    request.set_site(fault.site);
+    if (fault.server) request.set_server(*fault.server);
+    request.add_runs(wait.run());
+    request.set_signature(key.sign(wire::gone_statement(domain_, request)));
+    each->receive_from_client(next_connection_++, key.public_key(),
+                              std::make_shared<const Bytes>(message.SerializeAsString()));
+  }
+}
+
+// As an operator would, for as long as these servers stay away.
+void World::declare_gone_while_outside() {
+  if (outside_.empty()) return;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    const std::vector<ServerId> servers = servers_of(site);
+    const auto is_outside = [this](ServerId id) { return outside_.contains(id); };
+    if (std::ranges::all_of(servers, is_outside)) apply(DeclareGone{site});
+    for (const ServerId id : servers) {
+      if (is_outside(id)) apply(DeclareGone{site, id.server});
+    }
+  }
+  events_.after(kOperatorPause, [this] { declare_gone_while_outside(); });
 }
 
 // Those who lost their memory and were not readmitted yet, or whose records are not repaired yet.
@@ -179,6 +260,9 @@ std::set<ServerId> World::lost_of(SiteId site) {
 }
 
 std::set<ServerId> World::bearable(std::set<ServerId> outside) {
+  // The site that was lost may still count as one of the F faulty ones, and its servers among the
+  // f.
+  if (has_lost_site()) return {};
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     const SiteConfig& each = config_.sites[site];
     std::set<ServerId> ill = lost_of(site);
@@ -268,6 +352,7 @@ void World::heal() {
   ambushes_.lift_all();
   network_.heal();
   cut_sites_.clear();
+  outside_.clear();
   for (const auto& [id, machine] : machines_) heal_server(id);
 }
 
@@ -288,6 +373,8 @@ void World::heal_all_but(const std::set<ServerId>& outside) {
     if (cut_sites_.contains(server.site)) apply(CutSite{server.site, false});
     heal_server(server);
   }
+  outside_ = outside;
+  declare_gone_while_outside();
 }
 
 }  // namespace steward::sim

@@ -45,6 +45,15 @@ Bytes refresh_statement(const Domain& domain, SiteId site, std::uint64_t share_e
   return out;
 }
 
+Bytes gone_statement(const Domain& domain, const GoneRequest& request) {
+  Bytes out = tagged("steward/gone", domain);
+  append_u32(out, request.site());
+  append_u8(out, request.has_server() ? 1 : 0);
+  append_u32(out, request.server());
+  for (const std::uint64_t run : request.runs()) append_u64(out, run);
+  return out;
+}
+
 Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epoch) {
   Bytes out = tagged("steward/renewal", domain);
   append_u32(out, site);

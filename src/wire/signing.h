@@ -8,6 +8,7 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "crypto/sha256.h"
+#include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
 #include "wire/site.pb.h"
 
@@ -25,6 +26,8 @@ Bytes site_statement(const Domain& domain, SiteId site, std::uint64_t batch,
 
 // What an operator signs to have the key shares of a site renewed.
 Bytes refresh_statement(const Domain& domain, SiteId site, std::uint64_t share_epoch);
+// What an operator signs to end a wait for a site or server; all of `request` but id and signature.
+Bytes gone_statement(const Domain& domain, const GoneRequest& request);
 // What deals and complaints of the renewal that leads to `share_epoch` are bound to.
 Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epoch);
 

@@ -1,0 +1,138 @@
+#include "replica/fork_watch.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/probe.h"
+#include "replica/store_layout.h"
+
+namespace steward::replica {
+namespace {
+
+// A site that is further behind than this cannot be compared with.
+constexpr std::size_t kKeptDigests = 4096;
+constexpr Duration kRound = 1s;
+
+}  // namespace
+
+void ForkWatch::open(std::optional<wire::ForkStatus> stopped, std::map<Sequence, Bytes> digests) {
+  stopped_ = std::move(stopped);
+  own_ = std::move(digests);
+}
+
+void ForkWatch::start() {
+  if (own_.empty() || std::exchange(has_timer_, true)) return;
+  box_.set_timer(timer_id(TimerClass::kForkWatch), kRound);
+}
+
+void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
+  if (config_.sites.size() == 1) return;
+  own_[sequence] = digest.str();
+  if (own_.size() > kKeptDigests) own_.erase(own_.begin());
+  const OrderingConfig& ordering = config_.ordering;
+  const Sequence interval = config_.wide == WideProtocol::kSteward
+                                ? ordering.checkpoint_interval
+                                : ordering.wide_checkpoint_interval;
+  const auto slot = static_cast<std::uint32_t>(sequence / interval % kKeptDigests);
+  layout::put_digest(slot, sequence, digest, box_.output().write);
+  start();
+}
+
+void ForkWatch::on_transfer(bool is_running) {
+  if (!std::exchange(is_transferring_, is_running) && is_running && !own_.empty()) ask(true);
+}
+
+void ForkWatch::on_timer() {
+  ++rounds_;
+  has_asked_all_ = false;
+  has_timer_ = !has_stopped() && ask(false);
+  if (has_timer_) box_.set_timer(timer_id(TimerClass::kForkWatch), kRound);
+}
+
+// Asks one server, or all, of each site that has not confirmed the newest checkpoint. False if
+// there is no such site.
+bool ForkWatch::ask(bool all) {
+  if (all && std::exchange(has_asked_all_, true)) return true;
+  const Checkpoint newest{own_.rbegin()->first, own_.rbegin()->second};
+  std::vector<ServerId> to;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    const Quorums quorums = config_.sites[site].quorums();
+    if (site == box_.self().site || servers_with(site, newest) >= quorums.one_correct()) continue;
+    const ServerIndex next = (box_.self().server + rounds_) % quorums.peers;
+    for (ServerIndex server = 0; server < quorums.peers; ++server) {
+      if (all || differences_.contains(site) || server == next) to.push_back({site, server});
+    }
+  }
+  wire::Introduction out;
+  out.mutable_digest_question()->set_sequence(newest.sequence);
+  box_.send(to, wire::KIND_INTRODUCTION, out);
+  return !to.empty();
+}
+
+void ForkWatch::on_question(ServerId from, const wire::DigestQuestion& question) {
+  wire::Introduction out;
+  wire::DigestAnswer& answer = *out.mutable_digest_answer();
+  if (const auto above = own_.upper_bound(question.sequence()); above != own_.begin()) {
+    answer.set_sequence(std::prev(above)->first);
+    answer.set_digest(std::prev(above)->second);
+  }
+  box_.send({from}, wire::KIND_INTRODUCTION, out);
+}
+
+void ForkWatch::on_answer(ServerId from, const wire::DigestAnswer& answer) {
+  const bool is_usable = from.site != box_.self().site && own_.contains(answer.sequence()) &&
+                         crypto::Digest::from(answer.digest()).has_value();
+  if (!is_usable || has_stopped()) return;
+  const Checkpoint& checkpoint = answers_[from] = {answer.sequence(), answer.digest()};
+  if (servers_with(from.site, checkpoint) >= config_.sites[from.site].quorums().one_correct()) {
+    judge(from.site, checkpoint);
+  }
+  if (differs(checkpoint) && !has_stopped()) ask(true);
+}
+
+void ForkWatch::judge(SiteId site, const Checkpoint& checkpoint) {
+  const auto known = differences_.find(site);
+  if (known != differences_.end() && known->second.sequence > checkpoint.sequence) return;
+  if (!differs(checkpoint)) {
+    probe<"another site confirms a checkpoint">();
+    differences_.erase(site);
+    return;
+  }
+  differences_[site] = checkpoint;
+  wire::ForkStatus fork;
+  for (const auto& [other, theirs] : differences_) {
+    if (theirs == checkpoint) fork.add_sites(other);
+  }
+  if (static_cast<std::uint32_t>(fork.sites_size()) < config_.quorums().quorum()) return;
+  fork.set_sequence(checkpoint.sequence);
+  fork.set_stopped(true);
+  layout::put_fork(fork, box_.output().write);
+  box_.output().sync = true;
+  stopped_ = std::move(fork);
+}
+
+bool ForkWatch::differs(const Checkpoint& other) const {
+  const auto own = own_.find(other.sequence);
+  return own != own_.end() && own->second != other.digest;
+}
+
+std::uint32_t ForkWatch::servers_with(SiteId site, const Checkpoint& checkpoint) const {
+  const auto matches = [&checkpoint](const auto& entry) { return entry.second == checkpoint; };
+  return static_cast<std::uint32_t>(
+      std::count_if(answers_.lower_bound({site, 0}), answers_.lower_bound({site + 1, 0}), matches));
+}
+
+void ForkWatch::add_status(wire::StatusReply& reply) const {
+  if (stopped_) {
+    *reply.mutable_fork() = *stopped_;
+    return;
+  }
+  for (const auto& [site, checkpoint] : differences_) {
+    wire::ForkStatus& fork = *reply.mutable_fork();
+    fork.set_sequence(std::max<Sequence>(fork.sequence(), checkpoint.sequence));
+    fork.add_sites(site);
+  }
+}
+
+}  // namespace steward::replica

@@ -1,0 +1,98 @@
+#include "replica/start_wait.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::replica {
+namespace {
+
+constexpr std::uint64_t kWaitNonce = 77;
+
+// A restored server of site 0 under the Steward protocol, whose disk holds votes up to 10.
+class StartWaitTest : public ::testing::Test {
+ protected:
+  static ClusterConfig steward_config() {
+    ClusterConfig config;
+    config.wide = WideProtocol::kSteward;
+    config.site_faults = 1;
+    config.ordering.wide_window = 2;
+    config.sites.resize(3);
+    for (SiteConfig& site : config.sites) {
+      site.protocol = LocalProtocol::kPbft;
+      site.faults = 1;
+      site.servers.resize(4);
+    }
+    return config;
+  }
+
+  StartWaitTest() {
+    wait_.open(std::nullopt, false, true);
+    wait_.start({0, 10});
+  }
+
+  static wire::StartAnswer answer(Sequence executed, Sequence vote) {
+    wire::StartAnswer answer;
+    answer.set_nonce(kWaitNonce);
+    answer.set_executed(executed);
+    answer.set_vote_sequence(vote);
+    return answer;
+  }
+  void quorum_answers(SiteId site, const wire::StartAnswer& said) {
+    for (ServerIndex server = 1; server < 4; ++server) wait_.on_answer({site, server}, said);
+  }
+  bool ends_at(Sequence executed, View view = 0) { return wait_.follow({true, view, executed}); }
+
+  const ClusterConfig config_ = steward_config();
+  Outbox box_{{0, 0}, 4};
+  StartWait wait_{config_, kWaitNonce, box_};
+};
+
+TEST_F(StartWaitTest, AServerThatForgotNothingOnlyCatchesUpWhateverOneLiarSays) {
+  wait_.on_answer({1, 0}, answer(~0ULL, ~0ULL));
+  quorum_answers(1, answer(12, 10));
+  EXPECT_FALSE(ends_at(12)) << "site 2 has not answered";
+  quorum_answers(2, answer(15, 9));
+  EXPECT_EQ(wait_.awaited(), std::nullopt);
+  EXPECT_FALSE(ends_at(14));
+  EXPECT_TRUE(ends_at(15));
+}
+
+TEST_F(StartWaitTest, AForgottenVoteCostsTwoWindowsAndAForgottenViewHasToBeEntered) {
+  wire::StartAnswer later = answer(12, 11);
+  later.set_view(1);
+  quorum_answers(1, later);
+  quorum_answers(2, answer(5, 5));
+  EXPECT_EQ(wait_.awaited(), 32U);
+  EXPECT_FALSE(ends_at(31, 1));
+  EXPECT_FALSE(ends_at(32, 0));
+  EXPECT_TRUE(ends_at(32, 1));
+}
+
+TEST_F(StartWaitTest, AnswersToAnEarlierRunDoNotCount) {
+  wire::StartAnswer old = answer(0, 0);
+  old.set_nonce(kWaitNonce - 1);
+  for (SiteId site = 0; site < 3; ++site) quorum_answers(site, old);
+  EXPECT_FALSE(ends_at(10));
+}
+
+TEST_F(StartWaitTest, AStatementReplacesNeitherAQuorumNorAnAnswer) {
+  wait_.declare_gone(1);
+  wait_.declare_gone(2);
+  EXPECT_FALSE(ends_at(10));
+  quorum_answers(1, answer(10, 10));
+  quorum_answers(2, answer(11, 11));
+  EXPECT_FALSE(ends_at(11));
+}
+
+TEST_F(StartWaitTest, ItsOwnSiteReleasesAServerOnlyWhenItHasCaughtUpWithACorrectOneThatVotes) {
+  wire::StartAnswer waiting = answer(10, 0);
+  waiting.set_waits(true);
+  wait_.on_answer({0, 1}, answer(0, 0));
+  wait_.on_answer({0, 2}, waiting);
+  EXPECT_FALSE(ends_at(10));
+  wait_.on_answer({0, 2}, answer(50, 50));
+  EXPECT_FALSE(ends_at(49));
+  EXPECT_TRUE(ends_at(50));
+}
+
+}  // namespace
+}  // namespace steward::replica
