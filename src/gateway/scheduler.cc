@@ -12,8 +12,6 @@ constexpr std::size_t kLightCommands = 8;
 constexpr std::size_t kBulkyCommands = 64;
 constexpr std::size_t kOwnRequests = 32;  // of a room, whatever the others have
 constexpr std::size_t kMaxQueries = 256;  // of a room: they do not cross the wide area
-constexpr std::size_t kWaryPart = 16;     // of a room, for a small burst
-constexpr std::size_t kWaryRequests = 16;
 constexpr std::size_t kBytesAtOnce = 1 << 20;
 constexpr std::size_t kFirstValues = 4;
 constexpr Duration kNewcomersAlikeFor = 1s;
@@ -39,9 +37,6 @@ void Scheduler::add(Id id, bool update, const Load& load, Duration now) {
   if (now - newcomers_.noted > kNewcomersAlikeFor) newcomers_ = {};
   User& user = users_[id];
   user.load = load;
-  user.steady = now - user.answered <= Pacer::kAnticipation &&
-                now - user.was_heavy > Pacer::kAnticipation &&
-                user.used <= cost_of(kLightBytes, kLightCommands);
   enqueue(id, user, update);
 }
 
@@ -52,21 +47,17 @@ void Scheduler::enqueue(Id id, User& user, bool update) {
   user.place = room.queue.emplace(room.clock + std::max(cost, user.used / 2), id);
 }
 
-bool Scheduler::fits(const Room& room, std::size_t bytes, std::size_t commands,
-                     Duration now) const {
+bool Scheduler::fits(const Room& room, std::size_t bytes, std::size_t commands) const {
   if (room.requests == 0) return true;
   const bool crowded = flights_.size() >= kMaxRequests - (rooms_.size() - 1) * kOwnRequests;
   if (crowded && room.requests >= kOwnRequests) return false;
   if (!room.update && room.requests >= kMaxQueries) return false;
-  const bool wary = room.heavy && pacer_.wary(now);
-  if (wary && room.requests >= kWaryRequests) return false;
-  const std::size_t part = wary ? kWaryPart : 1;
-  return room.bytes + bytes <= kMaxBytes / part && room.commands + commands <= kMaxCommands / part;
+  return room.bytes + bytes <= kMaxBytes && room.commands + commands <= kMaxCommands;
 }
 
 std::optional<Scheduler::Id> Scheduler::next(Duration now) {
   for (Room& room : rooms_) {
-    if (room.heavy && pacer_.holds_until(now) > now) break;
+    if (room.heavy && throttle_.until() > now) break;
     if (const auto id = next_of(room, now)) return id;
   }
   return std::nullopt;
@@ -82,7 +73,7 @@ std::optional<Scheduler::Id> Scheduler::next_of(Room& room, Duration now) {
       continue;
     }
     const std::size_t bytes = expected_bytes(user, std::max(newcomers_.seen, newcomers_.feared));
-    if (!fits(room, bytes, user.load.commands, now)) break;
+    if (!fits(room, bytes, user.load.commands)) break;
     room.queue.erase(user.place);
     user.waits_in = nullptr;
     // As if all that wait were served together. Set to `due`, it would put the next small request
@@ -92,17 +83,14 @@ std::optional<Scheduler::Id> Scheduler::next_of(Room& room, Duration now) {
     ++room.requests;
     room.bytes += bytes;
     room.commands += user.load.commands;
-    const bool steady = user.steady && !room.heavy;
-    if (steady) pacer_.light_left(room.update, now);
-    if (room.heavy) pacer_.heavy_left(now);
-    flights_.emplace(id, Flight{&room, user.load, bytes, steady, now});
+    flights_.emplace(id, Flight{&room, user.load, bytes, now});
     return id;
   }
   return std::nullopt;
 }
 
 std::optional<Duration> Scheduler::wake_at(Duration now) const {
-  const Duration until = pacer_.holds_until(now);
+  const Duration until = throttle_.until();
   return until > now && waiting() > 0 ? std::optional(until) : std::nullopt;
 }
 
@@ -120,21 +108,24 @@ Scheduler::Flight Scheduler::land(Id id, Duration now) {
   --flight.room->requests;
   flight.room->bytes -= flight.bytes;
   flight.room->commands -= flight.load.commands;
-  if (flight.room->heavy) pacer_.heavy_ended(flight.left, now);
+  if (flight.room->heavy) {
+    heavy_ended_ = now;
+    throttle_.heavy_ended(now);
+  }
   return flight;
 }
 
 void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
   const Flight flight = land(id, now);
   progress_[flight.room->update ? 1 : 0] = now;
-  if (flight.steady) pacer_.light_answered(flight.room->update, flight.left, now);
+  if (!flight.room->heavy && baselines_[flight.room->update ? 1 : 0].is_slow(flight.left, now)) {
+    const auto is_busy = [](const Room& room) { return room.heavy && room.requests > 0; };
+    const bool met_heavy = heavy_ended_ > flight.left || std::ranges::any_of(rooms_, is_busy);
+    if (met_heavy) throttle_.slowed(flight.left, now);
+  }
   const auto found = users_.find(id);
   if (found == users_.end()) return;
   User& user = found->second;
-  user.answered = now;
-  if (flight.load.commands > kLightCommands || flight.load.bytes + bytes > kLightBytes) {
-    user.was_heavy = now;
-  }
   user.used = std::max(cost_of(flight.load.bytes + bytes, flight.load.commands), user.used / 4 * 3);
   if (flight.load.values == 0) return;
   std::size_t each = bytes / flight.load.values;
@@ -148,7 +139,6 @@ void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
 
 std::vector<Scheduler::Id> Scheduler::failed(Id id, Duration now) {
   const Flight flight = land(id, now);
-  if (flight.steady) pacer_.light_failed(flight.room->update);
   const bool update = flight.room->update;
   std::vector<Id> in_vain;
   if (now - std::max(flight.left, progress_[update ? 1 : 0]) < kDownAfter) return in_vain;

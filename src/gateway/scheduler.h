@@ -2,7 +2,8 @@
 // requests, commands and bytes, those of expected answers too; the rest waits, for as long as the
 // cluster answers anybody. Light and heavy requests each have room of their own, and so have reads,
 // which go on where nothing can be ordered. Within one room connections get equal shares of cost
-// (fair queueing). A connection has one request at a time.
+// (fair queueing). A connection has one request at a time. Heavy requests pause after they have
+// slowed light ones down (common/throttle.h).
 //
 // Reads no clock: times are since any fixed instant. Not thread-safe.
 #pragma once
@@ -13,8 +14,8 @@
 #include <optional>
 #include <vector>
 
+#include "common/throttle.h"
 #include "gateway/load.h"
-#include "gateway/pacer.h"
 
 namespace steward::gateway {
 
@@ -26,6 +27,7 @@ class Scheduler {
   // In each room. A request that is larger travels alone.
   static constexpr std::size_t kMaxBytes = 3 << 20;  // less than a server holds for one key
   static constexpr std::size_t kMaxCommands = 32'768;
+  static constexpr Duration kLongestPause = 4s;
 
   void add(Id id, bool update, const Load& load, Duration now);
   // Whose request leaves now. After any other call it is asked until there is none, with one time.
@@ -64,9 +66,6 @@ class Scheduler {
   struct User {
     std::optional<std::size_t> value_bytes;  // of what it has read lately
     std::size_t used = 0;                    // the cost of its last requests
-    Duration answered = Pacer::kLongAgo;
-    Duration was_heavy = Pacer::kLongAgo;  // who mixes both would pause for itself
-    bool steady = false;                   // light, and soon back for more
     Load load;
     Room* waits_in = nullptr;
     Queue::iterator place;
@@ -75,20 +74,19 @@ class Scheduler {
     Room* room;
     Load load;
     std::size_t bytes;  // with its answer
-    bool steady;
     Duration left;
   };
   // What is expected of the values of connections that have read none yet.
   struct Newcomers {
     std::size_t seen = 0;
     std::size_t feared = 256 << 10;  // shrinks with each answer
-    Duration noted = Pacer::kLongAgo;
+    Duration noted = kLongAgo;
   };
 
   std::size_t expected_bytes(const User& user, std::size_t if_unknown) const;
   bool is_heavy(const User& user) const;
   void enqueue(Id id, User& user, bool update);
-  bool fits(const Room& room, std::size_t bytes, std::size_t commands, Duration now) const;
+  bool fits(const Room& room, std::size_t bytes, std::size_t commands) const;
   std::optional<Id> next_of(Room& room, Duration now);
   Flight land(Id id, Duration now);
 
@@ -97,7 +95,9 @@ class Scheduler {
   std::map<Id, Flight> flights_;
   std::array<Duration, 2> progress_{};  // the last answer to a query, to an update
   Newcomers newcomers_;
-  Pacer pacer_;
+  std::array<Throttle::Baseline, 2> baselines_;  // of light queries, of light updates
+  Duration heavy_ended_ = kLongAgo;
+  Throttle throttle_{kLongestPause};
 };
 
 }  // namespace steward::gateway
