@@ -38,8 +38,7 @@ void ClientAnswers::tell(wire::Reply reply) {
 
 void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
   // A probe that overtook reads would say that they were dropped.
-  const bool in_line = (timer_ || resting_.contains(query.client())) && wire::is_probe(query) &&
-                       parked_.contains(query.client());
+  const bool in_line = timer_ && wire::is_probe(query) && parked_.contains(query.client());
   if (!in_line && query.min_sequence() <= execution_.executed()) return answer(connection, query);
   probe<"read waits for a newer state">();
   Waiting& own = parked_[query.client()];
@@ -65,7 +64,6 @@ void ClientAnswers::answer_waiting() {
     return parked.query.min_sequence() <= execution_.executed();
   };
   for (auto& [client, waiting] : parked_) {
-    if (resting_.contains(client)) continue;
     const auto next = std::ranges::find_if(waiting.queries, ready);
     if (next == waiting.queries.end()) continue;
     waiting.bytes -= room_of(next->query);

@@ -4,7 +4,6 @@
 
 #include <deque>
 #include <map>
-#include <set>
 
 #include "replica/execution.h"
 #include "replica/outbox.h"
@@ -25,7 +24,6 @@ class ClientAnswers {
   void tell(wire::Reply reply);
   void answer_waiting();
   void on_timer() { timer_ = false; }
-  void rest(std::set<Bytes> clients) { resting_ = std::move(clients); }  // until others are named
 
  private:
   void answer(ConnectionId connection, const wire::Query& query);
@@ -43,7 +41,6 @@ class ClientAnswers {
   Outbox& box_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
-  std::set<Bytes> resting_;
   bool timer_ = false;
 };
 

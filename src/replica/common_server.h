@@ -120,10 +120,7 @@ class CommonServer : public Server, protected Outbox {
   void handle(FromClient input);
   void handle(TimerFired input);
   void handle(SigningDone input) { signing_done(input.result); }
-  void handle(Resting input) {
-    window_.rest(std::move(input.clients));
-    answers_.rest(std::move(input.readers));
-  }
+  void handle(Resting input) { window_.rest(std::move(input.clients)); }
   bool take_comparison(ServerId from, const wire::Introduction& in);
   void on_gone(ConnectionId connection, const DeclaredGone& in);
   void step_while_stopped(Input input);

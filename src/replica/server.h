@@ -48,12 +48,9 @@ struct TimerFired {
 struct SigningDone {
   site::SigningResult result;
 };
-// From now on this server, if it leads, lets the updates of these clients wait: the world, which
-// has a clock, finds that they slow others down.
+// From now on this server, if it leads, holds back the updates of these clients (heavy_keys.h).
 struct Resting {
   std::set<Bytes> clients;
-  std::set<Bytes> readers =
-      {};  // the same of reads that have waited for a newer state, at any server
 };
 using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting>;
 

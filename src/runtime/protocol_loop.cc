@@ -6,7 +6,6 @@
 namespace steward::runtime {
 namespace {
 
-constexpr Duration kClientsTurn = 500us;
 constexpr Duration kLongestSleep = 60s;
 
 }  // namespace
@@ -38,20 +37,6 @@ void ProtocolLoop::post(Task task) {
   wake_.notify_one();
 }
 
-void ProtocolLoop::post_for_client(const Bytes& lane, Task task) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (stopping_) return;
-    for_clients_.add(lane, std::move(task));
-  }
-  wake_.notify_one();
-}
-
-void ProtocolLoop::pause(const Bytes& lane, Clock::time_point until) {
-  const std::lock_guard lock(mutex_);
-  for_clients_.pause(lane, until);
-}
-
 void ProtocolLoop::set_timer(TimerId timer, std::optional<Duration> after) {
   if (const auto armed = deadlines_.find(timer); armed != deadlines_.end()) {
     auto [first, last] = timers_by_time_.equal_range(armed->second);
@@ -71,7 +56,7 @@ void ProtocolLoop::run() {
     {
       std::unique_lock lock(mutex_);
       const Clock::time_point now = Clock::now();
-      Clock::time_point due = std::min(for_clients_.due(), now + kLongestSleep);
+      Clock::time_point due = now + kLongestSleep;
       if (!timers_by_time_.empty()) due = std::min(due, timers_by_time_.begin()->first);
       if (!stopping_ && tasks_.empty() && due > now) wake_.wait_until(lock, due);
       if (stopping_) return;
@@ -80,21 +65,6 @@ void ProtocolLoop::run() {
     for (Task& task : batch) task();
     batch.clear();
     fire_due_timers();
-    serve_clients();
-  }
-}
-
-void ProtocolLoop::serve_clients() {
-  Clock::time_point now = Clock::now();
-  const Clock::time_point end = now + kClientsTurn;
-  std::unique_lock lock(mutex_);
-  while (now < end && for_clients_.due() <= now) {
-    Lanes::Turn turn = for_clients_.take(now);
-    lock.unlock();
-    std::exchange(turn.task, nullptr)();
-    const Clock::time_point begun = std::exchange(now, Clock::now());
-    lock.lock();
-    for_clients_.used(turn.lane, now - begun);
   }
 }
 

@@ -1,5 +1,4 @@
-// The protocol thread: runs posted tasks and expired timers, one after the other. What
-// clients ask for gets a short turn whenever all else has had one.
+// The protocol thread: runs posted tasks and expired timers, one after the other.
 #pragma once
 
 #include <chrono>
@@ -13,9 +12,13 @@
 #include <thread>
 
 #include "common/time.h"
-#include "runtime/lanes.h"
 
 namespace steward::runtime {
+
+// The time for classes that read no clock themselves.
+inline Duration steady_time() {
+  return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+}
 
 class ProtocolLoop {
  public:
@@ -34,10 +37,6 @@ class ProtocolLoop {
 
   // Any thread.
   void post(Task task);
-  void post_for_client(const Bytes& lane, Task task);
-
-  // On the loop's thread.
-  void pause(const Bytes& lane, Lanes::Clock::time_point until);
 
   // On the loop's thread. nullopt cancels; an armed timer is moved.
   void set_timer(TimerId timer, std::optional<Duration> after);
@@ -46,7 +45,6 @@ class ProtocolLoop {
   using Clock = std::chrono::steady_clock;
 
   void run();
-  void serve_clients();
   void fire_due_timers();
 
   std::function<void(TimerId)> on_timer_;
@@ -55,7 +53,6 @@ class ProtocolLoop {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Task> tasks_;
-  Lanes for_clients_;
   bool stopping_ = false;
   std::thread thread_;
 };

@@ -13,25 +13,21 @@
 #include "crypto/secret.h"
 #include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
-#include "runtime/metered_service.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
 namespace {
 
-// What waits to be verified or for the protocol thread; beyond it frames are dropped, and come
-// again by retransmission.
-constexpr std::size_t kMaxBytesOfServer = 32 << 20;
-constexpr std::size_t kMaxBytesOfClient = 12 << 20;
-constexpr std::size_t kMaxBytesOfClients = 96 << 20;
-// Of one key: twice what a gateway has under way, which may avoid half of the servers.
-constexpr std::size_t kOpenUpdatesOfSite = 2048;
-constexpr std::size_t kOpenBytes = 8 << 20;
+using Stage = Inbox::Stage;
 
-// A rest ends well before its clients ask again.
-constexpr int kRestPart = 2;
-constexpr replica::TimerId kRestTimer = 0;  // none of the server's
+// Frames beyond this are dropped, and come again by retransmission.
+constexpr replica::Admission::Limits kLimitsOfServers{32 << 20, SIZE_MAX};
+
+// The server uses none of these numbers.
+constexpr replica::TimerId kThrottleTimer = 0;
 constexpr replica::TimerId kWriteTimer = 1;
+constexpr replica::TimerId kServersTimer = 2;
+constexpr replica::TimerId kClientsTimer = 3;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -64,14 +60,6 @@ bool is_of_kind(BytesView frame, wire::Kind kind) {
   return frame.size() > 1 && frame[0] == wire::Envelope::kKindFieldNumber << 3 && frame[1] == kind;
 }
 
-Bytes lane_of_reads(const Bytes& client) { return "reads" + client; }
-
-// Who dresses an update up as something else only has its own reads wait with it.
-Bytes lane_of(const Bytes& client, BytesView frame) {
-  const bool update = wire::first_field(frame) == wire::ClientMessage::kUpdateFieldNumber;
-  return update ? client : lane_of_reads(client);
-}
-
 // With nothing behind it that would make it something else, or slow to parse.
 bool is_plain_query(BytesView frame) {
   return wire::first_field(frame) == wire::ClientMessage::kQueryFieldNumber &&
@@ -92,16 +80,14 @@ ServerHost::ServerHost(ServerHostOptions options)
       domain_{options_.directory->cluster_id().str(), options_.config.epoch},
       verifier_(options_.config, options_.directory, options_.self),
       chronicle_(options_.config),
-      shares_(
-          std::min(options_.config.timeouts.client_retry, options_.config.timeouts.view_change) /
-          kRestPart),
-      from_servers_(kMaxBytesOfServer),
-      from_clients_(kMaxBytesOfClient, kMaxBytesOfClients),
-      open_updates_({kOpenUpdatesOfSite / options_.config.sites[options_.self.site].servers.size(),
-                     kOpenBytes, kOpenUpdatesOfSite},
-                    options_.config.timeouts.client_retry),
+      heavy_keys_(options_.config),
+      from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
+      from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
+                    verifying_clients_, loop_, kClientsTimer),
       loop_([this](replica::TimerId timer) {
-        if (timer == kRestTimer) return follow_shares();
+        if (timer == kThrottleTimer) return throttle();
+        if (timer == kServersTimer) return from_servers_.resume();
+        if (timer == kClientsTimer) return from_clients_.resume();
         if (timer == kWriteTimer) return write(false, {});
         step(replica::TimerFired{timer});
       }),
@@ -123,7 +109,7 @@ Status ServerHost::open() {
                                           options_.self,
                                           options_.directory,
                                           options_.site_key_share,
-                                          metered(std::move(options_.state_machine)),
+                                          std::move(options_.state_machine),
                                           draw_nonce(),
                                           options_.records};
   server_options.restored = options_.restored;
@@ -187,7 +173,8 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   append_u32(source, from.site);
   append_u32(source, from.server);
   const bool of_clients = is_of_kind(frame, wire::KIND_FORWARD);
-  auto ticket = (of_clients ? from_clients_ : from_servers_).admit(source, frame.size());
+  Inbox& inbox = of_clients ? from_clients_ : from_servers_;
+  auto ticket = inbox.admit(source, frame.size());
   if (!ticket)
     return reject(of_clients ? "forwarded frame" : "server frame", "too many bytes waiting");
   if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
@@ -201,10 +188,10 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
     auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
       step(replica::FromServer{from, std::move(message)});
     };
-    if (of_clients) return loop_.post_for_client(source, std::move(hear));
+    if (of_clients) return from_clients_.post(Stage::kStep, {source}, std::move(hear));
     loop_.post(std::move(hear));
   };
-  (of_clients ? verifying_clients_ : verifying_).post(std::move(task), source);
+  inbox.post(Stage::kVerify, {source}, std::move(task));
 }
 
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
@@ -212,21 +199,22 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
   if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return reject("client frame", "too many bytes waiting");
-  const Bytes lane = lane_of(key, frame);
+  const auto lane = replica::Admission::lane_of(key, frame);
   if (is_plain_query(frame)) {
-    return loop_.post_for_client(lane, [this, connection, key, ticket, frame = std::move(frame)] {
+    auto hear = [this, connection, key, ticket, frame = std::move(frame)] {
       hear_query(connection, key, frame);
-    });
+    };
+    return from_clients_.post(Stage::kStep, lane, std::move(hear));
   }
   auto task = [this, connection, key, ticket = std::move(ticket),
                frame = std::move(frame)]() mutable {
     verify_client_frame(connection, key, std::move(frame), std::move(ticket));
   };
-  verifying_clients_.post(std::move(task), lane);
+  from_clients_.post(Stage::kVerify, lane, std::move(task));
 }
 
 void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
-                                     Bytes frame, Intake::Ticket ticket) {
+                                     Bytes frame, Inbox::Ticket ticket) {
   wire::ClientMessage ours;
   const bool parsed = ours.ParseFromString(frame);
   const bool cuts = options_.config.topology.shape && ours.has_cut_request();
@@ -240,14 +228,10 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     return links_->close_client(connection);
   }
   if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
-    const auto now = Lanes::Clock::now();
-    const std::lock_guard lock(mutex_);
-    const auto next =
-        open_updates_.open({key, update->session, update->timestamp}, frame.size(), now);
-    if (next > now) verifying_clients_.pause(lane_of(key, frame), next);
+    from_clients_.opened({key, update->session, update->timestamp}, frame.size());
   }
-  loop_.post_for_client(
-      ours.has_query() ? lane_of_reads(key) : key,
+  from_clients_.post(
+      Stage::kStep, {key, ours.has_query()},
       [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
         step(replica::FromClient{connection, std::move(message)});
       });
@@ -255,7 +239,7 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
 
 // What is for the host, and not for the server.
 void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes& key,
-                                const wire::ClientMessage& ours, Intake::Ticket ticket) {
+                                const wire::ClientMessage& ours, Inbox::Ticket ticket) {
   if (!options_.directory->is_operator(key)) {
     const std::string what = ours.has_cut_request()     ? "a cut"
                              : ours.has_ready_request() ? "an order about rules"
@@ -264,8 +248,9 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
   }
   if (ours.has_ready_request()) return answer(make_ready(connection, ours.ready_request()));
   if (ours.has_passages_request()) {
-    return loop_.post_for_client(
-        key, [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
+    return from_clients_.post(
+        Stage::kStep, {key},
+        [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
           tell_passages(connection, asked);
         });
   }
@@ -313,13 +298,13 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 void ServerHost::step(replica::Input input) {
   if (failed_) return;
   if (passages_ && second_ != unix_second()) note_passage();
-  time_updates(input);
+  heavy_keys_.before_step(input, steady_time());
   replica::Output output = server_->step(std::move(input));
-  time_answers(output);
+  heavy_keys_.after_step(output, steady_time());
   perform(std::move(output));
   if (failed_) return;
   open_passages();
-  follow_shares();
+  throttle();
   tell_changes();
 }
 
@@ -345,63 +330,11 @@ void ServerHost::tell_passages(net::ClientConnectionId connection,
   answer(std::move(told));
 }
 
-std::unique_ptr<StateMachine> ServerHost::metered(std::unique_ptr<StateMachine> service) {
-  const auto update = [this](const Bytes& client, std::size_t bytes, Duration work) {
-    shares_.executed(client, bytes, work, TimeShares::Clock::now());
-  };
-  const auto read = [this](const Bytes& client, std::size_t bytes, Duration work) {
-    const auto now = TimeShares::Clock::now();
-    const auto next = shares_.read(client, bytes, work, now);
-    if (next > now) loop_.pause(lane_of_reads(client), next);
-  };
-  return std::make_unique<MeteredService>(std::move(service), update, read);
-}
-
-void ServerHost::time_updates(const replica::Input& input) {
-  const auto asked = [this](const replica::CheckedUpdate& update) {
-    shares_.asked({update.client, update.session, update.timestamp}, TimeShares::Clock::now());
-  };
-  if (const auto* client = std::get_if<replica::FromClient>(&input)) {
-    if (const auto* update = std::get_if<replica::CheckedUpdate>(&*client->message)) asked(*update);
-  } else if (const auto* server = std::get_if<replica::FromServer>(&input)) {
-    const auto* forwarded = std::get_if<replica::ForwardedUpdates>(&*server->message);
-    if (forwarded != nullptr && !forwarded->overdue)
-      std::ranges::for_each(forwarded->updates, asked);
-  }
-}
-
-void ServerHost::time_answers(const replica::Output& output) {
-  if (output.executed.empty()) return;
-  const auto now = TimeShares::Clock::now();
-  std::set<site::UpdateKey> answered;
-  for (const replica::ToClient& one : output.to_clients) {
-    if (!one.message.has_reply()) continue;
-    const wire::Reply& reply = one.message.reply();
-    shares_.answered(*answered.insert({reply.client(), reply.session(), reply.timestamp()}).first,
-                     now);
-  }
-  // What is ordered out of its session's turn costs as well, though the service never sees it.
-  std::size_t ordered = 0;
-  for (const replica::Executed& one : output.executed) ordered += one.batch->items.size();
-  if (ordered == answered.size()) return;
-  for (const replica::Executed& one : output.executed) {
-    for (const Bytes& update : one.batch->items) {
-      const auto key = site::update_key(update);
-      if (key && !answered.contains(*key)) shares_.executed(key->client, update.size(), 0us, now);
-    }
-  }
-}
-
-void ServerHost::follow_shares() {
-  const auto now = TimeShares::Clock::now();
-  const std::set<Bytes>& resting = shares_.resting(now);
-  const std::set<Bytes>& readers = shares_.resting_readers(now);
-  if (const auto next = shares_.next_change()) {
-    loop_.set_timer(kRestTimer, std::chrono::ceil<Duration>(*next - now));
-  }
-  if (resting == resting_.clients && readers == resting_.readers) return;
-  resting_ = {resting, readers};
-  step(resting_);
+void ServerHost::throttle() {
+  const Duration now = steady_time();
+  const Duration left = heavy_keys_.pause_ends() - now;
+  if (left > Duration(0)) loop_.set_timer(kThrottleTimer, left);
+  if (auto change = heavy_keys_.take_change(now)) step(std::move(*change));
 }
 
 // A server has something to do at least as often as it compares notes with its peers.
@@ -519,13 +452,11 @@ void ServerHost::transmit(std::vector<replica::Outgoing> sends) {
 void ServerHost::answer(replica::ToClient answer, bool executed) {
   if (answer.message.has_status_reply()) add_runtime_status(*answer.message.mutable_status_reply());
   const Bytes frame = answer.message.SerializeAsString();
-  const std::lock_guard lock(mutex_);
-  const wire::Reply& reply = answer.message.reply();
   if (answer.message.has_reply()) {
-    const auto next = open_updates_.close({reply.client(), reply.session(), reply.timestamp()},
-                                          executed, Lanes::Clock::now());
-    if (next) verifying_clients_.pause(reply.client(), *next);
+    const wire::Reply& reply = answer.message.reply();
+    from_clients_.answered({reply.client(), reply.session(), reply.timestamp()}, executed);
   }
+  const std::lock_guard lock(mutex_);
   if (answer.connection != 0) return links_->send_client(answer.connection, frame);
   const auto connections = connections_.find(answer.client);
   if (connections == connections_.end()) return;
@@ -566,7 +497,7 @@ void ServerHost::add_runtime_status(wire::StatusReply& reply) {
   add_counter("bytes.from_servers", from_servers_.bytes());
   add_counter("bytes.from_clients", from_clients_.bytes());
   add_counter("bytes.clients_connections", links.client_bytes_held);
-  add_counter("clients.rests", shares_.rests());
+  add_counter("clients.rests", heavy_keys_.pauses());
   add_counter("net.clients", links.clients);
   add_counter("net.refused_connections", links.refused_connections);
   add_counter("net.dropped_frames", dropped);

@@ -21,17 +21,16 @@
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
 #include "net/links.h"
+#include "replica/heavy_keys.h"
 #include "replica/server.h"
 #include "replica/verifier.h"
 #include "runtime/chronicle.h"
-#include "runtime/intake.h"
+#include "runtime/inbox.h"
 #include "runtime/latency.h"
-#include "runtime/open_updates.h"
 #include "runtime/passages.h"
 #include "runtime/protocol_loop.h"
 #include "runtime/scrub_clock.h"
 #include "runtime/standstill.h"
-#include "runtime/time_shares.h"
 #include "runtime/worker_pool.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -76,29 +75,26 @@ class ServerHost {
   explicit ServerHost(ServerHostOptions options);
 
   Status open();
-  std::unique_ptr<StateMachine> metered(std::unique_ptr<StateMachine> service);
   void on_server_frame(ServerId from, Bytes frame);
   void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
   void on_client_closed(net::ClientConnectionId connection);
   void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
-                           Intake::Ticket ticket);
+                           Inbox::Ticket ticket);
   void serve_operator(net::ClientConnectionId connection, const Bytes& key,
-                      const wire::ClientMessage& ours, Intake::Ticket ticket);
+                      const wire::ClientMessage& ours, Inbox::Ticket ticket);
 
   void hear_vote(ServerId from, BytesView frame);  // protocol thread
   void hear_query(net::ClientConnectionId connection, const Bytes& key,
                   BytesView frame);                                // likewise
   void write(bool sync, std::vector<replica::Outgoing> promises);  // likewise
 
-  void step(replica::Input input);                   // protocol thread
-  void perform(replica::Output output);              // protocol thread
-  void time_updates(const replica::Input& input);    // protocol thread
-  void time_answers(const replica::Output& output);  // protocol thread
-  void open_passages();                              // protocol thread
-  void note_passage();                               // protocol thread
+  void step(replica::Input input);       // protocol thread
+  void perform(replica::Output output);  // protocol thread
+  void open_passages();                  // protocol thread
+  void note_passage();                   // protocol thread
   void tell_passages(net::ClientConnectionId connection,
                      const wire::PassagesRequest& request);  // likewise
-  void follow_shares();                                      // protocol thread
+  void throttle();                                           // protocol thread
   void tell_changes();                                       // protocol thread
   void keep_older_programs_out(std::uint32_t rules);         // any thread
   replica::ToClient make_ready(net::ClientConnectionId connection,
@@ -124,11 +120,10 @@ class ServerHost {
   ScrubClock scrub_clock_;
   std::chrono::steady_clock::time_point last_look_;
   Standstill standstill_{std::chrono::steady_clock::now()};
-  TimeShares shares_;
-  replica::Resting resting_;       // as the server was told
+  replica::HeavyKeys heavy_keys_;
   storage::WriteBatch unwritten_;  // that nothing waits for
-  Intake from_servers_;
-  Intake from_clients_;
+  Inbox from_servers_;
+  Inbox from_clients_;
   std::atomic<std::uint32_t> ready_ = 0;  // for these rules: so much the store requires
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
@@ -138,7 +133,6 @@ class ServerHost {
   std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
   std::map<net::ClientConnectionId, Bytes> client_keys_;
   std::map<std::string, std::uint64_t> rejections_;
-  OpenUpdates open_updates_;
 
   // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
   std::unique_ptr<net::Links> links_;

@@ -10,28 +10,20 @@ WorkerPool::WorkerPool(std::size_t threads) {
 
 WorkerPool::~WorkerPool() { stop(); }
 
-void WorkerPool::post(Task task, const Bytes& lane) {
+void WorkerPool::post(Task task) {
   {
     const std::lock_guard lock(mutex_);
     if (stopping_) return;
-    tasks_.add(lane, std::move(task));
+    tasks_.push_back(std::move(task));
   }
   wake_.notify_one();
-}
-
-void WorkerPool::pause(const Bytes& lane, Lanes::Clock::time_point until) {
-  {
-    const std::lock_guard lock(mutex_);
-    tasks_.pause(lane, until);
-  }
-  wake_.notify_all();
 }
 
 void WorkerPool::stop() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
-    tasks_ = Lanes();
+    tasks_.clear();
   }
   wake_.notify_all();
   for (std::thread& thread : threads_) {
@@ -44,16 +36,11 @@ void WorkerPool::run() {
   while (true) {
     wake_.wait(lock, [this] { return stopping_ || !tasks_.empty(); });
     if (stopping_) return;
-    const auto begun = Lanes::Clock::now();
-    if (const auto due = tasks_.due(); due > begun) {
-      wake_.wait_until(lock, due);
-      continue;
-    }
-    Lanes::Turn turn = tasks_.take(begun);
+    Task task = std::move(tasks_.front());
+    tasks_.pop_front();
     lock.unlock();
-    std::exchange(turn.task, nullptr)();
+    std::exchange(task, nullptr)();
     lock.lock();
-    tasks_.used(turn.lane, Lanes::Clock::now() - begun);
   }
 }
 

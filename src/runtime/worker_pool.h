@@ -1,15 +1,14 @@
-// A few threads that run tasks: those of one lane in the order in which they were posted, the lanes
-// in turn. Whoever posts sees to a bound.
+// A few threads that run tasks in the order in which they were posted. The caller bounds their
+// number.
 #pragma once
 
 #include <condition_variable>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <thread>
 #include <vector>
-
-#include "runtime/lanes.h"
 
 namespace steward::runtime {
 
@@ -23,8 +22,8 @@ class WorkerPool {
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   // Any thread. Dropped after stop().
-  void post(Task task, const Bytes& lane = {});
-  void pause(const Bytes& lane, Lanes::Clock::time_point until);
+  void post(Task task);
+  std::size_t threads() const { return threads_.size(); }
 
   // Tasks not yet begun are dropped; waits for those that run.
   void stop();
@@ -34,7 +33,7 @@ class WorkerPool {
 
   std::mutex mutex_;
   std::condition_variable wake_;
-  Lanes tasks_;
+  std::deque<Task> tasks_;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

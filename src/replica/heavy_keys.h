@@ -1,0 +1,51 @@
+// Finds the client keys whose updates a leader holds back for a while, because they slow a light
+// key down (docs/protocols/admission-control.md). The host environment shows it each step of its
+// server.
+//
+// Reads no clock: times are since any fixed instant. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "common/throttle.h"
+#include "replica/server.h"
+
+namespace steward::replica {
+
+class HeavyKeys {
+ public:
+  explicit HeavyKeys(const ClusterConfig& config);
+
+  void before_step(const Input& input, Duration now);
+  void after_step(const Output& output, Duration now);
+
+  // Returns the server's next input if the set of throttled keys has changed. The caller asks after
+  // each step, and again at `pause_ends()`.
+  std::optional<Resting> take_change(Duration now);
+  Duration pause_ends() const { return throttle_.until(); }
+  std::uint64_t pauses() const { return pauses_; }
+
+ private:
+  // Keys are never forgotten, because only those of the key directory pass the verifier.
+  struct Key {
+    std::optional<site::UpdateKey> timed;  // One update at a time is timed.
+    Duration asked = kLongAgo;
+    Duration heavy_at = kLongAgo;
+    Throttle::Baseline baseline;
+  };
+
+  void asked(const CheckedUpdate& update, Duration now);
+  void executed(const site::UpdateKey& update, Duration now);
+
+  const Duration longest_pause_;
+  Throttle throttle_;
+  std::map<Bytes, Key> keys_;
+  std::set<Bytes> throttled_;
+  std::set<Bytes> told_;
+  std::uint64_t pauses_ = 0;
+};
+
+}  // namespace steward::replica
