@@ -78,7 +78,7 @@ std::uint64_t BadClient::draw_timestamp(std::uint64_t session) {
 }
 
 Frame BadClient::sign(const Place& place) {
-  const Bytes value = std::to_string(random_.next());
+  const Bytes value = std::to_string(random_.next()) + Bytes(env_.bad_client_bytes, 'x');
   const Bytes payload = payload_of(value, env_.config.accountability.enabled, random_);
   payloads_[value] = payload;
   wire::Update update;

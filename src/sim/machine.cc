@@ -84,6 +84,12 @@ void Machine::start() {
                                   " does not start: " + opened.error().message);
   }
   server_ = std::move(*opened);
+  reception_.emplace(
+      env_.admission.value_or(replica::Admission::client_limits(env_.config, self_.site)),
+      env_.events, cpu_, [this](const std::string& what) {
+        env_.checker.violation("admission: server " + to_string(self_) + " " + what);
+      });
+  if (env_.throttles) heavy_keys_.emplace(env_.config);
   server_->expect_rules(expected_rules_);
   replica::Output output = server_->start();
   if (abandons(output)) return;
@@ -125,6 +131,9 @@ void Machine::crash(Random& random) {
   server_.reset();
   abandoned_ = false;
   cpu_.reset();
+  reception_.reset();
+  heavy_keys_.reset();
+  if (pause_ends_) env_.events.cancel(*std::exchange(pause_ends_, std::nullopt));
   disk_.crash(random);
   for (const auto& [timer, event] : timers_) env_.events.cancel(event);
   timers_.clear();
@@ -170,35 +179,65 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
   env_.checker.effects().client_sent(sent->size());
   const Frame frame =
       adversary_ ? adversary_->receive_from_client(self_, env_.events.now(), client, sent) : sent;
-  if (!frame) return;
+  if (!frame || !reception_->admit(client, frame->size())) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
   const auto check = [this, connection, client, frame, slot] {
     replica::Work work;
     auto message = verifier_.from_client(client, *frame, work);
-    if (message) {
-      slot->emplace(replica::FromClient{connection, std::move(*message)});
-    } else {
+    if (!message) {
       ++refused_[message.error().message];
+      return cost_of(work);
     }
+    if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
+      reception_->opened({client, update->session, update->timestamp}, frame->size());
+    }
+    slot->emplace(replica::FromClient{connection, std::move(*message)});
     return cost_of(work);
   };
-  cpu_.run(Cpu::Lane::kVerify, check, [this, slot] { step(slot); });
+  const auto lane = replica::Admission::lane_of(client, *frame);
+  reception_->post(Reception::Stage::kVerify, lane, check, [this, lane, slot, frame] {
+    if (!*slot) return reception_->release(lane.source, frame->size());
+    const auto output = std::make_shared<replica::Output>();
+    reception_->post(
+        Reception::Stage::kStep, lane,
+        [this, slot, output] { return run_step(std::move(**slot), *output); },
+        [this, lane, frame, output] {
+          reception_->release(lane.source, frame->size());
+          perform(std::move(*output));
+        });
+  });
 }
 
 void Machine::step(Slot input, std::function<Duration()> prepare) {
   if (!*input && !prepare) return;
   const auto output = std::make_shared<replica::Output>();
   const auto work = [this, input, output, prepare = std::move(prepare)] {
-    if (abandoned_) return Duration(0);
-    const Duration prepared = prepare ? prepare() : Duration(0);
-    if (!*input) return prepared;
-    *output = server_->step(std::move(**input));
-    if (abandons(*output)) return Duration(0);
-    if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
-    observe(*output);
-    return prepared + cost_of(*output);
+    const Duration prepared = prepare && !abandoned_ ? prepare() : Duration(0);
+    return *input ? prepared + run_step(std::move(**input), *output) : prepared;
   };
   cpu_.run(Cpu::Lane::kProtocol, work, [this, output] { perform(std::move(*output)); });
+}
+
+Duration Machine::run_step(replica::Input input, replica::Output& output) {
+  if (abandoned_) return Duration(0);
+  if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
+  output = server_->step(std::move(input));
+  if (abandons(output)) return Duration(0);
+  if (heavy_keys_) heavy_keys_->after_step(output, env_.events.now());
+  if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
+  observe(output);
+  return cost_of(output);
+}
+
+void Machine::throttle() {
+  if (pause_ends_) env_.events.cancel(*std::exchange(pause_ends_, std::nullopt));
+  if (heavy_keys_->pause_ends() > env_.events.now()) {
+    pause_ends_ = env_.events.at(heavy_keys_->pause_ends(), [this] {
+      pause_ends_.reset();
+      throttle();
+    });
+  }
+  if (auto change = heavy_keys_->take_change(env_.events.now())) rest(std::move(change->clients));
 }
 
 // The order of things: see replica::Server.
@@ -217,9 +256,16 @@ void Machine::perform(replica::Output output) {
       for (const replica::Outgoing& outgoing : *promises) transmit(outgoing);
     });
   }
-  for (const replica::ToClient& message : output.to_clients) answer(message);
+  for (const replica::ToClient& message : output.to_clients) {
+    answer(message);
+    if (!message.message.has_reply()) continue;
+    const wire::Reply& reply = message.message.reply();
+    reception_->answered({reply.client(), reply.session(), reply.timestamp()},
+                         !output.executed.empty());
+  }
   for (const replica::TimerChange& change : output.timers) change_timer(change);
   for (const site::SigningJob& job : output.jobs) run_job(job);
+  if (heavy_keys_) throttle();
 }
 
 void Machine::answer(const replica::ToClient& message) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "replica/heavy_keys.h"
 #include "replica/server.h"
 #include "replica/verifier.h"
 #include "sim/adversary.h"
@@ -16,6 +17,7 @@
 #include "sim/disk.h"
 #include "sim/keys.h"
 #include "sim/network.h"
+#include "sim/reception.h"
 #include "sim/trace.h"
 
 namespace steward::sim {
@@ -37,6 +39,9 @@ struct Environment {
   std::function<void(ServerId)> reload;
   replica::ClientTable::Limits table = {};
   bool skips_spare_votes = false;  // as a real server does that is not busy
+  std::optional<replica::Admission::Limits> admission = {};  // in place of a real server's limits
+  bool throttles = false;                                    // heavy keys, as a real server does
+  std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
 };
 
 // Time between a server's marks (replica::Mark).
@@ -88,7 +93,7 @@ class Machine {
   // Timers run out so much earlier, or later.
   void jump_clock(Duration by);
   void expect_rules(Rules rules);      // an operator has marked its store
-  void rest(std::set<Bytes> clients);  // as a real server does by its clock: replica::Resting
+  void rest(std::set<Bytes> clients);  // throttles these keys until others are named
 
   void receive(ServerId from, const Frame& sent);
   // A frame that was damaged on its way: it is verified and counted like any other, and goes no
@@ -113,6 +118,8 @@ class Machine {
                   const replica::Verifier::IsSpare& is_spare);
   // `prepare` fills the slot on the protocol thread, and returns what that has cost.
   void step(Slot input, std::function<Duration()> prepare = {});
+  Duration run_step(replica::Input input, replica::Output& output);  // returns its cost
+  void throttle();
   bool abandons(replica::Output& output);
   void perform(replica::Output output);
   void transmit(const replica::Outgoing& outgoing);
@@ -148,6 +155,9 @@ class Machine {
   bool abandoned_ = false;  // a step of this run, so that it takes no further one
   std::uint64_t reloads_ = 0;
   std::unique_ptr<replica::Server> server_;
+  std::optional<Reception> reception_;            // while it runs
+  std::optional<replica::HeavyKeys> heavy_keys_;  // likewise, if it throttles
+  std::optional<EventQueue::EventId> pause_ends_;
   std::map<replica::TimerId, EventQueue::EventId> timers_;
   std::uint32_t clock_percent_ = 100;
   std::uint64_t damaged_refused_ = 0;

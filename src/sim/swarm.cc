@@ -75,6 +75,7 @@ class MechanismDraw {
   void draw() {
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
+    run_.world.throttles = true;
     if (options_.faults.storms) draw_storms();
     if (options_.world.service) return;  // the rest is about the key-value service, or old rules
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
@@ -83,11 +84,13 @@ class MechanismDraw {
       run_.world.bad_clients = 1;
       run_.world.bad_client_pause = random_.between(100ms, 400ms);
     }
+    if (chosen("a bad client writes large values", 8)) draw_heavy_client();
     // Older rules have faults that later features have fixed.
     if (chosen("the rules are raised from 0", 8)) return draw_raise();
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
     draw_values();
+    draw_admission();
     draw_renewal();
   }
 
@@ -173,6 +176,12 @@ class MechanismDraw {
     run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
   }
 
+  void draw_heavy_client() {
+    run_.world.bad_clients = std::max(run_.world.bad_clients, 1U);
+    run_.world.bad_client_pause = random_.between(100ms, 400ms);
+    run_.world.bad_client_bytes = 10 << 10;
+  }
+
   void draw_raise() {
     run_.world.rules = Rules::oldest().number();
     const Duration at = some_moment();
@@ -198,6 +207,20 @@ class MechanismDraw {
     // The checker's model of accountability knows no refused writes.
     workload.reserves =
         !run_.config.accountability.enabled && chosen("results outgrow their reservations", 4);
+  }
+
+  // A key has room for one request of each user. Retries exceed that while servers are slow.
+  void draw_admission() {
+    if (!chosen("small limits of admission", 3)) return;
+    const Workload& workload = run_.world.workload;
+    const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
+    replica::Admission::Limits limits;
+    limits.source_bytes = frame * workload.users;
+    limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
+    limits.open_updates = power_of_two(4) + workload.users / 2;
+    limits.repeats = static_cast<int>(16 * power_of_two(4));
+    limits.lease = run_.config.timeouts.client_retry;
+    run_.world.admission = limits;
   }
 
   // Only sites that run PBFT have shares that can be renewed. A server that misses more epochs than

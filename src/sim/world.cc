@@ -83,7 +83,10 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    {},
                    [this](ServerId server) { reload(server); },
                    options.table,
-                   options.skips_spare_votes},
+                   options.skips_spare_votes,
+                   options.admission,
+                   options.throttles,
+                   options.bad_client_bytes},
       processes_(options.workload.processes),
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {

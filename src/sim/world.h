@@ -28,6 +28,9 @@ struct WorldOptions {
   Duration bad_client_pause = 20ms;  // between its turns
   replica::ClientTable::Limits table = {};
   bool skips_spare_votes = false;
+  std::optional<replica::Admission::Limits> admission = {};
+  bool throttles = false;
+  std::size_t bad_client_bytes = 0;
   // What happens, for people to read, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;
 };
@@ -74,7 +77,7 @@ class World {
   // The same for all servers of a site, of at most F in a run, under wide pbft. Its clients may be
   // told anything.
   void corrupt_site(SiteId site, StrategyPtr strategy);
-  bool has_lost_site() const { return doomed_ && doomed_->is_lost; }  // by its fault plan
+  bool has_lost_site() const { return doomed_ && doomed_->is_lost; }    // by its fault plan
   bool lies(SiteId site) const { return lying_sites_.contains(site); }  // as a whole
   SiteSeal seal_of(SiteId site) const;
   // From now on there are two of this server, the second with an empty disk; each peer talks to
