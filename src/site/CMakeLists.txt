@@ -3,7 +3,7 @@ steward_library(site
     logical_machine.cc logical_machine_memory.cc site_memory.cc blink/acknowledgement.cc
     logical_machine_state.cc logical_machine_wide.cc pending_updates.cc share_keeper.cc
     sign_together.cc threshold_sign.cc blink/forwarder.cc blink/link.cc blink/virtual_links.cc
-    renewal_slot.cc update_window.cc
+    key_refresh_pages.cc renewal_slot.cc update_window.cc
   DEPS steward_agreement steward_crypto steward_wire steward_common HEADERS wire JOINED)
 steward_test(site
   SOURCES event_queue_limits_test.cc event_queue_test.cc key_refresh_test.cc
