@@ -2,7 +2,7 @@
 # is done in libraries.
 steward_library(crypto
   SOURCES key_document.cc key_files.cc secret_file.cc share_file.cc
-    bls_combine.cc bls_dleq.cc bls_group.cc bls_key.cc bls_renewal.cc bls_share.cc
+    bls_combine.cc bls_dleq.cc bls_group.cc bls_key.cc bls_recovery.cc bls_renewal.cc bls_share.cc
     ed25519.cc ed25519_multi.cc emsa_pss.cc fingerprint.cc ideal.cc key_directory.cc
     key_file_io.cc keygen.cc merkle.cc pem.cc plain_site_key.cc rsa_shoup_combine.cc
     rsa_shoup_dealer.cc rsa_shoup_key.cc rsa_shoup_lagrange.cc rsa_shoup_redeal.cc

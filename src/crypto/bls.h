@@ -85,6 +85,13 @@ class BlsPublicKey final : public RenewableSiteKey {
   // False for a deal that is not well-formed: it never counts.
   bool proves_wrong(const Deal& deal, ServerIndex holder, BytesView complaint) const override;
 
+  // Recovery (bls_recovery.cc). `this` is the key of the epoch whose share is recovered.
+  std::variant<Bytes, std::vector<std::size_t>> make_part(const SiteKeyShare& own,
+                                                          const Recovery& recovery,
+                                                          BytesView entropy) const override;
+  SiteKeySharePtr recover_share(const SiteKeyShare& own, const Recovery& recovery,
+                                const RecoveryParts& parts) const override;
+
   const BlsParts& parts() const { return parts_; }
   const Digest& id() const { return id_; }  // digest of identity()
 

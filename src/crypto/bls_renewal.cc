@@ -25,6 +25,7 @@
 // pk_j is what j offered. It needs no proof of possession either: who offers the key of another
 // cannot open its own subshares, nor complain, and pads differ by holder.
 #include <algorithm>
+#include <functional>
 
 #include "common/check.h"
 #include "crypto/bls.h"
@@ -159,10 +160,30 @@ Scalar pad(const BlsPublicKey& key, const Deal& deal, ServerIndex holder, const 
   return out;
 }
 
-bool fits(const DealParts& parts, ServerIndex holder, const Scalar& subshare) {
-  const std::optional<std::vector<G2>> commitments = read_commitments(parts);
-  return commitments && equal(multiple(generator_g2(), subshare),
-                              evaluate(std::span<const G2>(*commitments), holder + 1));
+// A deal for a recovery is a polynomial in X - (asker+1), so its missing constant term makes it
+// zero at the asker. Returns its value for the holder, from coefficients or from their commitments.
+template <typename Coefficient, typename Negate>
+Coefficient value_for(std::vector<Coefficient> coefficients, const Deal& deal, ServerIndex holder,
+                      Negate negate) {
+  const std::uint32_t x = holder + 1;
+  const std::uint32_t zero = deal.asker ? *deal.asker + 1 : 0;
+  if (x == zero) return coefficients[0];
+  for (std::size_t t = 1; x < zero && t < coefficients.size(); t += 2) {
+    coefficients[t] = negate(coefficients[t]);
+  }
+  return evaluate(std::span<const Coefficient>(coefficients), x < zero ? zero - x : x - zero);
+}
+
+std::optional<G2> committed(const Deal& deal, const DealParts& parts, ServerIndex holder) {
+  std::optional<std::vector<G2>> commitments = read_commitments(parts);
+  if (!commitments) return std::nullopt;
+  return value_for(std::move(*commitments), deal, holder,
+                   [](const G2& point) { return negative(point); });
+}
+
+bool fits(const Deal& deal, const DealParts& parts, ServerIndex holder, const Scalar& subshare) {
+  const std::optional<G2> expected = committed(deal, parts, holder);
+  return expected && equal(multiple(generator_g2(), subshare), *expected);
 }
 
 // What is left when deals and their own retractions in the same list have cancelled; places.
@@ -231,6 +252,22 @@ Bytes seal_bls_deal(const BlsPublicKey& key, const Deal& dealer_and_context,
                                 secrets.log, entropy);
 }
 
+std::optional<Scalar> open_bls_deal(const BlsPublicKey& key, const Deal& deal,
+                                    const BlsKeyShare& own) {
+  return open(key, deal, own);
+}
+
+G2 committed_subshares(const BlsPublicKey& key, std::span<const Deal> deals, ServerIndex holder) {
+  G2 total{};
+  for (const Deal& deal : deals) {
+    const std::optional<DealParts> parts = parse(key, deal);
+    const std::optional<G2> one = parts ? committed(deal, *parts, holder) : std::nullopt;
+    STEWARD_CHECK(one.has_value());
+    total = sum(total, *one);
+  }
+  return total;
+}
+
 OfferedShare BlsPublicKey::make_offer(const SiteKeySharePtr& own, std::uint64_t round,
                                       BytesView entropy) const {
   STEWARD_CHECK(entropy.size() >= kMinEntropyBytes);
@@ -259,7 +296,8 @@ SiteKeySharePtr BlsPublicKey::trimmed(const SiteKeySharePtr& own, const Needed& 
   BlsShareSecrets kept{all.signing, all.decryption};
   kept.note = needed.note.empty() ? all.note : needed.note;
   for (const BlsOfferedSecret& one : all.offered) {
-    if (one.round >= needed.round || one.key == needed.spare) kept.offered.push_back(one);
+    const bool current = one.round >= needed.round || one.round == needed.request_round;
+    if (current || one.key == needed.spare) kept.offered.push_back(one);
   }
   // Until there is a spare key, the secret of the ceremony opens all deals.
   if (!needed.spare.empty() && !kept.offered.empty()) {
@@ -294,7 +332,7 @@ Bytes BlsPublicKey::make_deal(const Deal& dealer_and_context, BytesView entropy)
   secrets.polynomial.resize(threshold());
   for (std::uint32_t t = 1; t < threshold(); ++t) secrets.polynomial[t] = random(t);
   for (ServerIndex holder = 0; holder < servers(); ++holder) {
-    secrets.subshares.push_back(evaluate(secrets.polynomial, holder + 1));
+    secrets.subshares.push_back(value_for(secrets.polynomial, deal, holder, std::negate<>()));
   }
   return seal_bls_deal(*this, deal, secrets, entropy);
 }
@@ -343,7 +381,8 @@ std::variant<SiteKeySharePtr, std::vector<std::size_t>> BlsPublicKey::renew_shar
     const Deal& deal = deals[place];
     const std::optional<DealParts> parts = parse(*this, deal);
     const std::optional<Scalar> subshare = open(*this, deal, share);
-    if (!parts || (subshare && !fits(*parts, share.server(), *subshare))) wrong.push_back(place);
+    if (!parts || (subshare && !fits(deal, *parts, share.server(), *subshare)))
+      wrong.push_back(place);
     if (!subshare) continue;  // then the sum is no share
     secrets.signing = deal.retracted ? secrets.signing - *subshare : secrets.signing + *subshare;
   }
@@ -380,7 +419,7 @@ bool BlsPublicKey::proves_wrong(const Deal& deal, ServerIndex holder, BytesView 
                          complaint.substr(kG1Bytes))) {
     return false;
   }
-  return !fits(*parts, holder,
+  return !fits(deal, *parts, holder,
                parts->ciphertexts[holder] - pad(*this, deal, holder, parts->r, *shared));
 }
 

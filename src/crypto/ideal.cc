@@ -82,6 +82,11 @@ struct IdealSiteSpec {
   Bytes complaint(const Deal& deal, ServerIndex holder) const {
     return keyed_hash(secret, "complaint", identity(holder), deal.context + deal.deal).str();
   }
+  Bytes part(ServerIndex helper, const Digest& deals, const Recovery& recovery) const {
+    Bytes about = deals.str() + recovery.context;
+    for (const Deal& deal : recovery.deals) about += deal.deal;
+    return keyed_hash(secret, "part", identity(helper), about).str();
+  }
   Bytes proof(ServerIndex server, BytesView message, BytesView share) const {
     const Digest proved = sha256_parts({message, share});
     return stretched(keyed_hash(secret, "proof", identity(server), proved.view()),
@@ -196,6 +201,26 @@ class IdealSitePublicKey final : public RenewableSiteKey {
   bool proves_wrong(const Deal& deal, ServerIndex holder, BytesView complaint) const override {
     return well_formed(deal) && holder < spec_.servers && cheats(deal, holder) &&
            complaint == spec_.complaint(deal, holder);
+  }
+  std::variant<Bytes, std::vector<std::size_t>> make_part(const SiteKeyShare& own,
+                                                          const Recovery& recovery,
+                                                          BytesView /*entropy*/) const override {
+    const auto& share = dynamic_cast<const IdealSiteKeyShare&>(own);
+    std::vector<std::size_t> wrong;
+    for (std::size_t i = 0; i < recovery.deals.size(); ++i) {
+      if (cheats(recovery.deals[i], share.server())) wrong.push_back(i);
+    }
+    if (!wrong.empty()) return wrong;
+    return spec_.part(share.server(), share.lineage().deals, recovery);
+  }
+  SiteKeySharePtr recover_share(const SiteKeyShare& /*own*/, const Recovery& recovery,
+                                const RecoveryParts& parts) const override {
+    std::uint32_t right = 0;
+    for (const auto& [helper, part] : parts) {
+      right += part == spec_.part(helper, lineage_.deals, recovery) ? 1U : 0U;
+    }
+    if (right < spec_.threshold) return nullptr;
+    return std::make_shared<IdealSiteKeyShare>(spec_, recovery.asker, lineage_);
   }
 
   SitePublicKeyPtr decode_epoch(BytesView encoded) const override {

@@ -12,10 +12,15 @@
 // Deals are public, so what opens them must be as short-lived as a share: before each renewal a
 // holder makes new secrets and *offers* their keys; afterwards it forgets what opened the deals.
 //
+// A holder that has lost its share recovers it from the others. They deal polynomials that are zero
+// at its index instead of at 0, and each sends it a *part*: its own share plus its subshares.
+//
 // `context` binds everything to one use: cluster, site, epoch. Deals and complaints come from
 // others and may be any bytes; every function here takes them so. Immutable and thread-safe.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <span>
 #include <utility>
 #include <variant>
@@ -32,7 +37,18 @@ struct Deal {
   bool retracted = false;  // takes back what this deal once added
   // By holder, the key that its subshare is encrypted to. None, or an empty one: the ceremony's.
   std::vector<Bytes> recipients = {};
+  // In a recovery, the holder at whose index the polynomial is zero. `context` must name it.
+  std::optional<ServerIndex> asker = {};
 };
+
+// What the parts of one recovery are made from.
+struct Recovery {
+  ServerIndex asker = 0;
+  Bytes key;  // to which the parts are encrypted; from an offer of the asker
+  Bytes context;
+  std::vector<Deal> deals;  // well-formed, and at least one from a correct dealer
+};
+using RecoveryParts = std::map<ServerIndex, Bytes>;  // by helper
 
 // A holder's keys for one round, that is, one attempt at a renewal.
 struct Offer {
@@ -51,6 +67,7 @@ struct Needed {
   Bytes spare;              // that of this key (empty: the ceremony's),
   std::vector<Deal> deals;  // and its subshares of these, which may yet be taken back
   Bytes note = {};  // public; stays with the share while its epoch lasts. Empty: the one it has
+  std::uint64_t request_round = 0;  // the secrets of this earlier round are needed too
 };
 
 // A site key whose shares can be renewed by their holders. Found by dynamic_cast.
@@ -91,6 +108,17 @@ class RenewableSiteKey : public SitePublicKey {
 
   // Does the complaint of `holder` prove that the deal's subshare for it is wrong?
   virtual bool proves_wrong(const Deal& deal, ServerIndex holder, BytesView complaint) const = 0;
+
+  // The part of the holder of `own`, a share of this key's epoch. If it cannot be made, the result
+  // lists the deals whose subshares are wrong, as that of renew_share does. `entropy` as above.
+  virtual std::variant<Bytes, std::vector<std::size_t>> make_part(const SiteKeyShare& own,
+                                                                  const Recovery& recovery,
+                                                                  BytesView entropy) const = 0;
+
+  // The asker's share of this key's epoch. `own` is its share of any epoch, with the secret of
+  // `recovery.key`. Wrong parts are skipped. Null if fewer than `threshold` parts are right.
+  virtual SiteKeySharePtr recover_share(const SiteKeyShare& own, const Recovery& recovery,
+                                        const RecoveryParts& parts) const = 0;
 };
 
 }  // namespace steward::crypto
