@@ -118,7 +118,8 @@ class ComposedServer final : public CommonServer {
   // --- the key share (server_keys.cc)
   void follow_refresh();
   void forget_useless_renewals();
-  void queue_renewal(const Bytes& event);
+  bool queue_renewal(const Bytes& event);  // false if it is of no use now
+  void arm_refresh_timer();
   void apply(site::KeeperActions actions);
   void on_refresh_timer();
   void add_key_status(wire::StatusReply& reply) const;
@@ -237,6 +238,7 @@ class ComposedServer final : public CommonServer {
   };
   std::map<site::LmTimerId, std::map<ServerIndex, Expiry>> expiries_;
   bool refresh_timer_ = false;
+  std::map<ServerIndex, std::uint32_t> checks_in_vain_;  // by peer, since that timer last fired
 
   std::vector<Bytes> to_forward_;
   bool forward_timer_ = false;

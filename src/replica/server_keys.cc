@@ -8,6 +8,13 @@ namespace {
 
 // What the log does not show yet of a renewal is said again.
 constexpr Duration kRepeatRefresh = 500ms;
+// So many deals, offers and requests of one peer are checked in vain in each such period.
+constexpr std::uint32_t kMaxChecksInVain = 4;
+
+bool is_request(const wire::RefreshMessage& message) {
+  wire::RecoveryMessage step;
+  return step.ParseFromString(message.recovery()) && step.has_request();
+}
 
 const char* to_string(site::KeyRefresh::Phase phase) {
   switch (phase) {
@@ -46,7 +53,7 @@ void ComposedServer::apply(site::KeeperActions actions) {
   for (const wire::RefreshMessage& message : actions.messages) {
     send_signed(wire::KIND_REFRESH, message, others());
     out_.sends.back().to_self = true;
-    out_.sends.back().needs_share_file = message.has_offer();
+    out_.sends.back().needs_share_file = message.has_offer() || is_request(message);
   }
   if (actions.new_share) out_.new_share = std::move(actions.new_share);
   if (actions.keys) {
@@ -54,27 +61,44 @@ void ComposedServer::apply(site::KeeperActions actions) {
     signing_.set_keys(*actions.keys, signing);
     apply(std::move(signing));
   }
-  if (!refresh_timer_ && keeper_.needs_tick()) {
-    refresh_timer_ = true;
-    set_timer(timer_id(TimerClass::kRefresh), kRepeatRefresh);
-  }
+  if (keeper_.needs_tick()) arm_refresh_timer();
+}
+
+void ComposedServer::arm_refresh_timer() {
+  if (std::exchange(refresh_timer_, true)) return;
+  set_timer(timer_id(TimerClass::kRefresh), kRepeatRefresh);
 }
 
 void ComposedServer::on_refresh_timer() {
   refresh_timer_ = false;
+  checks_in_vain_.clear();
   site::KeeperActions actions;
   keeper_.tick(machine_.key_refresh(), actions);
   apply(std::move(actions));
 }
 
 // A sender repeats what comes too early.
-void ComposedServer::queue_renewal(const Bytes& event) {
+bool ComposedServer::queue_renewal(const Bytes& event) {
   const auto slot = machine_.renewal_slot(event);
-  if (!slot) return reject("refresh: of no use now");
+  if (!slot) {
+    reject("refresh: of no use now");
+    return false;
+  }
   queue_.add_renewal(*slot, event, execution_.rules().has(Feature::kWatchedRenewals));
+  return true;
 }
 
-void ComposedServer::on(ServerId /*from*/, const RefreshReceived& in) { queue_renewal(in.event); }
+// The limit is on the peer that brings a message and not on its signer, or a faulty peer could use
+// up the checks of a correct one by replaying its old deals.
+void ComposedServer::on(ServerId from, const RefreshReceived& in) {
+  const bool costly = site::is_costly_to_judge(in.event);
+  if (costly && checks_in_vain_[from.server] >= kMaxChecksInVain) {
+    return reject("refresh: too many of no use");
+  }
+  if (queue_renewal(in.event) || !costly) return;
+  ++checks_in_vain_[from.server];
+  arm_refresh_timer();
+}
 
 void ComposedServer::on(ConnectionId connection, const RefreshOrdered& in) {
   if (!machine_.key_refresh().possible()) {
@@ -115,7 +139,7 @@ void ComposedServer::add_key_status(wire::StatusReply& reply) const {
   reply.set_share_dealing(crypto::dealing_of(*refresh.key()));
   reply.set_renewed_epoch(refresh.renewed_epoch());
   reply.set_own_renewed_epoch(keeper_.signs() ? refresh.renewed_epoch(self_.server) : 0);
-  reply.set_refresh_phase(to_string(refresh.phase()));
+  reply.set_refresh_phase(refresh.paused() ? "paused" : to_string(refresh.phase()));
 }
 
 }  // namespace steward::replica

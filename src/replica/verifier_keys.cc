@@ -95,12 +95,14 @@ Status Verifier::check_refresh(BytesView signed_header, Work& work) const {
   const auto message = wire::read<wire::RefreshMessage>(header->body(), "renewal message");
   if (!message) return message.error();
   const bool chosen = message->message_case() != wire::RefreshMessage::MESSAGE_NOT_SET;
-  if (int{chosen} + int{message->has_offer()} + int{message->has_note()} > 1) {
+  const int others =
+      int{message->has_offer()} + int{message->has_note()} + int{message->has_recovery()};
+  if (int{chosen} + others > 1) {
     return bad_input("several renewal messages in one");
   }
   const std::size_t largest =
       std::max({message->deal().deal().size(), message->complaint().complaint().size(),
-                message->offer().size(), message->note().size()});
+                message->offer().size(), message->note().size(), message->recovery().size()});
   if (largest > limits::kMaxDealBytes || header->body().size() > limits::kMaxRenewalMessageBytes) {
     return Error{ErrorCode::kTooLarge, "a renewal message too large"};
   }

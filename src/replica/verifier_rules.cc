@@ -167,6 +167,8 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
        &V::take_refresh},
       {KIND_REFRESH, R::kNoteFieldNumber, kComposed, kSite, kNow, kNothing, kDeal,
        &V::take_refresh},
+      {KIND_REFRESH, R::kRecoveryFieldNumber, kComposed, kSite, kNow, kNothing, kDeal,
+       &V::take_refresh},
       {KIND_RENEWAL_EVENT, E::kRefresh, kComposed, kSite, kNot, kNothing, kSignedDeal,
        &V::take_renewal_event},
       {KIND_RENEWAL_EVENT, E::kRefreshOrder, kComposed, kSite, kNot, kNothing, kLittle,

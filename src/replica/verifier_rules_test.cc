@@ -103,6 +103,9 @@ class EdgeTable : public VerifierTest {
     renewal.Clear();
     renewal.set_note("note");
     say(wire::KIND_REFRESH, renewal, true);
+    renewal.Clear();
+    renewal.set_recovery("recovery");
+    say(wire::KIND_REFRESH, renewal, true);
     say(wire::KIND_SITE_DATA, site_data(1, {acknowledgement()}), false, true);
     wire::Proposals proposals;
     proposals.set_of_site(true);

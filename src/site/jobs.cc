@@ -1,6 +1,7 @@
 #include "site/jobs.h"
 
 #include "common/check.h"
+#include "wire/site.pb.h"
 
 namespace steward::site {
 namespace {
@@ -52,6 +53,43 @@ SigningResult run(const ComplainJob& job, BytesView entropy) {
   return Complained{job.epoch, job.deal.dealer,
                     renewable(job.key).make_complaint(*job.own, job.deal, entropy),
                     crypto::sha256(job.deal.deal)};
+}
+
+wire::RecoveryMessage recovery_message(ServerIndex asker, const Bytes& basis) {
+  wire::RecoveryMessage message;
+  message.set_asker(asker);
+  message.set_basis(basis);
+  return message;
+}
+
+SigningResult run(const BlindJob& job, BytesView entropy) {
+  STEWARD_CHECK(job.deal.asker.has_value());
+  wire::RecoveryMessage message = recovery_message(*job.deal.asker, job.basis);
+  message.set_deal(renewable(job.key).make_deal(job.deal, entropy));
+  return Helped{{message.SerializeAsString()}};
+}
+
+SigningResult run(const PartJob& job, BytesView entropy) {
+  const crypto::RenewableSiteKey& key = renewable(job.keys.key);
+  const auto outcome = key.make_part(*job.keys.share, job.recovery, entropy);
+  wire::RecoveryMessage message = recovery_message(job.recovery.asker, job.basis);
+  if (const auto* part = std::get_if<Bytes>(&outcome)) {
+    message.set_part(*part);
+    return Helped{{message.SerializeAsString()}};
+  }
+  Helped complaints;
+  for (const std::size_t place : std::get<std::vector<std::size_t>>(outcome)) {
+    const crypto::Deal& deal = job.recovery.deals.at(place);
+    message.set_basis(crypto::sha256(deal.deal).str());
+    message.mutable_complaint()->set_dealer(deal.dealer);
+    message.mutable_complaint()->set_proof(key.make_complaint(*job.keys.share, deal, entropy));
+    complaints.messages.push_back(message.SerializeAsString());
+  }
+  return complaints;
+}
+
+SigningResult run(const RecoverJob& job, BytesView /*entropy*/) {
+  return Recovered{job.key, renewable(job.key).recover_share(*job.own, job.recovery, job.parts)};
 }
 
 SigningResult run(const JudgeJob& job, BytesView /*entropy*/) {

@@ -119,6 +119,32 @@ struct Complained {
   crypto::Digest deal;
 };
 
+// Recovery of a share (recovery_tasks.h). `basis` is copied into the message that results.
+struct BlindJob {
+  crypto::SitePublicKeyPtr key;
+  Bytes basis;
+  crypto::Deal deal;  // blank, with its asker
+};
+struct PartJob {
+  SigningKeys keys;  // with a share
+  Bytes basis;
+  crypto::Recovery recovery;
+};
+struct Helped {
+  std::vector<Bytes> messages;  // wire::RecoveryMessage: a deal, a part, or complaints
+};
+
+struct RecoverJob {
+  crypto::SitePublicKeyPtr key;
+  crypto::SiteKeySharePtr own;
+  crypto::Recovery recovery;
+  crypto::RecoveryParts parts;
+};
+struct Recovered {
+  crypto::SitePublicKeyPtr key;
+  crypto::SiteKeySharePtr share;  // null when too few parts are right
+};
+
 // Is the share in a message that somebody shows around wrong, as its sender signed it?
 struct JudgeJob {
   SigningKeysPtr keys;
@@ -135,9 +161,9 @@ struct Judged {
 };
 
 using SigningJob = std::variant<ShareJob, CombineJob, CheckSharesJob, DealJob, RenewJob,
-                                ComplainJob, JudgeJob, OfferJob>;
+                                ComplainJob, JudgeJob, OfferJob, BlindJob, PartJob, RecoverJob>;
 using SigningResult = std::variant<ShareMade, Combined, SharesChecked, DealMade, Renewed,
-                                   Complained, Judged, OfferMade>;
+                                   Complained, Judged, OfferMade, Helped, Recovered>;
 
 // Pure but for fresh randomness in proofs; offers, deals and complaints draw theirs from `entropy`,
 // 32 unpredictable bytes for this job alone. Thread-safe.

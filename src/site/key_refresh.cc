@@ -4,11 +4,14 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/schema.h"
 
 namespace steward::site {
 namespace {
 
 constexpr std::uint32_t kMaxWaits = 10;  // phase timers without an end: the refresh is abandoned
+// Of the kept epochs, at most so many are set aside for retractions.
+constexpr std::uint64_t kMaxReservedEpochs = 8;
 
 }  // namespace
 
@@ -19,7 +22,17 @@ KeyRefresh::KeyRefresh(crypto::SitePublicKeyPtr dealt, Quorums site, wire::Domai
       self_(self),
       renewable_(dynamic_cast<const crypto::RenewableSiteKey*>(dealt.get())),
       rules_(rules),
-      key_(std::move(dealt)) {}
+      key_(std::move(dealt)),
+      recovery_(site) {
+  if (possible()) recovery_.begin_epoch(key_, context(key_->epoch()));
+}
+
+void KeyRefresh::set_key(crypto::SitePublicKeyPtr key) {
+  key_ = std::move(key);
+  renewable_ = dynamic_cast<const crypto::RenewableSiteKey*>(key_.get());
+  STEWARD_CHECK(renewable_ != nullptr);
+  recovery_.begin_epoch(key_, context(key_->epoch()));
+}
 
 Bytes KeyRefresh::context(std::uint64_t share_epoch) const {
   return wire::renewal_context(domain_, self_, share_epoch);
@@ -46,7 +59,21 @@ const char* KeyRefresh::refuse_order(std::uint64_t share_epoch) const {
 
 const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
   const char* const refusal = refuse_order(share_epoch);
-  return refusal != nullptr ? refusal : on_interval();
+  if (refusal != nullptr) return refusal;
+  lagging_.waive_before(oldest_safe_epoch());
+  return on_interval();
+}
+
+// A server with a share of this epoch can still catch up after one more renewal. That leaves room
+// for one retraction for each faulty dealer, and for a server that crashed after it was done and
+// before it stored its share.
+crypto::ShareEpoch KeyRefresh::oldest_safe_epoch() const {
+  const std::uint64_t reserved = std::min<std::uint64_t>(site_.faults, kMaxReservedEpochs) + 1;
+  return std::max(next_epoch() + reserved, kKeptEpochs) - kKeptEpochs;
+}
+
+bool KeyRefresh::paused() const {
+  return phase_ == Phase::kIdle && lagging_.waits_before(oldest_safe_epoch());
 }
 
 // Deals that were taken back make an epoch, too, and no share new.
@@ -72,6 +99,10 @@ crypto::ShareEpoch KeyRefresh::renewed_epoch(ServerIndex server) const {
 
 const char* KeyRefresh::on_interval() {
   if (!possible() || phase_ != Phase::kIdle) return "refresh order: under way already";
+  if (paused()) {
+    timer_change_ = true;
+    return "refresh: paused for a server without a share";
+  }
   begin(rules_.has(Feature::kFreshDealKeys) ? Phase::kOffering : Phase::kDealing);
   return nullptr;
 }
@@ -80,9 +111,10 @@ const char* KeyRefresh::refuse(ServerIndex from, const wire::RefreshMessage& mes
   if (!possible() || from >= site_.peers) return "refresh: not possible";
   if (message.has_deal()) return refuse_deal(from, message.deal());
   if (message.has_complaint()) return refuse_complaint(from, message.complaint());
-  if (message.has_done()) return refuse_done(message.done());
+  if (message.has_done()) return refuse_done(from, message.done());
   if (message.has_offer()) return refuse_offer(from, message.offer());
-  return message.has_note() ? refuse_note(from, message.note()) : "refresh: empty";
+  if (message.has_note()) return refuse_note(from, message.note());
+  return message.has_recovery() ? refuse_recovery(from, message.recovery()) : "refresh: empty";
 }
 
 const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage& message) {
@@ -94,11 +126,33 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
     on_done(from, message.done());
   } else if (message.has_offer()) {
     on_offer(from, message.offer());
-  } else {
+  } else if (message.has_note()) {
     return rules_.has(Feature::kShareEpochRecovery) ? on_note(from, message.note())
                                                     : "refresh: empty";
+  } else {
+    if (!rules_.has(Feature::kShareRecovery)) return "refresh: empty";
+    on_recovery(from, message.recovery());
   }
   return nullptr;
+}
+
+const char* KeyRefresh::refuse_recovery(ServerIndex from, const Bytes& encoded) const {
+  const auto message = wire::read<wire::RecoveryMessage>(encoded, "recovery message");
+  if (!message) return "recovery: malformed";
+  // A request replaces a spare key, to which deals are being encrypted now.
+  if (message->has_request() && phase_ == Phase::kDealing) return "recovery: request while dealing";
+  return recovery_.refuse(from, *message);
+}
+
+void KeyRefresh::on_recovery(ServerIndex from, const Bytes& encoded) {
+  wire::RecoveryMessage message;
+  STEWARD_CHECK(message.ParseFromString(encoded));
+  if (!message.has_request()) return recovery_.on_help(from, message);
+  std::vector<Bytes> spares(site_.peers);
+  for (ServerIndex server = 0; server < site_.peers; ++server)
+    spares[server] = spare_of(server).key;
+  recovery_.on_request(message, std::move(spares));
+  lagging_.on_request(from, key_->epoch());
 }
 
 // A correct server has a note only of an epoch that was ordered. So it comes too late, unless the
@@ -112,16 +166,17 @@ const char* KeyRefresh::refuse_note(ServerIndex from, const Bytes& note) const {
 const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
   wire::RefreshPage page;
   STEWARD_CHECK(page.ParseFromString(note));
-  notes_[from] = {page.confirmed_epoch(), crypto::sha256(note).str()};
+  const std::uint32_t count = rules_.has(Feature::kShareRecovery) ? notes_by(from) + 1 : 0;
+  const Note latest = notes_[from] = {page.confirmed_epoch(), crypto::sha256(note).str(), count};
   std::uint32_t alike = 0;
-  for (const auto& [server, one] : notes_) alike += one == notes_.at(from) ? 1U : 0U;
+  for (const auto& [server, one] : notes_) alike += one.digest == latest.digest ? 1U : 0U;
   if (alike < key_->threshold()) return nullptr;
   crypto::SitePublicKeyPtr key = renewable_->decode_epoch(page.key());
   if (!key || key->epoch() != page.confirmed_epoch()) return "refresh: malformed note";
-  key_ = std::move(key);
-  renewable_ = dynamic_cast<const crypto::RenewableSiteKey*>(key_.get());
+  set_key(std::move(key));
   (void)load_offers(page);  // a correct server has made it
   notes_.clear();
+  lagging_.clear();
   transcripts_.clear();
   complained_.clear();
   to_retract_.clear();
@@ -190,12 +245,22 @@ const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshCo
   return judged(in.share_epoch(), in.dealer(), from) ? "refresh: repeated complaint" : nullptr;
 }
 
-const char* KeyRefresh::refuse_done(const wire::RefreshDone& in) const {
+const char* KeyRefresh::refuse_done(ServerIndex from, const wire::RefreshDone& in) const {
+  if (awaits_confirmation(from, in)) return nullptr;
   if (phase_ != Phase::kChecking || in.share_epoch() != next_epoch()) return "refresh: late done";
   return in.key_digest() == next_digest_ ? nullptr : "refresh: done with another key";
 }
 
+bool KeyRefresh::awaits_confirmation(ServerIndex from, const wire::RefreshDone& done) const {
+  return lagging_.contains(from) && done.share_epoch() == key_->epoch() &&
+         done.key_digest() == recovery_.request_basis();
+}
+
 void KeyRefresh::on_done(ServerIndex from, const wire::RefreshDone& in) {
+  if (awaits_confirmation(from, in)) {
+    lagging_.on_confirmed(from);
+    return recovery_.on_confirmed(from);
+  }
   done_[from] = in.key_digest();
   if (done_with_next() == site_.peers) change_epoch();
 }
@@ -208,7 +273,6 @@ std::size_t KeyRefresh::done_with_next() const {
 void KeyRefresh::change_epoch() {
   std::vector<Step> steps;
   for (const auto& [dealer, deal] : deals_) steps.push_back({next_epoch(), deal});
-  for (const auto& [server, offer] : offers_) spares_[server] = {offer.spare, next_epoch()};
   if (!offers_.empty() && done_with_next() == site_.peers) confirmed_ = next_epoch();
   activate(std::move(steps), next_key_);
   probe<"key shares renewed">();
@@ -270,9 +334,17 @@ void KeyRefresh::update_next_key() {
 }
 
 void KeyRefresh::activate(std::vector<Step> steps, crypto::SitePublicKeyPtr key) {
-  key_ = std::move(key);
-  renewable_ = dynamic_cast<const crypto::RenewableSiteKey*>(key_.get());
-  STEWARD_CHECK(renewable_ != nullptr);
+  for (const auto& [asker, request] : recovery_.requests()) spares_[asker] = spare_of(asker);
+  for (const auto& [server, offer] : offers_) spares_[server] = {offer.spare, next_epoch()};
+  for (ServerIndex server = 0; server < site_.peers && rules_.has(Feature::kShareRecovery);
+       ++server) {
+    if (is_done(server)) {
+      lagging_.on_confirmed(server);
+    } else {
+      lagging_.on_left_behind(server, key_->epoch());
+    }
+  }
+  set_key(std::move(key));
   transcripts_[key_->epoch()] = std::move(steps);
   while (transcripts_.size() > kKeptEpochs) transcripts_.erase(transcripts_.begin());
   const crypto::ShareEpoch first = transcripts_.begin()->first;
@@ -291,7 +363,18 @@ void KeyRefresh::rest() {
   retract_cheats();
 }
 
+// Otherwise each of a faulty dealer's deals could cost an epoch, and push out the deals that its
+// victim needs.
+void KeyRefresh::extend_retractions() {
+  std::set<ServerIndex> dealers;
+  for (const auto& [epoch, dealer] : to_retract_) dealers.insert(dealer);
+  for (auto it = transcripts_.upper_bound(confirmed_); it != transcripts_.end(); ++it) {
+    for (const ServerIndex dealer : dealers) to_retract_.emplace(it->first, dealer);
+  }
+}
+
 void KeyRefresh::retract_cheats() {
+  if (rules_.has(Feature::kShareRecovery)) extend_retractions();
   std::vector<Step> steps;
   std::vector<crypto::Deal> deals;
   for (const auto& [epoch, dealer] : to_retract_) {
@@ -321,12 +404,21 @@ Bytes KeyRefresh::note() const {
 
 bool KeyRefresh::has_noted(ServerIndex server, crypto::ShareEpoch epoch) const {
   const auto it = notes_.find(server);
-  return epoch <= key_->epoch() || (it != notes_.end() && epoch <= it->second.first);
+  return epoch <= key_->epoch() || (it != notes_.end() && epoch <= it->second.epoch);
 }
 
+std::uint32_t KeyRefresh::notes_by(ServerIndex server) const {
+  const auto it = notes_.find(server);
+  return it == notes_.end() ? 0 : it->second.count;
+}
+
+// The key of a request enters `spares_` only with the next epoch, so that the note does not change.
 KeyRefresh::Spare KeyRefresh::spare_of(ServerIndex server) const {
   const auto it = spares_.find(server);
-  return it == spares_.end() ? Spare() : it->second;
+  Spare spare = it == spares_.end() ? Spare() : it->second;
+  const auto request = recovery_.requests().find(server);
+  if (request != recovery_.requests().end()) spare.key = request->second.recovery.key;
+  return spare;
 }
 
 crypto::Deal KeyRefresh::blank_deal(ServerIndex dealer) const {
@@ -341,7 +433,7 @@ crypto::Deal KeyRefresh::blank_deal(ServerIndex dealer) const {
 // All subshares of an epoch would lead back to the share before it. The holder does without that of
 // its own deal, which is never taken back if it is correct.
 crypto::Needed KeyRefresh::needed_by(ServerIndex holder) const {
-  crypto::Needed needed{round(), spare_of(holder).key, {}};
+  crypto::Needed needed{round(), spare_of(holder).key, {}, {}, request_round()};
   for (auto it = transcripts_.upper_bound(confirmed_); it != transcripts_.end(); ++it) {
     for (const Step& step : it->second) {
       if (!step.deal.retracted && step.deal.dealer != holder) needed.deals.push_back(step.deal);

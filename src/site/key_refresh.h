@@ -36,6 +36,10 @@
 // Why it ends: correct servers offer, deal, complain and are done; the phase timer passes over the
 // others. Durable: nothing of its own; see share_keeper.h.
 //
+// From cluster version 7, scheduled renewals pause before the site would forget a deal that a
+// server still needs (lagging_servers.h), and a server without a share gets one from the others
+// (share_recovery.h).
+//
 // Not thread-safe.
 #pragma once
 
@@ -49,6 +53,8 @@
 #include "common/features.h"
 #include "common/quorum.h"
 #include "crypto/share_renewal.h"
+#include "site/lagging_servers.h"
+#include "site/share_recovery.h"
 #include "steward/state_machine.h"
 #include "wire/signing.h"
 #include "wire/site.pb.h"
@@ -79,11 +85,13 @@ class KeyRefresh {
   const char* refuse_order(std::uint64_t share_epoch) const;
   const char* refuse(ServerIndex from, const wire::RefreshMessage& message) const;
   bool has_note_of(ServerIndex server) const { return has_noted(server, next_epoch()); }
+  std::uint32_t notes_by(ServerIndex server) const;  // that were ordered; 0 below version 7
 
   // The phase timer has to be armed anew: a phase began or goes on. Resets itself.
   bool take_timer_change() { return std::exchange(timer_change_, false); }
 
   Phase phase() const { return phase_; }
+  bool paused() const;  // only an order starts a renewal now
   const crypto::SitePublicKeyPtr& key() const { return key_; }  // of the current epoch
   std::uint64_t completed() const { return completed_; }
   std::uint64_t abandoned() const { return abandoned_; }
@@ -96,6 +104,13 @@ class KeyRefresh {
   // Numbers the attempt that is under way, or else the next one. Files hold secrets by this number,
   // so it grows with the epoch even where the site has forgotten its counts.
   std::uint64_t round() const { return (key_->epoch() << 32) + completed_ + abandoned_ + 1; }
+  // The number by which files hold the secret of a request for a share. No renewal has it.
+  std::uint64_t request_round() const { return key_->epoch() << 32; }
+  const ShareRecovery& recovery() const { return recovery_; }
+  bool is_lagging(ServerIndex server) const { return lagging_.contains(server); }
+  // Is this a RefreshDone for the current epoch, from a server that has not confirmed it yet?
+  bool awaits_confirmation(ServerIndex from, const wire::RefreshDone& done) const;
+  bool can_retract(crypto::ShareEpoch epoch) const { return epoch > confirmed_; }
   // What it takes to go on from the current epoch, the same all through it. Empty for epoch 0.
   Bytes note() const;
   // Is there no use in the server's note of this epoch?
@@ -121,7 +136,7 @@ class KeyRefresh {
   // Dealers that were shown to have cheated, by the epoch they did it in.
   std::vector<std::pair<crypto::ShareEpoch, ServerIndex>> cheats() const;
 
-  // Snapshot pages from `base` on, kPages of them.
+  // Snapshot pages from `base` on, kPages of them, and then those of ShareRecovery.
   static constexpr PageKey kPages = 1 + kKeptEpochs;
   void collect(PageChanges& changes, PageKey base) const;
   bool load(const std::map<PageKey, Bytes>& pages, PageKey base);
@@ -134,12 +149,19 @@ class KeyRefresh {
     Bytes key;
     crypto::ShareEpoch since = 0;
   };
+  struct Note {
+    crypto::ShareEpoch epoch = 0;
+    Bytes digest;
+    std::uint32_t count = 0;  // of the server's notes so far
+  };
 
   const char* refuse_note(ServerIndex from, const Bytes& note) const;
   const char* refuse_offer(ServerIndex from, const Bytes& offer) const;
   const char* refuse_deal(ServerIndex from, const wire::RefreshDeal& deal) const;
   const char* refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint) const;
-  const char* refuse_done(const wire::RefreshDone& done) const;
+  const char* refuse_done(ServerIndex from, const wire::RefreshDone& done) const;
+  const char* refuse_recovery(ServerIndex from, const Bytes& encoded) const;
+  void on_recovery(ServerIndex from, const Bytes& encoded);
   const char* on_note(ServerIndex from, const Bytes& note);
   void on_offer(ServerIndex from, const Bytes& offer);
   void on_deal(ServerIndex from, const wire::RefreshDeal& deal);
@@ -147,6 +169,8 @@ class KeyRefresh {
   void on_done(ServerIndex from, const wire::RefreshDone& done);
 
   crypto::ShareEpoch next_epoch() const { return key_->epoch() + 1; }
+  crypto::ShareEpoch oldest_safe_epoch() const;
+  void set_key(crypto::SitePublicKeyPtr key);
   Spare spare_of(ServerIndex server) const;
   bool renewed_since(crypto::ShareEpoch epoch) const;
   const crypto::Deal* find(crypto::ShareEpoch epoch, ServerIndex dealer) const;
@@ -156,6 +180,7 @@ class KeyRefresh {
   void change_epoch();
   void update_next_key();
   void activate(std::vector<Step> steps, crypto::SitePublicKeyPtr key);
+  void extend_retractions();
   void retract_cheats();
   void rest();
   std::optional<Step> to_step(const wire::DealEntry& entry) const;
@@ -183,7 +208,9 @@ class KeyRefresh {
   std::map<crypto::ShareEpoch, std::vector<Step>> transcripts_;  // by the epoch they led to
   std::map<Complaint, bool> complained_;                         // upheld?
   std::set<std::pair<crypto::ShareEpoch, ServerIndex>> to_retract_;
-  std::map<ServerIndex, std::pair<crypto::ShareEpoch, Bytes>> notes_;  // digest of the latest
+  std::map<ServerIndex, Note> notes_;  // the latest of each server
+  LaggingServers lagging_;
+  ShareRecovery recovery_;
   std::uint64_t completed_ = 0;
   std::uint64_t abandoned_ = 0;
 };

@@ -48,9 +48,12 @@ void KeyRefresh::collect(PageChanges& changes, PageKey base) const {
   for (const auto& [server, note] : notes_) {
     wire::NoteEntry* entry = page.add_notes();
     entry->set_server(server);
-    entry->set_share_epoch(note.first);
-    entry->set_digest(note.second);
+    entry->set_share_epoch(note.epoch);
+    entry->set_digest(note.digest);
+    entry->set_count(note.count);
   }
+  lagging_.collect(page);
+  recovery_.collect(changes, base + kPages);
   changes[base] = page.SerializeAsString();
   if (transcripts_.size() < std::min(key_->epoch(), kKeptEpochs)) {  // on_note has dropped some
     for (PageKey offset = 1; offset < kPages; ++offset) changes[base + offset] = std::nullopt;
@@ -112,8 +115,9 @@ bool KeyRefresh::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
   if (page.phase() > static_cast<std::uint32_t>(Phase::kOffering)) return false;
   crypto::SitePublicKeyPtr key = renewable_->decode_epoch(page.key());
   if (!key) return false;
-  key_ = std::move(key);
-  renewable_ = dynamic_cast<const crypto::RenewableSiteKey*>(key_.get());
+  set_key(std::move(key));
+  lagging_.load(page);
+  if (!recovery_.load(pages, base + kPages)) return false;
   phase_ = static_cast<Phase>(page.phase());
   if (phase_ == Phase::kIdle && page.deals_size() + page.done_size() > 0) return false;
   deals_.clear();
@@ -133,7 +137,9 @@ bool KeyRefresh::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
     to_retract_.emplace(one.share_epoch(), one.dealer());
   }
   notes_.clear();
-  for (const auto& one : page.notes()) notes_[one.server()] = {one.share_epoch(), one.digest()};
+  for (const wire::NoteEntry& one : page.notes()) {
+    notes_[one.server()] = {one.share_epoch(), one.digest(), one.count()};
+  }
   waits_ = page.waits();
   completed_ = page.completed();
   abandoned_ = page.abandoned();

@@ -6,6 +6,32 @@
 #include "wire/site.pb.h"
 
 namespace steward::site {
+namespace {
+
+// A correct server has a second note only after the site has lost its state again.
+constexpr std::uint32_t kMaxNotesOfServer = 8;
+
+RenewalSlot recovery_slot(ServerIndex from, const Bytes& encoded) {
+  wire::RecoveryMessage message;
+  (void)message.ParseFromString(encoded);  // KeyRefresh has accepted it
+  const auto step = static_cast<std::uint32_t>(message.step_case());
+  return {
+      RenewalSlot::Kind::kRecovery, from, 0, message.complaint().dealer(), message.asker(), step};
+}
+
+}  // namespace
+
+bool is_costly_to_judge(const Bytes& encoded_event) {
+  wire::LmEvent event;
+  wire::SignedHeader header;
+  wire::RefreshMessage message;
+  wire::RecoveryMessage recovery;
+  const bool parsed =
+      event.ParseFromString(encoded_event) && header.ParseFromString(event.refresh()) &&
+      message.ParseFromString(header.body()) && recovery.ParseFromString(message.recovery());
+  return parsed && (message.has_deal() || message.has_offer() || recovery.has_deal() ||
+                    recovery.has_request());
+}
 
 std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
                                           Rules rules, bool site_asks) {
@@ -32,12 +58,17 @@ std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyR
     return RenewalSlot{kComplaint, from, complaint.share_epoch(), complaint.dealer()};
   }
   if (message.has_done()) {
+    if (refresh.awaits_confirmation(from, message.done())) return RenewalSlot{kConfirmation, from};
     return refresh.is_done(from) ? std::nullopt : std::optional(RenewalSlot{kDone, from});
   }
   if (message.has_offer()) return RenewalSlot{kOffer, from};
-  // A faulty server could claim ever later epochs. A correct one has a second note only after the
-  // site has lost its state again.
-  const bool is_due = !refresh.has_note_of(from) || site_asks;
+  if (!message.has_note()) {
+    if (!rules.has(Feature::kShareRecovery)) return std::nullopt;
+    return recovery_slot(from, message.recovery());
+  }
+  // A faulty server could claim ever later epochs.
+  const bool is_due =
+      !refresh.has_note_of(from) || (site_asks && refresh.notes_by(from) < kMaxNotesOfServer);
   const bool counts = rules.has(Feature::kShareEpochRecovery);
   return is_due && counts ? std::optional(RenewalSlot{kNote, from}) : std::nullopt;
 }

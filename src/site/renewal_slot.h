@@ -13,13 +13,25 @@
 namespace steward::site {
 
 struct RenewalSlot {
-  enum class Kind : std::uint8_t { kOrder, kNote, kOffer, kDeal, kComplaint, kDone };
+  enum class Kind : std::uint8_t {
+    kOrder,
+    kNote,
+    kOffer,
+    kDeal,
+    kComplaint,
+    kDone,
+    kConfirmation,
+    kRecovery
+  };
 
   Kind kind = Kind::kOrder;
   ServerIndex from = 0;  // 0 for an operator's order
   // Of the deal that a complaint is about.
   std::uint64_t epoch = 0;
   ServerIndex dealer = 0;
+  // Of a message of a share recovery.
+  ServerIndex asker = 0;
+  std::uint32_t step = 0;
 
   auto operator<=>(const RenewalSlot&) const = default;
 };
@@ -30,5 +42,8 @@ class KeyRefresh;
 // says that the site has restarted and is not yet answered.
 std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
                                           Rules rules, bool site_asks);
+
+// Does judging this LmEvent take arithmetic on curves?
+bool is_costly_to_judge(const Bytes& encoded_event);
 
 }  // namespace steward::site

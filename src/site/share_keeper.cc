@@ -1,6 +1,9 @@
 #include "site/share_keeper.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "common/probe.h"
 
 namespace steward::site {
 
@@ -22,9 +25,60 @@ void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
   }
   if (share_->epoch() > key->epoch()) remind(refresh, actions);
   hand_out(refresh, actions);
-  if (!signs() || !refresh.possible()) return;
+  if (!refresh.possible()) return;
+  if (!signs()) return recover(refresh, actions);
   trim(refresh, actions);
+  confirm(refresh, actions);
+  recovery_tasks_.help(refresh.recovery(), *keys_, actions.jobs);
   take_part(refresh, actions);
+}
+
+void ShareKeeper::recover(const KeyRefresh& refresh, KeeperActions& actions) {
+  const bool catches_up = share_->epoch() < refresh.key()->epoch() && deals_may_do_;
+  if (!rules_.has(Feature::kShareRecovery) || catches_up) return;
+  const Bytes& basis = refresh.recovery().request_basis();
+  if (refresh.recovery().requests().contains(self_)) {
+    recovery_tasks_.combine(refresh.recovery(), refresh.key(), share_, actions.jobs);
+  } else if (std::exchange(requesting_, basis) != basis) {
+    actions.jobs.push_back(OfferJob{refresh.key(), share_, refresh.request_round()});
+  }
+}
+
+void ShareKeeper::on_request_made(const KeyRefresh& refresh, const OfferMade& made,
+                                  KeeperActions& actions) {
+  wire::RecoveryMessage request;
+  request.set_asker(self_);
+  request.set_basis(refresh.recovery().request_basis());
+  request.set_request(made.offered.offer.key);
+  wire::RefreshMessage message;
+  message.set_recovery(request.SerializeAsString());
+  if (signs() || settled(refresh, message)) return;
+  const crypto::SiteKeySharePtr& with_secret = made.offered.share;
+  keep(with_secret, actions);
+  say(std::move(message), actions);
+}
+
+void ShareKeeper::on_recovered(const KeyRefresh& refresh, const Recovered& recovered,
+                               KeeperActions& actions) {
+  if (!recovered.share || signs() || recovered.key->encoded() != refresh.key()->encoded()) return;
+  probe<"key share recovered">();
+  keep(recovered.share, actions);
+  checked_ = false;
+  trimmed_ = 0;
+  opening_ = nullptr;
+  candidate_ = nullptr;
+  follow(refresh, actions);
+}
+
+void ShareKeeper::confirm(const KeyRefresh& refresh, KeeperActions& actions) {
+  const auto is_confirmation = [&](const wire::RefreshMessage& message) {
+    return refresh.awaits_confirmation(self_, message.done());
+  };
+  if (!refresh.is_lagging(self_) || std::ranges::any_of(unsettled_, is_confirmation)) return;
+  wire::RefreshMessage message;
+  message.mutable_done()->set_share_epoch(refresh.key()->epoch());
+  message.mutable_done()->set_key_digest(refresh.recovery().request_basis());
+  say(std::move(message), actions);
 }
 
 void ShareKeeper::keep(crypto::SiteKeySharePtr share, KeeperActions& actions) {
@@ -87,7 +141,8 @@ void ShareKeeper::open_deals(const KeyRefresh& refresh, const crypto::SitePublic
                              KeeperActions& actions) {
   if (opening_ == next) return;
   auto steps = refresh.steps(share_->epoch(), next != refresh.key());
-  if (!steps) return;  // away for too many epochs: only an operator can help
+  deals_may_do_ = steps.has_value();
+  if (!steps) return;  // the site has forgotten some of the deals
   opening_ = next;
   opened_ = std::move(*steps);
   candidate_ = nullptr;
@@ -99,6 +154,14 @@ void ShareKeeper::open_deals(const KeyRefresh& refresh, const crypto::SitePublic
 void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& result,
                             KeeperActions& actions) {
   if (const auto* made = std::get_if<OfferMade>(&result)) on_offer_made(refresh, *made, actions);
+  if (const auto* made = std::get_if<Recovered>(&result)) on_recovered(refresh, *made, actions);
+  if (const auto* helped = std::get_if<Helped>(&result)) {
+    for (const Bytes& encoded : helped->messages) {
+      wire::RefreshMessage message;
+      message.set_recovery(encoded);
+      if (!settled(refresh, message)) say(std::move(message), actions);
+    }
+  }
   if (const auto* made = std::get_if<DealMade>(&result)) {
     wire::RefreshMessage message;
     message.mutable_deal()->set_share_epoch(made->epoch);
@@ -118,6 +181,7 @@ void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& resu
 
 void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made,
                                 KeeperActions& actions) {
+  if (made.round == refresh.request_round()) return on_request_made(refresh, made, actions);
   wire::RefreshOffer offer;
   offer.set_round(made.round);
   offer.set_key(made.offered.offer.key);
@@ -139,6 +203,12 @@ void ShareKeeper::on_renewed(const KeyRefresh& refresh, const Renewed& renewed,
     deal.retracted = false;
     actions.jobs.push_back(ComplainJob{renewed.next, share_, step.epoch, std::move(deal)});
   }
+  // A recovered share comes without subshares, so the retraction of a wrong deal would void it.
+  const auto is_retractable = [&](std::size_t place) {
+    return refresh.can_retract(opened_.at(place).epoch);
+  };
+  deals_may_do_ = renewed.share != nullptr || std::ranges::any_of(renewed.wrong, is_retractable);
+  if (!deals_may_do_) return follow(refresh, actions);
   if (!renewed.share) return;
   candidate_ = renewed.share;
   if (renewed.next->epoch() == refresh.key()->epoch()) return follow(refresh, actions);
@@ -163,6 +233,11 @@ bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage&
   using Phase = KeyRefresh::Phase;
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
   if (message.has_note()) return refresh.has_noted(self_, share_->epoch());
+  if (message.has_recovery()) {
+    wire::RecoveryMessage step;
+    (void)step.ParseFromString(message.recovery());
+    return !refresh.recovery().awaits(self_, step);
+  }
   if (message.has_offer()) {
     wire::RefreshOffer offer;
     (void)offer.ParseFromString(message.offer());
@@ -174,12 +249,14 @@ bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage&
            refresh.has_dealt(self_);
   }
   if (message.has_done()) {
+    if (refresh.awaits_confirmation(self_, message.done())) return false;
     return refresh.phase() != Phase::kChecking || refresh.is_done(self_) ||
            message.done().key_digest() != crypto::sha256(refresh.next_key()->encoded()).view();
   }
   const wire::RefreshComplaint& complaint = message.complaint();
   const bool idle = refresh.phase() == Phase::kIdle;
   return refresh.judged(complaint.share_epoch(), complaint.dealer(), self_) ||
+         !refresh.can_retract(complaint.share_epoch()) ||
          complaint.share_epoch() + KeyRefresh::kKeptEpochs < next ||
          (complaint.share_epoch() == next && idle);
 }

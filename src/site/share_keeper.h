@@ -15,6 +15,10 @@
 // is ever forgotten. It also holds the note of its epoch, which is shown to a site that is behind
 // it.
 //
+// A server that cannot compute the current share asks the others for it (share_recovery.h). The
+// secret of its request is in the file before the request is sent, and the old share stays there
+// until the new one has been checked.
+//
 // Not thread-safe. Jobs run elsewhere and come back as results.
 #pragma once
 
@@ -23,6 +27,7 @@
 
 #include "site/jobs.h"
 #include "site/key_refresh.h"
+#include "site/recovery_tasks.h"
 
 namespace steward::site {
 
@@ -37,7 +42,7 @@ class ShareKeeper {
  public:
   // `share` may be of any epoch of the key.
   ShareKeeper(ServerIndex self, crypto::SiteKeySharePtr share, Rules rules)
-      : self_(self), share_(std::move(share)), rules_(rules) {}
+      : self_(self), share_(std::move(share)), rules_(rules), recovery_tasks_(self) {}
 
   // Before `follow`: by which the site's next events count (common/features.h).
   void set_rules(Rules rules);
@@ -61,6 +66,10 @@ class ShareKeeper {
   void open_deals(const KeyRefresh& refresh, const crypto::SitePublicKeyPtr& next,
                   KeeperActions& actions);
   void on_renewed(const KeyRefresh& refresh, const Renewed& renewed, KeeperActions& actions);
+  void recover(const KeyRefresh& refresh, KeeperActions& actions);
+  void on_request_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
+  void on_recovered(const KeyRefresh& refresh, const Recovered& recovered, KeeperActions& actions);
+  void confirm(const KeyRefresh& refresh, KeeperActions& actions);
   void say(wire::RefreshMessage message, KeeperActions& actions);
   bool settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const;
 
@@ -78,6 +87,10 @@ class ShareKeeper {
   crypto::SitePublicKeyPtr opening_;      // the key that deals were last opened towards,
   std::vector<KeyRefresh::Step> opened_;  // those deals,
   crypto::SiteKeySharePtr candidate_;     // and the share they led to, once it is there
+  bool deals_may_do_ = false;             // or a retraction of some, so that it need not ask
+
+  RecoveryTasks recovery_tasks_;
+  Bytes requesting_;  // the basis of its last request for a share
   std::vector<wire::RefreshMessage> unsettled_;
 };
 

@@ -71,8 +71,9 @@ TEST(ShareKeeper, WhoWasAwayIsHealedByTheFirstRenewalThatItTakesPartIn) {
               left.decryption == crypto::Scalar());
 }
 
-TEST(ShareKeeper, AnOldFileGivesNoShareAndBlamesNobody) {
+TEST(ShareKeeper, UnderOlderRulesAnOldFileGivesNoShareAndBlamesNobody) {
   Site site(4, 1);
+  site.set_rules(6);
   const auto backup = site.stored(3);
   site.renew();
   site.tamper = [](ServerIndex, wire::RefreshMessage message) {

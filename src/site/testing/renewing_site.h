@@ -38,6 +38,10 @@ class Site {
     order(refresh().key()->epoch());
     settle();
   }
+  void renew_on_schedule() {
+    log_.emplace_back([](KeyRefresh& refresh) { return refresh.on_interval(); });
+    settle();
+  }
   void phase_timer() {
     log_.emplace_back([](KeyRefresh& refresh) { return refresh.on_phase_timer(); });
   }
@@ -104,6 +108,18 @@ class Site {
     fresh->pages = pages;
     ASSERT_TRUE(fresh->refresh.load(pages, 100));
     servers_[self] = std::move(fresh);
+    follow(self);
+  }
+  // Skips the log, as a server does that fetches a snapshot.
+  void install(ServerIndex self, ServerIndex source) {
+    PageChanges changes;
+    servers_[source]->refresh.collect(changes, 100);
+    std::map<PageKey, Bytes> pages;
+    for (const auto& [key, content] : changes) {
+      if (content) pages[key] = *content;
+    }
+    ASSERT_TRUE(servers_[self]->refresh.load(pages, 100));
+    servers_[self]->executed = servers_[source]->executed;
     follow(self);
   }
   // With this in its file, and all of the log to be executed again.

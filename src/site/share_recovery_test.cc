@@ -1,0 +1,240 @@
+// Share recovery and the pause of scheduled renewals, over real BLS keys.
+#include "site/share_recovery.h"
+
+#include "site/renewal_slot.h"
+#include "site/testing/renewing_site.h"
+#include "wire/agreement.pb.h"
+
+namespace steward::site::renewing {
+namespace {
+
+using Sent = std::optional<wire::RefreshMessage>;
+
+wire::RecoveryMessage step_in(const wire::RefreshMessage& message) {
+  wire::RecoveryMessage step;
+  EXPECT_TRUE(step.ParseFromString(message.recovery()));
+  return step;
+}
+
+wire::RefreshMessage wrapped(const wire::RecoveryMessage& step) {
+  wire::RefreshMessage message;
+  message.set_recovery(step.SerializeAsString());
+  return message;
+}
+
+// The server comes back with its file from before a renewal in which it took part.
+void restore_old_file(Site& site, ServerIndex server) {
+  const auto backup = site.stored(server);
+  site.renew();
+  site.replay(server, backup);
+}
+
+TEST(ShareRecovery, AnyServerWithAnOldFileSignsAgain) {
+  for (ServerIndex asker = 0; asker < 4; ++asker) {
+    Site site(4, 1);
+    restore_old_file(site, asker);
+    site.run();
+    EXPECT_TRUE(site.sign({asker, (asker + 1) % 4, (asker + 2) % 4})) << asker;
+    EXPECT_EQ(site.stored(asker)->epoch(), 1U);
+    EXPECT_TRUE(site.refresh().cheats().empty());
+    EXPECT_TRUE(site.refresh().recovery().requests().at(asker).ended);
+  }
+}
+
+TEST(ShareRecovery, SurvivesRestartsAtAnyStep) {
+  for (std::size_t every = 1; every <= 5; ++every) {
+    Site site(4, 1);
+    restore_old_file(site, 1);
+    site.restart_every = every;
+    site.run();
+    EXPECT_TRUE(site.sign({0, 1, 2})) << every;
+  }
+}
+
+TEST(ShareRecovery, TheKeyOfTheRequestOpensTheDealsOfRenewalsThatTheServerMisses) {
+  Site site(4, 1);
+  restore_old_file(site, 3);
+  const Bytes note = site.refresh().note();
+  site.run();
+  EXPECT_EQ(site.refresh().note(), note);
+  site.replay(3, site.stored(3));
+  site.run();
+  site.away = {3};
+  site.renew();
+  site.renew();
+  site.away = {0};  // too few are left for another recovery
+  site.run();
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+}
+
+TEST(ShareRecovery, AFileFromAnEpochThatTheSiteHasForgottenIsReplaced) {
+  Site site(4, 1);
+  site.renew();
+  const std::size_t copied = site.events();
+  const std::vector backups = {site.stored(0), site.stored(1), site.stored(2)};
+  site.renew();
+  for (ServerIndex server = 0; server < 3; ++server) site.replay(server, backups[server]);
+  site.forget(copied);
+  site.run();
+  EXPECT_EQ(site.epoch(3), 1U);
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+}
+
+TEST(ShareRecovery, WaitsUntilAQuorumOfOthersHelps) {
+  Site site(4, 1);
+  restore_old_file(site, 3);
+  site.away = {2};
+  site.run();
+  EXPECT_EQ(site.epoch(3), 0U);
+  site.away.clear();
+  site.run();
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+}
+
+// Its deal is not zero at the asker, its complaint is false, or its part is wrong.
+TEST(ShareRecovery, EndsDespiteAFaultyHelper) {
+  for (const std::string_view fault : {"deal", "complaint", "part"}) {
+    Site site(7, 2);
+    site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) -> Sent {
+      wire::RecoveryMessage step = step_in(message);
+      if (from != 4 || !message.has_recovery()) return message;
+      const ShareRecovery::Request& request = site.refresh(4).recovery().requests().at(3);
+      if (fault == "deal" && step.has_deal()) {
+        const crypto::Deal blank = ShareRecovery::blank_deal(request, 4);
+        step.set_deal(crypto::testing::lying_deal(site.key(), blank, 1).deal);
+      }
+      if (fault == "part" && step.has_part()) step.mutable_part()->back() ^= 1;
+      if (fault == "complaint" && step.has_part()) {
+        const crypto::Deal& deal = request.recovery.deals.back();
+        step.set_basis(crypto::sha256(deal.deal).str());
+        step.mutable_complaint()->set_dealer(deal.dealer);
+        step.mutable_complaint()->set_proof(
+            site.key().make_complaint(*site.stored(4), deal, Bytes(32, 'e')));
+      }
+      return wrapped(step);
+    };
+    restore_old_file(site, 3);
+    site.run();
+    EXPECT_TRUE(site.sign({0, 1, 2, 3, 5})) << fault;
+    const std::set<ServerIndex>& faulty = site.refresh().recovery().requests().at(3).faulty;
+    EXPECT_EQ(faulty, fault == "part" ? std::set<ServerIndex>() : std::set<ServerIndex>{4})
+        << fault;
+  }
+}
+
+// The asker decrypts all parts and interpolates them at the index of each server.
+TEST(ShareRecovery, ThePartsGiveNoOtherShare) {
+  Site site(4, 1);
+  restore_old_file(site, 3);
+  site.tamper = [](ServerIndex, const wire::RefreshMessage& message) {
+    return message.has_done() ? Sent() : Sent(message);
+  };
+  site.run();
+  const ShareRecovery::Request& request = site.refresh().recovery().requests().at(3);
+  const auto& key = dynamic_cast<const crypto::BlsPublicKey&>(*site.refresh().key());
+  const auto secrets = dynamic_cast<const crypto::BlsKeyShare&>(*site.stored(3)).secrets();
+  for (ServerIndex server = 0; server < 4; ++server) {
+    const auto posing =
+        dynamic_cast<const crypto::BlsKeyShare&>(*site.stored(server)).with(secrets);
+    EXPECT_EQ(key.recover_share(*posing, request.recovery, request.parts) != nullptr, server == 3);
+  }
+}
+
+TEST(ShareRecovery, NoPartIsMadeUntilACorrectServerMustHaveDealt) {
+  Site site(4, 1);
+  restore_old_file(site, 3);
+  site.tamper = [](ServerIndex from, const wire::RefreshMessage& message) {
+    EXPECT_FALSE(step_in(message).has_part());
+    return step_in(message).has_deal() && from != 0 ? Sent() : Sent(message);
+  };
+  site.run();
+  EXPECT_EQ(site.refresh().recovery().requests().at(3).recovery.deals.size(), 1U);
+}
+
+wire::RefreshMessage request_for(const Site& site, ServerIndex asker, char entropy) {
+  wire::RecoveryMessage step;
+  step.set_asker(asker);
+  step.set_basis(site.refresh().recovery().request_basis());
+  step.set_request(site.key().make_offer(site.stored(0), 1, Bytes(32, entropy)).offer.key);
+  return wrapped(step);
+}
+
+TEST(ShareRecovery, AServerAsksOnceInAnEpochAndOnlyForItself) {
+  Site site(4, 1);
+  EXPECT_NE(site.refresh().refuse(3, request_for(site, 2, 'a')), nullptr);
+  const wire::RefreshMessage first = request_for(site, 3, 'a');
+  site.say(3, first);
+  site.run();
+  EXPECT_LE(site.events(), 8U);  // the request, three deals, three parts and the confirmation
+  EXPECT_NE(site.refresh().refuse(3, request_for(site, 3, 'b')), nullptr);
+  site.renew();
+  EXPECT_NE(site.refresh().refuse(3, first), nullptr);
+  EXPECT_EQ(site.refresh().refuse(3, request_for(site, 3, 'b')), nullptr);
+}
+
+TEST(ShareRecovery, ARequestDoesNotVoidTheDealsOfARenewal) {
+  Site site(4, 1);
+  site.away = {3};
+  site.order(0);
+  site.run();
+  site.phase_timer();
+  site.say(3, request_for(site, 3, 'a'));
+  site.settle();
+  EXPECT_EQ(site.epoch(0), 1U);
+}
+
+// Server 0 wrongs the absent server in every renewal, and then stops signing.
+TEST(ShareRecovery, ScheduledRenewalsLeaveAnAbsentServerEveryDealThatItNeeds) {
+  Site site(4, 1);
+  site.away = {3};
+  site.tamper = cheat(site, 0, 3);
+  for (int i = 0; i < 20; ++i) site.renew_on_schedule();
+  site.restart(1);
+  EXPECT_TRUE(site.refresh(1).paused());
+  EXPECT_EQ(site.epoch(1), 14U);
+  site.away = {0};
+  site.install(3, 1);
+  site.run();
+  EXPECT_EQ(site.epoch(3), 15U);
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+  EXPECT_FALSE(site.refresh(1).paused());
+}
+
+TEST(ShareRecovery, AnOrderResumesTheScheduleAndTheAbsentServerRecoversLater) {
+  Site site(4, 1);
+  site.away = {3};
+  for (int i = 0; i < 15; ++i) site.renew_on_schedule();
+  ASSERT_TRUE(site.refresh().paused());
+  site.renew();
+  for (int i = 0; i < 3; ++i) site.renew_on_schedule();
+  EXPECT_EQ(site.epoch(0), 18U);
+  site.away.clear();
+  site.install(3, 0);
+  site.run();
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+}
+
+TEST(ShareRecovery, FewNotesOfOneServerAreQueuedWhileTheSiteAsks) {
+  Site site(4, 1);
+  int queued = 0;
+  for (crypto::ShareEpoch epoch = 1; epoch < 30; ++epoch) {
+    wire::RefreshPage page;
+    page.set_confirmed_epoch(epoch);
+    wire::RefreshMessage message;
+    message.set_note(page.SerializeAsString());
+    wire::SignedHeader header;
+    header.set_server(2);
+    header.set_body(message.SerializeAsString());
+    wire::LmEvent event;
+    event.set_refresh(header.SerializeAsString());
+    if (!slot_filled_by(event.SerializeAsString(), site.refresh(), Rules::newest(), true)) continue;
+    ++queued;
+    site.say(2, message);
+    site.run();
+    site.restart(0);
+  }
+  EXPECT_EQ(queued, 8);
+}
+
+}  // namespace
+}  // namespace steward::site::renewing
