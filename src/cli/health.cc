@@ -119,6 +119,21 @@ std::vector<std::string> find_shareless(const Statuses& statuses) {
   return problems;
 }
 
+std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
+                                              const Statuses& statuses) {
+  std::vector<std::string> problems;
+  std::map<SiteId, std::uint32_t> paused;
+  for (const auto& [id, status] : statuses) {
+    if (status.refresh_phase() != "paused" || paused[id.site]++ != config.sites[id.site].faults)
+      continue;
+    problems.push_back(fmt::format(
+        "site {} has paused its key renewals for a server without a current share: bring that "
+        "server back, or resume without it with 'steward keys refresh --site {}'",
+        config.sites[id.site].name, id.site));
+  }
+  return problems;
+}
+
 // Servers that answer, and do not vote.
 std::vector<std::string> find_silent(const Statuses& statuses) {
   std::vector<std::string> problems;
@@ -304,9 +319,9 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
        {standstill.problems, reach.problems(), std::move(sites), find_twins(config, statuses),
         find_different(config, statuses), find_diverged(config, statuses),
         find_accused(config, statuses), find_accused_sites(config, statuses),
-        find_shareless(statuses), find_dealt_apart(config, statuses), find_silent(statuses),
-        find_damaged(config, statuses), find_waiting(config, statuses),
-        find_forks(config, statuses)}) {
+        find_shareless(statuses), find_paused_renewals(config, statuses),
+        find_dealt_apart(config, statuses), find_silent(statuses), find_damaged(config, statuses),
+        find_waiting(config, statuses), find_forks(config, statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!health.healthy) {

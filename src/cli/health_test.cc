@@ -205,6 +205,16 @@ TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
 }
 
+TEST(Health, TellsOfPausedRenewalsWhenACorrectServerDoes) {
+  Statuses statuses = all_well(cluster());
+  statuses[{1, 3}].set_refresh_phase("paused");
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  for (const ServerIndex server : {0U, 1U}) statuses[{1, server}].set_refresh_phase("paused");
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("'steward keys refresh --site 1'"), std::string::npos);
+}
+
 TEST(Health, TellsOfSharesFromTwoDealings) {
   Statuses statuses = all_well(cluster());
   for (auto& [id, status] : statuses) {

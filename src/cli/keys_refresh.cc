@@ -167,9 +167,11 @@ void add_keys_refresh(Verb keys, int& exit_code) {
       "Renew the shares of a site's BLS key while the cluster runs.\n"
       "The site's key does not change, and an attacker cannot combine old shares with\n"
       "new ones. Each server replaces its site.share file and overwrites the old one. A\n"
-      "server that is down gets its new share when it returns, provided that it has\n"
-      "missed fewer than 16 renewals. The site must use the scheme bls12-381. To renew\n"
-      "on a schedule, set refresh_interval in the cluster file.");
+      "server that is down gets its new share when it returns. If it has missed more\n"
+      "than 16 renewals, that takes cluster version 7 and a quorum of other servers. The\n"
+      "site must use the scheme bls12-381. To renew on a schedule, set refresh_interval\n"
+      "in the cluster file. This command also resumes a schedule that has paused for an\n"
+      "absent server.");
   add_operator_options(verb, flags->connection);
   verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
   verb.add_option("--wait", flags->wait_s, "Seconds to wait for the renewal to finish")
