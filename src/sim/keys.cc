@@ -129,6 +129,15 @@ crypto::SiteKeySharePtr ClusterKeys::load_share(ServerId id,
   return key->decode_share(id.server, encoded.view());
 }
 
+crypto::SecretBytes ClusterKeys::stray_share(ServerId id) const {
+  constexpr crypto::ShareEpoch kFarEpoch = 1'000'000;
+  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*directory->sites[id.site].site);
+  std::vector<crypto::Deal> deals = {{id.server, "stray", {}}};
+  deals[0].deal = key.make_deal(deals[0], Bytes(32, 's'));
+  const auto share = key.renew_share(*shares.at(id), key.renewed(kFarEpoch, deals), deals);
+  return std::get<crypto::SiteKeySharePtr>(share)->encoded();
+}
+
 Result<ClusterKeys> make_keys(const ClusterConfig& config, Crypto crypto, std::uint64_t seed,
                               std::size_t bad_clients, std::uint32_t rules) {
   std::unique_ptr<Maker> maker;

@@ -25,6 +25,8 @@ struct ClusterKeys {
 
   // A server's share from its file: the one it began with, or one that was renewed since.
   crypto::SiteKeySharePtr load_share(ServerId id, const crypto::SecretBytes& encoded) const;
+  // A share file of this server from an epoch that its site has forgotten and never reaches again.
+  crypto::SecretBytes stray_share(ServerId id) const;
 };
 
 // Deterministic in `seed`, but for real site keys.

@@ -150,6 +150,13 @@ bool fair(World& world, const std::vector<SiteId>& sites, Duration allowance) {
 
 }  // namespace
 
+void demand_share_recovery(World& world, ServerId server, Duration bound) {
+  world.inject(Crash{server});
+  world.machine(server).lose_share();
+  world.inject(Restart{server});
+  demand_shares(world, {}, bound);
+}
+
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand) {
   world.heal_all_but(outside);

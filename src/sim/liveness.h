@@ -32,4 +32,8 @@ struct Demand {
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand);
 
+// Restarts a server of a healed cluster with a useless share file. It is a violation if the server
+// does not get a share from its peers within the bound.
+void demand_share_recovery(World& world, ServerId server, Duration bound);
+
 }  // namespace steward::sim

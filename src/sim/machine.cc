@@ -442,6 +442,9 @@ Duration Machine::cost_of(const site::SigningJob& job) const {
   }
   if (std::holds_alternative<site::CombineJob>(job)) return costs.combine + costs.verify;
   if (std::holds_alternative<site::DealJob>(job)) return costs.deal;
+  if (std::holds_alternative<site::BlindJob>(job)) return costs.deal;
+  if (std::holds_alternative<site::PartJob>(job)) return costs.renew;
+  if (std::holds_alternative<site::RecoverJob>(job)) return costs.renew;
   if (std::holds_alternative<site::RenewJob>(job)) return costs.renew;
   return costs.check;
 }

@@ -71,6 +71,7 @@ class Machine {
   // Until the server has recorded it, each start says that the disk is a backup.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
   void damage(Random& random) { disk_.damage(random); }
+  void lose_share() { share_ = env_.keys.stray_share(self_); }
   bool rot(Random& random);  // false: it has no records yet
   void rot(const records::Link& node, Random& random);
   bool is_rotten() const;  // its stored snapshot is damaged now

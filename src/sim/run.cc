@@ -128,6 +128,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   // What goes wrong is among the violations.
   if (longest_wait && !stopped()) {
     world.heal();
+    if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
     (void)world.settle(options.settle.value_or(bound));
   }
   Report report = report_of(world);

@@ -223,8 +223,7 @@ class MechanismDraw {
     run_.world.admission = limits;
   }
 
-  // Only sites that run PBFT have shares that can be renewed. A server that misses more epochs than
-  // are kept cannot get a share again, so a run has few of them.
+  // Only sites that run PBFT have shares that can be renewed.
   void draw_renewal() {
     ClusterConfig& config = run_.config;
     const auto has_shares = [](const SiteConfig& site) {
@@ -236,6 +235,12 @@ class MechanismDraw {
     if (!possible || !chosen("key shares are renewed", 4)) return;
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);
+    // Beside f Byzantine servers, a server without a share would be one fault too many.
+    if (options_.byzantine || !chosen("a server loses its key share", 2)) return;
+    const auto site = static_cast<SiteId>(random_.below(config.sites.size()));
+    if (config.sites[site].faults == 0) return;
+    const auto server = static_cast<ServerIndex>(random_.below(config.sites[site].servers.size()));
+    run_.loses_share = ServerId{site, server};
   }
 
   DrawnRun& run_;

@@ -13,8 +13,9 @@ namespace steward::sim {
 struct DrawnRun {
   ClusterConfig config;
   WorldOptions world;
-  std::vector<Episode> episodes;        // besides those of the fault plan
-  std::vector<std::string> mechanisms;  // as people read them
+  std::vector<Episode> episodes;             // besides those of the fault plan
+  std::vector<std::string> mechanisms;       // as people read them
+  std::optional<ServerId> loses_share = {};  // once everything else is healed
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
