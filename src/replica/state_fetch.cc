@@ -4,6 +4,8 @@
 #include <tuple>
 
 #include "common/check.h"
+#include "common/probe.h"
+#include "replica/state_donor.h"
 #include "wire/limits.h"
 
 namespace steward::replica {
@@ -186,6 +188,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
   const Part part = std::move(*source.asked);
   source.asked.reset();
   source.patience = 0;
+  const std::uint64_t bytes_before = bytes_;
   // Who is in time for so long owes half as much the next time that it is late.
   if (part.age < kLate && source.probes_due > 0 && --source.probes_due == 0) source.times_late /= 2;
   if (answer.lacking()) {
@@ -198,7 +201,12 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
   } else {
     ticks_in_vain_ = 0;
   }
-  if (part.age < kLate) give_back(part);
+  // A correct source answers in full, or with at least a certain number of bytes.
+  const bool little = !answer.lacking() && bytes_ - bytes_before < StateDonor::kLeastAnswerBytes;
+  if (part.age < kLate && give_back(part) && part.age > 0 && little) {
+    probe<"source of a transfer gives little">();
+    doubt(source);
+  }
   want_records(own);
   move_on();
   schedule(actions);
@@ -305,13 +313,23 @@ bool StateFetch::take_ranges(const Part& part, const wire::StateAnswer& answer) 
   return bytes.has_value();
 }
 
-void StateFetch::give_back(const Part& part) {
-  if (part.probe) return;
+bool StateFetch::give_back(const Part& part) {
+  if (part.probe) return false;
+  const auto free = [this] {
+    return free_groups_.size() + free_pages_.size() + (ranges_ ? ranges_->free() : 0);
+  };
+  const std::size_t before = free();
   if (part.step == Step::kRanges) ranges_->give_back(part.places);
   for (const std::uint32_t key : part.keys) {
     if (part.step == Step::kGroups && unknown_.contains(key)) free_groups_.insert(key);
     if (part.step == Step::kPages && missing_.contains(key)) free_pages_.insert(key);
   }
+  return free() > before;
+}
+
+void StateFetch::doubt(Source& source) {
+  source.times_late = std::min(source.times_late + 1, kMaxTimesLate);
+  source.probes_due = 1U << source.times_late;
 }
 
 void StateFetch::on_tick(Actions& actions) {
@@ -336,8 +354,7 @@ void StateFetch::on_tick(Actions& actions) {
     if (!source.asked) continue;
     if (++source.asked->age == kLate) {
       give_back(*source.asked);
-      source.times_late = std::min(source.times_late + 1, kMaxTimesLate);
-      source.probes_due = 1U << source.times_late;
+      doubt(source);
     }
     const std::uint32_t patience = std::clamp(2 * source.patience, kFirstPatience, kMaxPatience);
     if (source.asked->age < patience) continue;

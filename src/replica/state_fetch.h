@@ -12,6 +12,7 @@
 // time that doubles. From then on it gets single pieces that the others are asked for as well,
 // until it has answered in time often enough, twice as often for each time that it was late: a
 // server that stalls now and then delays few of the rounds. That holds while there are others.
+// A source that takes a tick to give only a little of its part is treated in the same way.
 // Answers that nothing outstanding asked for change nothing. Sources that are far away are asked
 // while no near one seems to have the snapshot, in turns with these.
 //
@@ -129,7 +130,8 @@ class StateFetch {
   void schedule(Actions& actions);
   void wish(Actions& actions);
   std::optional<Part> next_part(ServerIndex server);
-  void give_back(const Part& part);
+  bool give_back(const Part& part);  // true if some of it is still missing
+  static void doubt(Source& source);
   // False: it does not match what is certified.
   bool take(const Part& part, const wire::StateAnswer& answer, const Pages& own, Actions& actions);
   bool take_list(const wire::StateAnswer& answer, const Pages& own);
