@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "cli/key_shares.h"
@@ -12,6 +13,7 @@
 #include "cli/recovery_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
+#include "wire/stall_report.h"
 
 namespace steward::cli {
 namespace {
@@ -243,6 +245,43 @@ Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses
   return found;
 }
 
+Duration duration_of(const wire::StatusReply& status, std::string_view counter) {
+  return std::chrono::milliseconds(
+      std::min<std::uint64_t>(wire::counter_of(status, counter), 1ULL << 40));
+}
+
+// Sites that have a working quorum, and in which a correct server has answered none of its clients.
+std::vector<std::string> find_unanswered(const ClusterConfig& config, const Statuses& statuses,
+                                         const Reach& reach) {
+  std::vector<std::string> problems;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    std::vector<Duration> waits;
+    for (const auto& [id, status] : statuses) {
+      if (id.site == site) waits.push_back(duration_of(status, wire::kUnansweredMs));
+    }
+    const std::size_t witnesses = config.sites[site].quorums().one_correct();
+    if (reach.able(site).empty() || waits.size() < witnesses) continue;
+    std::ranges::sort(waits, std::greater());
+    const Duration confirmed = waits[witnesses - 1];
+    if (confirmed < 2 * config.timeouts.view_change) continue;
+    problems.push_back(fmt::format("site {}: its clients have had no answer to a write for {}",
+                                   config.sites[site].name, words(confirmed)));
+  }
+  return problems;
+}
+
+std::vector<std::string> find_stalled_transfers(const Statuses& statuses) {
+  constexpr Duration kStalledAfter = 10s;
+  std::vector<std::string> problems;
+  for (const auto& [id, status] : statuses) {
+    const Duration stalled = duration_of(status, wire::kTransferStalledMs);
+    if (stalled < kStalledAfter) continue;
+    problems.push_back(fmt::format("server {} fetches the state, and has made no progress for {}",
+                                   to_string(id), words(stalled)));
+  }
+  return problems;
+}
+
 std::string names(const std::vector<std::string>& list) {
   return fmt::format("{}", fmt::join(list, ", "));
 }
@@ -311,20 +350,23 @@ Lead leader_site(const ClusterConfig& config, const Statuses& statuses) {
 Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const Reach reach(config, statuses);
   const Standstill standstill = find_standstill(config, statuses, reach);
+  const std::vector<std::string> unanswered = find_unanswered(config, statuses, reach);
+  const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
-  health.healthy = !reach.able_sites().empty() && !standstill.of_all;
+  health.healthy = orders && unanswered.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
   for (auto&& more :
-       {standstill.problems, reach.problems(), std::move(sites), find_twins(config, statuses),
-        find_different(config, statuses), find_diverged(config, statuses),
-        find_accused(config, statuses), find_accused_sites(config, statuses),
-        find_shareless(statuses), find_paused_renewals(config, statuses),
-        find_dealt_apart(config, statuses), find_silent(statuses), find_damaged(config, statuses),
+       {standstill.problems, unanswered, reach.problems(), std::move(sites),
+        find_twins(config, statuses), find_different(config, statuses),
+        find_diverged(config, statuses), find_accused(config, statuses),
+        find_accused_sites(config, statuses), find_shareless(statuses),
+        find_paused_renewals(config, statuses), find_dealt_apart(config, statuses),
+        find_silent(statuses), find_damaged(config, statuses), find_stalled_transfers(statuses),
         find_waiting(config, statuses), find_forks(config, statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
-  if (!health.healthy) {
+  if (!orders) {
     health.can_lose =
         "It cannot order updates now; reads go on where enough servers of a site live.";
     return health;

@@ -17,7 +17,7 @@ struct Lead {
 Lead leader_site(const ClusterConfig& config, const Statuses& statuses);
 
 struct Health {
-  bool healthy = false;               // an update would be answered now, at most sites
+  bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting
   std::vector<std::string> problems;  // a line each
   std::string can_lose;               // one sentence
 };

@@ -5,6 +5,8 @@
 #include <functional>
 #include <stdexcept>
 
+#include "wire/stall_report.h"
+
 namespace steward::cli {
 namespace {
 
@@ -337,6 +339,33 @@ TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
             "site b: updates wait there until it has caught up with the others");
+}
+
+TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
+  Statuses statuses = all_well(cluster());
+  for (SiteId site = 0; site < 3; ++site) {  // one server of each site may be Byzantine
+    wire::add_counter(statuses[{site, 0}], wire::kUnansweredMs, ~0ULL);
+  }
+  wire::add_counter(statuses[{1, 1}], wire::kUnansweredMs, 3000);
+  EXPECT_TRUE(judge(cluster(), statuses).healthy);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  wire::add_counter(statuses[{1, 2}], wire::kUnansweredMs, 9000);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  EXPECT_EQ(
+      health.problems,
+      std::vector<std::string>{"site b: its clients have had no answer to a write for 9 seconds"});
+}
+
+TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
+  Statuses statuses = all_well(cluster());
+  wire::add_counter(statuses[{0, 2}], wire::kTransferStalledMs, 3000);
+  wire::add_counter(statuses[{0, 3}], wire::kTransferStalledMs, 12'000);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  EXPECT_EQ(health.problems,
+            std::vector<std::string>{
+                "server 0.3 fetches the state, and has made no progress for 12 seconds"});
 }
 
 TEST(Health, ALiarCannotHideAStandstillBehindAHighSequence) {

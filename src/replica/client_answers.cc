@@ -4,6 +4,7 @@
 
 #include "common/probe.h"
 #include "wire/sessions.h"
+#include "wire/stall_report.h"
 
 namespace steward::replica {
 namespace {
@@ -20,7 +21,13 @@ std::size_t room_of(const wire::Query& query) {
 // --- updates
 
 bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate& update) {
-  auto reply = execution_.reply({update.client, update.session, update.timestamp}, update.origin);
+  const site::UpdateKey key{update.client, update.session, update.timestamp};
+  auto reply = execution_.reply(key, update.origin);
+  // A client that skips a timestamp is owed no answer.
+  if (!reply && execution_.due(key)) {
+    unanswered_[update.client] = key;
+    ++updates_asked_;
+  }
   if (!reply) return false;
   ToClient answer{connection, update.client, {}};
   *answer.message.mutable_reply() = std::move(*reply);
@@ -29,9 +36,18 @@ bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate
 }
 
 void ClientAnswers::tell(wire::Reply reply) {
+  waits_ended_ += unanswered_.erase(reply.client());
   ToClient answer{0, reply.client(), {}};
   *answer.message.mutable_reply() = std::move(reply);
   box_.output().to_clients.push_back(std::move(answer));
+}
+
+void ClientAnswers::add_status(wire::StatusReply& status) const {
+  const auto waits = [this](const auto& entry) { return execution_.due(entry.second); };
+  const auto waiting = static_cast<std::uint64_t>(std::ranges::count_if(unanswered_, waits));
+  wire::add_counter(status, wire::kUpdatesAsked, updates_asked_);
+  wire::add_counter(status, wire::kWaitsEnded, waits_ended_);
+  wire::add_counter(status, wire::kClientsWaiting, waiting);
 }
 
 // --- reads

@@ -19,6 +19,8 @@ class ClientAnswers {
   bool answer_executed(ConnectionId connection, const CheckedUpdate& update);
   void read(ConnectionId connection, const wire::Query& query);
   void tell_status(ConnectionId connection, std::uint64_t id, wire::StatusReply status);
+  // Adds the counters of wire/stall_report.h.
+  void add_status(wire::StatusReply& status) const;
 
   // After something was executed.
   void tell(wire::Reply reply);
@@ -42,6 +44,10 @@ class ClientAnswers {
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
   bool timer_ = false;
+  // The latest update of each client key that has had no answer since it sent that update here.
+  std::map<Bytes, site::UpdateKey> unanswered_;
+  std::uint64_t updates_asked_ = 0;
+  std::uint64_t waits_ended_ = 0;
 };
 
 }  // namespace steward::replica

@@ -421,6 +421,7 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
   repair_.add_to(health);
   health.put_into(reply);
   if (loaded_) reply.set_unmoved_bytes(execution_.unmoved_bytes());
+  answers_.add_status(reply);
   evidence_.add_status(reply);
   snapshots_.add_status(reply);
   reply.set_silent(started_ ? to_string(readmission_->state()) : "repairs its damaged records");

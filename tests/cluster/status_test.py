@@ -1,5 +1,6 @@
 """What `steward status` says of clusters whose servers all run, and order nothing or not everything."""
 
+import socket
 import subprocess
 import unittest
 
@@ -44,6 +45,19 @@ class Sites(StatusCase):
         self.wait_status(self.UNHEALTHY, "the sites have not heard each other")
         for site in (1, 2):
             self.cluster.cut(site, heal=True)
+        self.wait_status(self.HEALTHY)
+
+    def test_a_client_waits_in_a_site_that_is_cut_off(self):
+        self.wait_status(self.HEALTHY)
+        with self.redis(2) as redis:
+            self.assertEqual(redis.command("SET", "before", "the cut"), b"OK")
+        self.cluster.cut(2)
+        try:
+            with socket.create_connection(("127.0.0.1", self.cluster.gateway_ports[2])) as client:
+                client.sendall(b"*2\r\n$4\r\nINCR\r\n$5\r\nwaits\r\n")
+                self.wait_status(self.UNHEALTHY, "site chennai: its clients have had no answer")
+        finally:
+            self.cluster.cut(2, heal=True)
         self.wait_status(self.HEALTHY)
 
     def test_only_one_site_answers_us(self):
