@@ -57,11 +57,19 @@ StatusExchange::Tick StatusExchange::tick(bool unfinished, Sequence committed) {
   Tick tick;
   tick.stuck = committed == committed_at_tick_;
   const bool idle = !options_.reliable && silent_ >= options_.idle_status_interval;
-  tick.speak = idle || (unfinished && tick.stuck) || peers_ahead(committed);
+  const bool due = options_.reliable || repeat_is_due(unfinished, tick.stuck);
+  tick.speak = idle || (due && ((unfinished && tick.stuck) || peers_ahead(committed)));
   doublings_ = unfinished && tick.stuck ? std::min(doublings_ + 1, kMaxPauseDoublings) : 0;
   if (tick.speak) silent_ = Duration{0};
   committed_at_tick_ = committed;
   return tick;
+}
+
+// Each Status makes the peers send batches again, which may still be queued at a slow server.
+bool StatusExchange::repeat_is_due(bool unfinished, bool stuck) {
+  if (stuck && unfinished) return backoff_.tick();
+  stuck ? backoff_.restart() : backoff_.answered();
+  return !backoff_.delay().slow();
 }
 
 void StatusExchange::encode(Bytes& out) const {

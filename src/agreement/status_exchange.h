@@ -5,6 +5,7 @@
 // With a status interval of zero there are no timers; statuses are then only answers to messages.
 // Where the transport is reliable the timer runs only on demand, and twice as long each time it
 // finds that nothing went on, up to 32-fold: what was asked is on its way.
+// Within a site, a peer that stands still speaks after the observed delay, and then backs off.
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@
 
 #include "agreement/core.h"
 #include "agreement/reader.h"
+#include "common/backoff.h"
 
 namespace steward::agreement {
 
@@ -60,8 +62,13 @@ class StatusExchange {
     Sequence vote = 0;
   };
 
+  static constexpr std::uint32_t kLongestPause = 10;  // ticks
+
+  bool repeat_is_due(bool unfinished, bool stuck);
+
   Options options_;
-  std::map<PeerId, Sequence> committed_;      // as the peers last said
+  Backoff backoff_{kLongestPause};        // not encoded, and unused where the transport is reliable
+  std::map<PeerId, Sequence> committed_;  // as the peers last said
   std::map<PeerId, std::uint32_t> answered_;  // since the last tick
   std::optional<Duration> armed_;
   Duration silent_{0};  // since the last Status to all

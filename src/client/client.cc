@@ -58,17 +58,10 @@ std::uint64_t believe_field(const std::map<ServerIndex, Said>& said, std::uint64
 
 }  // namespace
 
-wire::SignedUpdate sign_update(const wire::Domain& domain, const crypto::Signer& signer,
-                               Bytes update) {
-  wire::SignedUpdate out;
-  out.set_signature(signer.sign(wire::client_statement(domain, update)));
-  out.set_update(std::move(update));
-  return out;
-}
-
 Client::Client(Options options)
     : options_(std::move(options)),
       servers_(options_.servers),
+      delay_(kMaxPatience),
       floor_(options_.servers, options_.thresholds, !options_.origin.empty()),
       next_session_(options_.first_session),
       lies_(options_.servers, 0),
@@ -146,7 +139,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   Session& session = sessions_.at(request.session);
   session.request = id;
   request.timestamp = ++session.timestamp;
-  request.attempts = 0;
+  request.attempts = request.waited = 0;
   request.answers.clear();
   request.sent_to.clear();
   request.tried.clear();
@@ -218,8 +211,12 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   }
   if (!request.signed_message) return;
   ++request.waits;
+  request.waited += request.patience > 0 ? 1 : 1U << std::min(request.attempts, kMaxDoublings);
   weigh(request);
-  if (is_under_way(request, out)) {
+  const bool as_usual = request.attempts == 0 && request.waited < delay_.periods();
+  if (as_usual) steward::probe<"client waits for a slow cluster">();
+  if (as_usual && request.chosen) servers_.failed(*request.chosen);  // it may cause the delay
+  if (as_usual || is_under_way(request, out)) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   }
@@ -368,6 +365,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   request.refusals.erase(from);
   const auto accepted = believe_update(request.answers, options_.thresholds);
   if (!accepted) return;
+  delay_.observe(request.waited);
   count_lies(request, *accepted);
   session->second.request.reset();
   session->second.last = abridged(accepted->sequence, accepted->result);

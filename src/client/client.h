@@ -3,7 +3,8 @@
 // (gateway, simulator) carries its messages, runs its timers and makes its signatures.
 //
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
-// used again. An update goes to one server, after T0 to all, doubling to 8 T0. A read goes to a few
+// used again. An update goes to one server, and to all after T0, or later if recent answers
+// were slow. The pause doubles up to 8 T0. A read goes to a few
 // servers, or to all; when these do not agree, twice in a row, it is ordered like an update. What
 // is large or merely slow is not multiplied. docs/protocols/clients.md has the rules.
 //
@@ -19,6 +20,7 @@
 #include "client/answers.h"
 #include "client/read_floor.h"
 #include "client/servers.h"
+#include "common/backoff.h"
 #include "common/bytes.h"
 #include "common/features.h"
 #include "common/ids.h"
@@ -161,6 +163,7 @@ class Client {
     bool was_sent = false;              // in this session, to whomever
     Sequence seen = 0;                  // what had been executed when it was signed
     std::map<ServerIndex, Refusal> refusals;
+    std::uint32_t waited = 0;            // in T0, since it was first sent
     std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;          // when it was last sent, or waited on
     std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
@@ -201,7 +204,8 @@ class Client {
 
   const Options options_;
   Servers servers_;
-  ReadFloor floor_;  // reads wait until it is known
+  ObservedDelay delay_;  // of the answers to updates, in T0
+  ReadFloor floor_;      // reads wait until it is known
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive

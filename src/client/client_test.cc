@@ -115,6 +115,24 @@ class ClientTest : public testing::Test {
   Client client_;
 };
 
+TEST_F(ClientTest, AfterASlowAnswerItRepeatsLaterAndStillAvoidsTheServer) {
+  for (Sequence sequence = 1; sequence <= 2; ++sequence) {
+    submit();
+    const Send first = last_send();
+    client_.timer_fired(armed(2s), out_);
+    EXPECT_EQ(out_.sends.size(), sequence == 1 ? 1U : 0U);
+    for (const ServerIndex from : {0U, 1U}) reply(from, update_of(first), sequence, "yes");
+    if (sequence == 1) continue;
+    submit();
+    EXPECT_NE(last_send().to, first.to);
+  }
+  client_.timer_fired(armed(2s), out_);
+  client_.timer_fired(armed(2s), out_);
+  EXPECT_TRUE(out_.sends.empty());
+  client_.timer_fired(armed(2s), out_);
+  EXPECT_EQ(last_send().to.size(), 4U);
+}
+
 TEST_F(ClientTest, SendsASignedUpdateToOneServerAndBelievesTwo) {
   submit(42);
   const Send send = last_send();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "common/backoff.h"
 #include "common/check.h"
 #include "hierarchy/assign_global_order.h"
 #include "hierarchy/assign_sequence.h"
@@ -20,6 +21,9 @@ namespace {
 // Of one server, that came before the views that they are of.
 constexpr std::size_t kEarlyMessages = 256;
 constexpr std::size_t kEarlyBytes = 16 << 20;
+// What was ordered here within so many ticks is probably on its way to the other sites.
+constexpr std::uint32_t kInFlightTicks = 2;
+constexpr std::uint32_t kLongestPause = 16;  // in periods of `retransmit`
 
 class StewardCore : public Core {
  public:
@@ -55,7 +59,8 @@ class StewardCore : public Core {
   void on(const TimerFired& event);
   void on(const WorkExpected& event) { context_.work_expected = event.expected; }
   void on(const Progressed& event) {
-    if (std::exchange(context_.updates, event.updates) != event.updates) time_outs_.on_progress();
+    const bool executed = std::exchange(context_.updates, event.updates) != event.updates;
+    if (executed || event.served) time_outs_.on_progress();
   }
   void on(const SuspectRepresentative&) { local_view_change_.suspect(); }
   void on(const CheckpointTaken& event) {
@@ -97,7 +102,8 @@ class StewardCore : public Core {
   bool tick_armed_ = false;
   bool tick_fast_ = false;
   Duration since_retransmit_{0};
-  Sequence retransmitted_at_ = 0;  // how far everything was ordered the last time
+  Sequence looked_at_ = 0;          // how far everything was ordered one period ago
+  Backoff backoff_{kLongestPause};  // times the wait for the next sequence
 };
 
 // --- start
@@ -287,14 +293,19 @@ void StewardCore::on(const TimerFired& event) {
 }
 
 void StewardCore::tick() {
-  reconciliation_.tick(unfinished());
+  // After an idle interval nothing is on its way any more.
+  reconciliation_.tick(unfinished(), tick_fast_ ? kInFlightTicks * backoff_.delay().periods() : 0);
   since_retransmit_ +=
       tick_fast_ ? context_.options.status_interval : context_.options.idle_status_interval;
   if (since_retransmit_ < context_.options.retransmit) return;
   since_retransmit_ = Duration(0);
   // What has been on its way for less than that is not late.
   const Sequence aru = context_.history.aru();
-  if (std::exchange(retransmitted_at_, aru) == aru) {
+  if (std::exchange(looked_at_, aru) != aru) {
+    backoff_.answered();
+  } else if (!unfinished()) {
+    backoff_.restart();
+  } else if (backoff_.tick()) {
     assign_sequence_.retransmit();
     assign_global_order_.retransmit();
   }

@@ -75,6 +75,8 @@ struct WorkExpected {
 // ordered. Told once after start(), and with each change.
 struct Progressed {
   std::uint64_t updates = 0;
+  // An update that the host waited for has been ordered, and could not be executed.
+  bool served = false;
 };
 // The representative passes over somebody while it serves others: as if its time were up, and for
 // as long as it represents the site.

@@ -72,10 +72,12 @@ ServerId Reconciliation::next_elsewhere() {
   return there[round % there.size()];
 }
 
-void Reconciliation::tick(bool unfinished) {
+void Reconciliation::tick(bool unfinished, std::uint32_t in_flight) {
   const bool stands_still = context_.history.aru() == asked_at_;
   asked_at_ = context_.history.aru();
   context_.send(context_.others(), standing());
+  recent_.push_back(asked_at_);
+  while (recent_.size() > in_flight) recent_.pop_front();
   if (fetch_ticks_ > 0) --fetch_ticks_;
   asked_.clear();
   answered_.clear();
@@ -142,7 +144,11 @@ void Reconciliation::give_ordered(ServerId to, const proto::Standing& standing) 
   std::size_t bytes = 0;
   const bool outside = to.site != context_.options.self.site;
   const Sequence items = outside ? items_from_outside() : kOrderedItems;
-  const Sequence last = std::min(context_.history.aru(), standing.aru() + items);
+  // A server that lags by more than the leader's window has missed something.
+  const bool near = context_.history.aru() - standing.aru() <= context_.options.global_window;
+  const Sequence newest =
+      outside && near && !recent_.empty() ? recent_.front() : context_.history.aru();
+  const Sequence last = std::min(newest, standing.aru() + items);
   for (Sequence n = first; n <= last && bytes < kOrderedBytes; ++n) {
     auto ordered = show_ordered(context_.history, n);
     if (!ordered) return;

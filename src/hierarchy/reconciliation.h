@@ -17,6 +17,8 @@
 // once in a while (given_outside.h).
 #pragma once
 
+#include <deque>
+
 #include "hierarchy/construct_local_constraint.h"
 #include "hierarchy/context.h"
 
@@ -40,7 +42,8 @@ class Reconciliation {
   // Asks at once for what has come to be wanted.
   void advance();
   // Tells the site where this server stands; and another one, where nothing goes on here.
-  void tick(bool unfinished);
+  // Other sites are not yet given what was ordered in the last `in_flight` ticks.
+  void tick(bool unfinished, std::uint32_t in_flight);
 
   // Is something known to be missing here?
   bool behind() const;
@@ -71,6 +74,7 @@ class Reconciliation {
   Sequence asked_elsewhere_at_ = 0;    // … and another one
   std::uint64_t asked_elsewhere_ = 0;  // so many times: sites in turn, and their servers
   std::uint32_t ticks_ = 0;
+  std::deque<Sequence> recent_;                 // the own aru at the last few ticks, oldest first
   std::uint32_t fetch_ticks_ = 0;               // left to whoever was last sent for a snapshot
   std::map<Sequence, std::uint32_t> gone_;      // checkpoints, and the ticks left
   std::map<ServerId, std::uint32_t> answered_;  // since the last tick

@@ -8,7 +8,7 @@ steward_library(replica
     verifier_agreement.cc verifier_hierarchy.cc verifier_keys.cc verifier_rules.cc verifier_views.cc
     verifier_wide.cc wishes.cc stored_checkpoint.cc server_bulk.cc transit.cc
     idle_compaction.cc record_repair.cc scrubber.cc stored_records.cc fork_watch.cc start_wait.cc
-    admission.cc heavy_keys.cc
+    admission.cc heavy_keys.cc late_notices.cc
   DEPS steward_records steward_site steward_hierarchy steward_agreement steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(replica
   SOURCES awaited_test.cc births_test.cc client_table_test.cc execution_test.cc idle_compaction_test.cc
@@ -17,7 +17,7 @@ steward_test(replica
     state_donor_test.cc state_fetch_test.cc store_layout_test.cc verifier_limits_test.cc
     verifier_rules_test.cc verifier_test.cc verifier_views_test.cc verifier_wide_test.cc
     wide_certificates_test.cc wishes_test.cc order_trace_test.cc fork_watch_test.cc start_wait_test.cc
-    admission_test.cc
+    admission_test.cc late_notices_test.cc state_fetch_trickle_test.cc
   DEPS steward_replica HEADERS wire JOINED)
 # The edge may lock, and tools/check looks at it by itself.
 set_source_files_properties(verifier.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

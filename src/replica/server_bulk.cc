@@ -1,7 +1,10 @@
 // What a server of the composable architecture does about large updates and batches
-// (docs/protocols/large-messages.md).
+// (docs/protocols/large-messages.md), and about slow links (docs/protocols/overload.md).
+
+#include <algorithm>
 
 #include "agreement/progress_watch.h"
+#include "agreement/status_exchange.h"
 #include "replica/composed_server.h"
 #include "site/machine_timers.h"
 
@@ -18,6 +21,15 @@ std::size_t bulk_on(const site::blink::Link& link) {
   return bytes;
 }
 
+// A timer of the logical machine expires when enough servers say so, and each may say so later.
+// Neither of these two timers detects a crash.
+Duration time_for_slowness(site::LmTimerId timer, const ClusterConfig& config, Duration extra) {
+  if (timer == (site::kWideTimer | agreement::StatusExchange::kTimer)) return extra;
+  if (timer != (site::kWideTimer | agreement::ProgressWatch::kLateTimer)) return Duration(0);
+  // As within a site, the threshold grows from a quarter of the timeout to all of it.
+  return std::min(extra, wide_view_change(config) * 3 / 4);
+}
+
 }  // namespace
 
 Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t number) const {
@@ -30,12 +42,13 @@ Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t num
   }
   const auto site = static_cast<SiteId>(number);
   const site::LmTimerId kind = timer_class == TimerClass::kLogicalMachine ? number - site : 0;
-  // What has been said once is repeated as often as ever.
-  if (kind != 0 && has_said_expired(number)) return Duration(0);
+  // Large messages do not delay the repeats of an expiry, but slow servers do.
+  if (kind != 0 && has_said_expired(number)) return forwarder_.extra_delay();
   if (timer_class == TimerClass::kRetransmit || kind == site::kLinkTimer) {
     return times.across(expected + bulk_on(machine_.links().at(site)));
   }
-  return times.across(kind == site::kWideTimer ? expected : 0);
+  if (kind != site::kWideTimer) return Duration(0);
+  return times.across(expected) + time_for_slowness(number, config_, forwarder_.extra_delay());
 }
 
 bool ComposedServer::has_said_expired(site::LmTimerId timer) const {
@@ -47,7 +60,7 @@ bool ComposedServer::has_said_expired(site::LmTimerId timer) const {
 // A large update crosses to the leader site, waits there for its turn, and crosses back.
 Duration ComposedServer::late_after(const CheckedUpdate& update) const {
   const Duration crossing = transit_.times().across(transit_.expected_bytes());
-  const Duration soon = config_.timeouts.client_retry + crossing;
+  const Duration soon = config_.timeouts.client_retry + crossing + forwarder_.extra_delay();
   if (update.encoded.size() < wire::kBulkBytes) return soon;
   return soon + wire::longest_hold(config_) + crossing;
 }

@@ -72,6 +72,8 @@ void ComposedServer::watch_queues() {
   watch_links(tick);
   watch_window(tick);
   const Duration for_bulk = transit_.times().within(transit_.expected_bytes());
+  const Duration share_after = config_.timeouts.view_change / kSharePart;
+  const Duration share_again_after = share_after + forwarder_.extra_delay();
   bool starved = false;
   std::map<std::uint64_t, Watched> watched;
   std::set<std::uint64_t> to_share;
@@ -90,7 +92,7 @@ void ComposedServer::watch_queues() {
     const Duration way = bytes < wire::kBulkBytes ? Duration(0) : for_bulk;
     const Duration since_shared = queue.age - way - queue.shared.value_or(Duration(0));
     const bool stands_still = !queue.shared && now.committed == queue.committed && queue.age > way;
-    if (stands_still || since_shared >= config_.timeouts.view_change / kSharePart) {
+    if (stands_still || since_shared >= (queue.shared ? share_again_after : share_after)) {
       to_share.insert(one.stamp);
       queue.shared = queue.age;
     }

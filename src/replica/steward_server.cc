@@ -153,8 +153,9 @@ void StewardServer::apply(hierarchy::Actions actions) {
   }
   const std::uint64_t updates = execution_.updates();
   for (const agreement::Commit& one : actions.commits) commit(one);
-  if (execution_.updates() > updates && !replaying_) {
-    step_core(hierarchy::Progressed{execution_.updates()});
+  const bool served = std::exchange(served_, false);
+  if ((execution_.updates() > updates || served) && !replaying_) {
+    step_core(hierarchy::Progressed{execution_.updates(), served});
   }
   if (actions.fetch) fetch(actions.fetch->checkpoint);
 }

@@ -20,6 +20,7 @@
 #include "crypto/merkle.h"
 #include "hierarchy/core.h"
 #include "replica/common_server.h"
+#include "replica/late_notices.h"
 #include "site/pending_updates.h"
 #include "site/sign_together.h"
 
@@ -102,6 +103,7 @@ class StewardServer final : public CommonServer {
   void propose();
   void expect_work();
   void watch_updates();
+  void announce(const std::vector<Bytes>& late);
   void answer_clients();
 
   // --- may this server promise anything? (steward_lives.cc)
@@ -146,6 +148,8 @@ class StewardServer final : public CommonServer {
   // Updates that are not executed: waiting, or proposed by this server since it leads.
   site::PendingUpdates pending_;
   std::map<site::UpdateKey, Bytes> proposed_;
+  LateNotices notices_;
+  bool served_ = false;  // see hierarchy::Progressed
   std::vector<Bytes> to_forward_;
   bool forward_timer_ = false;
   bool late_timer_ = false;

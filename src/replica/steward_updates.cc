@@ -46,6 +46,7 @@ void StewardServer::take(const CheckedUpdate& update, SiteId from, bool pass_on)
   if (pending_.add(key, update.encoded, from, false) == site::PendingUpdates::Added::kFull) {
     return reject("update: too many waiting");
   }
+  notices_.add(key, from != self_.site);
   if (pass_on && core_->progress().leader != self_) forward(update.encoded);
 }
 
@@ -60,6 +61,9 @@ void StewardServer::forget(const wire::Batch& batch) {
   for (const Bytes& item : batch.items) {
     const auto key = site::update_key(item);
     if (!key) continue;
+    // An update that skips a timestamp is ordered and not executed. The leader has done its work.
+    if (pending_.knows(*key) && !execution_.settled(*key)) served_ = true;
+    notices_.executed(*key);
     pending_.forget(*key);
     proposed_.erase(*key);
     window_.forget(*key);
@@ -70,6 +74,7 @@ void StewardServer::forget_settled() {
   const auto settled = [this](const site::UpdateKey& key) { return execution_.settled(key); };
   pending_.forget_if(settled);
   window_.forget_if(settled);
+  notices_.forget_if([this](const site::UpdateKey& key) { return !pending_.knows(key); });
   std::erase_if(proposed_, [&](const auto& entry) { return settled(entry.first); });
 }
 
@@ -93,13 +98,23 @@ void StewardServer::flush_forward() {
 void StewardServer::follow_leader() {
   const hierarchy::Progress now = core_->progress();
   if (now.view == followed_view_ && now.leader == followed_leader_) return;
+  const bool same_leader =
+      now.leader == followed_leader_ && now.view.global == followed_view_.global;
   followed_view_ = now.view;
   followed_leader_ = now.leader;
   together_.change_views();
   for (const auto& [key, update] : std::exchange(proposed_, {})) pending_.put_back(key, update);
   pending_.new_leader();
   window_.new_leader();
-  if (now.leader != self_) send_updates({now.leader}, pending_.waiting());
+  const bool far = now.leader.site != self_.site;
+  if (now.leader == self_ || (far && same_leader)) return;
+  std::vector<Bytes> updates = pending_.waiting();
+  // Each site sends the updates of its own clients across the wide area.
+  std::erase_if(updates, [&](const Bytes& update) {
+    const auto key = site::update_key(update);
+    return far && key && notices_.relayed(*key);
+  });
+  send_updates({now.leader}, updates);
 }
 
 // --- the representative of the leader site
@@ -143,21 +158,11 @@ void StewardServer::watch_updates() {
   const auto patience = static_cast<std::uint32_t>(config_.timeouts.fair / tick);
   forget_settled();
   window_.pass(tick);
+  notices_.tick();
   const auto for_bulk =
       static_cast<std::uint32_t>(2 * transit_.times().across(transit_.expected_bytes()) / tick);
   site::PendingUpdates::Tick waited = pending_.tick(execution_.executed(), patience, for_bulk);
-  std::size_t bytes = 0;
-  std::erase_if(waited.to_leader, [&bytes](const Bytes& update) {
-    return std::exchange(bytes, bytes + update.size()) > kToldBytes;
-  });
-  if (!waited.to_leader.empty()) {
-    std::vector<ServerId> to = others();
-    for (SiteId site = 0; site < config_.sites.size(); ++site) {
-      const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
-      if (site != self_.site) to.push_back({site, self_.server % servers});
-    }
-    send_updates(to, waited.to_leader);
-  }
+  announce(waited.to_leader);
   const hierarchy::Progress now = core_->progress();
   if (now.leader_site != self_.site || now.leader == self_) return;
   send_updates({now.leader}, waited.overdue, true);
@@ -165,6 +170,25 @@ void StewardServer::watch_updates() {
   probe<"representative suspected of censoring">();
   reject("representative: passes over a client");
   step_core(hierarchy::SuspectRepresentative{});
+}
+
+void StewardServer::announce(const std::vector<Bytes>& late) {
+  std::vector<Bytes> near;
+  std::vector<Bytes> far;
+  std::size_t bytes = 0;
+  for (const Bytes& update : late) {
+    if (std::exchange(bytes, bytes + update.size()) > kToldBytes) break;
+    near.push_back(update);
+    if (const auto key = site::update_key(update); key && notices_.take(*key))
+      far.push_back(update);
+  }
+  send_updates(others(), near);
+  std::vector<ServerId> elsewhere;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
+    if (site != self_.site) elsewhere.push_back({site, self_.server % servers});
+  }
+  send_updates(elsewhere, far);
 }
 
 void StewardServer::answer_clients() {

@@ -262,6 +262,7 @@ TEST_F(StewardLiveness, NobodyHasLinksFilledWithWhatWasOrderedLongAgo) {
   world_->run_for(3s);
   world_->stop_clients();
   ASSERT_TRUE(world_->settle(20s)) << where_they_are();
+  world_->run_for(2s);  // until the last batches no longer count as being on their way
   const ServerId liar{2, 3};
   wire::hierarchy::ServerMessage said;
   said.mutable_standing()->set_global_installed(true);

@@ -1,6 +1,9 @@
 #include "site/blink/forwarder.h"
 
 #include <algorithm>
+#include <functional>
+
+#include "common/probe.h"
 
 namespace steward::site::blink {
 namespace {
@@ -10,7 +13,8 @@ constexpr std::size_t kMinWindowBytes = 64 << 10;
 constexpr std::size_t kMaxWindowBytes = 8 << 20;
 constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
 constexpr Duration kAckRepeat = 100ms;
-constexpr std::uint32_t kMaxBackoff = 4;  // doublings of the retransmission time-out
+// After more failed virtual links in a row, the receiver is more likely to be slow or away.
+constexpr std::uint64_t kUsualFailures = 2;
 
 }  // namespace
 
@@ -22,35 +26,46 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
                      ForwarderActions& actions) {
   const Link& link = machine.links().at(site);
   Outgoing& state = outgoing_[site];
-  if (!refresh(site, link, state, actions)) return;
-  send_messages(site, machine, signing, state, actions);
-  send_ack(site, machine, signing, state, actions);
+  follow_acknowledgements(link, state);
+  if (follow_virtual_link(site, link, state)) {
+    send_messages(site, machine, signing, state, actions);
+    send_ack(site, machine, signing, state, actions);
+  }
   set_timer(site, link, state, actions);
 }
 
-// Brings the sending state up to date with the link; false when another server is the forwarder.
-bool Forwarder::refresh(SiteId site, const Link& link, Outgoing& state, ForwarderActions& actions) {
-  if (current(site, link).forwarder != self_.server) {
-    if (state.timer) actions.retransmit_timers.push_back({site, std::nullopt});
-    const BatchNumber ack_sent = state.ack_sent;
-    state = Outgoing{};
-    state.ack_sent = ack_sent;
-    return false;
-  }
-  if (!state.active || state.replaced != link.replaced()) {
-    state.active = true;
-    state.replaced = link.replaced();
-    state.acknowledged = link.acknowledged();
-    state.sent_up_to = link.acknowledged();
-    state.window_bytes = kInitialWindowBytes;
-    state.ack_sent = 0;
-  }
-  if (link.acknowledged() > state.acknowledged) {
-    state.acknowledged = link.acknowledged();
-    state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
-    state.window_bytes = std::min(2 * state.window_bytes, kMaxWindowBytes);
-    state.silent_timeouts = 0;
-  }
+Duration Forwarder::extra_delay() const {
+  std::vector<std::uint32_t> periods(config_.sites.size(), 1);
+  for (const auto& [site, state] : outgoing_) periods.at(site) = state.backoff.delay().periods();
+  std::ranges::sort(periods, std::greater());
+  return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
+}
+
+// A late acknowledgement does not widen the window while the forwarder repeats messages, because it
+// probably answers the first copies.
+void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {
+  if (link.acknowledged() <= state.acknowledged) return;
+  const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
+  state.backoff.answered();
+  state.acknowledged = link.acknowledged();
+  state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
+  if (late && state.sent_up_to < state.repeats_up_to) return;
+  state.window_bytes = std::min(2 * state.window_bytes, kMaxWindowBytes);
+}
+
+// Returns false if another server is the forwarder.
+bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const {
+  const bool was_active =
+      std::exchange(state.active, current(site, link).forwarder == self_.server);
+  if (!state.active || (was_active && state.replaced == link.replaced())) return state.active;
+  const bool slow = state.backoff.delay().slow() || link.failures() > kUsualFailures;
+  if (slow) probe<"forwarder takes over a slow link">();
+  state.replaced = link.replaced();
+  state.sent_up_to = link.acknowledged();
+  state.repeats_up_to = link.next_out() - 1;
+  state.window_bytes = slow ? kMinWindowBytes : kInitialWindowBytes;
+  state.ack_sent = 0;
+  state.backoff.repeated();
   return true;
 }
 
@@ -129,19 +144,22 @@ void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const Thr
 void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
                                     const ThresholdSign& signing, ForwarderActions& actions) {
   Outgoing& state = outgoing_[site];
-  const bool armed = std::exchange(state.timer, false);
+  if (!std::exchange(state.timer, false)) return;
   const Link& link = machine.links().at(site);
-  if (!armed || !refresh(site, link, state, actions)) return;
-  state.sent_up_to = link.acknowledged();
-  state.window_bytes = kMinWindowBytes;
-  state.silent_timeouts = std::min(state.silent_timeouts + 1, kMaxBackoff);
+  if (state.backoff.tick()) {
+    state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
+    state.sent_up_to = link.acknowledged();
+    state.window_bytes = kMinWindowBytes;
+  }
   pump(site, machine, signing, actions);
 }
 
-// Runs while something sent is not acknowledged; any progress starts it anew.
+// The timer runs while a message is not acknowledged, and any progress restarts it. The forwarder
+// does not count the time in which it waits for a signature.
 void Forwarder::set_timer(SiteId site, const Link& link, Outgoing& state,
                           ForwarderActions& actions) {
-  const bool waiting = state.sent_up_to > link.acknowledged();
+  const bool waiting =
+      state.active ? state.sent_up_to > link.acknowledged() : !link.unacknowledged().empty();
   if (!waiting) {
     if (std::exchange(state.timer, false))
       actions.retransmit_timers.push_back({site, std::nullopt});
@@ -150,8 +168,7 @@ void Forwarder::set_timer(SiteId site, const Link& link, Outgoing& state,
   if (state.timer && state.timer_at == state.acknowledged) return;
   state.timer = true;
   state.timer_at = state.acknowledged;
-  const Duration after = config_.timeouts.retransmit * (1LL << state.silent_timeouts);
-  actions.retransmit_timers.push_back({site, after});
+  actions.retransmit_timers.push_back({site, config_.timeouts.retransmit});
 }
 
 wire::SiteData Forwarder::alone(const OutMessage& ack, const Bytes& signature) const {

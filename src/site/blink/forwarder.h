@@ -2,8 +2,9 @@
 // virtual link, it sends the site's signed outputs to the peer, and again until they are
 // acknowledged (SPEC 2.4). Holds no promises: everything it sends is replicated and signed.
 //
-// Go-back-N over a byte window that shrinks on a silent retransmission time-out and grows with
-// acknowledgements, so that a slow link is not flooded with copies. Not thread-safe.
+// It uses go-back-N over a window of bytes. The retransmission timeout follows the observed delay
+// of acknowledgements. Every server measures that delay, so that a new forwarder knows it too
+// (docs/protocols/overload.md). Not thread-safe.
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/backoff.h"
 #include "common/time.h"
 #include "site/blink/virtual_links.h"
 #include "site/logical_machine.h"
@@ -55,20 +57,30 @@ class Forwarder {
 
   VirtualLink current(SiteId site, const Link& link) const;
 
+  // How much longer than `retransmit` the slowest link may take, judging by its recent
+  // acknowledgements. It leaves out as many links as may lead to Byzantine sites.
+  Duration extra_delay() const;
+
  private:
+  static constexpr std::uint32_t kLongestPause = 16;  // in periods of `retransmit`
+
   struct Outgoing {
-    bool active = false;
-    Replaced replaced;
+    // Kept by every server:
     std::uint64_t acknowledged = 0;
-    std::uint64_t sent_up_to = 0;
-    std::size_t window_bytes = 0;
-    std::uint32_t silent_timeouts = 0;
+    Backoff backoff{kLongestPause};
     bool timer = false;
     std::uint64_t timer_at = 0;  // `acknowledged` when the timer was set
-    BatchNumber ack_sent = 0;    // signing batch of the last acknowledgement sent
+    // Kept by the forwarder:
+    bool active = false;
+    Replaced replaced;
+    std::uint64_t sent_up_to = 0;
+    std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
+    std::size_t window_bytes = 0;
+    BatchNumber ack_sent = 0;  // signing batch of the last acknowledgement sent
   };
 
-  bool refresh(SiteId site, const Link& link, Outgoing& state, ForwarderActions& actions);
+  static void follow_acknowledgements(const Link& link, Outgoing& state);
+  bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;
   void send_messages(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                      Outgoing& state, ForwarderActions& actions);
   void send_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,

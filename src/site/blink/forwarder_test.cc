@@ -133,7 +133,7 @@ TEST(Forwarder, OnlyTheForwarderOfTheVirtualLinkSends) {
     const ForwarderActions actions = site.pump();
     const VirtualLink link = virtual_link(4, 4, 0);
     EXPECT_EQ(actions.sends.size(), self == link.forwarder ? 1U : 0U);
-    EXPECT_EQ(actions.retransmit_timers.size(), self == link.forwarder ? 1U : 0U);
+    EXPECT_EQ(actions.retransmit_timers.size(), 1U);  // every server measures the delay
     for (const auto& send : actions.sends) EXPECT_EQ(send.to, (ServerId{1, link.peer}));
     EXPECT_TRUE(site.time_passes().sends.empty() || self == link.forwarder);
   }
@@ -187,18 +187,42 @@ TEST(Forwarder, GoesBackAfterASilentTimeOutWithASmallWindowAndMorePatience) {
   EXPECT_EQ(sequences(first), (Sequences{1, 2, 3, 4}));
   ASSERT_EQ(first.retransmit_timers.size(), 1U);
   EXPECT_EQ(first.retransmit_timers[0].after, site.config.timeouts.retransmit);
-  for (int doublings = 1; doublings <= 6; ++doublings) {
-    const ForwarderActions again = site.time_passes();
-    EXPECT_EQ(sequences(again), Sequences{1});  // of 64 KiB
-    ASSERT_EQ(again.retransmit_timers.size(), 1U);
-    EXPECT_EQ(again.retransmit_timers[0].after,
-              site.config.timeouts.retransmit * (1LL << std::min(doublings, 4)));
+  for (const int periods : {1, 2, 4, 8, 16, 16}) {
+    for (int i = 1; i < periods; ++i) EXPECT_TRUE(site.time_passes().sends.empty());
+    EXPECT_EQ(sequences(site.time_passes()), Sequences{1});  // of 64 KiB
   }
   site.acknowledge(1);
-  const ForwarderActions after = site.pump();
-  EXPECT_EQ(sequences(after), (Sequences{2, 3, 4}));
-  ASSERT_EQ(after.retransmit_timers.size(), 1U);
-  EXPECT_EQ(after.retransmit_timers[0].after, site.config.timeouts.retransmit);
+  EXPECT_EQ(sequences(site.pump()), (Sequences{2, 3, 4}));
+}
+
+TEST(Forwarder, RepeatsNothingWhileAcknowledgementsTakeAsLongAsBefore) {
+  Sending site(0);
+  for (std::uint64_t sequence = 1; sequence <= 4; ++sequence) {
+    site.propose();
+    site.pump();
+    std::size_t repeats = 0;
+    for (int i = 0; i < 3; ++i) repeats += site.time_passes().sends.size();
+    EXPECT_EQ(repeats, sequence == 1 ? 2U : 0U);
+    site.acknowledge(sequence);
+    site.pump();
+  }
+  EXPECT_EQ(site.forwarder.extra_delay(), 6 * site.config.timeouts.retransmit);
+}
+
+TEST(Forwarder, TakesOverASlowLinkWithASmallWindow) {
+  Sending site(virtual_link(4, 4, 1).forwarder);
+  for (int i = 0; i < 5; ++i) site.propose(40'000);
+  site.pump();
+  site.time_passes();
+  site.acknowledge(1);
+  site.pump();
+  site.time_out(kLinkTimer | 1);
+  EXPECT_EQ(sequences(site.pump()), Sequences{2});
+  site.time_passes();
+  site.acknowledge(2);  // late again, so it may answer the first copy
+  EXPECT_EQ(sequences(site.pump()), Sequences{3});
+  site.acknowledge(3);
+  EXPECT_EQ(sequences(site.pump()), (Sequences{4, 5}));
 }
 
 TEST(Forwarder, TheTimerStopsWhenAllIsAcknowledgedAndOneOfThePastIsIgnored) {
@@ -226,8 +250,7 @@ TEST(Forwarder, AChangeOfTheVirtualLinkResendsEverythingUnacknowledged) {
   }
   const ForwarderActions retired = old_one.pump();
   EXPECT_TRUE(retired.sends.empty());
-  ASSERT_EQ(retired.retransmit_timers.size(), 1U);
-  EXPECT_FALSE(retired.retransmit_timers[0].after);
+  EXPECT_TRUE(old_one.time_passes().sends.empty());
   const ForwarderActions begins = new_one.pump();
   EXPECT_EQ(sequences(begins), (Sequences{2, 3}));
   EXPECT_EQ(begins.sends.at(0).to, (ServerId{1, second.peer}));
