@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "common/check.h"
-#include "common/probe.h"
 #include "replica/state_donor.h"
 #include "wire/limits.h"
 
@@ -203,10 +202,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
   }
   // A correct source answers in full, or with at least a certain number of bytes.
   const bool little = !answer.lacking() && bytes_ - bytes_before < StateDonor::kLeastAnswerBytes;
-  if (part.age < kLate && give_back(part) && part.age > 0 && little) {
-    probe<"source of a transfer gives little">();
-    doubt(source);
-  }
+  if (part.age < kLate && give_back(part) && part.age > 0 && little) doubt(source);
   want_records(own);
   move_on();
   schedule(actions);
