@@ -170,6 +170,7 @@ class ComposedServer final : public CommonServer {
 
   // --- large updates (server_bulk.cc)
   Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const override;
+  bool holds_back_expiry(site::LmTimerId timer) const;
   bool has_said_expired(site::LmTimerId timer) const;
   Duration late_after(const CheckedUpdate& update) const;
   bool has_too_much_under_way(const CheckedUpdate& update) const;

@@ -5,6 +5,7 @@
 
 #include "agreement/progress_watch.h"
 #include "agreement/status_exchange.h"
+#include "common/probe.h"
 #include "replica/composed_server.h"
 #include "site/machine_timers.h"
 
@@ -49,6 +50,17 @@ Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t num
   }
   if (kind != site::kWideTimer) return Duration(0);
   return times.across(expected) + time_for_slowness(number, config_, forwarder_.extra_delay());
+}
+
+// While no other site has acknowledged this site's messages, their votes are not overdue. A Status
+// would queue behind those messages, and be answered with batches that this site has by then.
+bool ComposedServer::holds_back_expiry(site::LmTimerId timer) const {
+  if (timer != (site::kWideTimer | agreement::StatusExchange::kTimer)) return false;
+  const bool all_wait = std::ranges::all_of(machine_.links(), [this](const auto& entry) {
+    return bulk_on(entry.second) > 0 || forwarder_.is_overdue(entry.first);
+  });
+  if (all_wait) probe<"status waits for acknowledgements">();
+  return all_wait;
 }
 
 bool ComposedServer::has_said_expired(site::LmTimerId timer) const {

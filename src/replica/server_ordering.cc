@@ -219,7 +219,9 @@ void ComposedServer::on_lm_timer(site::LmTimerId timer) {
   wire::TimerExpired expired;
   expired.set_timer(timer);
   expired.set_generation(it->second);
-  if (timer != site::kPatienceTimer || may_give_up_on_sites()) say_expired(expired);
+  const bool held_back =
+      timer == site::kPatienceTimer ? !may_give_up_on_sites() : holds_back_expiry(timer);
+  if (!held_back) say_expired(expired);
   set_timer(timer_id(TimerClass::kLogicalMachine, timer), kRepeatExpiry);
 }
 

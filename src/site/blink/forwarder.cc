@@ -41,6 +41,11 @@ Duration Forwarder::extra_delay() const {
   return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
 }
 
+bool Forwarder::is_overdue(SiteId site) const {
+  const auto state = outgoing_.find(site);
+  return state != outgoing_.end() && state->second.timer && state->second.backoff.waited() > 0;
+}
+
 // A late acknowledgement does not widen the window while the forwarder repeats messages, because it
 // probably answers the first copies.
 void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {

@@ -60,6 +60,8 @@ class Forwarder {
   // How much longer than `retransmit` the slowest link may take, judging by its recent
   // acknowledgements. It leaves out as many links as may lead to Byzantine sites.
   Duration extra_delay() const;
+  // Whether this link has waited a whole `retransmit` period for an acknowledgement.
+  bool is_overdue(SiteId site) const;
 
  private:
   static constexpr std::uint32_t kLongestPause = 16;  // in periods of `retransmit`
