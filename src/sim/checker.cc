@@ -125,6 +125,11 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
   if (back) violation("no going back: server " + to_string(server) + " did");
   reached = {status.local_view(), status.local_stable(), status.sequence()};
   sites_.server_status(server, status);
+  for (const SiteId site : status.fork().sites()) {
+    if (sites_.distrusts(site) || sites_.distrusts(server.site)) continue;
+    violation("no fork: server " + to_string(server) + " reports another state at site " +
+              std::to_string(site));
+  }
   for (const wire::Evidence& evidence : status.evidence()) {
     const ServerId accused{server.site, evidence.server()};
     const bool guilty =

@@ -7,6 +7,7 @@
 //   persist        what a vote promises is durable when it leaves (durability.h)
 //   no going back  views, stable checkpoints and executed sequences only grow between restarts
 //   no slander     no server holds a correct one to be faulty
+//   no fork        no correct site reports that another correct one holds a different state
 //   no refusal     servers take what correct ones say
 //   fairness       no client waits much longer than most of them, where all are to be served
 //   sites          speak with one voice, links lose and repeat nothing (site_checker.h)
