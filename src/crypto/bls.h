@@ -70,6 +70,7 @@ class BlsPublicKey final : public RenewableSiteKey {
   // All keys and shares given must be of this key's identity; `this` may be of any epoch.
   OfferedShare make_offer(const SiteKeySharePtr& own, std::uint64_t round,
                           BytesView entropy) const override;
+  Bytes offered_key(const SiteKeyShare& own, std::uint64_t round) const override;
   bool is_recipient(BytesView key) const override;
   SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const override;
   Bytes note_of(const SiteKeyShare& own) const override;

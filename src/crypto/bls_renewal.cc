@@ -285,6 +285,12 @@ OfferedShare BlsPublicKey::make_offer(const SiteKeySharePtr& own, std::uint64_t 
   return {{keys[0], keys[1]}, share.with(std::move(secrets))};
 }
 
+Bytes BlsPublicKey::offered_key(const SiteKeyShare& own, std::uint64_t round) const {
+  const std::vector<BlsOfferedSecret>& offered = own_share(*this, own).secrets().offered;
+  const auto found = std::ranges::find(offered, round, &BlsOfferedSecret::round);
+  return found == offered.end() ? Bytes() : found->key;
+}
+
 bool BlsPublicKey::is_recipient(BytesView key) const {
   const std::optional<G1> point = decode_g1(key);
   return point && in_group(*point);

@@ -170,6 +170,10 @@ class IdealSitePublicKey final : public RenewableSiteKey {
     const Digest key = sha256_parts({"steward/ideal/offer", std::to_string(round)});
     return {{key.str(), sha256(key.view()).str()}, own};
   }
+  // An ideal share opens every deal, so it stores no offers.
+  Bytes offered_key(const SiteKeyShare& /*own*/, std::uint64_t /*round*/) const override {
+    return {};
+  }
   bool is_recipient(BytesView key) const override { return key.size() == sizeof(Digest); }
   SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const override {
     const auto& share = dynamic_cast<const IdealSiteKeyShare&>(*own);

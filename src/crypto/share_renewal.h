@@ -81,6 +81,8 @@ class RenewableSiteKey : public SitePublicKey {
   // The offer that `own` holds for this round, or else a new one. `entropy` as below.
   virtual OfferedShare make_offer(const SiteKeySharePtr& own, std::uint64_t round,
                                   BytesView entropy) const = 0;
+  // The `key` of the offer that `own` holds for this round; empty if it holds none.
+  virtual Bytes offered_key(const SiteKeyShare& own, std::uint64_t round) const = 0;
   virtual bool is_recipient(BytesView key) const = 0;  // can deals be encrypted to it?
   // The share with nothing but what is needed; `own` itself if that changes nothing.
   virtual SiteKeySharePtr trimmed(const SiteKeySharePtr& own, const Needed& needed) const = 0;

@@ -253,7 +253,7 @@ const char* KeyRefresh::refuse_done(ServerIndex from, const wire::RefreshDone& i
 
 bool KeyRefresh::awaits_confirmation(ServerIndex from, const wire::RefreshDone& done) const {
   return lagging_.contains(from) && done.share_epoch() == key_->epoch() &&
-         done.key_digest() == recovery_.request_basis();
+         done.key_digest() == recovery_.confirmation_basis(from);
 }
 
 void KeyRefresh::on_done(ServerIndex from, const wire::RefreshDone& in) {

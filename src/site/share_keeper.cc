@@ -6,6 +6,20 @@
 #include "common/probe.h"
 
 namespace steward::site {
+namespace {
+
+wire::RefreshMessage request_message(const KeyRefresh& refresh, ServerIndex asker,
+                                     const Bytes& key) {
+  wire::RecoveryMessage request;
+  request.set_asker(asker);
+  request.set_basis(refresh.recovery().request_basis());
+  request.set_request(key);
+  wire::RefreshMessage message;
+  message.set_recovery(request.SerializeAsString());
+  return message;
+}
+
+}  // namespace
 
 void ShareKeeper::set_rules(Rules rules) {
   if (!std::exchange(rules_, rules).is(rules)) trimmed_ = 0;
@@ -28,6 +42,7 @@ void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
   if (!refresh.possible()) return;
   if (!signs()) return recover(refresh, actions);
   trim(refresh, actions);
+  repeat_request(refresh, actions);
   confirm(refresh, actions);
   recovery_tasks_.help(refresh.recovery(), *keys_, actions.jobs);
   take_part(refresh, actions);
@@ -46,12 +61,7 @@ void ShareKeeper::recover(const KeyRefresh& refresh, KeeperActions& actions) {
 
 void ShareKeeper::on_request_made(const KeyRefresh& refresh, const OfferMade& made,
                                   KeeperActions& actions) {
-  wire::RecoveryMessage request;
-  request.set_asker(self_);
-  request.set_basis(refresh.recovery().request_basis());
-  request.set_request(made.offered.offer.key);
-  wire::RefreshMessage message;
-  message.set_recovery(request.SerializeAsString());
+  wire::RefreshMessage message = request_message(refresh, self_, made.offered.offer.key);
   if (signs() || settled(refresh, message)) return;
   const crypto::SiteKeySharePtr& with_secret = made.offered.share;
   keep(with_secret, actions);
@@ -70,6 +80,17 @@ void ShareKeeper::on_recovered(const KeyRefresh& refresh, const Recovered& recov
   follow(refresh, actions);
 }
 
+// A site that was restored, or that adopted this epoch from notes, has forgotten the request and
+// would encrypt deals to the spare key that the request replaced.
+void ShareKeeper::repeat_request(const KeyRefresh& refresh, KeeperActions& actions) {
+  const Bytes& basis = refresh.recovery().request_basis();
+  if (!rules_.has(Feature::kShareRecovery) || std::exchange(requesting_, basis) == basis) return;
+  const auto& site_key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
+  const Bytes key = site_key.offered_key(*share_, refresh.request_round());
+  if (key.empty() || refresh.recovery().requests().contains(self_)) return;
+  say(request_message(refresh, self_, key), actions);
+}
+
 void ShareKeeper::confirm(const KeyRefresh& refresh, KeeperActions& actions) {
   const auto is_confirmation = [&](const wire::RefreshMessage& message) {
     return refresh.awaits_confirmation(self_, message.done());
@@ -77,7 +98,7 @@ void ShareKeeper::confirm(const KeyRefresh& refresh, KeeperActions& actions) {
   if (!refresh.is_lagging(self_) || std::ranges::any_of(unsettled_, is_confirmation)) return;
   wire::RefreshMessage message;
   message.mutable_done()->set_share_epoch(refresh.key()->epoch());
-  message.mutable_done()->set_key_digest(refresh.recovery().request_basis());
+  message.mutable_done()->set_key_digest(refresh.recovery().confirmation_basis(self_));
   say(std::move(message), actions);
 }
 
@@ -196,18 +217,16 @@ void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made
 void ShareKeeper::on_renewed(const KeyRefresh& refresh, const Renewed& renewed,
                              KeeperActions& actions) {
   if (renewed.next != opening_) return;  // the set of deals has changed since
+  deals_may_do_ = renewed.share != nullptr;
   for (const std::size_t place : renewed.wrong) {
     const KeyRefresh::Step& step = opened_.at(place);
+    // A share that was recovered contains the right subshare, and no complaint can supply that.
+    if (step.deal.retracted) continue;
+    // The retraction of this deal would void a recovered share, so the server waits for it.
+    deals_may_do_ = deals_may_do_ || refresh.can_retract(step.epoch);
     if (refresh.judged(step.epoch, step.deal.dealer, self_)) continue;
-    crypto::Deal deal = step.deal;
-    deal.retracted = false;
-    actions.jobs.push_back(ComplainJob{renewed.next, share_, step.epoch, std::move(deal)});
+    actions.jobs.push_back(ComplainJob{renewed.next, share_, step.epoch, step.deal});
   }
-  // A recovered share comes without subshares, so the retraction of a wrong deal would void it.
-  const auto is_retractable = [&](std::size_t place) {
-    return refresh.can_retract(opened_.at(place).epoch);
-  };
-  deals_may_do_ = renewed.share != nullptr || std::ranges::any_of(renewed.wrong, is_retractable);
   if (!deals_may_do_) return follow(refresh, actions);
   if (!renewed.share) return;
   candidate_ = renewed.share;

@@ -69,6 +69,7 @@ class ShareKeeper {
   void recover(const KeyRefresh& refresh, KeeperActions& actions);
   void on_request_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
   void on_recovered(const KeyRefresh& refresh, const Recovered& recovered, KeeperActions& actions);
+  void repeat_request(const KeyRefresh& refresh, KeeperActions& actions);
   void confirm(const KeyRefresh& refresh, KeeperActions& actions);
   void say(wire::RefreshMessage message, KeeperActions& actions);
   bool settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const;
@@ -90,7 +91,7 @@ class ShareKeeper {
   bool deals_may_do_ = false;             // or a retraction of some, so that it need not ask
 
   RecoveryTasks recovery_tasks_;
-  Bytes requesting_;  // the basis of its last request for a share
+  Bytes requesting_;  // the basis for which it last asked, or found no need to ask
   std::vector<wire::RefreshMessage> unsettled_;
 };
 

@@ -55,6 +55,12 @@ Bytes ShareRecovery::part_basis(const Request& request) {
   return crypto::sha256(all).str();
 }
 
+Bytes ShareRecovery::confirmation_basis(ServerIndex server) const {
+  const auto found = requests_.find(server);
+  if (found == requests_.end()) return key_digest_;
+  return crypto::sha256(key_digest_ + found->second.recovery.key).str();
+}
+
 bool ShareRecovery::awaits(ServerIndex from, const wire::RecoveryMessage& message) const {
   const auto found = requests_.find(message.asker());
   if (message.has_request()) {
@@ -88,18 +94,23 @@ const char* ShareRecovery::refuse(ServerIndex from, const wire::RecoveryMessage&
 
 void ShareRecovery::on_request(const wire::RecoveryMessage& message, std::vector<Bytes> spares) {
   spares.at(message.asker()) = message.request();
-  add_request(message.asker(), std::move(spares));
+  // The new asker could not open the deals for its old key, and the others may need its part.
+  for (const auto& [asker, request] : requests_) {
+    if (!request.ended && request.recipients != spares) start_request(asker, spares);
+  }
+  start_request(message.asker(), std::move(spares));
 }
 
-ShareRecovery::Request& ShareRecovery::add_request(ServerIndex asker,
-                                                   std::vector<Bytes> recipients) {
+ShareRecovery::Request& ShareRecovery::start_request(ServerIndex asker,
+                                                     std::vector<Bytes> recipients) {
   Request& request = requests_[asker];
   request.recovery = {asker, recipients.at(asker), context_, {}};
   request.recipients = std::move(recipients);
+  request.parts.clear();
   append_framed(request.recovery.context, "recovery");
   append_framed(request.recovery.context, key_digest_);
   append_u32(request.recovery.context, asker);
-  append_framed(request.recovery.context, request.recovery.key);
+  for (const Bytes& key : request.recipients) append_framed(request.recovery.context, key);
   return request;
 }
 
@@ -161,7 +172,7 @@ bool ShareRecovery::load_request(ServerIndex asker, const wire::RecoveryPage& pa
       !std::ranges::all_of(recipients, is_key)) {
     return false;
   }
-  Request& request = add_request(asker, std::move(recipients));
+  Request& request = start_request(asker, std::move(recipients));
   for (const wire::RecoveryEntry& entry : page.deals()) {
     request.recovery.deals.push_back(filled_deal(request, entry.server(), entry.content()));
     if (!key_->well_formed(request.recovery.deals.back())) return false;

@@ -35,7 +35,8 @@ class ShareRecovery {
   bool awaits(ServerIndex from, const wire::RecoveryMessage& message) const;
   // Why the message cannot be taken, or null.
   const char* refuse(ServerIndex from, const wire::RecoveryMessage& message) const;
-  // These take a message that is not refused. `spares` has a key for each server.
+  // These take a message that is not refused. `spares` has a key for each server. A request that
+  // changes a spare key restarts the open requests of other servers.
   void on_request(const wire::RecoveryMessage& message, std::vector<Bytes> spares);
   void on_help(ServerIndex from, const wire::RecoveryMessage& message);
   void on_confirmed(ServerIndex asker);
@@ -48,13 +49,17 @@ class ShareRecovery {
   const Bytes& request_basis() const { return key_digest_; }
   static Bytes deal_basis(const Request& request);
   static Bytes part_basis(const Request& request);
+  // The digest in a RefreshDone for the current epoch. It covers the server's request, if any, so
+  // that a confirmation from before the loss of the share cannot end that request.
+  Bytes confirmation_basis(ServerIndex server) const;
 
   // One snapshot page for each server, from `base` on. Call begin_epoch before `load`.
   void collect(PageChanges& changes, PageKey base) const;
   bool load(const std::map<PageKey, Bytes>& pages, PageKey base);
 
  private:
-  Request& add_request(ServerIndex asker, std::vector<Bytes> recipients);
+  // If the request exists, it loses its deals and parts and keeps its faulty servers.
+  Request& start_request(ServerIndex asker, std::vector<Bytes> recipients);
   bool load_request(ServerIndex asker, const wire::RecoveryPage& page);
 
   Quorums site_;

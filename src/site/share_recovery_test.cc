@@ -183,6 +183,128 @@ TEST(ShareRecovery, ARequestDoesNotVoidTheDealsOfARenewal) {
   EXPECT_EQ(site.epoch(0), 1U);
 }
 
+TEST(ShareRecovery, AReplayedDoneOfTheRenewalDoesNotEndARequest) {
+  Site site(4, 1);
+  wire::RefreshMessage done;
+  site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) -> Sent {
+    if (from == 3 && message.has_done() && !done.has_done()) done = message;
+    if (step_in(message).has_deal()) site.say(3, done);
+    return message;
+  };
+  restore_old_file(site, 3);
+  site.run();
+  EXPECT_TRUE(site.sign({1, 2, 3}));
+  EXPECT_FALSE(site.refresh().is_lagging(3));
+}
+
+// Server 4 wrongs the absent server 6 and then server 5, whose complaint is ordered only after
+// server 6 has recovered. The site then subtracts both deals.
+TEST(ShareRecovery, AServerThatCannotSubtractAWrongDealAsksAgain) {
+  Site site(7, 2);
+  site.away = {6};
+  for (int i = 0; i < 15; ++i) site.renew();
+  site.tamper = cheat(site, 4, 6);
+  site.renew();
+  Sent complaint;
+  site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) {
+    if (!message.has_complaint()) return cheat(site, 4, 5)(from, message);
+    EXPECT_EQ(from, 5U);
+    if (from == 5) complaint = message;
+    return Sent();
+  };
+  site.renew();
+  site.away.clear();
+  site.install(6, 0);
+  site.run();
+  ASSERT_EQ(site.epoch(6), 17U);
+  ASSERT_TRUE(complaint.has_value());
+  site.say(5, complaint.value_or(wire::RefreshMessage()));
+  site.run();
+  EXPECT_EQ(site.epoch(6), 18U);
+  EXPECT_TRUE(site.sign({0, 1, 2, 5, 6}));
+}
+
+// Server 0 sends no part to server 5, which therefore needs that of server 6.
+TEST(ShareRecovery, ARecoveredServerHelpsWithAnEarlierOrLaterRequest) {
+  for (const ServerIndex first : {5U, 6U}) {
+    Site site(7, 2);
+    const std::vector backups = {site.stored(5), site.stored(6)};
+    site.renew();
+    site.tamper = [](ServerIndex from, const wire::RefreshMessage& message) {
+      const wire::RecoveryMessage step = step_in(message);
+      return from == 0 && step.has_part() && step.asker() == 5 ? Sent() : Sent(message);
+    };
+    site.replay(5, backups[0]);
+    site.replay(6, backups[1]);
+    site.away = {first == 5 ? 6U : 5U};
+    site.run();
+    site.away.clear();
+    site.restart_every = 7;
+    site.run();
+    EXPECT_TRUE(site.sign({1, 2, 3, 5, 6})) << first;
+  }
+}
+
+// Returns a site in which the request of server 3 has its deals and waits for parts.
+Site waiting_for_parts() {
+  Site site(4, 1);
+  restore_old_file(site, 3);
+  site.tamper = [](ServerIndex, const wire::RefreshMessage& message) {
+    return step_in(message).has_part() ? Sent() : Sent(message);
+  };
+  site.run();
+  return site;
+}
+
+TEST(ShareRecovery, ARestartedRequestTakesNoEarlierDeal) {
+  Site site = waiting_for_parts();
+  const ShareRecovery::Request before = site.refresh().recovery().requests().at(3);
+  site.away = {1, 2, 3};
+  site.say(2, request_for(site, 2, 'a'));
+  site.run();
+  const ShareRecovery::Request& after = site.refresh().recovery().requests().at(3);
+  EXPECT_NE(ShareRecovery::deal_basis(after), ShareRecovery::deal_basis(before));
+  ASSERT_EQ(after.recovery.deals.size(), 1U);
+  const crypto::Deal& old = before.recovery.deals.back();
+  ASSERT_NE(old.dealer, 0U);
+  wire::RecoveryMessage step;
+  step.set_asker(3);
+  step.set_basis(ShareRecovery::deal_basis(after));
+  step.set_deal(old.deal);
+  EXPECT_STREQ(site.refresh().refuse(old.dealer, wrapped(step)), "recovery: malformed");
+}
+
+// The helpers would not deal a second time for the same keys.
+TEST(ShareRecovery, ARequestThatKeepsItsSpareKeyRestartsNoOther) {
+  Site site = waiting_for_parts();
+  const ShareRecovery::Request before = site.refresh().recovery().requests().at(3);
+  wire::RecoveryMessage step = step_in(request_for(site, 2, 'a'));
+  step.set_request(before.recipients[2]);
+  site.say(2, wrapped(step));
+  site.run();
+  ASSERT_TRUE(site.refresh().recovery().requests().contains(2));
+  EXPECT_EQ(ShareRecovery::part_basis(site.refresh().recovery().requests().at(3)),
+            ShareRecovery::part_basis(before));
+}
+
+// The notes, or the restored log, name the spare key that server 3 had before it recovered.
+TEST(ShareRecovery, ARecoveredServerHelpsAfterTheSiteHasForgottenItsRequest) {
+  for (const bool from_notes : {true, false}) {
+    Site site(4, 1);
+    const std::vector backups = {site.stored(2), site.stored(3)};
+    site.renew();
+    const std::size_t before_request = site.events();
+    site.replay(3, backups[1]);
+    site.run();
+    site.forget(from_notes ? 0 : before_request);
+    site.run();
+    EXPECT_FALSE(site.refresh().is_lagging(3)) << from_notes;
+    site.replay(2, backups[0]);
+    site.run();
+    EXPECT_TRUE(site.sign({1, 2, 3})) << from_notes;
+  }
+}
+
 // Server 0 wrongs the absent server in every renewal, and then stops signing.
 TEST(ShareRecovery, ScheduledRenewalsLeaveAnAbsentServerEveryDealThatItNeeds) {
   Site site(4, 1);
