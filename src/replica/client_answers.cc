@@ -54,7 +54,8 @@ void ClientAnswers::add_status(wire::StatusReply& status) const {
 
 void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
   // A probe that overtook reads would say that they were dropped.
-  const bool in_line = timer_ && wire::is_probe(query) && parked_.contains(query.client());
+  const bool in_line = wire::is_probe(query) && parked_.contains(query.client()) &&
+                       std::ranges::any_of(parked_.at(query.client()).queries, &Parked::turn);
   if (!in_line && query.min_sequence() <= execution_.executed()) return answer(connection, query);
   probe<"read waits for a newer state">();
   Waiting& own = parked_[query.client()];
@@ -72,24 +73,28 @@ void ClientAnswers::read(ConnectionId connection, const wire::Query& query) {
   }
 }
 
-// One of each key, and the next when all else has had a turn: a key could save up slow reads for
-// one moment.
-void ClientAnswers::answer_waiting() {
-  if (timer_) return;
-  const auto ready = [&](const Parked& parked) {
-    return parked.query.min_sequence() <= execution_.executed();
-  };
+// A key could save up slow reads for one moment, so each read waits in the key's queue again.
+void ClientAnswers::schedule_waiting() {
+  std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
   for (auto& [client, waiting] : parked_) {
-    const auto next = std::ranges::find_if(waiting.queries, ready);
+    for (Parked& parked : waiting.queries) {
+      if (parked.turn != 0 || parked.query.min_sequence() > execution_.executed()) continue;
+      parked.turn = ++turns_;
+      box_.output().timers.push_back({timer_id(TimerClass::kReads, turns_), Duration(0), client});
+    }
+  }
+}
+
+void ClientAnswers::on_timer(std::uint64_t turn) {
+  for (auto& [client, waiting] : parked_) {
+    const auto next = std::ranges::find(waiting.queries, turn, &Parked::turn);
     if (next == waiting.queries.end()) continue;
     waiting.bytes -= room_of(next->query);
     parked_bytes_ -= room_of(next->query);
     answer(next->connection, next->query);
     waiting.queries.erase(next);
-    timer_ = timer_ || !waiting.queries.empty();
+    return;
   }
-  if (timer_) box_.set_timer(timer_id(TimerClass::kReads), Duration(0));
-  std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
 }
 
 void ClientAnswers::answer(ConnectionId connection, const wire::Query& query) {

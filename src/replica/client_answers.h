@@ -24,8 +24,9 @@ class ClientAnswers {
 
   // After something was executed.
   void tell(wire::Reply reply);
-  void answer_waiting();
-  void on_timer() { timer_ = false; }
+  // Sets a timer for each waiting read that can now be answered.
+  void schedule_waiting();
+  void on_timer(std::uint64_t turn);
 
  private:
   void answer(ConnectionId connection, const wire::Query& query);
@@ -33,6 +34,7 @@ class ClientAnswers {
   struct Parked {
     ConnectionId connection;
     wire::Query query;
+    std::uint64_t turn = 0;  // the number of its timer, once that is set
   };
   struct Waiting {
     std::deque<Parked> queries;
@@ -43,11 +45,11 @@ class ClientAnswers {
   Outbox& box_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
-  bool timer_ = false;
   // The latest update of each client key that has had no answer since it sent that update here.
   std::map<Bytes, site::UpdateKey> unanswered_;
   std::uint64_t updates_asked_ = 0;
   std::uint64_t waits_ended_ = 0;
+  std::uint64_t turns_ = 0;
 };
 
 }  // namespace steward::replica

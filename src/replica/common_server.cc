@@ -338,7 +338,7 @@ void CommonServer::handle(TimerFired input) {
     case TimerClass::kTransit:
       return transit_.on_timer();
     case TimerClass::kReads:
-      return answers_.on_timer();
+      return answers_.on_timer(number);
     case TimerClass::kScrub:
       return scrubber_.on_timer(!started_);
     case TimerClass::kRepair:

@@ -194,6 +194,40 @@ TEST_F(Origins, AreToldAResultThatIsNotKept) {
   EXPECT_EQ(told("", 6, 1), wire::OUTCOME_SESSION_EXPIRED) << "in words that older programs know";
 }
 
+TEST_F(ExecutionTest, AReadThatHasWaitedRunsInATurnOfItsKey) {
+  Outbox box({0, 0}, 1);
+  ClientAnswers answers(execution_, box);
+  wire::Query query;
+  query.set_min_sequence(1);
+  query.set_payload("x");
+  for (const char* client : {"a", "a", "b"}) {
+    query.set_client(client);
+    answers.read(1, query);
+  }
+  answers.schedule_waiting();
+  const Output& output = box.output();
+  EXPECT_TRUE(output.timers.empty());
+  execute({});
+  answers.schedule_waiting();
+  EXPECT_TRUE(output.to_clients.empty()) << "no key would pay for the time";
+  query.Clear();
+  query.set_id(wire::kProbeIds);
+  for (const char* client : {"a", "c"}) {
+    query.set_client(client);
+    answers.read(2, query);
+    answers.schedule_waiting();
+  }
+  ASSERT_EQ(output.to_clients.size(), 1U) << "a probe waits behind the reads of its own key only";
+  Bytes readers;
+  for (const TimerChange& change : output.timers) {
+    readers += change.reader;
+    answers.on_timer(change.timer - timer_id(TimerClass::kReads));
+    EXPECT_EQ(output.to_clients.size(), 1 + readers.size());
+  }
+  EXPECT_EQ(readers, "aaba");
+  EXPECT_EQ(output.to_clients.back().connection, 2U);
+}
+
 TEST_F(ExecutionTest, AKeyWithTooManyWaitingReadsLosesItsOwn) {
   Outbox box({0, 0}, 1);
   ClientAnswers answers(execution_, box);
@@ -205,15 +239,13 @@ TEST_F(ExecutionTest, AKeyWithTooManyWaitingReadsLosesItsOwn) {
   query.set_client("greedy");
   for (int i = 0; i < 5000; ++i) answers.read(2, query);
   execute({});
-  answers.answer_waiting();
+  answers.schedule_waiting();
   const auto& told = box.output().to_clients;
-  ASSERT_EQ(told.size(), 2U);
-  EXPECT_EQ(told.back().connection, 1U);
-  for (int step = 0; step < 5000; ++step) {
-    answers.on_timer();
-    answers.answer_waiting();
+  for (const TimerChange& change : box.output().timers) {
+    answers.on_timer(change.timer - timer_id(TimerClass::kReads));
   }
-  EXPECT_EQ(told.size(), 4096U);
+  ASSERT_EQ(told.size(), 4096U);
+  EXPECT_EQ(told.back().connection, 1U);
 }
 
 TEST_F(ExecutionTest, TheCheckpointIsAFunctionOfTheHistoryAndPagesCarryIt) {

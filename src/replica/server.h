@@ -77,6 +77,9 @@ struct ToClient {
 struct TimerChange {
   TimerId timer = 0;
   std::optional<Duration> after;  // nullopt: cancel. Setting an armed timer moves it.
+  // If set, the timer answers a read of this client key. It is due at once and is never moved, and
+  // the host environment fires it from that key's queue of reads (admission.h).
+  Bytes reader = {};
 };
 
 // Moments that the world may time, for latency figures: from …Started to the same number's end.

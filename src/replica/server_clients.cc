@@ -69,7 +69,7 @@ void ComposedServer::answer_clients() {
     window_.forget(key);
     answers_.tell(std::move(reply));
   }
-  answers_.answer_waiting();
+  answers_.schedule_waiting();
 }
 
 // For whoever asks how the cluster is: does a client wait, as far as is known here? Not one that

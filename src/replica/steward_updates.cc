@@ -193,7 +193,7 @@ void StewardServer::announce(const std::vector<Bytes>& late) {
 
 void StewardServer::answer_clients() {
   for (wire::Reply& reply : execution_.take_replies()) answers_.tell(std::move(reply));
-  answers_.answer_waiting();
+  answers_.schedule_waiting();
 }
 
 void StewardServer::on(ConnectionId connection, const wire::StatusRequest& in) {

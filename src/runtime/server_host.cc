@@ -389,7 +389,14 @@ void ServerHost::perform(replica::Output output) {
   if (!share_kept_)
     std::erase_if(output.sends, [](const auto& one) { return one.needs_share_file; });
   for (const replica::Mark& mark : output.marks) latency_.on_mark(mark);
-  for (const replica::TimerChange& timer : output.timers) loop_.set_timer(timer.timer, timer.after);
+  for (const replica::TimerChange& change : output.timers) {
+    if (change.reader.empty()) {
+      loop_.set_timer(change.timer, change.after);
+    } else {
+      from_clients_.post(Stage::kStep, {change.reader, true},
+                         [this, timer = change.timer] { step(replica::TimerFired{timer}); });
+    }
+  }
   for (site::SigningJob& job : output.jobs) {
     signing_.post([this, job = std::move(job)] { run_job(job); });
   }

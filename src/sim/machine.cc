@@ -341,6 +341,15 @@ void Machine::run_job(const site::SigningJob& job) {
 }
 
 void Machine::change_timer(const replica::TimerChange& change) {
+  if (!change.reader.empty()) {
+    const auto output = std::make_shared<replica::Output>();
+    return reception_->post(
+        Reception::Stage::kStep, {change.reader, true},
+        [this, output, timer = change.timer] {
+          return run_step(replica::TimerFired{timer}, *output);
+        },
+        [this, output] { perform(std::move(*output)); });
+  }
   const auto armed = timers_.find(change.timer);
   if (armed != timers_.end()) {
     env_.events.cancel(armed->second);
