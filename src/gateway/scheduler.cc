@@ -118,14 +118,17 @@ Scheduler::Flight Scheduler::land(Id id, Duration now) {
 void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
   const Flight flight = land(id, now);
   progress_[flight.room->update ? 1 : 0] = now;
-  if (!flight.room->heavy && baselines_[flight.room->update ? 1 : 0].is_slow(flight.left, now)) {
+  const auto found = users_.find(id);
+  if (found == users_.end()) return;
+  User& user = found->second;
+  // Connections that mix light and heavy requests would only pause each other.
+  if (flight.room->heavy) user.heavy_at = now;
+  const bool is_light = now - user.heavy_at > kLongestPause;
+  if (is_light && baselines_[flight.room->update ? 1 : 0].is_slow(flight.left, now)) {
     const auto is_busy = [](const Room& room) { return room.heavy && room.requests > 0; };
     const bool met_heavy = heavy_ended_ > flight.left || std::ranges::any_of(rooms_, is_busy);
     if (met_heavy) throttle_.slowed(flight.left, now);
   }
-  const auto found = users_.find(id);
-  if (found == users_.end()) return;
-  User& user = found->second;
   user.used = std::max(cost_of(flight.load.bytes + bytes, flight.load.commands), user.used / 4 * 3);
   if (flight.load.values == 0) return;
   std::size_t each = bytes / flight.load.values;

@@ -66,6 +66,7 @@ class Scheduler {
   struct User {
     std::optional<std::size_t> value_bytes;  // of what it has read lately
     std::size_t used = 0;                    // the cost of its last requests
+    Duration heavy_at = kLongAgo;            // when its last heavy request was answered
     Load load;
     Room* waits_in = nullptr;
     Queue::iterator place;

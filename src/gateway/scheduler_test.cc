@@ -78,6 +78,21 @@ TEST(Scheduler, HeavyOnesPauseAfterTheyHaveSlowedALightOne) {
   EXPECT_EQ(let_leave(scheduler, 302ms), 3U);
 }
 
+TEST(Scheduler, AConnectionThatHasStoppedBeingHeavyIsProtectedAgain) {
+  Scheduler scheduler;
+  Duration now = 0s;
+  for (; now < 5s; now += 100ms) {
+    scheduler.add(0, true, now == 0s ? kMegabyte : kSmall, now);
+    let_leave(scheduler, now);
+    scheduler.answered(0, 5, now + 1ms);
+  }
+  scheduler.add(0, true, kSmall, now);
+  for (Scheduler::Id id = 1; id < 20; ++id) scheduler.add(id, true, kMegabyte, now);
+  let_leave(scheduler, now);
+  scheduler.answered(0, 5, now + 100ms);
+  EXPECT_EQ(scheduler.wake_at(now + 100ms), now + 300ms);
+}
+
 // One request that has to leave at once.
 void ask_alone(Scheduler& scheduler, Scheduler::Id id, const Load& load, Duration takes,
                Duration& now) {
@@ -94,6 +109,25 @@ TEST(Scheduler, NobodyPausesForItself) {
     ASSERT_NO_FATAL_FAILURE(ask_alone(scheduler, 0, {300, 10, 10}, 5ms, now));
     ask_alone(scheduler, 0, kOneRead, 2ms, now);
     ask_alone(scheduler, 0, kOneRead, 2ms, now);
+  }
+}
+
+TEST(Scheduler, ConnectionsThatMixSizesDoNotPauseEachOther) {
+  Scheduler scheduler;
+  for (Scheduler::Id round = 0; round < 100; ++round) {
+    // The connections take turns to send one heavy request, which slows all the others.
+    const Duration now = static_cast<int>(round) * 100ms;
+    const bool has_heavy = round % 2 == 0;
+    for (Scheduler::Id id = 0; id < 10; ++id) {
+      const bool heavy = round == 0 || (has_heavy && id == round / 2 % 10);
+      scheduler.add(id, true, heavy ? Load{10'000, 1, 0} : kSmall, now);
+    }
+    ASSERT_EQ(let_leave(scheduler, now), 10U);
+    const Duration end = now + (has_heavy ? 20ms : 1ms);
+    for (Scheduler::Id id = 0; id < 10; ++id) scheduler.answered(id, 5, end);
+    scheduler.add(10, true, kMegabyte, end);
+    ASSERT_EQ(scheduler.wake_at(end), std::nullopt) << round;
+    scheduler.forget(10);
   }
 }
 
