@@ -24,7 +24,7 @@ Admission::Limits Admission::client_limits(const ClusterConfig& config, SiteId s
   return limits;
 }
 
-// A client that disguises an update as something else only makes its own reads wait with it.
+// The verifier refuses a frame that is not what its first field says.
 Admission::Lane Admission::lane_of(const Bytes& client, BytesView frame) {
   return {client, wire::first_field(frame) != wire::ClientMessage::kUpdateFieldNumber};
 }

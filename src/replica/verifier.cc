@@ -311,6 +311,10 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   work.bytes += frame.size();
   auto message = read_any<wire::ClientMessage>(frame, "client message");
   if (!message) return message.error();
+  // The first field has chosen the frame's queue, but the parser keeps the last one.
+  if (wire::first_field(frame) != static_cast<std::uint32_t>(message->message_case())) {
+    return bad_input("a client message that begins as another kind");
+  }
   const auto verified = [](auto value) {
     return wire::Verified<ClientInbound>(ClientInbound(std::move(value)), wire::Voucher{});
   };

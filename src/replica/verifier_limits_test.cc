@@ -77,6 +77,25 @@ TEST_F(VerifierLimits, PiecesOfSnapshotsAreCounted) {
   EXPECT_NE(refusal(wire::KIND_STATE, "\x07"), "accepted");
 }
 
+// Admission::lane_of chooses a queue by the first field, but the parser keeps the last one.
+TEST_F(VerifierLimits, AClientFrameIsWhatItsFirstFieldSays) {
+  const auto accepts = [this](const Bytes& frame) {
+    Work work;
+    return verifier_.from_client(keys_.client->public_key(), frame, work).ok();
+  };
+  wire::ClientMessage message;
+  ASSERT_TRUE(message.mutable_update()->ParseFromString(
+      site::testing::signed_update(keys_, *keys_.client, 1, 1, "x")));
+  const Bytes write = message.SerializeAsString();
+  message.mutable_query()->set_id(1);
+  const Bytes read = message.SerializeAsString();
+  const Bytes status = "\x2a\x02\x08\x01";
+  const Bytes unknown = "\xf8\x01\x01";
+  for (const Bytes& frame : {write, read, status}) EXPECT_TRUE(accepts(frame));
+  for (const Bytes& prefix : {read, status, unknown}) EXPECT_FALSE(accepts(prefix + write));
+  EXPECT_FALSE(accepts(write + read));
+}
+
 // It would be kept until the server has reached the sequence that it asks for.
 TEST_F(VerifierLimits, AQueryIsNoLargerThanAnUpdate) {
   wire::ClientMessage message;
