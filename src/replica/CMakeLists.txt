@@ -17,7 +17,7 @@ steward_test(replica
     state_donor_test.cc state_fetch_test.cc store_layout_test.cc verifier_limits_test.cc
     verifier_rules_test.cc verifier_test.cc verifier_views_test.cc verifier_wide_test.cc
     wide_certificates_test.cc wishes_test.cc order_trace_test.cc fork_watch_test.cc start_wait_test.cc
-    admission_test.cc late_notices_test.cc state_fetch_trickle_test.cc
+    admission_test.cc heavy_keys_test.cc late_notices_test.cc state_fetch_trickle_test.cc
   DEPS steward_replica HEADERS wire JOINED)
 # The edge may lock, and tools/check looks at it by itself.
 set_source_files_properties(verifier.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

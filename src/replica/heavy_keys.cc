@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/probe.h"
+#include "wire/limits.h"
 
 namespace steward::replica {
 namespace {
@@ -12,7 +13,6 @@ namespace {
 // A key is heavy if its updates in one batch weigh more than this.
 constexpr std::size_t kLightWeight = 10 << 10;
 constexpr std::size_t kWeightOfUpdate = 1 << 10;  // in addition to its bytes
-constexpr Duration kLongestTiming = 10s;          // Some updates are never executed.
 
 }  // namespace
 
@@ -31,10 +31,11 @@ void HeavyKeys::before_step(const Input& input, Duration now) {
 }
 
 void HeavyKeys::asked(const CheckedUpdate& update, Duration now) {
-  Key& key = keys_[update.client];
-  if (key.timed && now - key.asked < kLongestTiming) return;
-  key.timed = {update.client, update.session, update.timestamp};
-  key.asked = now;
+  auto& sessions = keys_[update.client].sessions;
+  // Clients number their sessions upwards, so the lowest is the oldest.
+  if (sessions.size() > limits::kMaxSessionsPerClient) sessions.erase(sessions.begin());
+  Session& session = sessions[update.session];
+  if (!session.asked && update.timestamp > session.timestamp) session = {update.timestamp, now};
 }
 
 void HeavyKeys::after_step(const Output& output, Duration now) {
@@ -57,14 +58,15 @@ void HeavyKeys::after_step(const Output& output, Duration now) {
 
 void HeavyKeys::executed(const site::UpdateKey& update, Duration now) {
   Key& key = keys_[update.client];
-  if (!key.timed || key.timed->session != update.session) return;
-  // If a later one is executed, the timed update was a repeat.
-  if (std::exchange(key.timed, std::nullopt) != update) return;
-  if (key.asked - key.heavy_at <= longest_pause_ || !key.baseline.is_slow(key.asked, now)) return;
+  const auto session = key.sessions.find(update.session);
+  if (session == key.sessions.end() || update.timestamp < session->second.timestamp) return;
+  const auto [timed, asked] = std::exchange(session->second, {update.timestamp});
+  if (!asked || timed != update.timestamp) return;
+  if (*asked - key.heavy_at <= longest_pause_ || !key.baseline.is_slow(*asked, now)) return;
   for (const auto& [client, other] : keys_) {
-    if (other.heavy_at < key.asked) continue;
+    if (other.heavy_at < *asked) continue;
     throttled_.insert(client);
-    throttle_.slowed(key.asked, now);
+    throttle_.slowed(*asked, now);
   }
 }
 

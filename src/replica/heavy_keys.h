@@ -29,10 +29,14 @@ class HeavyKeys {
   std::uint64_t pauses() const { return pauses_; }
 
  private:
+  // One update of each session is timed, so one that is never executed hides no other session.
+  struct Session {
+    std::uint64_t timestamp = 0;  // of the timed update, or else of the last executed one
+    std::optional<Duration> asked = {};
+  };
   // Keys are never forgotten, because only those of the key directory pass the verifier.
   struct Key {
-    std::optional<site::UpdateKey> timed;  // One update at a time is timed.
-    Duration asked = kLongAgo;
+    std::map<std::uint64_t, Session> sessions;
     Duration heavy_at = kLongAgo;
     Throttle::Baseline baseline;
   };
