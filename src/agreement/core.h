@@ -53,6 +53,8 @@ struct Message {
   // False: the host would drop whatever is sent to `from` alone, so nothing large is made for it.
   // The core's state does not depend on this.
   bool answerable = true;
+  // True: a Status is answered without batches if the first one that `from` lacks is discarded.
+  bool stops_at_gap = false;
 };
 
 struct Received {

@@ -141,6 +141,31 @@ TEST_P(LaggingTest, ALaggingPeerCatchesUpWithASnapshot) {
   ASSERT_TRUE(cluster.run_to_target(10s));
 }
 
+TEST_P(LaggingTest, APeerThatNeedsASnapshotIsSentNoBatches) {
+  Cluster cluster(options(4));
+  cluster.set_target(70);
+  ASSERT_TRUE(cluster.run_to_target(10s));
+  // The counts of batches and of certificates in the answer to a peer that has committed so much.
+  const auto answer_to = [&](Sequence committed, bool stops_at_gap) {
+    Message message;
+    message.from = 1;
+    message.body.mutable_status()->set_committed(committed);
+    message.stops_at_gap = stops_at_gap;
+    Actions actions;
+    cluster.core(0).step(TestVerifier::vouch(std::move(message)), actions);
+    std::pair<int, int> counts;
+    for (const Send& send : actions.sends) {
+      counts.first += send.body.has_committed() ? 1 : 0;
+      counts.second += send.body.has_stable_checkpoint() ? 1 : 0;
+    }
+    return counts;
+  };
+  const Sequence committed = cluster.core(0).progress().committed;
+  EXPECT_GT(answer_to(committed - 60, false).first, 0);
+  EXPECT_EQ(answer_to(committed - 60, true), std::pair(0, 1));
+  EXPECT_EQ(answer_to(committed - 1, true).first, 1);
+}
+
 TEST_P(LaggingTest, ALaggingPeerCatchesUpUnderLoad) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(seed);

@@ -299,7 +299,7 @@ void LeaderCore::on_status(const Message& message, Actions& actions) {
   exchange_.heard(message.from, status.committed());
   hear_patience(message.from, status);
   if (!exchange_.may_answer(message.from)) return reject("too many statuses");
-  const bool more = message.answerable && answer(message.from, status, actions);
+  const bool more = message.answerable && answer(message, actions);
   show_view(message.from, status, message.answerable, actions);
   // More to give, or to get: says so, which brings the peer's next status at once.
   if (more || status.committed() > log_.committed() || behind_in_view(message.from, status) ||
@@ -308,7 +308,9 @@ void LeaderCore::on_status(const Message& message, Actions& actions) {
   }
 }
 
-bool LeaderCore::answer(PeerId peer, const wire::Status& status, Actions& actions) const {
+bool LeaderCore::answer(const Message& message, Actions& actions) const {
+  const PeerId peer = message.from;
+  const wire::Status& status = message.body.status();
   const std::size_t most = options_.reliable ? kBatchesFarAway : kBatchesPerAnswer;
   const wire::StableCheckpoint* former =
       log_.former_certificate(status.stable(), status.committed());
@@ -321,6 +323,9 @@ bool LeaderCore::answer(PeerId peer, const wire::Status& status, Actions& action
   std::size_t bytes = 0;
   bool more = false;
   const auto& slots = log_.slots();
+  // The peer needs a snapshot, and batches that it cannot execute would only delay that.
+  const bool has_gap = message.stops_at_gap && status.committed() < log_.committed() &&
+                       !slots.contains(status.committed() + 1);
   for (auto entry = slots.upper_bound(status.committed()); entry != slots.end(); ++entry) {
     const auto& [n, slot] = *entry;
     const Sequence bit = n - status.committed() - 1;
@@ -330,6 +335,7 @@ bool LeaderCore::answer(PeerId peer, const wire::Status& status, Actions& action
       if (n > log_.committed() && voting_) resend_votes(n, slot, with_proposal, peer, actions);
       continue;
     }
+    if (has_gap) continue;
     bytes += slot.chosen->batch->encoded.size();
     if (batches == most || (batches > 0 && bytes > kBytesPerAnswer)) {
       more = true;

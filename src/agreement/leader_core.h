@@ -127,7 +127,7 @@ class LeaderCore : public Core {
   void on_committed(const Message& message, Actions& actions);
   void on_stable_checkpoint(const Message& message, Actions& actions);
   // True when a limit left something unsaid.
-  bool answer(PeerId peer, const wire::Status& status, Actions& actions) const;
+  bool answer(const Message& message, Actions& actions) const;
   void resend_votes(Sequence n, const Slot& slot, bool with_proposal, std::optional<PeerId> to,
                     Actions& actions) const;
   void ask_missed(Actions& actions);

@@ -193,6 +193,7 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
     seen = std::max<View>(seen, message->body.view_change().view());
   }
   message->answerable = answerable(message->from);
+  message->stops_at_gap = application_.rules().has(Feature::kBoundedSiteOutput);
   step_wide(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
 }
 

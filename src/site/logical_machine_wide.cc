@@ -264,10 +264,12 @@ void LogicalMachine::send_wide(agreement::Send send, std::deque<agreement::Event
       send.body.has_view_change() && application_.rules().has(Feature::kBoundedSiteOutput);
   const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;
   if (body.size() > most) return reject("wide message: too large");
-  const bool proposal = send.body.has_proposal() || send.body.has_pre_prepare();
+  const bool has_batch =
+      send.body.has_proposal() || send.body.has_pre_prepare() ||
+      (send.body.has_committed() && application_.rules().has(Feature::kBoundedSiteOutput));
   for (const auto& [site, link] : links_) {
     if (send.to && *send.to != site) continue;
-    if (send.to && proposal && under_way(site, body, send.batch->encoded.size())) continue;
+    if (send.to && has_batch && under_way(site, body, send.batch->encoded.size())) continue;
     outputs_.push_back({site, wire::LEAF_MESSAGE, 0, body, send.batch});
   }
   if (!send.to || *send.to == self_) {
