@@ -11,11 +11,10 @@ void RecoveryTasks::help(const ShareRecovery& recovery, const SigningKeys& keys,
   for (const auto& [asker, request] : recovery.requests()) {
     wire::RecoveryMessage due;
     due.set_asker(asker);
+    due.set_basis(ShareRecovery::help_basis(request));
     if (recovery.has_enough_deals(request)) {
-      due.set_basis(ShareRecovery::part_basis(request));
       due.mutable_part();
     } else {
-      due.set_basis(ShareRecovery::deal_basis(request));
       due.mutable_deal();
     }
     // A deal that came too late is needed after all when a complaint excludes another.
@@ -33,7 +32,7 @@ void RecoveryTasks::combine(const ShareRecovery& recovery, const crypto::SitePub
                             const crypto::SiteKeySharePtr& own, std::vector<SigningJob>& jobs) {
   const ShareRecovery::Request& request = recovery.requests().at(self_);
   if (request.parts.size() < key->threshold()) return;
-  if (!is_new(self_, {ShareRecovery::part_basis(request), request.parts.size()})) return;
+  if (!is_new(self_, {ShareRecovery::help_basis(request), request.parts.size()})) return;
   jobs.emplace_back(RecoverJob{key, own, request.recovery, request.parts});
 }
 

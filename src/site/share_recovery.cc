@@ -44,14 +44,13 @@ crypto::Deal ShareRecovery::blank_deal(const Request& request, ServerIndex deale
   return {dealer, request.recovery.context, {}, false, request.recipients, request.recovery.asker};
 }
 
-Bytes ShareRecovery::deal_basis(const Request& request) {
-  return crypto::sha256(request.recovery.context).str();
-}
-
-Bytes ShareRecovery::part_basis(const Request& request) {
+Bytes ShareRecovery::help_basis(const Request& request) {
   Bytes all;
   append_framed(all, request.recovery.context);
-  for (const crypto::Deal& deal : request.recovery.deals) append_framed(all, deal.deal);
+  for (const crypto::Deal& deal : request.recovery.deals) {
+    append_u32(all, deal.dealer);
+    append_framed(all, deal.deal);
+  }
   return crypto::sha256(all).str();
 }
 
@@ -71,14 +70,14 @@ bool ShareRecovery::awaits(ServerIndex from, const wire::RecoveryMessage& messag
   if (request.ended || request.faulty.contains(from)) return false;
   if (message.has_deal()) {
     return !has_enough_deals(request) && deal_by(request, from) == nullptr &&
-           message.basis() == deal_basis(request);
+           message.basis() == help_basis(request);
   }
   if (message.has_complaint()) {
     const crypto::Deal* deal = deal_by(request, message.complaint().dealer());
     return deal != nullptr && message.basis() == crypto::sha256(deal->deal).view();
   }
   return message.has_part() && has_enough_deals(request) && !request.parts.contains(from) &&
-         message.basis() == part_basis(request);
+         message.basis() == help_basis(request);
 }
 
 const char* ShareRecovery::refuse(ServerIndex from, const wire::RecoveryMessage& message) const {

@@ -47,8 +47,9 @@ class ShareRecovery {
 
   // The `basis` of each kind of message. That of a complaint is the digest of its deal.
   const Bytes& request_basis() const { return key_digest_; }
-  static Bytes deal_basis(const Request& request);
-  static Bytes part_basis(const Request& request);
+  // For a part, and for the next deal. It covers the deals so far, so that a restored site cannot
+  // be made to combine old deals in a way that removes the blinding.
+  static Bytes help_basis(const Request& request);
   // The digest in a RefreshDone for the current epoch. It covers the server's request, if any, so
   // that a confirmation from before the loss of the share cannot end that request.
   Bytes confirmation_basis(ServerIndex server) const;

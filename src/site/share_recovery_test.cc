@@ -1,6 +1,8 @@
 // Share recovery and the pause of scheduled renewals, over real BLS keys.
 #include "site/share_recovery.h"
 
+#include <algorithm>
+
 #include "site/renewal_slot.h"
 #include "site/testing/renewing_site.h"
 #include "wire/agreement.pb.h"
@@ -165,11 +167,71 @@ TEST(ShareRecovery, AServerAsksOnceInAnEpochAndOnlyForItself) {
   const wire::RefreshMessage first = request_for(site, 3, 'a');
   site.say(3, first);
   site.run();
-  EXPECT_LE(site.events(), 8U);  // the request, three deals, three parts and the confirmation
+  EXPECT_LE(site.events(), 10U);  // the request, 3 + 2 deals, 3 parts and the confirmation
   EXPECT_NE(site.refresh().refuse(3, request_for(site, 3, 'b')), nullptr);
   site.renew();
   EXPECT_NE(site.refresh().refuse(3, first), nullptr);
   EXPECT_EQ(site.refresh().refuse(3, request_for(site, 3, 'b')), nullptr);
+}
+
+// The asker learns the shares plus the sum of the deals behind each part. It could isolate the
+// first correct deal, and with it the shares, if that deal also counted after another one.
+TEST(ShareRecovery, NoPartIsMadeFromOldDealsInAnotherOrderAfterARestore) {
+  Site site(7, 2);
+  site.away = {3};
+  std::vector<std::pair<ServerIndex, wire::RefreshMessage>> old_deals;
+  std::map<Bytes, Bytes> predecessors;  // of each deal from which a part was made
+  bool restored = false;
+  site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) -> Sent {
+    if (step_in(message).has_deal()) {
+      if (restored) return std::nullopt;
+      old_deals.emplace_back(from, message);
+      return message;
+    }
+    Bytes before;
+    for (const crypto::Deal& deal : site.refresh(from).recovery().requests().at(3).recovery.deals) {
+      EXPECT_TRUE(predecessors.try_emplace(deal.deal, before).first->second == before);
+      before += deal.deal;
+    }
+    return message;
+  };
+  const wire::RefreshMessage request = request_for(site, 3, 'a');
+  site.say(3, request);
+  site.run();
+  ASSERT_EQ(predecessors.size(), 3U);
+
+  // The backups are from after the first deal, after the request, and before the request.
+  restored = true;
+  for (const std::size_t kept : {2U, 1U, 0U}) {
+    site.forget(kept);
+    site.say(3, request);
+    std::rotate(old_deals.begin(), old_deals.begin() + 1, old_deals.end());
+    for (const auto& [dealer, deal] : old_deals) site.say(dealer, deal);
+    std::ranges::reverse(old_deals);
+    for (const auto& [dealer, deal] : old_deals) site.say(dealer, deal);
+    site.run();
+  }
+}
+
+TEST(ShareRecovery, EndsAfterARestoreToAnyStepDespiteReplayedDeals) {
+  for (std::size_t steps = 0; steps < 5; ++steps) {
+    Site site(4, 1);
+    restore_old_file(site, 3);
+    const std::size_t before_request = site.events();
+    std::vector<std::pair<ServerIndex, wire::RefreshMessage>> old_deals;
+    site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) {
+      if (step_in(message).has_deal()) old_deals.emplace_back(from, message);
+      return step_in(message).has_part() ? Sent() : Sent(message);
+    };
+    site.run();
+    site.tamper = nullptr;
+    ASSERT_GE(site.events(), before_request + steps);
+    site.forget(before_request + steps);
+    std::ranges::reverse(old_deals);
+    for (const auto& [dealer, deal] : old_deals) site.say(dealer, deal);
+    site.run();
+    EXPECT_TRUE(site.sign({1, 2, 3})) << steps;
+  }
 }
 
 TEST(ShareRecovery, ARequestDoesNotVoidTheDealsOfARenewal) {
@@ -263,13 +325,13 @@ TEST(ShareRecovery, ARestartedRequestTakesNoEarlierDeal) {
   site.say(2, request_for(site, 2, 'a'));
   site.run();
   const ShareRecovery::Request& after = site.refresh().recovery().requests().at(3);
-  EXPECT_NE(ShareRecovery::deal_basis(after), ShareRecovery::deal_basis(before));
+  EXPECT_NE(ShareRecovery::help_basis(after), ShareRecovery::help_basis(before));
   ASSERT_EQ(after.recovery.deals.size(), 1U);
   const crypto::Deal& old = before.recovery.deals.back();
   ASSERT_NE(old.dealer, 0U);
   wire::RecoveryMessage step;
   step.set_asker(3);
-  step.set_basis(ShareRecovery::deal_basis(after));
+  step.set_basis(ShareRecovery::help_basis(after));
   step.set_deal(old.deal);
   EXPECT_STREQ(site.refresh().refuse(old.dealer, wrapped(step)), "recovery: malformed");
 }
@@ -283,8 +345,8 @@ TEST(ShareRecovery, ARequestThatKeepsItsSpareKeyRestartsNoOther) {
   site.say(2, wrapped(step));
   site.run();
   ASSERT_TRUE(site.refresh().recovery().requests().contains(2));
-  EXPECT_EQ(ShareRecovery::part_basis(site.refresh().recovery().requests().at(3)),
-            ShareRecovery::part_basis(before));
+  EXPECT_EQ(ShareRecovery::help_basis(site.refresh().recovery().requests().at(3)),
+            ShareRecovery::help_basis(before));
 }
 
 // The notes, or the restored log, name the spare key that server 3 had before it recovered.
