@@ -3,10 +3,10 @@
 // for each update that the caller keeps. Not thread-safe.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 
-#include "common/backoff.h"
 #include "site/application.h"
 
 namespace steward::replica {
@@ -19,7 +19,7 @@ class LateNotices {
 
   // `relayed` means that the update came from another site.
   void add(const site::UpdateKey& key, bool relayed);
-  void executed(const site::UpdateKey& key);
+  void forget(const site::UpdateKey& key) { entries_.erase(key); }
   void forget_if(const std::function<bool(const site::UpdateKey&)>& gone);
   void tick() { ++now_; }
 
@@ -35,7 +35,6 @@ class LateNotices {
   };
 
   std::map<site::UpdateKey, Entry> entries_;
-  ObservedDelay delay_{kLongestPause};
   std::uint64_t now_ = 0;
 };
 

@@ -39,11 +39,11 @@ TEST_F(Notices, AnUpdateOfAnotherSiteIsRelayedLater) {
   EXPECT_FALSE(notices_.relayed(key_));
 }
 
-TEST_F(Notices, AnUpdateThatTakesAsLongAsThoseBeforeIsNotAnnounced) {
-  for (const Ticks& expected : {Ticks{2}, Ticks{4}, Ticks{}}) {
+TEST_F(Notices, SlowUpdatesDoNotPutOffTheFirstNoticeOfLaterOnes) {
+  for (int update = 0; update < 3; ++update) {
     notices_.add(key_, false);
-    EXPECT_EQ(sent_within(5), expected);
-    notices_.executed(key_);
+    EXPECT_EQ(sent_within(5), Ticks{2});
+    notices_.forget(key_);
   }
 }
 

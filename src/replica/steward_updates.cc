@@ -63,7 +63,7 @@ void StewardServer::forget(const wire::Batch& batch) {
     if (!key) continue;
     // An update that skips a timestamp is ordered and not executed. The leader has done its work.
     if (pending_.knows(*key) && !execution_.settled(*key)) served_ = true;
-    notices_.executed(*key);
+    notices_.forget(*key);
     pending_.forget(*key);
     proposed_.erase(*key);
     window_.forget(*key);
