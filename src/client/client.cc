@@ -365,7 +365,10 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   request.refusals.erase(from);
   const auto accepted = believe_update(request.answers, options_.thresholds);
   if (!accepted) return;
-  delay_.observe(request.waited);
+  if (id >= next_observed_) {
+    delay_.observe(request.waited);
+    next_observed_ = next_request_;
+  }
   count_lies(request, *accepted);
   session->second.request.reset();
   session->second.last = abridged(accepted->sequence, accepted->result);

@@ -212,6 +212,7 @@ class Client {
   std::uint64_t next_session_;
   Sequence seen_ = 0;  // the newest state that an answer was from
   RequestId next_request_ = 1;
+  RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
   std::vector<std::uint64_t> lies_;
   std::size_t payload_bytes_ = 0;  // of all requests
 

@@ -133,6 +133,24 @@ TEST_F(ClientTest, AfterASlowAnswerItRepeatsLaterAndStillAvoidsTheServer) {
   EXPECT_EQ(last_send().to.size(), 4U);
 }
 
+TEST_F(ClientTest, UpdatesThatWaitThroughOneOutageRaiseTheDelayOnce) {
+  std::vector<wire::Update> updates;
+  for (int i = 0; i < 3; ++i) {
+    submit();
+    updates.push_back(update_of(last_send()));
+    for (const Duration pause : {2s, 4s, 8s}) client_.timer_fired(armed(pause), out_);
+  }
+  for (const wire::Update& update : updates) {
+    for (const ServerIndex from : {0U, 1U}) reply(from, update, 1, "yes");
+  }
+  submit();
+  last_send();
+  for (int period = 1; period <= 4; ++period) {
+    client_.timer_fired(armed(2s), out_);
+    EXPECT_EQ(out_.sends.size(), period == 4 ? 1U : 0U);
+  }
+}
+
 TEST_F(ClientTest, SendsASignedUpdateToOneServerAndBelievesTwo) {
   submit(42);
   const Send send = last_send();
