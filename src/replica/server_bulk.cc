@@ -43,8 +43,13 @@ Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t num
   }
   const auto site = static_cast<SiteId>(number);
   const site::LmTimerId kind = timer_class == TimerClass::kLogicalMachine ? number - site : 0;
-  // Large messages do not delay the repeats of an expiry, but slow servers do.
-  if (kind != 0 && has_said_expired(number)) return forwarder_.extra_delay();
+  // Large messages do not delay the repeats of an expiry. Slow servers do, unless the timer
+  // replaces a virtual link or the leader site.
+  if (kind != 0 && has_said_expired(number)) {
+    const bool replaces =
+        kind == site::kLinkTimer || number == (site::kWideTimer | agreement::ProgressWatch::kTimer);
+    return replaces ? Duration(0) : forwarder_.extra_delay();
+  }
   if (timer_class == TimerClass::kRetransmit || kind == site::kLinkTimer) {
     return times.across(expected + bulk_on(machine_.links().at(site)));
   }

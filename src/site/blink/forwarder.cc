@@ -26,6 +26,7 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
                      ForwarderActions& actions) {
   const Link& link = machine.links().at(site);
   Outgoing& state = outgoing_[site];
+  state.failing = link.failures() > kUsualFailures;
   follow_acknowledgements(link, state);
   if (follow_virtual_link(site, link, state)) {
     send_messages(site, machine, signing, state, actions);
@@ -36,7 +37,9 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
 
 Duration Forwarder::extra_delay() const {
   std::vector<std::uint32_t> periods(config_.sites.size(), 1);
-  for (const auto& [site, state] : outgoing_) periods.at(site) = state.backoff.delay().periods();
+  for (const auto& [site, state] : outgoing_) {
+    if (!state.failing) periods.at(site) = state.backoff.delay().periods();
+  }
   std::ranges::sort(periods, std::greater());
   return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
 }
@@ -63,7 +66,7 @@ bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& sta
   const bool was_active =
       std::exchange(state.active, current(site, link).forwarder == self_.server);
   if (!state.active || (was_active && state.replaced == link.replaced())) return state.active;
-  const bool slow = state.backoff.delay().slow() || link.failures() > kUsualFailures;
+  const bool slow = state.backoff.delay().slow() || state.failing;
   if (slow) probe<"forwarder takes over a slow link">();
   state.replaced = link.replaced();
   state.sent_up_to = link.acknowledged();

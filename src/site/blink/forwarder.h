@@ -58,7 +58,8 @@ class Forwarder {
   VirtualLink current(SiteId site, const Link& link) const;
 
   // How much longer than `retransmit` the slowest link may take, judging by its recent
-  // acknowledgements. It leaves out as many links as may lead to Byzantine sites.
+  // acknowledgements. It leaves out links whose site seems to be down, and as many others as may
+  // lead to Byzantine sites.
   Duration extra_delay() const;
   // Whether this link has waited a whole `retransmit` period for an acknowledgement.
   bool is_overdue(SiteId site) const;
@@ -70,6 +71,7 @@ class Forwarder {
     // Kept by every server:
     std::uint64_t acknowledged = 0;
     Backoff backoff{kLongestPause};
+    bool failing = false;  // more virtual links in a row have failed than is usual
     bool timer = false;
     std::uint64_t timer_at = 0;  // `acknowledged` when the timer was set
     // Kept by the forwarder:

@@ -209,6 +209,21 @@ TEST(Forwarder, RepeatsNothingWhileAcknowledgementsTakeAsLongAsBefore) {
   EXPECT_EQ(site.forwarder.extra_delay(), 6 * site.config.timeouts.retransmit);
 }
 
+TEST(Forwarder, ALinkThatKeepsFailingAddsNoExtraDelay) {
+  Sending site(0);
+  for (int i = 0; i < 2; ++i) site.propose();
+  site.pump();
+  site.time_passes();
+  site.acknowledge(1);
+  site.pump();
+  for (int failures = 0; failures < 3; ++failures) {
+    EXPECT_EQ(site.forwarder.extra_delay(), 2 * site.config.timeouts.retransmit);
+    site.time_out(kLinkTimer | 1);
+    site.pump();
+  }
+  EXPECT_EQ(site.forwarder.extra_delay(), Duration(0));
+}
+
 TEST(Forwarder, TakesOverASlowLinkWithASmallWindow) {
   Sending site(virtual_link(4, 4, 1).forwarder);
   for (int i = 0; i < 5; ++i) site.propose(40'000);
