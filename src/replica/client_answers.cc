@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kMaxParkedQueries = 4096;
 constexpr std::size_t kMaxParkedBytes = 16 << 20;
+// For each client key. The lowest sessions make room, because clients abandon those first.
+constexpr std::size_t kMaxUnansweredSessions = 256;
 
 std::size_t room_of(const wire::Query& query) {
   return std::max(query.payload().size(), kMaxParkedBytes / kMaxParkedQueries);
@@ -23,11 +25,6 @@ std::size_t room_of(const wire::Query& query) {
 bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate& update) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   auto reply = execution_.reply(key, update.origin);
-  // A client that skips a timestamp is owed no answer.
-  if (!reply && execution_.due(key)) {
-    unanswered_[update.client] = key;
-    ++updates_asked_;
-  }
   if (!reply) return false;
   ToClient answer{connection, update.client, {}};
   *answer.message.mutable_reply() = std::move(*reply);
@@ -35,15 +32,34 @@ bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate
   return true;
 }
 
+// A dropped update is owed no answer, but it shows that a key with earlier updates is still there.
+void ClientAnswers::asked(const site::UpdateKey& key, bool kept) {
+  if (!execution_.due(key)) return;
+  Unanswered& own = unanswered_[key.client];
+  if (kept) own.timestamps[key.session] = key.timestamp;
+  if (own.timestamps.size() > kMaxUnansweredSessions) own.timestamps.erase(own.timestamps.begin());
+  if (own.timestamps.empty()) return;
+  own.asked_at = waits_ended_;
+  ++updates_asked_;
+}
+
 void ClientAnswers::tell(wire::Reply reply) {
-  waits_ended_ += unanswered_.erase(reply.client());
+  const auto own = unanswered_.find(reply.client());
+  if (own != unanswered_.end()) waits_ended_ += own->second.timestamps.erase(reply.session());
   ToClient answer{0, reply.client(), {}};
   *answer.message.mutable_reply() = std::move(reply);
   box_.output().to_clients.push_back(std::move(answer));
 }
 
+// A key that has not asked since this server's last answer may have left long ago.
 void ClientAnswers::add_status(wire::StatusReply& status) const {
-  const auto waits = [this](const auto& entry) { return execution_.due(entry.second); };
+  const auto waits = [this](const auto& entry) {
+    const auto due = [&](const auto& one) {
+      return execution_.due({entry.first, one.first, one.second});
+    };
+    return entry.second.asked_at == waits_ended_ &&
+           std::ranges::any_of(entry.second.timestamps, due);
+  };
   const auto waiting = static_cast<std::uint64_t>(std::ranges::count_if(unanswered_, waits));
   wire::add_counter(status, wire::kUpdatesAsked, updates_asked_);
   wire::add_counter(status, wire::kWaitsEnded, waits_ended_);

@@ -17,6 +17,9 @@ class ClientAnswers {
 
   // False: it has to be ordered.
   bool answer_executed(ConnectionId connection, const CheckedUpdate& update);
+  // Notes that a client has sent this server an update that has to be ordered. `kept` is false if
+  // the server has dropped it.
+  void asked(const site::UpdateKey& key, bool kept);
   void read(ConnectionId connection, const wire::Query& query);
   void tell_status(ConnectionId connection, std::uint64_t id, wire::StatusReply status);
   // Adds the counters of wire/stall_report.h.
@@ -41,12 +44,17 @@ class ClientAnswers {
     std::size_t bytes = 0;
   };
 
+  struct Unanswered {
+    std::map<std::uint64_t, std::uint64_t> timestamps;  // by session
+    std::uint64_t asked_at = 0;                         // `waits_ended_` at the key's last attempt
+  };
+
   const Execution& execution_;
   Outbox& box_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
-  // The latest update of each client key that has had no answer since it sent that update here.
-  std::map<Bytes, site::UpdateKey> unanswered_;
+  // The updates that each client key has sent here, and that this server has kept and not answered.
+  std::map<Bytes, Unanswered> unanswered_;
   std::uint64_t updates_asked_ = 0;
   std::uint64_t waits_ended_ = 0;
   std::uint64_t turns_ = 0;

@@ -19,7 +19,10 @@ site::UpdateKey key_of(const CheckedUpdate& update) {
 // --- updates
 
 void ComposedServer::on(ConnectionId connection, const CheckedUpdate& in) {
-  if (!answers_.answer_executed(connection, in)) accept_update(in, true);
+  if (answers_.answer_executed(connection, in)) return;
+  accept_update(in, true);
+  const site::UpdateKey key = key_of(in);
+  answers_.asked(key, forwarded_.contains(key) || queue_.knows(key) || machine_.knows(key));
 }
 
 // Queues an update where it will be ordered, and sends it on towards there. All servers of the
@@ -73,12 +76,16 @@ void ComposedServer::answer_clients() {
 }
 
 // For whoever asks how the cluster is: does a client wait, as far as is known here? Not one that
-// skipped an update of its own.
+// skipped an update of its own, or whose session another origin has taken. A late update is in the
+// site's queues until it is ordered, whereas `forwarded_` keeps it if it was ordered in vain.
 bool ComposedServer::updates_wait() const {
   const auto due = [this](const site::UpdateKey& key) { return execution_.due(key); };
+  const auto waits = [&](const auto& entry) {
+    const auto& [key, one] = entry;
+    return !one.late && due(key) && !execution_.reply(key, one.update.origin);
+  };
   return queue_.has_update(due) || machine_.pending_updates().has_update(due) ||
-         std::any_of(forwarded_.begin(), forwarded_.end(),
-                     [&due](const auto& entry) { return due(entry.first); });
+         std::ranges::any_of(forwarded_, waits);
 }
 
 // --- reads

@@ -23,7 +23,10 @@ constexpr std::size_t kFullEnough = 2;
 }  // namespace
 
 void StewardServer::on(ConnectionId connection, const CheckedUpdate& in) {
-  if (!answers_.answer_executed(connection, in)) take(in, self_.site, true);
+  if (answers_.answer_executed(connection, in)) return;
+  take(in, self_.site, true);
+  const site::UpdateKey key{in.client, in.session, in.timestamp};
+  answers_.asked(key, pending_.knows(key) || proposed_.contains(key));
 }
 
 void StewardServer::on(ServerId from, const ForwardedUpdates& in) {

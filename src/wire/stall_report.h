@@ -10,9 +10,9 @@
 
 namespace steward::wire {
 
-// The replica counts updates that clients have sent to this server itself, repeats included.
+// The replica counts updates that waiting clients have sent to this server, repeats included.
 inline constexpr std::string_view kUpdatesAsked = "clients.updates_asked";
-// It also counts the times that a waiting client key got an answer, and the keys that wait now.
+// It also counts its answers to them, and the waiting keys that have asked since the last answer.
 inline constexpr std::string_view kWaitsEnded = "clients.waits_ended";
 inline constexpr std::string_view kClientsWaiting = "clients.waiting";
 // The runtime has a clock, and adds for how long clients have waited while none got an answer.
