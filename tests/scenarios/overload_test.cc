@@ -52,6 +52,61 @@ class Overload : public WorldCase {
     for (const auto& [link, bytes] : world_->network().wide_bytes()) sum += bytes;
     return sum;
   }
+
+  void make_idle(WideProtocol wide) {
+    make(test_cluster(3, 4, LocalProtocol::kPbft, wide), 0);
+    keys_ = make_keys(config_, Crypto::kIdeal, 1, 0)->clients;
+    world_->run_for(3s);
+  }
+
+  struct Write {
+    std::size_t key = 0;
+    std::uint64_t session = 0;
+    std::uint64_t timestamp = 1;
+    Bytes payload = {};
+    Bytes origin = {};
+  };
+
+  void send(ServerId to, const Write& write) {
+    const crypto::Signer& key = *keys_.at(write.key);
+    wire::Update update;
+    update.set_client(key.public_key());
+    update.set_session((1ULL << 50) + write.session);
+    update.set_timestamp(write.timestamp);
+    update.set_payload(write.payload);
+    update.set_origin(write.origin);
+    wire::ClientMessage message;
+    *message.mutable_update() =
+        client::sign_update(world_->seal_of(0).domain, key, update.SerializeAsString());
+    world_->machine(to).receive_from_client(
+        999 + write.key, key.public_key(),
+        std::make_shared<const Bytes>(message.SerializeAsString()));
+  }
+
+  std::uint64_t counter(ServerId id, std::string_view name) {
+    return wire::counter_of(status(id), name);
+  }
+
+  // The simulated time without progress after site 0 has lost its leader and forwarder. Site 2
+  // crashes `earlier` than that, and has been paused `pauses` times before.
+  Duration failover_time(int pauses, Duration earlier) {
+    make(test_cluster(3, 3, LocalProtocol::kPaxos, WideProtocol::kPaxos), 1, 200ms);
+    world_->run_for(3s);
+    for (int i = 0; i < 2 * pauses; ++i) {
+      for (const ServerId id : world_->servers_of(2)) world_->machine(id).pause(i % 2 == 0);
+      world_->run_for(i % 2 == 0 ? 2900ms : 30ms);
+    }
+    for (const ServerId id : world_->servers_of(2)) world_->inject(Crash{id});
+    world_->run_for(earlier);
+    world_->inject(Crash{{0, 0}});
+    const Duration start = world_->now();
+    world_->run_for(500ms);
+    const std::uint64_t before = updates();
+    while (updates() < before + 3 && world_->now() < start + 60s) world_->run_for(100ms);
+    return world_->now() - start;
+  }
+
+  std::vector<std::shared_ptr<const crypto::Signer>> keys_;
 };
 
 TEST_F(Overload, SmallUpdatesCostAtMostTwiceTheBytes) {
@@ -95,38 +150,24 @@ TEST_F(Overload, SitesThatAreAllSlowKeepTheirLeaderSite) {
 }
 
 TEST_F(Overload, UpdatesThatSkipATimestampCostNoRepresentativeItsOffice) {
-  make(test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward), 0);
-  const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[1];
-  give({1, 0}, *key, 0, {});
+  make_idle(WideProtocol::kSteward);
+  send({1, 0}, {});
   world_->run_for(2s);
-  wire::Update update;
-  update.set_client(key->public_key());
-  update.set_session(1ULL << 50);
-  for (std::uint64_t timestamp = 3; world_->now() < 10s; ++timestamp) {
-    update.set_timestamp(timestamp);
-    wire::ClientMessage message;
-    *message.mutable_update() =
-        client::sign_update(world_->seal_of(0).domain, *key, update.SerializeAsString());
-    const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
-    for (ServerIndex to = 0; to < 4; ++to) {
-      world_->machine({1, to}).receive_from_client(999, key->public_key(), frame);
-    }
+  for (std::uint64_t timestamp = 3; world_->now() < 13s; ++timestamp) {
+    for (const ServerId to : world_->servers_of(1)) send(to, {.timestamp = timestamp});
     world_->run_for(50ms);
   }
   EXPECT_EQ(updates(), 1U);
   EXPECT_GT(status({1, 1}).sequence(), 100U);
   for (const auto& [id, machine] : world_->machines()) {
     EXPECT_EQ(status(id).local_view() + status(id).wide_view(), 0U) << to_string(id);
-    EXPECT_EQ(wire::counter_of(status(id), wire::kClientsWaiting), 0U) << to_string(id);
+    EXPECT_EQ(counter(id, wire::kClientsWaiting), 0U) << to_string(id);
   }
 }
 
 TEST_F(Overload, ServersReportThatTheirOwnClientsWait) {
   for (const WideProtocol wide : {WideProtocol::kPaxos, WideProtocol::kSteward}) {
     make(test_cluster(3, 4, LocalProtocol::kPbft, wide), 1, 500ms);
-    const auto counter = [this](ServerId id, std::string_view name) {
-      return wire::counter_of(status(id), name);
-    };
     world_->run_for(1s);
     world_->network().cut_site(2, true);
     world_->run_for(4s);
@@ -140,6 +181,84 @@ TEST_F(Overload, ServersReportThatTheirOwnClientsWait) {
     EXPECT_EQ(counter({2, 3}, wire::kClientsWaiting), 0U);
     EXPECT_EQ(counter({2, 3}, wire::kWaitsEnded), ended + 1);
   }
+}
+
+TEST_F(Overload, ARepresentativeThatIgnoresOtherSitesDelaysEachUpdateOnlyByT0) {
+  make_idle(WideProtocol::kSteward);
+  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    return from.site != 0 && to == ServerId{0, 0} && envelope.ParseFromString(frame) &&
+           envelope.kind() == wire::KIND_FORWARD;
+  });
+  for (std::uint64_t session = 0; session < 8; ++session) {
+    send({1, 1}, {.session = session});
+    world_->run_for(config_.timeouts.client_retry + 500ms);
+    ASSERT_EQ(updates(), session + 1);
+  }
+}
+
+TEST_F(Overload, ASiteThatWasSlowAndCrashedDoesNotDelayAFailover) {
+  for (const Duration earlier : {1s, 30s}) {
+    const Duration usual = failover_time(0, earlier);
+    EXPECT_LE(failover_time(3, earlier).count(), (usual + 1s).count());
+  }
+}
+
+TEST_F(Overload, AClientWhoseUpdateWasDroppedForItsQuotaDoesNotCountAsWaiting) {
+  for (const WideProtocol wide : {WideProtocol::kPaxos, WideProtocol::kSteward}) {
+    make_idle(wide);
+    const Bytes large(900'000, 'x');
+    for (std::uint64_t session = 1; session <= 5; ++session) send({1, 1}, {0, session, 5, large});
+    send({1, 1}, {.payload = large});
+    world_->run_for(5s);
+    EXPECT_EQ(updates(), 0U);
+    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+  }
+}
+
+TEST_F(Overload, AfterAnAnswerToAnotherClientAClientCountsOnlyIfItAsksAgain) {
+  make_idle(WideProtocol::kSteward);
+  const Write lost{.payload = "never arrives"};
+  world_->network().lose([payload = lost.payload](ServerId, ServerId, const Bytes& frame) {
+    return frame.find(payload) != Bytes::npos;
+  });
+  for (std::uint64_t session = 0; session < 2; ++session) {
+    send({1, 1}, lost);
+    world_->run_for(500ms);
+    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 1U);
+    send({1, 1}, {.key = 1, .session = session});
+    world_->run_for(500ms);
+    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+  }
+}
+
+TEST_F(Overload, OnlyASessionThatAskedAtTheServerEndsAWait) {
+  make_idle(WideProtocol::kPaxos);
+  world_->network().lose(
+      [](ServerId from, ServerId to, const Bytes&) { return from.site == 2 && to.site != 2; });
+  send({2, 1}, {.session = 1});
+  for (const std::uint64_t session : {2U, 3U}) send({0, 1}, {.session = session});
+  world_->run_for(1s);
+  EXPECT_EQ(status({2, 1}).updates_executed(), 2U);
+  EXPECT_EQ(counter({2, 1}, wire::kClientsWaiting), 1U);
+  EXPECT_EQ(counter({2, 1}, wire::kWaitsEnded), 0U);
+  EXPECT_EQ(counter({0, 1}, wire::kWaitsEnded), 2U);
+}
+
+TEST_F(Overload, AForwardedUpdateThatWasOrderedInVainDoesNotWait) {
+  make_idle(WideProtocol::kPaxos);
+  send({1, 1}, {.timestamp = 1, .origin = Bytes(16, 'a')});
+  send({1, 1}, {.timestamp = 2, .origin = Bytes(16, 'b')});
+  world_->run_for(1s);
+  EXPECT_EQ(status({1, 1}).updates_executed(), 1U);
+  EXPECT_FALSE(status({1, 1}).updates_wait()) << "another origin has taken its session";
+
+  send({1, 1}, {.session = 1, .timestamp = 2});
+  world_->run_for(2 * config_.timeouts.client_retry);
+  send({1, 1}, {.session = 1, .timestamp = 1});
+  world_->run_for(1s);
+  EXPECT_EQ(status({1, 1}).updates_executed(), 2U);
+  EXPECT_FALSE(status({1, 1}).updates_wait()) << "it was ordered before its predecessor";
 }
 
 }  // namespace
