@@ -245,7 +245,7 @@ void CommonServer::handle(FromServer input) {
 // False if this is none of the messages by which servers compare their states.
 bool CommonServer::take_comparison(ServerId from, const wire::Introduction& in) {
   if (in.has_start_question()) {
-    start_wait_.on_question(from, in.start_question(), here(), last_vote_of(from.site));
+    start_wait_.on_question(from, in.start_question(), here(), last_vote_of(from.site), voting());
   } else if (in.has_start_answer()) {
     start_wait_.on_answer(from, in.start_answer());
   } else if (in.has_digest_question()) {

@@ -109,6 +109,7 @@ class ComposedServer final : public CommonServer {
   void on_greeting_timer();
   bool hear_greeting(ServerId from, const wire::SiteData& data);
   bool is_silent(SiteId site) const override;
+  StartWait::Here here() const override;
   void follow_start_wait();
   bool answer_waits() const;
   bool may_give_up_on_sites() const;

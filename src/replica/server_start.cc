@@ -144,13 +144,14 @@ bool ComposedServer::is_silent(SiteId site) const {
   return machine_.memory().asks() && machine_.memory().closed(site);
 }
 
-// Below cluster version 2 a site does not ask at all.
+StartWait::Here ComposedServer::here() const {
+  return {CommonServer::here().raised, 0, machine_.memory().starts()};
+}
+
 void ComposedServer::follow_start_wait() {
   start_wait_.follow(here());
-  const site::SiteMemory& memory = machine_.memory();
-  if (!start_wait_.waits() || memory.asks() || doubts()) return;
-  start_wait_.on_site_sure(memory.starts());
-  if (memory.starts() == 0 && execution_.executed() > 0) start_wait_.end_unless_raised();
+  if (!start_wait_.waits() || machine_.memory().asks() || doubts()) return;
+  start_wait_.on_site_sure(execution_.executed() > 0);
 }
 
 // A site whose answer the leader does not order is not silent.

@@ -60,9 +60,22 @@ void StartWait::note_own_start(std::uint64_t start) {
   store();
 }
 
-// A server that lags passes through the ends of earlier rounds of asking, which mean nothing now.
-void StartWait::on_site_sure(std::uint64_t starts) {
+// A start event names only f+1 runs, and none that began after it. The others learn it from them.
+void StartWait::adopt_start() {
+  if (integrated_ || record_.sequence() > 0 || here_.executed == 0) return;
+  const SiteId own = box_.self().site;
+  const auto reached = count(own, [this](const auto& one) { return is_reached(one); });
+  if (reached >= config_.sites[own].quorums().one_correct()) note_own_start(here_.executed);
+}
+
+void StartWait::on_site_sure(bool has_executed_updates) {
+  const std::uint64_t starts = here_.executed;
+  // A server that lags passes through the ends of earlier rounds of asking, which mean nothing now.
   if (record_.sequence() > 0 && starts >= record_.sequence()) waits_ = false;
+  if (starts > 0 || raised_) return;
+  // Below cluster version 2 a site does not ask at all, but a backup may be older than its cluster.
+  const auto never_asked = [](const auto& one) { return !one.raised() && one.executed() == 0; };
+  if (is_declared() ? other_sites_report(never_asked) : has_executed_updates) waits_ = false;
 }
 
 void StartWait::erase_record_if_ended() {
@@ -87,9 +100,10 @@ void StartWait::ask() {
   const ServerId self = box_.self();
   const bool recovering =
       here_.leads && !has_voting_site() && awaited().value_or(0) > here_.executed;
+  const bool needs_version = !raised_ && (!is_declared() || here_.executed == 0);
   std::vector<ServerId> to;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    const bool is_needed = integrated_ ? recovering || !has_cleared(site) : !is_binding();
+    const bool is_needed = integrated_ ? recovering || !has_cleared(site) : needs_version;
     if (site != self.site && !is_needed) continue;
     for (ServerIndex server = 0; server < config_.sites[site].servers.size(); ++server) {
       if (ServerId{site, server} != self) to.push_back({site, server});
@@ -102,15 +116,17 @@ void StartWait::ask() {
 }
 
 void StartWait::on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
-                            Position last_vote) {
+                            Position last_vote, bool votes) {
+  const bool is_near = from.site == box_.self().site;
   if (question.recovering()) recovering_.insert(from);
   wire::Introduction out;
   wire::StartAnswer& answer = *out.mutable_start_answer();
   answer.set_nonce(question.nonce());
-  answer.set_waits(waits_);
+  // A server that its site has not readmitted may have forgotten a raise.
+  answer.set_waits(waits_ || (!is_near && !votes));
   answer.set_raised(here.raised || raised_);
   answer.set_view(here.view);
-  answer.set_executed(here.executed);
+  answer.set_executed(!integrated_ && is_near && waits_ ? record_.sequence() : here.executed);
   answer.set_vote_view(last_vote.view);
   answer.set_vote_sequence(last_vote.sequence);
   box_.send({from}, wire::KIND_INTRODUCTION, out);
@@ -121,9 +137,10 @@ void StartWait::on_answer(ServerId from, const wire::StartAnswer& answer) {
   if (!waits_ || answer.nonce() != nonce_) return;
   const bool is_near = from.site == box_.self().site;
   heard_in_round_[from] = rounds_;
-  if (is_near && answer.waits()) return;
+  if (is_near && answer.waits() && (integrated_ || answer.executed() == 0)) return;
   wire::StartAnswer& kept = answers_.try_emplace(from, answer).first->second;
   if (is_near) {
+    if (kept.waits() && !answer.waits()) kept = answer;
     kept.clear_vote_view();
     kept.clear_vote_sequence();
   }
@@ -148,7 +165,8 @@ bool StartWait::is_silent(SiteId site) const {
 
 bool StartWait::has_voting_site() const {
   const SiteId own = box_.self().site;
-  return count(own, [](const auto&) { return true; }) >= config_.sites[own].quorums().one_correct();
+  return count(own, [](const auto& one) { return !one.waits(); }) >=
+         config_.sites[own].quorums().one_correct();
 }
 
 // --- what the answers demand
@@ -182,26 +200,31 @@ bool StartWait::follow(const Here& here) {
   const bool is_cleared = integrated_ && is_cleared_by_other_sites();
   if (is_cleared && awaited()) probe<"site of Steward recovers from the loss of its state">();
   waits_ = !is_cleared && !is_cleared_by_own_site() && !is_of_older_cluster();
+  adopt_start();
   return !waits_;
 }
 
 // A server that waits itself may have forgotten a raise. A quorum of sites cannot have.
-bool StartWait::is_of_older_cluster() const {
-  if (is_binding()) return false;
+template <class Predicate>
+bool StartWait::other_sites_report(const Predicate& is_old) const {
   std::uint32_t sites = 1;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     if (site == box_.self().site) continue;
     const Quorums quorums = config_.sites[site].quorums();
-    const auto knows = [](const auto& one) { return !one.raised() && !one.waits(); };
+    const auto knows = [&](const auto& one) { return is_old(one) && !one.waits(); };
     if (count(site, knows) >= quorums.one_correct()) return true;
-    if (count(site, [](const auto& one) { return !one.raised(); }) >= quorums.quorum()) ++sites;
+    if (count(site, is_old) >= quorums.quorum()) ++sites;
   }
   return sites >= config_.quorums().quorum();
 }
 
+bool StartWait::is_of_older_cluster() const {
+  return !is_binding() && other_sites_report([](const auto& one) { return !one.raised(); });
+}
+
 bool StartWait::is_cleared_by_own_site() const {
   const SiteId own = box_.self().site;
-  return count(own, [this](const auto& one) { return is_reached(one); }) >=
+  return count(own, [this](const auto& one) { return !one.waits() && is_reached(one); }) >=
          config_.sites[own].quorums().one_correct();
 }
 

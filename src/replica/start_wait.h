@@ -21,12 +21,12 @@ class StartWait {
  public:
   using Position = hierarchy::Position;
 
-  // Where this server stands now. The composable architecture leaves all but `raised` empty.
+  // Where this server stands now. The composable architecture leaves `view` and `leads` empty.
   struct Here {
     bool raised = false;  // its state or its store has Feature::kUntimedStart
     View view = 0;
-    Sequence executed = 0;
-    bool leads = false;  // its site does
+    Sequence executed = 0;  // in the composable architecture, the number of start events
+    bool leads = false;     // its site does
   };
 
   // Both outlive it. `nonce` is drawn for this run.
@@ -36,20 +36,21 @@ class StartWait {
   // `remembered` is what the disk holds. It is stored, because the server learns while it waits.
   void start(Position remembered);
   void on_timer();
+  // `votes`: its own site has readmitted this server.
   void on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
-                   Position last_vote);
+                   Position last_vote, bool votes);
   void on_answer(ServerId from, const wire::StartAnswer& answer);
   void declare_gone(SiteId site) { gone_.insert(site); }
 
   // After each step. True when the wait ends in this call.
   bool follow(const Here& here);
-  // The logical machine has executed its `start`-th start event, and that names this run.
+  // The logical machine has executed its `start`-th start event, and that came after this wait
+  // began.
   void note_own_start(std::uint64_t start);
-  // The logical machine does not ask, and has executed so many start events.
-  void on_site_sure(std::uint64_t starts);
+  // After `follow`, if the logical machine does not ask and no start event is due.
+  void on_site_sure(bool has_executed_updates);
   // The server takes part as it would in a cluster of an older version, unless it knows better.
   void end_unless_binding() { waits_ = waits_ && is_binding(); }
-  void end_unless_raised() { waits_ = waits_ && raised_; }
   // The record stays until the server's own site has recognised it or found that it has lost state.
   void erase_record_if_ended();
 
@@ -81,7 +82,10 @@ class StartWait {
   bool has_cleared(SiteId site) const;
   bool is_cleared_by_own_site() const;
   bool is_cleared_by_other_sites() const;
+  template <class Predicate>
+  bool other_sites_report(const Predicate& is_old) const;
   bool is_of_older_cluster() const;
+  void adopt_start();
   void ask();
   void store();
 

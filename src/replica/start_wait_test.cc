@@ -94,5 +94,50 @@ TEST_F(StartWaitTest, ItsOwnSiteReleasesAServerOnlyWhenItHasCaughtUpWithACorrect
   EXPECT_TRUE(ends_at(50));
 }
 
+TEST_F(StartWaitTest, AComposedServerLearnsItsStartOnlyFromEnoughPeersThatKnowTheirs) {
+  ClusterConfig config = steward_config();
+  config.wide = WideProtocol::kPaxos;
+  StartWait wait(config, kWaitNonce, box_);
+  wait.open(std::nullopt, false, true);
+  wait.start({});
+  const auto waits_after = [&wait](ServerIndex peer, std::uint64_t its_start,
+                                   std::uint64_t starts) {
+    wire::StartAnswer waiting = answer(its_start, 0);
+    waiting.set_waits(true);
+    wait.on_answer({0, peer}, waiting);
+    wait.follow({true, 0, starts});
+    wait.on_site_sure(true);
+    return wait.waits();
+  };
+  EXPECT_TRUE(waits_after(1, 1, 1)) << "one peer may lie";
+  EXPECT_TRUE(waits_after(2, 0, 1)) << "this peer does not know its start";
+  EXPECT_TRUE(waits_after(2, 2, 1)) << "the server lags";
+  EXPECT_FALSE(waits_after(2, 2, 2));
+}
+
+TEST_F(StartWaitTest, ADeclaredWaitOnADiskBelowVersion2EndsOnlyIfAnotherSiteHasNeverAsked) {
+  ClusterConfig config = steward_config();
+  config.wide = WideProtocol::kPaxos;
+  for (const std::uint64_t their_starts : {0U, 1U}) {
+    StartWait wait(config, kWaitNonce, box_);
+    wait.open(std::nullopt, false, true);
+    for (const ServerIndex server : {0U, 1U}) wait.on_answer({1, server}, answer(their_starts, 0));
+    wait.follow({});
+    wait.on_site_sure(true);
+    EXPECT_EQ(wait.waits(), their_starts > 0);
+  }
+}
+
+TEST_F(StartWaitTest, AServerThatIsNotReadmittedTellsOtherSitesThatItWaits) {
+  StartWait plain(config_, kWaitNonce, box_);
+  plain.open(std::nullopt, false, false);
+  for (const bool votes : {false, true}) {
+    plain.on_question({1, 0}, {}, {}, {}, votes);
+    wire::Introduction said;
+    ASSERT_TRUE(said.ParseFromString(box_.output().sends.back().body));
+    EXPECT_EQ(said.start_answer().waits(), !votes);
+  }
+}
+
 }  // namespace
 }  // namespace steward::replica

@@ -42,9 +42,31 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
     const std::size_t before = answers.size();
     return within(bound, [&] { return answers.size() >= before + 3; });
   }
+  bool raises() {
+    world_->inject(RaiseRules{0});
+    return within(30s, [this] { return Rules(status(2).rules()).has(Feature::kUntimedStart); });
+  }
   bool waits_for(SiteId site, SiteId other) {
     const wire::WaitStatus wait = status(site).wait();
     return wait.sites_size() == 1 && wait.sites(0) == other;
+  }
+
+  void separate(SiteId one, SiteId other, bool on) {
+    world_->inject(Block{servers_of(one), servers_of(other), on});
+    world_->inject(Block{servers_of(other), servers_of(one), on});
+  }
+  bool has_start_record(SiteId site) {
+    return std::ranges::any_of(servers_of(site), [this](ServerId id) {
+      return !world_->machine(id).disk().scan("v")->empty();
+    });
+  }
+
+  // Leaves site 2 and site `knowing` cut off, after writes that site 2 has missed.
+  void write_without_site_2(SiteId knowing) {
+    world_->inject(CutSite{2, true});
+    world_->run_for(500ms);
+    for (int i = 0; i < 4; ++i) ASSERT_TRUE(serves(knowing));
+    world_->inject(CutSite{knowing, true});
   }
 
   // Site `lost` forgets writes that only site `knowing` also has, and meets only site 2.
@@ -53,8 +75,7 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
     world_->inject(CutSite{2, true});
     world_->run_for(500ms);
     world_->inject(BackUpSite{lost});
-    for (int i = 0; i < 4; ++i) ASSERT_TRUE(serves(knowing));
-    world_->inject(CutSite{knowing, true});
+    write_without_site_2(knowing);
     world_->lose_site(lost, disks);
     world_->inject(CutSite{2, false});
   }
@@ -105,8 +126,7 @@ TEST_P(StartWait, AnEmptySiteOfARaisedClusterWaits) {
   WorldOptions options;
   options.rules = Rules::oldest().number();
   make(GetParam().config, options);
-  world_->inject(RaiseRules{0});
-  ASSERT_TRUE(within(30s, [&] { return status(2).rules() == kNewestRules; }));
+  ASSERT_TRUE(raises());
   lose_writes(1, 0, Disks::kEmpty);
   // Site 2 is heard, but its answers are late.
   world_->inject(Block{servers_of(1), servers_of(2), true});
@@ -164,7 +184,115 @@ INSTANTIATE_TEST_SUITE_P(Compositions, StartWait,
                                          NamedCluster{"Steward", steward_sites()}),
                          testing::PrintToStringParamName());
 
-using PaxosServerWait = RecoveryCase;
+class ComposedStartWait : public RecoveryCase {
+ protected:
+  void make_oldest(const ClusterConfig& config) {
+    WorldOptions options;
+    options.rules = Rules::oldest().number();
+    make(config, options);
+  }
+
+  // Site 2 hears nothing of site 1 after the backup, so it cannot contradict it.
+  void restore_from_before_the_raise(Disks disks) {
+    ASSERT_TRUE(serves(2));
+    separate(1, 2, true);
+    world_->run_for(500ms);
+    world_->inject(BackUpSite{1});
+    ASSERT_TRUE(raises());
+    world_->run_for(8s);
+    write_without_site_2(0);
+    inject_at<Crash>(1);
+    for (const ServerId id : servers_of(1)) world_->machine(id).expect_rules(Rules::oldest());
+    world_->lose_site(1, disks);
+    inject_at<Restart>(1);
+    world_->run_for(1s);
+    world_->inject(CutSite{2, false});
+    separate(1, 2, false);
+  }
+};
+
+TEST_P(ComposedStartWait, ASiteRestoredFromBelowVersion2WaitsInARaisedCluster) {
+  make_oldest(GetParam().config);
+  restore_from_before_the_raise(Disks::kDeclaredBackups);
+  expect_recovery(1, 0);
+}
+
+TEST_P(ComposedStartWait, StrictRecoveryCoversABackupFromBelowVersion2) {
+  ClusterConfig config = GetParam().config;
+  config.strict_recovery = true;
+  make_oldest(config);
+  restore_from_before_the_raise(Disks::kBackups);
+  expect_recovery(1, 0);
+}
+
+TEST_P(ComposedStartWait, ADeclarationLapsesInAClusterBelowVersion2) {
+  make_oldest(GetParam().config);
+  ASSERT_TRUE(serves(2));
+  inject_at<Crash>(1);
+  for (const ServerId id : servers_of(1)) world_->machine(id).declare_restored(true);
+  inject_at<Restart>(1);
+  EXPECT_TRUE(serves(1));
+  EXPECT_TRUE(within(10s, [&] { return !has_start_record(1); }));
+}
+
+TEST_P(ComposedStartWait, ARollingRestartWithTheDeclarationDoesNotOutlastTheWait) {
+  make(GetParam().config);
+  lose_writes(1, 0, Disks::kDeclaredBackups);
+  world_->run_for(3s);
+  for (const ServerId id : servers_of(1)) {
+    world_->inject(Crash{id});
+    world_->machine(id).declare_restored(true);
+    world_->run_for(200ms);
+    world_->inject(Restart{id});
+    world_->run_for(1s);
+  }
+  expect_recovery(1, 0);
+  EXPECT_FALSE(has_start_record(1));
+
+  world_->inject(CutSite{2, true});
+  inject_at<Crash>(1);
+  for (const ServerId id : servers_of(1)) world_->machine(id).declare_restored(false);
+  inject_at<Restart>(1);
+  world_->start_clients();
+  EXPECT_TRUE(serves(1)) << "a plain restart does not wait for site 2";
+}
+
+INSTANTIATE_TEST_SUITE_P(Compositions, ComposedStartWait,
+                         testing::Values(NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
+                                         NamedCluster{"PaxosOverPaxos",
+                                                      test_cluster(3, 3, LocalProtocol::kPaxos)}),
+                         testing::PrintToStringParamName());
+
+using PaxosServerWait = ComposedStartWait;
+
+TEST_F(PaxosServerWait, OneThatHasLostItsStateDoesNotTellAnEmptySiteThatTheClusterIsOld) {
+  make_oldest(test_cluster(3, 3, LocalProtocol::kPaxos));
+  separate(1, 2, true);
+  ASSERT_TRUE(serves(2));
+  ASSERT_TRUE(raises());
+  world_->run_for(10s);
+  write_without_site_2(0);
+
+  // It gets the short answers of its site but not the state, and then restarts.
+  const ServerId wiped{2, 2};
+  world_->inject(Wipe{wiped});
+  world_->network().lose([wiped](ServerId from, ServerId to, const Bytes& frame) {
+    return to == wiped && from.site == wiped.site && frame.size() > 250;
+  });
+  world_->inject(Restart{wiped});
+  world_->run_for(1s);
+  world_->inject(Crash{wiped});
+  world_->inject(Restart{wiped});
+
+  world_->lose_site(1, Disks::kEmpty);
+  separate(1, 2, false);
+  world_->inject(Block{{{2, 0}, {2, 1}}, servers_of(1), true});
+  world_->inject(CutSite{2, false});
+  world_->run_for(2s);
+  separate(1, 2, false);
+  world_->network().lose({});
+  expect_recovery(1, 0);
+}
 
 TEST_F(PaxosServerWait, ANewSiteStartsWithoutAServerOnlyAfterAStatement) {
   make(test_cluster(1, 3, LocalProtocol::kPaxos));
