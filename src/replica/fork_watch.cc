@@ -16,9 +16,13 @@ constexpr Duration kRound = 1s;
 
 }  // namespace
 
-void ForkWatch::open(std::optional<wire::ForkStatus> stopped, std::map<Sequence, Bytes> digests) {
-  stopped_ = std::move(stopped);
+void ForkWatch::open(const std::optional<wire::ForkStatus>& stored,
+                     std::map<Sequence, Bytes> digests) {
   own_ = std::move(digests);
+  if (!stored) return;
+  if (stored->stopped()) stopped_ = stored;
+  // Their digests are not stored, so these sites have to vouch again to stop the server.
+  for (const SiteId site : stored->sites()) differences_[site] = {stored->sequence(), {}};
 }
 
 void ForkWatch::start() {
@@ -29,6 +33,7 @@ void ForkWatch::start() {
 void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
   if (config_.sites.size() == 1) return;
   own_[sequence] = digest.str();
+  answered_.clear();
   if (own_.size() > kKeptDigests) own_.erase(own_.begin());
   const OrderingConfig& ordering = config_.ordering;
   const Sequence interval = config_.wide == WideProtocol::kSteward
@@ -81,10 +86,11 @@ void ForkWatch::on_question(ServerId from, const wire::DigestQuestion& question)
 }
 
 void ForkWatch::on_answer(ServerId from, const wire::DigestAnswer& answer) {
-  const bool is_usable = from.site != box_.self().site && own_.contains(answer.sequence()) &&
-                         crypto::Digest::from(answer.digest()).has_value();
-  if (!is_usable || has_stopped()) return;
-  const Checkpoint& checkpoint = answers_[from] = {answer.sequence(), answer.digest()};
+  if (from.site == box_.self().site || has_stopped()) return;
+  const Checkpoint checkpoint{answer.sequence(), answer.digest()};
+  if (!differs(checkpoint)) answered_.insert(from);
+  if (!own_.contains(checkpoint.sequence) || !crypto::Digest::from(checkpoint.digest)) return;
+  answers_[from] = checkpoint;
   if (servers_with(from.site, checkpoint) >= config_.sites[from.site].quorums().one_correct()) {
     judge(from.site, checkpoint);
   }
@@ -96,10 +102,12 @@ void ForkWatch::judge(SiteId site, const Checkpoint& checkpoint) {
   if (known != differences_.end() && known->second.sequence > checkpoint.sequence) return;
   if (!differs(checkpoint)) {
     probe<"another site confirms a checkpoint">();
-    differences_.erase(site);
+    if (differences_.erase(site) > 0) layout::put_fork(alarm(), box_.output().write);
     return;
   }
-  differences_[site] = checkpoint;
+  if (differences_.insert_or_assign(site, checkpoint).second) {
+    layout::put_fork(alarm(), box_.output().write);
+  }
   wire::ForkStatus fork;
   for (const auto& [other, theirs] : differences_) {
     if (theirs == checkpoint) fork.add_sites(other);
@@ -123,16 +131,34 @@ std::uint32_t ForkWatch::servers_with(SiteId site, const Checkpoint& checkpoint)
       std::count_if(answers_.lower_bound({site, 0}), answers_.lower_bound({site + 1, 0}), matches));
 }
 
-void ForkWatch::add_status(wire::StatusReply& reply) const {
-  if (stopped_) {
-    *reply.mutable_fork() = *stopped_;
-    return;
+// Sites that may all be Byzantine must not block a transfer for good. Against them it is enough
+// that the others have no objection, because those may no longer know our checkpoint.
+bool ForkWatch::is_disputed() const {
+  if (differences_.empty() || own_.empty()) return false;
+  const bool may_be_lies = differences_.size() < config_.quorums().one_correct();
+  const Checkpoint newest{own_.rbegin()->first, own_.rbegin()->second};
+  std::uint32_t sites = 1;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (differences_.contains(site)) continue;
+    const auto answered = static_cast<std::uint32_t>(
+        std::distance(answered_.lower_bound({site, 0}), answered_.lower_bound({site + 1, 0})));
+    const std::uint32_t servers = may_be_lies ? answered : servers_with(site, newest);
+    if (servers >= config_.sites[site].quorums().one_correct()) ++sites;
   }
+  return sites < config_.quorums().quorum();
+}
+
+wire::ForkStatus ForkWatch::alarm() const {
+  wire::ForkStatus fork;
   for (const auto& [site, checkpoint] : differences_) {
-    wire::ForkStatus& fork = *reply.mutable_fork();
     fork.set_sequence(std::max<Sequence>(fork.sequence(), checkpoint.sequence));
     fork.add_sites(site);
   }
+  return fork;
+}
+
+void ForkWatch::add_status(wire::StatusReply& reply) const {
+  if (!differences_.empty()) *reply.mutable_fork() = stopped_.value_or(alarm());
 }
 
 }  // namespace steward::replica

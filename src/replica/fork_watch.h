@@ -1,12 +1,13 @@
 // Compares the digests of this server's checkpoints with those of the other sites. Any difference
-// is reported. When a quorum of sites agrees on another digest, the server stops and keeps its data
-// (docs/protocols/forks.md).
+// is reported, and keeps the server from taking the state of other sites. When a quorum of sites
+// agrees on another digest, the server stops and keeps its data (docs/protocols/forks.md).
 //
 // Answers may be lies. Not thread-safe.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "replica/outbox.h"
 
@@ -17,8 +18,8 @@ class ForkWatch {
   // Both outlive it.
   ForkWatch(const ClusterConfig& config, Outbox& box) : config_(config), box_(box) {}
 
-  // `stopped` is the reason for which an earlier run has stopped.
-  void open(std::optional<wire::ForkStatus> stopped, std::map<Sequence, Bytes> digests);
+  // `stored` is the alarm of an earlier run, or the reason for which it has stopped.
+  void open(const std::optional<wire::ForkStatus>& stored, std::map<Sequence, Bytes> digests);
   void start();
 
   void on_checkpoint(Sequence sequence, const crypto::Digest& digest);
@@ -29,6 +30,8 @@ class ForkWatch {
   void on_answer(ServerId from, const wire::DigestAnswer& answer);
 
   bool has_stopped() const { return stopped_.has_value(); }
+  // Whether the state of other sites may belong to another history, and so must not replace ours.
+  bool is_disputed() const;
   void add_status(wire::StatusReply& reply) const;
 
  private:
@@ -42,12 +45,14 @@ class ForkWatch {
   std::uint32_t servers_with(SiteId site, const Checkpoint& checkpoint) const;
   bool ask(bool all);
   void judge(SiteId site, const Checkpoint& checkpoint);
+  wire::ForkStatus alarm() const;
 
   const ClusterConfig& config_;
   Outbox& box_;
   std::map<Sequence, Bytes> own_;
   std::map<ServerId, Checkpoint> answers_;    // the last of each
   std::map<SiteId, Checkpoint> differences_;  // each by the word of a correct server of that site
+  std::set<ServerId> answered_;               // without a difference, since the newest checkpoint
   std::optional<wire::ForkStatus> stopped_;
   std::uint32_t rounds_ = 0;
   bool has_timer_ = false;

@@ -81,5 +81,44 @@ TEST_F(ForkWatchTest, AnAlarmEndsWithALaterCheckpointAndNotWithAnEarlierOne) {
   EXPECT_EQ(alarms(), 0);
 }
 
+TEST_F(ForkWatchTest, AnAlarmDisputesTheStateUntilAQuorumConfirmsTheNewestCheckpoint) {
+  vouch(2, 8, "own");
+  EXPECT_FALSE(watch_.is_disputed());
+  vouch(1, 16, "other");
+  EXPECT_TRUE(watch_.is_disputed());
+  vouch(2, 0, "unknown");
+  answer({2, 3}, 16, "own");
+  EXPECT_TRUE(watch_.is_disputed());
+  vouch(2, 16, "own");
+  EXPECT_FALSE(watch_.is_disputed());
+}
+
+TEST_F(ForkWatchTest, AByzantineSiteDisputesTheStateOnlyUntilTheOthersHaveAnswered) {
+  config_.wide = WideProtocol::kPbft;
+  config_.sites.push_back(config_.sites[0]);
+  vouch(2, 16, "own");
+  watch_.on_checkpoint(24, crypto::sha256("own"));
+  vouch(1, 24, "other");
+  vouch(3, 0, "unknown");
+  EXPECT_TRUE(watch_.is_disputed()) << "site 2 has not answered since the newest checkpoint";
+  vouch(2, 0, "unknown");
+  EXPECT_FALSE(watch_.is_disputed());
+}
+
+TEST_F(ForkWatchTest, AnAlarmAndItsEndSurviveARestart) {
+  const auto is_disputed_after_restart = [this] {
+    wire::ForkStatus stored;
+    EXPECT_TRUE(stored.ParseFromString(box_.output().write.puts.back().second.value_or("?")));
+    ForkWatch next(config_, box_);
+    next.open(stored, {{16, crypto::sha256("own").str()}});
+    EXPECT_FALSE(next.has_stopped());
+    return next.is_disputed();
+  };
+  vouch(1, 16, "other");
+  EXPECT_TRUE(is_disputed_after_restart());
+  vouch(1, 16, "own");
+  EXPECT_FALSE(is_disputed_after_restart());
+}
+
 }  // namespace
 }  // namespace steward::replica

@@ -17,7 +17,7 @@ void ComposedServer::follow_wanted_state() {
     if (n == 0) execution_.forget_held();
     if (n > 0 && !execution_.holds(n)) fetch_wanted_state();
   }
-  if (n == 0 || !execution_.holds(n)) return;
+  if (n == 0 || !execution_.holds(n) || forks_.is_disputed()) return;
   const auto timer = lm_timers_.find(site::kStateTimer);
   if (timer == lm_timers_.end() || timer->second == state_said_) return;
   state_said_ = timer->second;

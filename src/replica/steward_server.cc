@@ -204,9 +204,14 @@ void StewardServer::take_checkpoint(Sequence sequence) {
 
 // --- snapshots
 
+// What its own site has certified is of its own history.
+bool StewardServer::wants(const hierarchy::SiteWord& checkpoint) const {
+  return checkpoint.body.site_checkpoint().sequence() > execution_.executed() &&
+         (checkpoint.site == self_.site || !forks_.is_disputed());
+}
+
 void StewardServer::fetch(const hierarchy::SiteWordPtr& checkpoint) {
-  if (checkpoint->body.site_checkpoint().sequence() <= execution_.executed()) return;
-  apply(snapshots_.fetch(certificate_of(*checkpoint), self_.server));
+  if (wants(*checkpoint)) apply(snapshots_.fetch(certificate_of(*checkpoint), self_.server));
 }
 
 // Peers show their stable checkpoint to one who has executed nothing. Which of the site answer
@@ -252,7 +257,9 @@ void StewardServer::apply(Snapshots::Outcome outcome) {
   if (outcome.gone > 0) step_core(hierarchy::SnapshotGone{outcome.gone});
   if (!outcome.snapshot) return;
   const wire::StableCheckpoint certificate = outcome.snapshot->certificate;
-  if (certificate.sequence() <= execution_.executed()) return snapshots_.forget_fetched();
+  if (!wants(*hierarchy::read_certificate(certificate.proofs(0), nullptr))) {
+    return snapshots_.forget_fetched();
+  }
   probe<"server of Steward installs a snapshot">();
   execution_.flush();
   const Pages before = snapshots_.replace(std::move(outcome.snapshot->pages));

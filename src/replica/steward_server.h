@@ -75,6 +75,7 @@ class StewardServer final : public CommonServer {
   void tell_installed(const wire::StableCheckpoint& certificate) override;
   IdleCompaction::Stable stable() const override { return {core_->progress().stable, 0}; }
   void ask_for_checkpoint();
+  bool wants(const hierarchy::SiteWord& checkpoint) const;
   void fetch(const hierarchy::SiteWordPtr& checkpoint);
   void apply(Snapshots::Outcome outcome) override;
   void settle() override;

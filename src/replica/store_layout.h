@@ -15,7 +15,7 @@
 //   b <server:4>              SignedHeader: its word on when its memory began, if not at first
 //   v                         StartRecord: the server waits after its start (start_wait.h)
 //   y <slot:4>                <sequence:8> <digest:32> of a recent checkpoint (fork_watch.h)
-//   z                         ForkStatus: the server has stopped for good (fork_watch.h)
+//   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
 
 #include <map>

@@ -473,5 +473,30 @@ TEST_F(ForkedHistory, AfterAnUndeclaredRestoreStopsTheSiteThatKeptTheWrites) {
   }
 }
 
+TEST_F(ForkedHistory, ASiteThatMeetsOnlyOneOfTheOthersDoesNotTakeItsState) {
+  for (const ClusterConfig& config : {test_cluster(3, 3, LocalProtocol::kPaxos), steward_sites()}) {
+    for (const SiteId late : {1U, 2U}) {
+      make(config);
+      lose_writes(1, 0, Disks::kBackups);
+      world_->run_for(1s);
+      const wire::StatusReply before = status(0);
+      inject_at<Crash>(0);
+      ASSERT_TRUE(within(120s, [&] { return status(2).sequence() > before.sequence() + 80; }));
+      inject_at<Restart>(0);
+      separate(0, late, true);
+      world_->inject(CutSite{0, false});
+      world_->run_for(10s);
+      EXPECT_EQ(status(0).fork().sites_size(), 1);
+      inject_at<Crash>(0);
+      inject_at<Restart>(0);
+      EXPECT_EQ(status(0).fork().sites_size(), 1) << "the alarm is stored";
+      world_->run_for(10s);
+      separate(0, late, false);
+      EXPECT_TRUE(within(60s, [&] { return has_stopped(0); }));
+      EXPECT_EQ(status(0).sequence(), before.sequence());
+    }
+  }
+}
+
 }  // namespace
 }  // namespace steward::sim
