@@ -20,6 +20,22 @@ std::string text(const Latency& latency) {
                      to_ms(latency.median), to_ms(latency.p99), to_ms(latency.max));
 }
 
+// The clients of a lost site wait for its recovery. With a very short checkpoint interval, a site
+// that needs a snapshot stays behind for as long as the load lasts.
+bool may_keep_a_site_waiting(const World& world) {
+  constexpr Sequence kShortInterval = 16;
+  const Sequence interval = world.config().ordering.wide_checkpoint_interval;
+  std::set<SiteId> level;
+  for (const auto& [id, machine] : world.machines()) {
+    if (!machine->running()) continue;
+    if (machine->server().executed() + 2 * interval >= world.checker().agreed()) {
+      level.insert(id.site);
+    }
+  }
+  return world.has_lost_site() ||
+         (interval <= kShortInterval && level.size() < world.config().sites.size());
+}
+
 }  // namespace
 
 Latency summarize(std::vector<Duration> latencies) {
@@ -120,9 +136,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    // The clients of a lost site wait for its recovery.
     const Demand demand{options.load, bound,
-                        world.has_lost_site() ? bound : fairness_allowance(config)};
+                        may_keep_a_site_waiting(world) ? bound : fairness_allowance(config)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.
