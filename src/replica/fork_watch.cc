@@ -34,6 +34,7 @@ void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
   if (config_.sites.size() == 1) return;
   own_[sequence] = digest.str();
   answered_.clear();
+  alarmed_.clear();
   if (own_.size() > kKeptDigests) own_.erase(own_.begin());
   const OrderingConfig& ordering = config_.ordering;
   const Sequence interval = config_.wide == WideProtocol::kSteward
@@ -45,7 +46,16 @@ void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
 }
 
 void ForkWatch::on_transfer(bool is_running) {
-  if (!std::exchange(is_transferring_, is_running) && is_running && !own_.empty()) ask(true);
+  if (std::exchange(is_transferring_, is_running) || !is_running || own_.empty()) return;
+  if (differences_.empty()) forget_confirmations();
+  ask(true);
+}
+
+// A site that has confirmed a checkpoint may since have been restored to a point before it.
+void ForkWatch::forget_confirmations() {
+  answered_.clear();
+  std::erase_if(answers_, [this](const auto& entry) { return !differs(entry.second); });
+  start();
 }
 
 void ForkWatch::on_timer() {
@@ -107,6 +117,7 @@ void ForkWatch::judge(SiteId site, const Checkpoint& checkpoint) {
   }
   if (differences_.insert_or_assign(site, checkpoint).second) {
     layout::put_fork(alarm(), box_.output().write);
+    if (alarmed_.insert(site).second) forget_confirmations();
   }
   wire::ForkStatus fork;
   for (const auto& [other, theirs] : differences_) {

@@ -44,6 +44,7 @@ class ForkWatch {
   bool differs(const Checkpoint& other) const;
   std::uint32_t servers_with(SiteId site, const Checkpoint& checkpoint) const;
   bool ask(bool all);
+  void forget_confirmations();
   void judge(SiteId site, const Checkpoint& checkpoint);
   wire::ForkStatus alarm() const;
 
@@ -53,6 +54,7 @@ class ForkWatch {
   std::map<ServerId, Checkpoint> answers_;    // the last of each
   std::map<SiteId, Checkpoint> differences_;  // each by the word of a correct server of that site
   std::set<ServerId> answered_;               // without a difference, since the newest checkpoint
+  std::set<SiteId> alarmed_;                  // that have raised an alarm since then
   std::optional<wire::ForkStatus> stopped_;
   std::uint32_t rounds_ = 0;
   bool has_timer_ = false;

@@ -498,5 +498,27 @@ TEST_F(ForkedHistory, ASiteThatMeetsOnlyOneOfTheOthersDoesNotTakeItsState) {
   }
 }
 
+TEST_F(ForkedHistory, AConfirmationFromBeforeTheForkDoesNotCount) {
+  for (const ClusterConfig& config : {test_cluster(3, 3, LocalProtocol::kPaxos), steward_sites()}) {
+    make(config);
+    ASSERT_TRUE(serves(2));
+    world_->inject(CutSite{2, true});
+    world_->run_for(500ms);
+    world_->inject(BackUpSite{1});
+    for (int i = 0; i < 14; ++i) ASSERT_TRUE(serves(0));
+    world_->stop_clients();
+    world_->run_for(4s);  // Site 1 confirms the newest checkpoint of site 0.
+    world_->inject(CutSite{0, true});
+    const Sequence before = status(0).sequence();
+    world_->lose_site(1, Disks::kBackups);
+    world_->inject(CutSite{2, false});
+    world_->start_clients();
+    ASSERT_TRUE(within(120s, [&] { return status(2).sequence() > before + 80; }));
+    world_->inject(CutSite{0, false});
+    EXPECT_TRUE(within(60s, [&] { return has_stopped(0); }));
+    EXPECT_EQ(status(0).sequence(), before);
+  }
+}
+
 }  // namespace
 }  // namespace steward::sim
