@@ -36,8 +36,13 @@ bool ClientAnswers::answer_executed(ConnectionId connection, const CheckedUpdate
 void ClientAnswers::asked(const site::UpdateKey& key, bool kept) {
   if (!execution_.due(key)) return;
   Unanswered& own = unanswered_[key.client];
-  if (kept) own.timestamps[key.session] = key.timestamp;
-  if (own.timestamps.size() > kMaxUnansweredSessions) own.timestamps.erase(own.timestamps.begin());
+  if (kept) {
+    // What was asked before the last answer may have been abandoned.
+    if (own.asked_at != waits_ended_) own.timestamps.clear();
+    if (own.timestamps.size() >= kMaxUnansweredSessions)
+      own.timestamps.erase(own.timestamps.begin());
+    own.timestamps[key.session] = key.timestamp;
+  }
   if (own.timestamps.empty()) return;
   own.asked_at = waits_ended_;
   ++updates_asked_;

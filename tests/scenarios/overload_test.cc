@@ -232,6 +232,21 @@ TEST_F(Overload, AfterAnAnswerToAnotherClientAClientCountsOnlyIfItAsksAgain) {
   }
 }
 
+TEST_F(Overload, AnAbandonedUpdateDoesNotCountOnceItsKeyIsAnsweredAndAsksAgain) {
+  make_idle(WideProtocol::kSteward);
+  const Write lost{.session = 9, .payload = "never arrives"};
+  world_->network().lose([payload = lost.payload](ServerId, ServerId, const Bytes& frame) {
+    return frame.find(payload) != Bytes::npos;
+  });
+  send({1, 1}, lost);
+  send({1, 1}, {.session = 1});
+  world_->run_for(500ms);
+  send({1, 1}, {.session = 2});
+  world_->run_for(500ms);
+  EXPECT_EQ(counter({1, 1}, wire::kWaitsEnded), 2U);
+  EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+}
+
 TEST_F(Overload, OnlyASessionThatAskedAtTheServerEndsAWait) {
   make_idle(WideProtocol::kPaxos);
   world_->network().lose(
