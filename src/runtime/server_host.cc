@@ -231,7 +231,7 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     from_clients_.opened({key, update->session, update->timestamp}, frame.size());
   }
   from_clients_.post(
-      Stage::kStep, {key, ours.has_query()},
+      Stage::kStep, {key, !ours.has_update()},
       [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
         step(replica::FromClient{connection, std::move(message)});
       });
