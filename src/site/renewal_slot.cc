@@ -19,6 +19,15 @@ RenewalSlot recovery_slot(ServerIndex from, const Bytes& encoded) {
       RenewalSlot::Kind::kRecovery, from, 0, message.complaint().dealer(), message.asker(), step};
 }
 
+std::optional<RenewalSlot> order_slot(const Bytes& encoded, const KeyRefresh& refresh) {
+  wire::RefreshOrder order;
+  if (!order.ParseFromString(encoded)) return std::nullopt;
+  // The operator may have seen another server end this renewal, and does not ask again.
+  const bool is_next = refresh.next_key() && order.share_epoch() == refresh.next_key()->epoch();
+  const bool fits = is_next || refresh.refuse_order(order.share_epoch()) == nullptr;
+  return fits ? std::optional(RenewalSlot{RenewalSlot::Kind::kOrder}) : std::nullopt;
+}
+
 }  // namespace
 
 bool is_costly_to_judge(const Bytes& encoded_event) {
@@ -38,13 +47,7 @@ std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyR
   using enum RenewalSlot::Kind;
   wire::LmEvent event;
   if (!event.ParseFromString(encoded_event)) return std::nullopt;
-  if (wire::RefreshOrder order; event.has_refresh_order()) {
-    if (!order.ParseFromString(event.refresh_order())) return std::nullopt;
-    // The operator may have seen another server end this renewal, and does not ask again.
-    const bool is_next = refresh.next_key() && order.share_epoch() == refresh.next_key()->epoch();
-    const bool fits = is_next || refresh.refuse_order(order.share_epoch()) == nullptr;
-    return fits ? std::optional(RenewalSlot{kOrder}) : std::nullopt;
-  }
+  if (event.has_refresh_order()) return order_slot(event.refresh_order(), refresh);
   wire::SignedHeader header;
   wire::RefreshMessage message;
   if (!header.ParseFromString(event.refresh()) || !message.ParseFromString(header.body()) ||
