@@ -17,6 +17,7 @@ constexpr std::uint32_t kMaxPatience = 128;
 constexpr std::uint32_t kMaxTimesLate = 16;
 constexpr std::uint32_t kInVain = 16;  // ticks, at least, without any answer of use: nobody has it
 constexpr std::uint32_t kWishAgain = 8;
+constexpr std::uint32_t kMaxSlowness = 16;
 constexpr std::uint64_t kShownAsPage = 1 << 10;
 
 }  // namespace
@@ -180,6 +181,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
                      sources_[from].asked->number == answer.number() &&
                      answer.sequence() == target_->sequence();
   if (!asked) {
+    answered_late_ |= target_ && answer.sequence() == target_->sequence() && !answer.lacking();
     actions.rejections.emplace_back("transfer: not asked for");
     return;
   }
@@ -330,14 +332,19 @@ void StateFetch::doubt(Source& source) {
 
 void StateFetch::on_tick(Actions& actions) {
   if (!target_) return;
+  if (wish_due_ > 0) --wish_due_;
+  if (++ticks_ % slowness_ != 0) return wish(actions);
   // Where sources far away have all forgotten it they have gone on, and there is a newer one.
   bool forgotten = sources_.size() > near_;
   for (ServerIndex server = 0; server < sources_.size(); ++server) {
     forgotten = forgotten && !may_have(server);
   }
-  if (wish_due_ > 0) --wish_due_;
   // Of a large site each is asked in turn, and then there has to be time for the others.
   if (++ticks_in_vain_ == std::max(kInVain, 2 * kLate * near_) || forgotten) {
+    // The sources do answer, so their answers are queued behind those to earlier requests.
+    if (std::exchange(answered_late_, false) && !forgotten) {
+      slowness_ = std::min(2 * slowness_, kMaxSlowness);
+    }
     if (!next_) {
       actions.gone = newest();
       for (Site& site : sites_) site.lacked = 0;
@@ -447,6 +454,8 @@ std::optional<StateFetch::Snapshot> StateFetch::take_complete() {
     snapshot.pages[group] = whole;
   }
   abandon();
+  slowness_ = std::max(slowness_ / 2, 1U);
+  answered_late_ = false;
   return snapshot;
 }
 

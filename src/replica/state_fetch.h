@@ -14,7 +14,8 @@
 // server that stalls now and then delays few of the rounds. That holds while there are others.
 // A source that takes a tick to give only a little of its part is treated in the same way.
 // Answers that nothing outstanding asked for change nothing. Sources that are far away are asked
-// while no near one seems to have the snapshot, in turns with these.
+// while no near one seems to have the snapshot, in turns with these. If an attempt is given up
+// although answers did arrive, too late, all these times double.
 //
 // Targets. Donors keep a snapshot that is being fetched (state_donor.h), so a fetch stays with its
 // certificate as long as a correct source may have it: as more of some site are left than may be
@@ -157,6 +158,9 @@ class StateFetch {
   std::uint64_t bytes_ = 0;
   std::uint32_t ticks_in_vain_ = 0;  // since anything came, or it began
   std::uint32_t wish_due_ = 0;       // in so many ticks
+  std::uint32_t ticks_ = 0;
+  std::uint32_t slowness_ = 1;  // Only one tick in so many counts against a source.
+  bool answered_late_ = false;  // since the last attempt that was given up
 
   std::optional<wire::StableCheckpoint> target_;
   std::optional<wire::StableCheckpoint> next_;

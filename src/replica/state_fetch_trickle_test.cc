@@ -1,6 +1,7 @@
-// A source that answers just in time, with one page each time, must not slow down a fetch.
+// Fetches from sources that answer slowly.
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -10,13 +11,19 @@
 namespace steward::replica {
 namespace {
 
+wire::StableCheckpoint certificate_of(PageSet& set) {
+  wire::StableCheckpoint certificate;
+  certificate.set_sequence(128);
+  certificate.set_digest(pages_root(set.pages()).str());
+  return certificate;
+}
+
+// The source answers just in time, with one page each time.
 TEST(TricklingSource, HoldsUpNoMoreThanTwoTicks) {
   constexpr ServerIndex kTrickler = 3;
   PageSet set;
   for (PageKey key = 0; key < 900; ++key) set.apply({{key, std::to_string(key)}}, 0);
-  wire::StableCheckpoint certificate;
-  certificate.set_sequence(128);
-  certificate.set_digest(pages_root(set.pages()).str());
+  const wire::StableCheckpoint certificate = certificate_of(set);
 
   StateFetch fetch(0, 4, 1, 1000);
   StateFetch::Actions actions;
@@ -38,6 +45,33 @@ TEST(TricklingSource, HoldsUpNoMoreThanTwoTicks) {
     if (held) fetch.on_answer(kTrickler, *held, {}, actions);
   }
   FAIL() << fetch.progress().missing << " pages are still missing";
+}
+
+// All answers share one queue, in which a page takes longer than a fetch waits at first.
+TEST(CongestedLink, DoesNotKeepAFetchFromEnding) {
+  constexpr int kTicksPerPage = 20;
+  PageSet set;
+  set.apply({{0, "a large page"}}, 0);
+  StateFetch fetch(0, 4, 1, 1000);
+  StateFetch::Actions actions;
+  std::deque<std::pair<ServerIndex, wire::StateAnswer>> link;
+  int spent_on_first = 0;
+  for (int ticks = 0; ticks < 2000; ++ticks) {
+    if (!fetch.active()) fetch.begin(certificate_of(set), 1, actions);
+    for (const auto& [source, request] : std::exchange(actions.requests, {})) {
+      link.emplace_back(source, answer_request(request, set.pages()));
+    }
+    ++spent_on_first;
+    while (!link.empty() && spent_on_first >= kTicksPerPage * link.front().second.pages_size()) {
+      fetch.on_answer(link.front().first, link.front().second, {}, actions);
+      link.pop_front();
+      spent_on_first = 0;
+    }
+    if (link.empty()) spent_on_first = 0;
+    if (fetch.take_complete()) return;
+    fetch.on_tick(actions);
+  }
+  FAIL() << link.size() << " answers are still queued";
 }
 
 }  // namespace
