@@ -1,5 +1,5 @@
 // Holds nodes that were read and checked, up to a number of bytes. A node is identified by its
-// whole address and digest; a hash of the two only chooses the one slot in which it may stand.
+// whole address and digest; a hash of the two only chooses the four slots in which it may stand.
 // Eviction uses the clock algorithm, which spares what was used since the hand last passed. Not
 // thread-safe.
 #pragma once
@@ -23,17 +23,18 @@ class NodeCache {
   std::size_t bytes() const { return bytes_ + slots_.size() * sizeof(Slot); }
 
  private:
-  struct Entry {
+  // One cache line, so that a hit reads no other memory.
+  struct alignas(64) Slot {
     std::uint64_t address = 0;
     crypto::Digest digest;
-    std::shared_ptr<Node> node;
+    std::shared_ptr<Node> node;  // null in an empty slot
     std::uint32_t bytes = 0;
     bool used = false;
   };
-  using Slot = std::unique_ptr<Entry>;
 
-  static bool holds(const Slot& slot, const Link& link);
-  Slot& slot_of(std::uint64_t address, const crypto::Digest& digest);
+  Slot& slot_of(std::uint64_t address, const crypto::Digest& digest, std::size_t way);
+  Slot* slot_holding(const Link& link);
+  void place(Slot entry);
   std::shared_ptr<Node> empty(Slot& slot);
 
   const std::size_t capacity_;

@@ -46,6 +46,12 @@ TEST(NodeCache, ComparesTheWholeAddress) {
   expect_told_apart(link_at(1000, 5000), link_at(1000 + (1ULL << 40), 5000));
 }
 
+TEST(NodeCache, KeepsSeveralNodesThatHashToOneSlot) {
+  NodeCache cache(kCapacity);
+  for (char tail = 0; tail < 4; ++tail) cache.put(link_at(1000, 5000, tail), chunk("value"));
+  for (char tail = 0; tail < 4; ++tail) EXPECT_NE(cache.find(link_at(1000, 5000, tail)), nullptr);
+}
+
 TEST(NodeCache, StaysWithinItsCapacityAndKeepsTheNewestNode) {
   NodeCache cache(kCapacity);
   for (std::uint64_t i = 0; i < 10000; ++i) {
