@@ -250,14 +250,25 @@ Duration duration_of(const wire::StatusReply& status, std::string_view counter) 
       std::min<std::uint64_t>(wire::counter_of(status, counter), 1ULL << 40));
 }
 
+// The clients of a server that lags behind its site get their answers from the other servers.
+bool lags_behind(const ClusterConfig& config, const wire::StatusReply& status, Sequence of_site) {
+  if (status.sequence() >= of_site) return false;
+  const Duration idle(std::min<std::uint64_t>(status.idle_us(), 1ULL << 60));
+  return of_site - status.sequence() > config.ordering.wide_window ||
+         idle >= config.timeouts.view_change;
+}
+
 // Sites that have a working quorum, and in which a correct server has answered none of its clients.
 std::vector<std::string> find_unanswered(const ClusterConfig& config, const Statuses& statuses,
                                          const Reach& reach) {
   std::vector<std::string> problems;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
+    const Sequence of_site =
+        reached(config, statuses, site, [](const auto& status) { return status.sequence(); });
     std::vector<Duration> waits;
     for (const auto& [id, status] : statuses) {
-      if (id.site == site) waits.push_back(duration_of(status, wire::kUnansweredMs));
+      if (id.site != site || lags_behind(config, status, of_site)) continue;
+      waits.push_back(duration_of(status, wire::kUnansweredMs));
     }
     const std::size_t witnesses = config.sites[site].quorums().one_correct();
     if (reach.able(site).empty() || waits.size() < witnesses) continue;

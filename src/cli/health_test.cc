@@ -357,6 +357,22 @@ TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
       std::vector<std::string>{"site b: its clients have had no answer to a write for 9 seconds"});
 }
 
+TEST(Health, AServerThatLagsBehindItsSiteIsNoWitnessOfUnansweredClients) {
+  ClusterConfig config = cluster();
+  config.sites[1].protocol = LocalProtocol::kPaxos;  // One server is enough of a witness there.
+  Statuses statuses = all_well(config);
+  for (auto& [id, status] : statuses) status.set_sequence(1000);
+  wire::StatusReply& witness = statuses[{1, 2}];
+  wire::add_counter(witness, wire::kUnansweredMs, 9000);
+  witness.set_sequence(998);  // The replies of a busy site differ by a few batches.
+  EXPECT_FALSE(judge(config, statuses).healthy);
+  witness.set_idle_us(9'000'000);
+  EXPECT_TRUE(judge(config, statuses).healthy);
+  witness.set_idle_us(0);
+  witness.set_sequence(500);
+  EXPECT_TRUE(judge(config, statuses).healthy);
+}
+
 TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
   Statuses statuses = all_well(cluster());
   wire::add_counter(statuses[{0, 2}], wire::kTransferStalledMs, 3000);
