@@ -257,6 +257,9 @@ std::vector<StrategyPtr> draw_steward_strategies(const ClusterConfig& config,
     strategies.push_back(anything_as_anything(static_cast<std::uint32_t>(1 + apart.below(16))));
   }
   draw_effect_strategies(config, apart.fork(), strategies);
+  if (apart.below(3) == 0) {
+    strategies.push_back(censor_client(keys.clients[apart.below(keys.clients.size())]));
+  }
   return strategies;
 }
 

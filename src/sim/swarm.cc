@@ -77,6 +77,11 @@ class MechanismDraw {
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
     if (options_.faults.storms) draw_storms();
+    // With the default, another fault nearly always replaces a censoring leader first.
+    if (options_.byzantine && chosen("little patience with a censor", 2)) {
+      Duration& fair = run_.config.timeouts.fair;
+      fair = std::min(fair, random_.between(2s, 4s));
+    }
     if (options_.world.service) return;  // the rest is about the key-value service, or old rules
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
     run_.world.workload.reads_counters = chosen("reads of data that changes", 2);

@@ -2,6 +2,7 @@
 // that it notices a leader whom nobody watches.
 #include <gtest/gtest.h>
 
+#include "common/probe.h"
 #include "sim/liveness.h"
 #include "sim/testing/clusters.h"
 
@@ -18,6 +19,7 @@ class Fairness : public testing::Test {
   // It may serve the client, but for one of its sessions.
   bool passes_with(Duration fair, std::optional<std::uint64_t> session = {}) {
     ClusterConfig config = test_cluster(3, 4);
+    config.wide = wide_;
     config.timeouts.fair = kFair;
     config.timeouts.link = 1s;
     config.timeouts.client_retry = 1s;
@@ -35,6 +37,7 @@ class Fairness : public testing::Test {
   }
   const std::vector<std::string>& violations() const { return world_->checker().violations(); }
 
+  WideProtocol wide_ = WideProtocol::kPaxos;
   std::unique_ptr<World> world_;
 };
 
@@ -49,6 +52,14 @@ TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverASession) {
   EXPECT_TRUE(passes_with(kFair, 1));
   EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
+}
+
+TEST_F(Fairness, IsKeptWhereServersReplaceARepresentativeThatPassesOverAClient) {
+  wide_ = WideProtocol::kSteward;
+  (void)take_probe_counts();
+  EXPECT_TRUE(passes_with(kFair));
+  EXPECT_EQ(violations(), std::vector<std::string>{});
+  EXPECT_GT(take_probe_counts().at("representative suspected of censoring"), 0U);
 }
 
 TEST_F(Fairness, IsFoundViolatedWhereNobodyWatchesTheLeader) {
