@@ -207,7 +207,8 @@ class ComposedServer final : public CommonServer {
     std::map<ServerIndex, std::uint64_t> doubters;    // their nonces, until this server is sure
     std::map<ServerIndex, LocalAgreement> proposals;  // the last of each, until then
     bool timer = false;
-    bool said = false;  // that it has started, since that timer was set
+    bool said = false;         // that it has started, since that timer was set
+    std::uint32_t rounds = 0;  // of asking the site, begun since this server may vote
     bool greeting_timer = false;
     std::uint32_t greetings = 0;
   } start_;

@@ -51,9 +51,13 @@ void ComposedServer::follow_start() {
     send(others(), wire::KIND_INTRODUCTION, out);
     set_timer(timer_id(TimerClass::kDoubt), kRepeatDoubt);
     start_.said = false;
+    if (voting()) ++start_.rounds;
   }
-  // Those who are sure have said so by the time that they let it vote.
-  if (!voting() || std::exchange(start_.said, true)) return;
+  // Those who are sure have said so by the time that they let it vote, unless that message was lost
+  // or overtaken. Where one report restarts the whole site, they get a full round to say it again.
+  const bool may_be_assured = site_.quorums().one_correct() == 1 && start_.rounds < 2 &&
+                              start_.doubters.size() + 1 < site_.servers.size();
+  if (!voting() || may_be_assured || std::exchange(start_.said, true)) return;
   wire::TimerExpired expired;
   expired.set_timer(site::kStartTimer);
   expired.set_generation(machine_.memory().starts() + 1);

@@ -2,6 +2,7 @@
 // (docs/protocols/start-wait.md and forks.md).
 #include <gtest/gtest.h>
 
+#include "common/probe.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 
@@ -518,6 +519,24 @@ TEST_F(ForkedHistory, AConfirmationFromBeforeTheForkDoesNotCount) {
     EXPECT_TRUE(within(60s, [&] { return has_stopped(0); }));
     EXPECT_EQ(status(0).sequence(), before);
   }
+}
+
+// Each restart of the whole site closes its links until the timeout for the silent site has passed.
+TEST(RestartingPaxosServer, IsNotTakenForARestartOfItsSiteWhenMessagesOvertakeEachOther) {
+  WorldOptions options;
+  options.workload.users = 1;
+  options.workload.think = 100ms;
+  const auto world = *World::make(test_cluster(3, 3, LocalProtocol::kPaxos), options);
+  world->start_clients();
+  world->run_for(1s);
+  world->inject(CutSite{1, true});
+  world->inject(SetNetwork{{.jitter = 15ms}});
+  world->inject(RestartLoop{{2, 1}, 300ms, 50ms});
+  (void)take_probe_counts();
+  const std::size_t before = world->clients(0).update_latencies().size();
+  world->run_for(10s);
+  EXPECT_EQ(take_probe_counts().at("site restarts as a whole"), 0U);
+  EXPECT_GT(world->clients(0).update_latencies().size(), before + 10);
 }
 
 }  // namespace
