@@ -181,7 +181,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
                      sources_[from].asked->number == answer.number() &&
                      answer.sequence() == target_->sequence();
   if (!asked) {
-    answered_late_ |= target_ && answer.sequence() == target_->sequence() && !answer.lacking();
+    answered_late_ |= !answer.lacking();  // It may be for an earlier target.
     actions.rejections.emplace_back("transfer: not asked for");
     return;
   }

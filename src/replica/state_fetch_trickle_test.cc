@@ -48,7 +48,7 @@ TEST(TricklingSource, HoldsUpNoMoreThanTwoTicks) {
 }
 
 // All answers share one queue, in which a page takes longer than a fetch waits at first.
-TEST(CongestedLink, DoesNotKeepAFetchFromEnding) {
+void fetch_over_congested_link(int ticks_per_checkpoint) {
   constexpr int kTicksPerPage = 20;
   PageSet set;
   set.apply({{0, "a large page"}}, 0);
@@ -57,7 +57,9 @@ TEST(CongestedLink, DoesNotKeepAFetchFromEnding) {
   std::deque<std::pair<ServerIndex, wire::StateAnswer>> link;
   int spent_on_first = 0;
   for (int ticks = 0; ticks < 2000; ++ticks) {
-    if (!fetch.active()) fetch.begin(certificate_of(set), 1, actions);
+    wire::StableCheckpoint newest = certificate_of(set);
+    newest.set_sequence(128 + static_cast<Sequence>(ticks / ticks_per_checkpoint));
+    if (!fetch.active() || ticks % ticks_per_checkpoint == 0) fetch.begin(newest, 1, actions);
     for (const auto& [source, request] : std::exchange(actions.requests, {})) {
       link.emplace_back(source, answer_request(request, set.pages()));
     }
@@ -72,6 +74,11 @@ TEST(CongestedLink, DoesNotKeepAFetchFromEnding) {
     fetch.on_tick(actions);
   }
   FAIL() << link.size() << " answers are still queued";
+}
+
+TEST(CongestedLink, DoesNotKeepAFetchFromEnding) { fetch_over_congested_link(2000); }
+TEST(CongestedLink, DoesNotKeepAFetchFromEndingWhileCheckpointsCome) {
+  fetch_over_congested_link(4);
 }
 
 }  // namespace
