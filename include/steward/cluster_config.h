@@ -92,9 +92,11 @@ struct OrderingConfig {
   std::uint64_t link_queue_bytes = 64ULL << 20;  // unacknowledged output kept for one link
   // What a server sends of its state to those of its site that lag, together; 0: unlimited.
   std::uint64_t transfer_rate_bits_per_s = 96'000'000;
-  // Wide steward. False: as its papers first measured it, with one update in a Proposal and one
-  // signature for each word of a site.
+  // False: as the papers first measured the protocols. Each proposal holds one update or event, so
+  // a site signs each of its steps separately.
   bool optimised = true;
+  // Updates in one proposal among the sites; 0: max_batch_items. See updates_per_proposal().
+  std::uint32_t max_proposal_items = 0;
 };
 
 // The Accountability Graph of the cluster's updates (docs/accountability.md).
@@ -119,12 +121,20 @@ struct ClusterConfig {
   AccountabilityConfig accountability;
   // Whether every restart waits for the peers, as one on empty or restored disks does.
   bool strict_recovery = false;
+  // Under wide pbft: clients talk to all sites, and accept only what F+1 of them have answered.
+  bool cross_site_answers = false;
 
   // Among the sites.
   Quorums quorums() const {
     return {static_cast<std::uint32_t>(sites.size()), site_faults, wide == WideProtocol::kPbft};
   }
 };
+
+// The most updates that one proposal among the sites holds.
+inline std::uint32_t updates_per_proposal(const OrderingConfig& ordering) {
+  if (!ordering.optimised) return 1;
+  return ordering.max_proposal_items == 0 ? ordering.max_batch_items : ordering.max_proposal_items;
+}
 
 // The longest one-way delay between two sites.
 inline Duration longest_latency(const ClusterConfig& config) {
@@ -155,8 +165,9 @@ Result<ClusterConfig> parse_cluster_config(const std::string& toml, const std::s
 // The rules of PROTOCOLS, ground rule 1: sizes against fault counts. parse_ and load_ call it.
 Status check_cluster_config(const ClusterConfig& config);
 
-// The cluster file that parse_cluster_config reads as `config`, every key written out except an
-// automatic `recovery`. `config` obeys check_cluster_config.
+// The cluster file that parse_cluster_config reads as `config`, with every key written out
+// except those that an earlier release does not know and that have their default. `config` obeys
+// check_cluster_config.
 std::string to_toml(const ClusterConfig& config);
 
 const char* to_string(LocalProtocol protocol);

@@ -133,10 +133,13 @@ std::string to_toml(const ClusterConfig& config) {
           "accountability = {}\naccountability_history = {}\naccountability_memory = \"{}\"\n",
           config.accountability.enabled, config.accountability.history,
           format_size(config.accountability.memory_bytes));
-  // Earlier releases refuse the key.
+  // Earlier releases refuse these keys.
   if (config.strict_recovery) out += "recovery = \"strict\"\n";
+  if (config.cross_site_answers) out += "cross_site_answers = true\n";
   for (const SiteConfig& site : config.sites) out += site_toml(site);
-  return out + topology_toml(config) + tuning_toml(config);
+  out += topology_toml(config) + tuning_toml(config);
+  const std::uint32_t items = config.ordering.max_proposal_items;
+  return items == 0 ? out : out + fmt::format("max_proposal_items = {}\n", items);
 }
 
 }  // namespace steward

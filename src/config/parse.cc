@@ -231,6 +231,7 @@ void read_tuning(TableReader& root, Mistakes& mistakes, ClusterConfig& config) {
     reader.integer("local_window", ordering.local_window);
     reader.integer("wide_window", ordering.wide_window);
     reader.integer("max_batch_items", ordering.max_batch_items);
+    reader.integer("max_proposal_items", ordering.max_proposal_items);
     reader.size("max_batch_bytes", ordering.max_batch_bytes);
     reader.integer("checkpoint_interval", ordering.checkpoint_interval);
     reader.integer("wide_checkpoint_interval", ordering.wide_checkpoint_interval);
@@ -260,8 +261,9 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes) {
   root.integer("site_faults", config.site_faults);
   if (!root.has("site_faults")) root.fail("site_faults", "missing: how many sites may fail");
   root.boolean("open_gateways", config.open_gateways);
+  root.boolean("cross_site_answers", config.cross_site_answers);
   std::string recovery = "automatic";
-  if (root.has("recovery")) root.text("recovery", recovery);
+  root.text("recovery", recovery);
   config.strict_recovery = recovery == "strict";
   if (!config.strict_recovery && recovery != "automatic") {
     root.fail("recovery", "must be \"automatic\" or \"strict\"");

@@ -190,8 +190,9 @@ TEST(ParseErrors, SyntaxNamesTheLine) {
 TEST(ParseErrors, UnknownKeysAreNamedWithTheKnownOnes) {
   EXPECT_EQ(error_of(cluster("wobble = 1\n")),
             "c.toml:4: key 'wobble': not known; the keys here are accountability, "
-            "accountability_history, accountability_memory, crypto, epoch, link, name, "
-            "open_gateways, ordering, site, site_faults, timeouts, topology, wide");
+            "accountability_history, accountability_memory, cross_site_answers, crypto, epoch, "
+            "link, name, "
+            "open_gateways, ordering, recovery, site, site_faults, timeouts, topology, wide");
   EXPECT_EQ(
       error_of(cluster() + "colour = \"red\"\n").rfind("c.toml:23: key 'site[2].colour': not", 0),
       0U);

@@ -288,10 +288,7 @@ Check check_wide_view_changes(const ClusterConfig& config) {
 // The integrated protocol: sites of servers that may lie, keys whose shares stay, time-outs that
 // follow from that of a representative, and reports on a whole window in one message.
 Check check_steward(const ClusterConfig& config) {
-  if (config.wide != WideProtocol::kSteward) {
-    if (config.ordering.optimised) return std::nullopt;
-    return Violation{"ordering.optimised", "only wide steward has another form: leave this out"};
-  }
+  if (config.wide != WideProtocol::kSteward) return std::nullopt;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
     if (site.protocol != LocalProtocol::kPbft) {
@@ -343,6 +340,7 @@ Check check_ordering(const OrderingConfig& ordering) {
       {"local_window", ordering.local_window, 1, limits::kStatusWindow},
       {"wide_window", ordering.wide_window, 1, limits::kStatusWindow},
       {"max_batch_items", ordering.max_batch_items, 1, limits::kMaxBatchItems},
+      {"max_proposal_items", ordering.max_proposal_items, 0, limits::kMaxBatchItems},
       {"checkpoint_interval", ordering.checkpoint_interval, 1, 1U << 20},
       {"wide_checkpoint_interval", ordering.wide_checkpoint_interval, 1, 1U << 20},
       {"link_window", ordering.link_window, 1, limits::kMaxLeavesPerBatch}};
@@ -385,6 +383,11 @@ std::optional<Violation> find_violation(const ClusterConfig& config) {
                                  format_size(kMinAccountMemory), format_size(kMaxAccountMemory))};
   }
   if (auto bad = check_sites(config)) return bad;
+  if (config.cross_site_answers && config.wide != WideProtocol::kPbft) {
+    return Violation{"cross_site_answers",
+                     "only wide pbft survives a Byzantine site, so other sites could not confirm "
+                     "an answer: leave this out"};
+  }
   if (auto bad = check_endpoints(config)) return bad;
   if (auto bad = check_topology(config)) return bad;
   if (auto bad = check_crypto(config)) return bad;

@@ -31,9 +31,22 @@ agreement::Options local_options(const ClusterConfig& config, ServerId self,
   return options;
 }
 
+// Each site stores and forwards a whole batch. If a batch takes long on a link, the clients that it
+// answers form the next one, and the link stands idle while the sites verify it. A batch therefore
+// holds about as many small updates as a link carries in 50 ms.
+std::size_t local_batch_items(const ClusterConfig& config) {
+  constexpr std::uint64_t kBitsPerSecondForEachItem = 80'000;
+  constexpr std::uint64_t kLeastItems = 128;
+  if (!config.ordering.optimised) return 1;
+  const std::uint64_t rate = config.topology.wide.rate_bits_per_s;
+  if (config.sites.size() == 1 || rate == 0) return config.ordering.max_batch_items;
+  return std::min<std::uint64_t>(config.ordering.max_batch_items,
+                                 std::max(rate / kBitsPerSecondForEachItem, kLeastItems));
+}
+
 site::EventQueue::Limits queue_limits(const ClusterConfig& config) {
   site::EventQueue::Limits limits;
-  limits.batch_items = config.ordering.max_batch_items;
+  limits.batch_items = local_batch_items(config);
   limits.batch_bytes = config.ordering.max_batch_bytes;
   limits.link_entries = 2 * config.ordering.link_window;
   limits.link_bytes = 16 << 20;

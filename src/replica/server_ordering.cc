@@ -98,8 +98,8 @@ void ComposedServer::send_agreement(agreement::Send send) {
 
 void ComposedServer::propose() {
   while (core_->can_propose() && !queue_.empty()) {
-    const bool idle = proposed_ <= core_->progress().committed;
-    if (!idle && queue_.bytes() < config_.ordering.max_batch_bytes / kFullEnough) return;
+    const bool gathers = config_.ordering.optimised && proposed_ > core_->progress().committed;
+    if (gathers && queue_.bytes() < config_.ordering.max_batch_bytes / kFullEnough) return;
     std::vector<Bytes> items = queue_.take_timeouts(site::kStartTimer);
     if (items.empty() && !doubts()) items = queue_.take(window());
     if (items.empty()) break;

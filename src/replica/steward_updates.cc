@@ -124,7 +124,7 @@ void StewardServer::follow_leader() {
 
 void StewardServer::propose() {
   const OrderingConfig& ordering = config_.ordering;
-  const std::size_t most = ordering.optimised ? ordering.max_batch_items : 1;
+  const std::size_t most = updates_per_proposal(ordering);
   while (!pending_.empty() && core_->can_propose()) {
     const bool full_enough = pending_.bytes() >= ordering.max_batch_bytes / kFullEnough ||
                              pending_.size() >= most / kFullEnough;

@@ -7,6 +7,13 @@ namespace {
 
 std::string text(Duration duration) { return fmt::format("{}us", duration.count()); }
 
+// The stores of earlier releases hold only the first number.
+std::string batch_items(const OrderingConfig& ordering) {
+  const std::uint32_t proposed = updates_per_proposal(ordering);
+  if (proposed == ordering.max_batch_items) return std::to_string(proposed);
+  return fmt::format("{} ({} in a proposal among the sites)", ordering.max_batch_items, proposed);
+}
+
 }  // namespace
 
 Settings agreed_settings(const ClusterConfig& config) {
@@ -30,7 +37,7 @@ Settings agreed_settings(const ClusterConfig& config) {
   const TimeoutConfig& timeouts = config.timeouts;
   lines.insert(lines.end(),
                {{"wide_checkpoint_interval", std::to_string(ordering.wide_checkpoint_interval)},
-                {"max_batch_items", std::to_string(ordering.max_batch_items)},
+                {"max_batch_items", batch_items(ordering)},
                 {"max_batch_bytes", std::to_string(ordering.max_batch_bytes)},
                 {"link_queue_bytes", std::to_string(ordering.link_queue_bytes)},
                 {"acknowledge", text(timeouts.acknowledge)},

@@ -107,7 +107,7 @@ void LogicalMachine::propose_pending(LmOutputs& out) {
   const std::size_t max_bytes =
       std::min<std::size_t>(config_.ordering.max_batch_bytes, limits::kMaxWideBatchBytes);
   while (!pending_.empty() && may_propose()) {
-    std::vector<Bytes> items = pending_.take(config_.ordering.max_batch_items, max_bytes);
+    std::vector<Bytes> items = pending_.take(updates_per_proposal(config_.ordering), max_bytes);
     step_wide(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
   while (application_.rules().has(Feature::kWideLogLimit) && may_propose() &&
