@@ -1,5 +1,6 @@
 // A cluster as a program sees it, without a gateway: requests are signed here, and an answer is
-// handed on only when f+1 servers of the site have given it. Link to steward::client.
+// handed on only when f+1 servers of the site have given it. With `cross_site_answers` in the
+// cluster file, F+1 sites must have given it in that way. Link to steward::client.
 //
 // A Client owns one thread and its connections, which it makes and mends by itself. All its
 // functions may be called from any thread; none throws.
@@ -22,7 +23,7 @@ struct ClientOptions {
   std::string cluster = {};      // path of the cluster file
   std::string keys = {};         // the client's folder from the key ceremony
   std::string name = {};         // of the client
-  SiteId site = 0;               // whose servers are asked
+  SiteId site = 0;               // whose servers are asked first
   std::string secret_file = {};  // with the passphrase, or the keyfile, of a protected key
   Duration deadline = 60s;       // of each request
 };

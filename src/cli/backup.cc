@@ -143,10 +143,12 @@ Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupF
   if (!unordered || flags.never_stale) return copy_all(backup, std::move(keys));
   keys = backup.count_keys(false);
   if (!keys) {
-    return Error{keys.error().code,
-                 keys.error().message +
-                     "; too few servers of this site agree: try another --site, or stop a server "
-                     "and use --data with its directory"};
+    const std::string remedy =
+        config.cross_site_answers
+            ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster file"
+            : "; too few servers of this site agree: try another --site";
+    return Error{keys.error().code, keys.error().message + remedy +
+                                        ", or stop a server and use --data with its directory"};
   }
   remark(
       "warning: the cluster cannot order updates. Enough servers confirm each value, but the "

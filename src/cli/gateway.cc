@@ -14,6 +14,7 @@
 #include "cli/exit_code.h"
 #include "cli/process.h"
 #include "cli/site_client.h"
+#include "client/cluster_options.h"
 #include "common/log.h"
 #include "gateway/cluster_backend.h"
 #include "steward/cluster_config.h"
@@ -61,6 +62,7 @@ int run(const GatewayFlags& flags) {
   auto backend = gateway::ClusterBackend::open(context, std::move(*options));
   if (!backend) return report(backend.error());
   gateway::GatewayOptions listen;
+  listen.servers = client::servers_for(*config, flags.client.site).size();
   listen.host = flags.host.empty() ? site.gateway_host : flags.host;
   listen.port = flags.port.value_or(site.gateway_port);
   listen.linearizable_reads = flags.linearizable;
@@ -116,7 +118,8 @@ void add_gateway(Verb app, int& exit_code) {
       "The gateway speaks RESP2 and RESP3. It signs its clients' writes, and accepts an\n"
       "answer only when enough servers agree on it (f+1 in a PBFT site). Clients trust\n"
       "their gateway, so run it on their machine and never on a server's. It runs until\n"
-      "it receives SIGTERM or SIGINT.");
+      "it receives SIGTERM or SIGINT. With cross_site_answers in the cluster file, it\n"
+      "connects to all sites, and F+1 of them must agree.");
   OperatorOptions& connection = flags->client.connection;
   add_cluster_option(verb, connection.cluster);
   add_keys_option(verb, connection.keys);

@@ -5,7 +5,7 @@
 namespace steward::client {
 namespace {
 
-constexpr Thresholds kFour{2, 3};  // four servers, one liar
+const Trust kFour({SiteTrust{4, {2, 3}}});  // four servers, one liar
 const auto kExecuted = wire::OUTCOME_EXECUTED;
 
 TEST(BelieveUpdate, NeedsEnoughEqualAnswers) {
@@ -22,7 +22,7 @@ TEST(BelieveUpdate, NeedsEnoughEqualAnswers) {
 }
 
 TEST(BelieveUpdate, OneAnswerDoesWhereServersOnlyCrash) {
-  EXPECT_TRUE(believe_update({{2, {7, kExecuted, "a"}}}, Thresholds{1, 2}));
+  EXPECT_TRUE(believe_update({{2, {7, kExecuted, "a"}}}, Trust({SiteTrust{3, {1, 2}}})));
 }
 
 TEST(BelieveQuery, TakesEqualSequencesNotBeforeTheMinimum) {

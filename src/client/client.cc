@@ -1,6 +1,7 @@
 #include "client/client.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 
@@ -28,6 +29,8 @@ constexpr TimerId timer_of(RequestId request, TimerKind kind) {
 // No request has the id 0.
 constexpr TimerId kProbeTimer = 0;
 constexpr TimerId kIdleTimer = 1;
+constexpr TimerId kForgiveTimer = ~TimerId{0};
+constexpr int kForgiveAfter = 150;  // times T0
 
 // A query's id names its attempt too, so that an answer to the first is not taken for the second's.
 constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
@@ -42,31 +45,16 @@ bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
 }
 
-// An idle session does not hold on to a large result.
-Answer abridged(Sequence sequence, const Bytes& result) {
-  return {sequence, wire::OUTCOME_EXECUTED, result.substr(0, kLightBytes)};
-}
-
-template <class Said>
-std::uint64_t believe_field(const std::map<ServerIndex, Said>& said, std::uint64_t Said::*field,
-                            const Thresholds& thresholds) {
-  std::vector<std::uint64_t> claims;
-  claims.reserve(said.size());
-  for (const auto& [server, one] : said) claims.push_back(one.*field);
-  return believe_number(std::move(claims), thresholds);
-}
-
 }  // namespace
 
 Client::Client(Options options)
     : options_(std::move(options)),
-      servers_(options_.servers),
+      servers_(options_.trust),
       delay_(kMaxPatience),
-      floor_(options_.servers, options_.thresholds, !options_.origin.empty()),
+      floor_(options_.trust, !options_.origin.empty()),
       next_session_(options_.first_session),
-      lies_(options_.servers, 0),
-      probed_(options_.servers, 0),
-      said_rules_(options_.servers, 0),
+      lies_(options_.trust.servers(), 0),
+      probed_(options_.trust.servers(), 0),
       informed_(options_.origin.empty()) {}
 
 void Client::submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed) {
@@ -176,11 +164,16 @@ void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out)
 }
 
 void Client::send_update(RequestId id, Request& request, Output& out) {
-  std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
+  ServerList to = reachable();
   const bool heavy = request.patience > 0;
   const bool to_one = !request.refuser && (request.attempts == 0 || heavy);
   request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
   if (request.chosen) to = {*request.tried.insert(*request.chosen).first};
+  if (request.chosen && options_.trust.site_of(*request.chosen) != 0 &&
+      !std::exchange(will_forgive_, true)) {
+    steward::probe<"client sends an update to another site">();
+    out.timers.push_back({kForgiveTimer, kForgiveAfter * options_.retry});
+  }
   request.sent_to.insert(to.begin(), to.end());
   request.was_sent |= !to.empty();
   request.waits = 0;
@@ -198,16 +191,14 @@ void Client::not_sent(RequestId update, ServerIndex to) {
 }
 
 void Client::update_is_late(RequestId id, Request& request, Output& out) {
-  if (request.refusals.size() >= options_.thresholds.one_correct) {
+  if (options_.trust.include_correct(servers_in(request.refusals))) {
     // Who had its result would have said so.
-    const auto executed = std::count_if(request.refusals.begin(), request.refusals.end(),
-                                        [](const auto& one) { return one.second.executed; });
+    const bool executed = options_.trust.include_correct(
+        servers_where(request.refusals, std::mem_fn(&Refusal::executed)));
     const Error gone{ErrorCode::kUnknown,
                      "it was executed, but its answer was lost and too large to be kept"};
     skip_sessions(request);
-    return complete(
-        id, executed >= options_.thresholds.one_correct ? gone : unknown("the session expired"), 0,
-        out);
+    return complete(id, executed ? gone : unknown("the session expired"), 0, out);
   }
   if (!request.signed_message) return;
   ++request.waits;
@@ -232,8 +223,9 @@ bool Client::is_under_way(const Request& request, Output& out) {
   const auto spoke = [&](ServerIndex one) { return servers_.heard_since(one, request.looked); };
   if (std::any_of(request.sent_to.begin(), request.sent_to.end(), spoke)) return true;
   probe(out);
-  const auto& all = servers_.connected();
-  return std::count_if(all.begin(), all.end(), spoke) < options_.thresholds.one_correct;
+  ServerList speakers = reachable();
+  std::erase_if(speakers, std::not_fn(spoke));
+  return !options_.trust.include_correct(speakers);
 }
 
 wire::ClientMessage Client::query_message(RequestId id, const Request& request) {
@@ -248,8 +240,8 @@ wire::ClientMessage Client::query_message(RequestId id, const Request& request) 
 
 void Client::send_query(RequestId id, Request& request, Output& out) {
   request.answers.clear();
-  request.results.clear();
-  request.in_brief = false;
+  request.giver.reset();
+  request.given.reset();
   ask_others(id, request, out);
 }
 
@@ -257,8 +249,8 @@ void Client::send_query(RequestId id, Request& request, Output& out) {
 void Client::ask_few(RequestId id, Request& request, Output& out) {
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.few_timeout});
   out.sends.push_back({{request.few.front()}, query_message(id, request)});
-  request.in_brief = request.few.size() > 1;
-  if (!request.in_brief) return;
+  if (request.few.size() == 1) return;
+  request.giver = request.few.front();
   out.sends.push_back({{request.few.begin() + 1, request.few.end()}, query_message(id, request)});
   out.sends.back().message.mutable_query()->set_in_brief(true);
 }
@@ -267,7 +259,7 @@ void Client::ask_others(RequestId id, Request& request, Output& out) {
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
   request.waits = 0;
   request.probes = probes_;
-  std::vector<ServerIndex> to(servers_.connected().begin(), servers_.connected().end());
+  ServerList to = reachable();
   if (!request.few.empty()) steward::probe<"read from few servers goes to all">();
   if (!request.few.empty()) servers_.few_failed();
   for (const ServerIndex asked : std::exchange(request.few, {})) std::erase(to, asked);
@@ -276,14 +268,15 @@ void Client::ask_others(RequestId id, Request& request, Output& out) {
 
 // Who has answered a later probe, and not the read, is not working on it.
 bool Client::round_is_over(const Request& request) const {
-  std::size_t done = 0;
-  for (ServerIndex server = 0; server < options_.servers; ++server) {
-    if (request.answers.contains(server) || probed_[server] > request.probes) ++done;
+  ServerList done;
+  for (ServerIndex server = 0; server < probed_.size(); ++server) {
+    if (request.answers.contains(server) || probed_[server] > request.probes)
+      done.push_back(server);
   }
-  if (done >= std::max(options_.thresholds.quorum, options_.servers / 2 + 1)) return true;
+  if (options_.trust.are_majority(done)) return true;
   const bool long_ago = options_.query_timeout * request.waits >= options_.retry * kMaxPatience;
-  return done >= options_.thresholds.one_correct &&
-         (long_ago || done >= servers_.connected().size());
+  return options_.trust.include_correct(done) &&
+         (long_ago || done.size() >= servers_.connected().size());
 }
 
 void Client::query_is_late(RequestId id, Request& request, Output& out) {
@@ -314,23 +307,22 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
 void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
+  if (timer == kForgiveTimer && std::exchange(will_forgive_, false)) servers_.forgive_own_site();
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;
   Request& request = found->second;
   if (timer == timer_of(id, TimerKind::kDeadline)) {
     const bool harmless = request.is_read || !request.was_sent;
-    complete(id,
-             harmless
-                 ? Error{ErrorCode::kUnavailable, "not enough servers of the site agreed in time"}
-                 : unknown("not enough servers of the site agreed in time"),
-             0, out);
+    const std::string why = options_.trust.sites().size() > 1
+                                ? "not enough sites agreed in time"
+                                : "not enough servers of the site agreed in time";
+    complete(id, harmless ? Error{ErrorCode::kUnavailable, why} : unknown(why), 0, out);
   } else if (request.is_query) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
     update_is_late(id, request, out);
-  } else if (servers_.connected().size() >= options_.thresholds.one_correct &&
-             ++request.waits >= kProbeAttempts) {
+  } else if (options_.trust.include_correct(reachable()) && ++request.waits >= kProbeAttempts) {
     begin(out);
   } else {
     await_standings(id, out);
@@ -338,7 +330,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
 }
 
 void Client::received(ServerIndex from, const wire::ClientMessage& message, Output& out) {
-  if (from >= options_.servers) return;
+  if (from >= options_.trust.servers()) return;
   servers_.heard(from);
   if (message.has_reply()) reply_received(from, message.reply(), out);
   if (message.has_query_reply()) query_reply_received(from, message.query_reply(), out);
@@ -355,26 +347,26 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
     if (session->second.request) refused(*session->second.request, from, reply, out);
     return;
   }
+  const Answer answer{reply.sequence(), reply.outcome(), wire::brief_of(reply.result())};
   if (!session->second.request) {
-    if (abridged(reply.sequence(), reply.result()) != session->second.last) ++lies_[from];
+    if (answer != session->second.last) ++lies_[from];
     return;
   }
   const RequestId id = *session->second.request;
   Request& request = requests_.at(id);
-  request.answers[from] = {reply.sequence(), reply.outcome(), reply.result()};
+  request.answers[from] = answer;
   request.refusals.erase(from);
-  const auto accepted = believe_update(request.answers, options_.thresholds);
-  if (!accepted) return;
+  if (believe_update(request.answers, options_.trust) != answer) return;
   if (id >= next_observed_) {
     delay_.observe(request.waited);
     next_observed_ = next_request_;
   }
-  count_lies(request, *accepted);
+  count_lies(request, answer);
   session->second.request.reset();
-  session->second.last = abridged(accepted->sequence, accepted->result);
+  session->second.last = answer;
   if (request.refuser) servers_.failed(*request.refuser);
   free_sessions_.push_back(request.session);
-  complete(id, accepted->result, accepted->sequence, out);
+  complete(id, reply.result(), reply.sequence(), out);
 }
 
 // The update gets another session if it was not executed in this one: if that is another's, or has
@@ -390,9 +382,8 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   request.refusals[from] = {never || taken || request.is_read,
                             !taken && reply.outcome() == wire::OUTCOME_RESULT_GONE,
                             reply.next_session()};
-  const auto agree = std::count_if(request.refusals.begin(), request.refusals.end(),
-                                   [](const auto& one) { return one.second.repeatable; });
-  if (agree < options_.thresholds.one_correct) {
+  const ServerList agree = servers_where(request.refusals, std::mem_fn(&Refusal::repeatable));
+  if (!options_.trust.include_correct(agree)) {
     if (request.refuser || !request.sent_to.contains(from)) return;
     // It has not passed the update on, so the others say nothing unless they are asked.
     request.refuser = from;
@@ -409,7 +400,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
 
 // To an id that can still be opened, by the word of a correct server.
 void Client::skip_sessions(const Request& request) {
-  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.thresholds));
+  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.trust));
 }
 
 void Client::skip_to(std::uint64_t session) {
@@ -426,13 +417,14 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   Request& request = found->second;
   if (reply.id() != query_id(id, request.attempts)) return;
   const bool again = request.answers.contains(from);  // which must not put the timer off
-  if (reply.in_brief() && !request.in_brief) return;
-  const bool to_shorten = request.in_brief && !reply.in_brief();
+  if (reply.in_brief() && (!request.giver || reply.result().size() > sizeof(crypto::Digest)))
+    return;
   request.answers[from] = {reply.sequence(), wire::OUTCOME_EXECUTED,
-                           to_shorten ? wire::brief_of(reply.result()) : reply.result()};
-  request.results.erase(from);
-  if (to_shorten) request.results[from] = reply.result();
-  if (auto accepted = judge_read(request)) {
+                           reply.in_brief() ? reply.result() : wire::brief_of(reply.result())};
+  if (from == request.giver) {
+    request.given = reply.in_brief() ? std::nullopt : std::optional(reply.result());
+  }
+  if (auto accepted = judge_read(request, from, reply)) {
     return complete(id, std::move(accepted->result), accepted->sequence, out);
   }
   if (!request.few.empty()) {
@@ -449,35 +441,25 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   }
 }
 
-// What can be believed by now, with its result in full.
-std::optional<Answer> Client::judge_read(Request& request) {
-  auto accepted = believe_query(request.answers, options_.thresholds, request.min_sequence);
+// What can be believed by now. Its whole result comes from the last reply or from the giver.
+std::optional<Answer> Client::judge_read(Request& request, ServerIndex from,
+                                         const wire::QueryReply& last) {
+  auto accepted = believe_query(request.answers, options_.trust, request.min_sequence);
   if (!accepted) return std::nullopt;
-  std::vector<ServerIndex> right;
-  for (const auto& [server, answer] : request.answers) {
-    if (answer.result == accepted->result) right.push_back(server);
-  }
-  const auto giver =
-      std::ranges::find_if(right, [&](ServerIndex one) { return request.results.contains(one); });
-  if (request.in_brief && giver == right.end()) return std::nullopt;
+  const ServerList right = servers_where(
+      request.answers, [&](const Answer& one) { return one.result == accepted->result; });
+  const bool is_given = request.given && std::ranges::count(right, request.giver) > 0;
+  if (!is_given && (last.in_brief() || std::ranges::count(right, from) == 0)) return std::nullopt;
   count_lies(request, *accepted);
-  if (request.in_brief) accepted->result = std::move(request.results.at(*giver));
-  right.resize(options_.thresholds.one_correct);
-  if (request.few.empty()) servers_.were_quickest(std::move(right));
+  accepted->result = is_given ? std::move(*request.given) : Bytes(last.result());
+  if (request.few.empty()) servers_.were_quickest(options_.trust.fewest(right));
   return accepted;
 }
 
-// Only against an answer that a correct server gave in every part: the sequence of one believed for
-// its result alone may be a liar's. And who read at another sequence may rightly answer otherwise.
 void Client::count_lies(const Request& request, const Answer& accepted) {
-  const Answers& answers = request.answers;
-  const auto equal = [&accepted](const auto& entry) { return entry.second == accepted; };
-  if (std::count_if(answers.begin(), answers.end(), equal) < options_.thresholds.one_correct)
-    return;
-  for (const auto& [server, answer] : answers) {
-    if (request.is_query && answer.sequence != accepted.sequence) continue;
-    if (answer != accepted) ++lies_[server];
-  }
+  const ServerList wrong =
+      contradicting(request.answers, accepted, options_.trust, request.is_query);
+  for (const ServerIndex server : wrong) ++lies_[server];
 }
 
 void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out) {
@@ -494,10 +476,10 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
 }
 
 void Client::connected(ServerIndex server, Output& out) {
-  if (server >= options_.servers || !servers_.connect(server)) return;
+  const bool needed = !options_.trust.are_quorum(reachable());
+  if (server >= options_.trust.servers() || !servers_.connect(server)) return;
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
-  const bool needed = servers_.connected().size() <= options_.thresholds.quorum;
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
       if (!reads_wait) out.sends.push_back({{server}, query_message(id, request)});
@@ -515,7 +497,9 @@ void Client::disconnected(ServerIndex server, Output& out) {
   if (!servers_.disconnect(server)) return;
   for (auto& [id, request] : requests_) {
     if (request.is_query || !request.signed_message) continue;
-    if (request.chosen == server && request.waits > 0) servers_.failed(server);
+    // The servers of a Byzantine site could each hold the update for a while, and then leave.
+    const bool is_suspect = request.waits > 0 || options_.trust.sites().size() > 1;
+    if (request.chosen == server && is_suspect) servers_.failed(server);
     // Nobody else has it: do not wait for the timer.
     if (request.sent_to.erase(server) != 0 && request.sent_to.empty()) {
       send_update(id, request, out);
@@ -546,8 +530,7 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   if (number > probes_) return;
   probed_[from] = std::max(probed_[from], number);
   said_rules_[from] = reply.rules();
-  believed_rules_ =
-      Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.thresholds)));
+  believed_rules_ = Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.trust)));
   if (!floor_.sequence()) {
     floor_.hear(from, reply.sequence());
     if (floor_.sequence()) begin_waiting_reads(out);
@@ -555,10 +538,11 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   if (uninformed_.empty()) return;
   const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
   standings_[from] = said;
-  const auto alike = std::count_if(standings_.begin(), standings_.end(),
-                                   [&said](const auto& one) { return one.second == said; });
-  if (alike >= options_.thresholds.one_correct || standings_.size() >= options_.thresholds.quorum)
+  const ServerList alike =
+      servers_where(standings_, [&](const Standing& one) { return one == said; });
+  if (options_.trust.include_correct(alike) || options_.trust.are_quorum(servers_in(standings_))) {
     begin(out);
+  }
 }
 
 void Client::await_standings(RequestId id, Output& out) {
@@ -573,7 +557,7 @@ void Client::await_standings(RequestId id, Output& out) {
 
 void Client::begin(Output& out) {
   const auto believed = [this](std::uint64_t Standing::*field) {
-    return believe_field(standings_, field, options_.thresholds);
+    return believe_field(standings_, field, options_.trust);
   };
   const std::uint64_t next = believed(&Standing::next_session);
   const bool first = !std::exchange(begun_, true);

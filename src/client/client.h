@@ -1,4 +1,4 @@
-// A client's side of the protocol (SPEC 1.12), for one client key and the servers of one site: what
+// A client's side of the protocol (SPEC 1.12), for one client key: what
 // to send to whom and when, and which answers to believe. Does no I/O and reads no clock; the host
 // (gateway, simulator) carries its messages, runs its timers and makes its signatures.
 //
@@ -37,9 +37,8 @@ using RequestId = std::uint64_t;
 using TimerId = std::uint64_t;
 
 struct Options {
-  Bytes client;               // public key
-  std::uint32_t servers = 1;  // of the site
-  Thresholds thresholds;
+  Bytes client;  // public key
+  Trust trust{{SiteTrust()}};
   Duration retry{2'000'000};        // T0
   Duration query_pause{50'000};     // before servers that disagreed are asked again
   Duration query_timeout{500'000};  // for answers to a read, before servers are probed
@@ -142,17 +141,17 @@ class Client {
     Bytes payload;
     bool packed = false;
     std::uint32_t raise_rules = 0;
-    Answers answers;
+    Answers answers;  // with wire::brief_of each result, which bounds what Byzantine servers cost
     std::uint32_t attempts = 0;
     std::uint32_t waits = 0;  // time-outs that this attempt has sat out
     // Reads, until they fall back to ordering:
     bool is_query = false;
     bool is_read = false;  // also when it is ordered
     Sequence min_sequence = 0;
-    std::uint64_t probes = 0;              // sent before this attempt
-    std::vector<ServerIndex> few;          // while only these have been asked
-    bool in_brief = false;                 // so are `answers`, in an attempt that began with a few
-    std::map<ServerIndex, Bytes> results;  // then, of those who gave theirs
+    std::uint64_t probes = 0;          // sent before this attempt
+    std::vector<ServerIndex> few;      // while only these have been asked
+    std::optional<ServerIndex> giver;  // the one of those that was asked for the whole result
+    std::optional<Bytes> given;        // by it
     // Updates:
     std::uint64_t session = 0;
     std::uint64_t timestamp = 0;
@@ -171,7 +170,7 @@ class Client {
   struct Session {
     std::uint64_t timestamp = 0;  // of the last update
     std::optional<RequestId> request;
-    Answer last;  // to that update, abridged, to judge replies that come late
+    Answer last;  // to that update, in brief, to judge replies that come late
   };
 
   std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
@@ -186,7 +185,8 @@ class Client {
   void send_query(RequestId id, Request& request, Output& out);
   void ask_few(RequestId id, Request& request, Output& out);
   void ask_others(RequestId id, Request& request, Output& out);
-  std::optional<Answer> judge_read(Request& request);
+  std::optional<Answer> judge_read(Request& request, ServerIndex from,
+                                   const wire::QueryReply& last);
   bool round_is_over(const Request& request) const;
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
@@ -196,6 +196,9 @@ class Client {
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);
   void count_lies(const Request& request, const Answer& accepted);
+  ServerList reachable() const {
+    return {servers_.connected().begin(), servers_.connected().end()};
+  }
   wire::ClientMessage probe_message() const;
   void probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void await_standings(RequestId id, Output& out);
@@ -214,12 +217,13 @@ class Client {
   RequestId next_request_ = 1;
   RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
   std::vector<std::uint64_t> lies_;
+  bool will_forgive_ = false;      // its own site, while updates go to another
   std::size_t payload_bytes_ = 0;  // of all requests
 
   std::uint64_t probes_ = 0;
   bool just_probed_ = false;
-  std::vector<std::uint64_t> probed_;      // the last that each server has answered
-  std::vector<std::uint64_t> said_rules_;  // in that answer
+  std::vector<std::uint64_t> probed_;  // the last that each server has answered
+  Claims said_rules_;                  // in that answer
   Rules believed_rules_ = Rules::oldest();
   bool informed_;                   // of where the servers stand, lately
   bool begun_ = false;              // was so once

@@ -31,8 +31,7 @@ class ClientTest : public testing::Test {
   static Options options(Thresholds thresholds, std::uint32_t servers, const Bytes& origin) {
     Options out;
     out.client = "key";
-    out.servers = servers;
-    out.thresholds = thresholds;
+    out.trust = Trust({SiteTrust{servers, thresholds}});
     out.max_outstanding = 3;
     out.sessions_apart = kApart;
     out.origin = origin;

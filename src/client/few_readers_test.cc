@@ -39,7 +39,7 @@ class FewReaders : public testing::Test {
 
   const Bytes truth_ = Bytes(100, 't');
   Client client_{
-      {.client = "key", .servers = 4, .thresholds = {2, 3}, .few_timeout = 10ms, .origin = {}}};
+      {.client = "key", .trust = Trust({SiteTrust{4, {2, 3}}}), .few_timeout = 10ms, .origin = {}}};
   Output out_;
 };
 

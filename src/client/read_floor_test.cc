@@ -26,8 +26,7 @@ class FirstRead : public testing::Test {
   const wire::Query& last_query() const { return out_.sends.back().message.query(); }
 
   Client client_{{.client = "key",
-                  .servers = 3,
-                  .thresholds = {1, 1},
+                  .trust = Trust({SiteTrust{3, {1, 1}}}),
                   .origin = Bytes(wire::kOriginBytes, 'o')}};
   Output out_;
 };
@@ -50,7 +49,7 @@ TEST_F(FirstRead, GoesOnWithoutAQuorum) {
 }
 
 TEST(ReadFloor, IsNotRaisedByOneByzantineServer) {
-  ReadFloor floor(4, {2, 3}, true);
+  ReadFloor floor(Trust({SiteTrust{4, {2, 3}}}), true);
   floor.hear(0, 1'000'000);
   floor.settle();
   EXPECT_FALSE(floor.sequence().has_value());

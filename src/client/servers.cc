@@ -1,7 +1,7 @@
 #include "client/servers.h"
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
 
 namespace steward::client {
 
@@ -18,11 +18,23 @@ void Servers::failed(ServerIndex server) {
   if (avoided_.size() > servers_.size() / 2) avoided_.erase(avoided_.begin());
 }
 
+void Servers::forgive_own_site() {
+  std::erase_if(avoided_, [this](ServerIndex one) { return trust_.site_of(one) == 0; });
+}
+
 std::optional<ServerIndex> Servers::best(std::uint64_t turn,
                                          const std::set<ServerIndex>& but) const {
+  // A whole site is suspect if more of its servers have failed than may be Byzantine.
+  std::vector<std::uint32_t> failed(trust_.sites().size());
+  std::vector<std::uint32_t> tried(failed.size());
+  for (const ServerIndex one : avoided_) ++failed[trust_.site_of(one)];
+  for (const ServerIndex one : but) ++tried[trust_.site_of(one)];
   // In this order, or who passes nothing on would get updates by being the first to answer.
-  const auto rank = [this](ServerIndex one) {
-    return std::pair(std::ranges::count(avoided_, one), servers_[one].silent);
+  const auto rank = [&](ServerIndex one) {
+    const std::size_t site = trust_.site_of(one);
+    const bool is_suspect = failed[site] >= trust_.sites()[site].thresholds.one_correct;
+    return std::tuple(std::ranges::count(avoided_, one), is_suspect, tried[site], site != 0,
+                      servers_[one].silent);
   };
   std::optional<ServerIndex> found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {

@@ -1,4 +1,4 @@
-// What a client knows of the servers of its site: who is connected, who answers, and who was given
+// What a client knows of the servers: who is connected, who answers, and who was given
 // an update in vain. Decides whom to ask, never what to believe. Not thread-safe.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/trust.h"
 #include "common/ids.h"
 
 namespace steward::client {
@@ -16,7 +17,7 @@ class Servers {
  public:
   using Moment = std::uint64_t;  // counts events here
 
-  explicit Servers(std::uint32_t count) : servers_(count) {}
+  explicit Servers(Trust trust) : trust_(std::move(trust)), servers_(trust_.servers()) {}
 
   // False: that is no news.
   bool connect(ServerIndex server) { return connected_.insert(server).second; }
@@ -33,6 +34,7 @@ class Servers {
 
   // Nothing came of an update that it alone got.
   void failed(ServerIndex server);
+  void forgive_own_site();
 
   // The best connected one outside `but`; `turn` spreads requests over those that are as good.
   std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
@@ -49,6 +51,7 @@ class Servers {
     bool silent = false;
   };
 
+  Trust trust_;
   std::vector<Server> servers_;
   std::set<ServerIndex> connected_;
   Moment now_ = 0;

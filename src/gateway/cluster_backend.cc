@@ -7,7 +7,7 @@
 #include <random>
 #include <set>
 
-#include "client/client.h"
+#include "client/cluster_options.h"
 #include "common/log.h"
 #include "crypto/secret.h"
 #include "net/client_channel.h"
@@ -18,14 +18,8 @@ namespace steward::gateway {
 namespace {
 
 client::Options client_options(const ClusterBackendOptions& options) {
-  const Quorums quorums = options.config.sites.at(options.site).quorums();
-  client::Options out;
+  client::Options out = client::options_for(options.config, options.site);
   out.client = options.signer->public_key();
-  out.servers = quorums.peers;
-  // Servers that only crash do not lie: one answer will do.
-  out.thresholds = {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
-  out.retry = options.config.timeouts.client_retry;
-  out.few_timeout = 10ms;
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
   out.first_session = options.first_session;
   out.sessions_apart = std::random_device()();
@@ -40,6 +34,7 @@ class ClusterBackend::Impl {
       : context_(context),
         options_(std::move(options)),
         domain_{options_.directory->cluster_id().str(), options_.config.epoch},
+        servers_(client::servers_for(options_.config, options_.site)),
         client_(client_options(options_)) {}
 
   Status connect();
@@ -92,6 +87,7 @@ class ClusterBackend::Impl {
   boost::asio::io_context& context_;
   const ClusterBackendOptions options_;
   const wire::Domain domain_;
+  const std::vector<ServerId> servers_;  // by their index in the client
   client::Client client_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::unique_ptr<boost::asio::steady_timer>> timers_;
@@ -104,12 +100,13 @@ class ClusterBackend::Impl {
 };
 
 Status ClusterBackend::Impl::connect() {
-  const SiteConfig& site = options_.config.sites.at(options_.site);
-  for (ServerIndex server = 0; server < site.servers.size(); ++server) {
+  for (ServerIndex server = 0; server < servers_.size(); ++server) {
+    const ServerId id = servers_[server];
+    const ServerConfig& address = options_.config.sites.at(id.site).servers.at(id.server);
     net::ClientChannelOptions channel;
-    channel.host = site.servers[server].host;
-    channel.port = site.servers[server].port;
-    channel.server_key = options_.directory->sites.at(options_.site).servers.at(server);
+    channel.host = address.host;
+    channel.port = address.port;
+    channel.server_key = options_.directory->sites.at(id.site).servers.at(id.server);
     channel.seed = options_.seed;
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [this, server] {
@@ -137,7 +134,7 @@ void ClusterBackend::Impl::note_reach(ServerIndex server, bool reached, const st
   const auto [known, first] = reached_.emplace(server, reached);
   if (!first && known->second == reached) return;
   known->second = reached;
-  const std::string name = to_string(ServerId{options_.site, server});
+  const std::string name = to_string(servers_[server]);
   if (reached) return log::info("connected to server {}", name);
   log::warning("server {} cannot be reached, trying on: {}", name, reason);
 }
@@ -160,7 +157,7 @@ void ClusterBackend::Impl::note_lies() {
     log::warning(
         "server {} answers otherwise than the others, which is not believed (further wrong "
         "answers are only counted, as steward_wrong_answers in INFO)",
-        to_string(ServerId{options_.site, server}));
+        to_string(servers_[server]));
   }
 }
 

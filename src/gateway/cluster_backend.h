@@ -1,5 +1,6 @@
-// The backend that a gateway trusts: the servers of one site, of whom it believes only what enough
-// of them say (client/client.h). Connections, timers and signatures run on the io_context's thread.
+// The backend that a gateway trusts: the servers of one site or of all, of whom it believes only
+// what enough of them say (client/client.h). Connections, timers and signatures run on the
+// io_context's thread.
 #pragma once
 
 #include <memory>

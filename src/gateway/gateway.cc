@@ -64,7 +64,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     auto access = Access::load(options.access);
     if (!access) return access.error();
     common_->shared.access = std::move(*access);
-    const auto room = make_room_for(options.max_connections);
+    const auto room = make_room_for(options.max_connections, options.servers);
     if (!room) return room.error();
     common_->shared.max_connections = *room;
     auto acceptors = net::listen_on_all(common_->context, options.host, options.port);

@@ -28,6 +28,7 @@ struct GatewayOptions {
   std::size_t max_handshakes = 1000;       // of TLS, under way; the oldest gives way
   AccessFiles access;                      // who may use it
   bool may_be_open = true;                 // whether anybody may, from other machines
+  std::size_t servers = 0;                 // to which the backend connects
 };
 
 class Gateway {

@@ -18,8 +18,8 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   const Quorums quorums = env.config.sites[site].quorums();
   client::Options options;
   options.client = env.keys.clients[site]->public_key();
-  options.servers = quorums.peers;
-  options.thresholds = {quorums.one_correct(), quorums.quorum()};
+  options.trust = client::Trust(
+      {client::SiteTrust{quorums.peers, {quorums.one_correct(), quorums.quorum()}}});
   options.retry = env.config.timeouts.client_retry;
   options.max_outstanding = workload.users + kMostOperators;
   if (workload.as_gateway) options.few_timeout = 10ms;

@@ -1,0 +1,17 @@
+// What a cluster file means for the clients of one site.
+#pragma once
+
+#include <vector>
+
+#include "client/client.h"
+#include "steward/cluster_config.h"
+
+namespace steward::client {
+
+// The servers that such a client talks to, in the order in which `Client` numbers them.
+std::vector<ServerId> servers_for(const ClusterConfig& config, SiteId site);
+
+// Its thresholds and timeouts. The caller adds the key and what else is particular to the process.
+Options options_for(const ClusterConfig& config, SiteId site);
+
+}  // namespace steward::client
