@@ -22,7 +22,7 @@ steward_headers(steward_verbs net)
 steward_join(steward_verbs)
 steward_cold(steward_verbs)
 
-add_executable(steward sim.cc)
+add_executable(steward measure.cc sim.cc)
 target_link_libraries(steward PRIVATE steward_verbs steward_sim)
 steward_headers(steward net)
 steward_cold(steward)

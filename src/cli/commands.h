@@ -25,6 +25,7 @@ void add_maxmemory(Verb app, int& exit_code);
 void add_backup(Verb app, int& exit_code);
 void add_verify(Verb app, int& exit_code);
 void add_sim(Verb app, int& exit_code);
+void add_measure(Verb app, int& exit_code);
 void add_graph(Verb app, int& exit_code);
 
 // Options that several verbs share. Precedence: flag, then environment, then default.

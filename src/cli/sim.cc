@@ -38,6 +38,7 @@ constexpr std::size_t kStoryLines = 40;
 
 nlohmann::json to_json(const sim::Latency& latency) {
   return {{"count", latency.count},
+          {"mean_us", latency.mean.count()},
           {"median_us", latency.median.count()},
           {"p99_us", latency.p99.count()},
           {"max_us", latency.max.count()}};

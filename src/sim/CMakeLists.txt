@@ -1,14 +1,15 @@
 steward_library(sim
   SOURCES adversary.cc ambush.cc attacks_agreement.cc attacks_effects.cc attacks_forgery.cc
     attacks_leading.cc attacks_misfiled.cc attacks_mutation.cc attacks_site.cc attacks_steward.cc
-    attacks_wide.cc bad_client.cc bit_rot.cc checker.cc checker_steward.cc cpu.cc disk.cc
+    attacks_wide.cc bad_client.cc bit_rot.cc checker.cc checker_steward.cc costs.cc cpu.cc disk.cc
     durability.cc effects.cc event_queue.cc fault_plan.cc flat.cc keys.cc liveness.cc machine.cc
-    naive_account.cc network.cc reception.cc reference.cc run.cc seeds.cc shorten.cc site_checker.cc
-    site_clients.cc steward_words.cc story.cc swarm.cc world.cc world_faults.cc
+    measurement.cc naive_account.cc network.cc reception.cc reference.cc run.cc seeds.cc shorten.cc
+    site_checker.cc site_clients.cc steady_attack.cc steward_words.cc story.cc swarm.cc testbed.cc
+    world.cc world_faults.cc
   DEPS fmt::fmt steward_client steward_replica steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim
-  SOURCES ambush_test.cc checker_test.cc cpu_test.cc disk_test.cc durability_test.cc
-    event_queue_test.cc fault_plan_test.cc flat_test.cc network_test.cc run_test.cc shorten_test.cc
-    site_checker_test.cc world_test.cc
+  SOURCES ambush_test.cc checker_test.cc costs_test.cc cpu_test.cc disk_test.cc durability_test.cc
+    event_queue_test.cc fault_plan_test.cc flat_test.cc measurement_test.cc network_test.cc
+    run_test.cc shorten_test.cc site_checker_test.cc testbed_test.cc world_test.cc
   DEPS steward_sim HEADERS wire JOINED CI AmbushedRuns.AreTheSameAgain)

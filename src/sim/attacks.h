@@ -90,8 +90,11 @@ StrategyPtr mutating_site(SiteSeal seal, std::uint32_t one_in);
 StrategyPtr padding_site(SiteSeal seal, std::uint32_t one_in);
 // Takes no updates from `site`, and nothing of what it or others say of late ones.
 StrategyPtr starve_site(SiteId site);
-// One of these, by chance. Its servers do not lie to each other: they are of one mind, and where
-// more than f do, the others' invariants need not hold.
+// All its servers give clients the same wrong answers, or drop their updates.
+enum class Deceit { kWrongResults, kWrongSequences, kExpiredSessions, kDropsUpdates };
+StrategyPtr deceive_clients(Deceit how);
+// One of the others, by chance. Its servers do not lie to each other: they are of one mind, and
+// where more than f do, the others' invariants need not hold.
 StrategyPtr draw_site_strategy(const SiteSeal& seal, const ClusterConfig& config, Random& random);
 
 // --- Where sites run Steward (attacks_steward.cc).

@@ -203,8 +203,44 @@ class StarveSite final : public Strategy {
   const SiteId site_;
 };
 
+class DeceiveClients final : public Strategy {
+ public:
+  explicit DeceiveClients(Deceit how) : how_(how) {}
+  std::string name() const override { return "deceive clients"; }
+
+  Frame receive_from_client(const Scene& /*scene*/, const Bytes& /*client*/, Frame frame) override {
+    wire::ClientMessage message;
+    const bool drops =
+        how_ == Deceit::kDropsUpdates && message.ParseFromString(*frame) && message.has_update();
+    return drops ? nullptr : frame;
+  }
+
+  std::optional<wire::ClientMessage> answer(const Scene& /*scene*/,
+                                            wire::ClientMessage answer) override {
+    if (answer.has_query_reply()) forge(*answer.mutable_query_reply());
+    if (!answer.has_reply()) return answer;
+    wire::Reply& reply = *answer.mutable_reply();
+    forge(reply);
+    if (how_ == Deceit::kExpiredSessions) {  // The client would sign the update again.
+      reply.set_outcome(wire::OUTCOME_SESSION_EXPIRED);
+      reply.set_executed_by(0);
+    }
+    return answer;
+  }
+
+ private:
+  template <class Reply>
+  void forge(Reply& reply) const {
+    if (how_ == Deceit::kWrongResults) reply.set_result("forged");
+    if (how_ == Deceit::kWrongSequences) reply.set_sequence(reply.sequence() + 1'000'000);
+  }
+
+  const Deceit how_;
+};
+
 }  // namespace
 
+StrategyPtr deceive_clients(Deceit how) { return std::make_unique<DeceiveClients>(how); }
 StrategyPtr silent_leader_site(SiteSeal seal) {
   return std::make_unique<SilentLeaderSite>(std::move(seal));
 }

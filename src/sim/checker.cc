@@ -101,17 +101,19 @@ void Checker::site_lost_memory(SiteId site) {
 
 void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest) {
   Spoken& spoken = spoken_[server];
-  const std::string where = "server " + to_string(server) + ", sequence " +
-                            std::to_string(slot.sequence) + ", view " + std::to_string(slot.view);
+  const auto where = [&] {
+    return "server " + to_string(server) + ", sequence " + std::to_string(slot.sequence) +
+           ", view " + std::to_string(slot.view);
+  };
   const auto [vote, first] = spoken.votes.emplace(slot, digest);
   if (slot.sequence <= spoken.forgotten) {
-    violation("one word: " + where + " votes although it forgot what it voted for up to " +
+    violation("one word: " + where() + " votes although it forgot what it voted for up to " +
               std::to_string(spoken.forgotten));
   }
-  if (!first && vote->second != digest) violation("one word: " + where + " voted twice");
+  if (!first && vote->second != digest) violation("one word: " + where() + " voted twice");
   const bool about_view = slot.type != wire::AgreementMessage::kCheckpoint;
   if (first && about_view && slot.view < spoken.promised) {
-    violation("one word: " + where + " voted below its promise of " +
+    violation("one word: " + where() + " voted below its promise of " +
               std::to_string(spoken.promised));
   }
   if (spoken.votes.size() > kMaxSlots) spoken.votes.erase(spoken.votes.begin());

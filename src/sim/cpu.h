@@ -1,44 +1,34 @@
-// A server's one core, shared fairly among the protocol thread and the crypto pool, and what the
-// operations on it cost.
+// A server's one core, shared fairly among the protocol thread and the crypto pool.
 #pragma once
 
 #include <array>
 #include <deque>
 #include <functional>
 #include <optional>
-#include <string>
 
 #include "sim/event_queue.h"
 
 namespace steward::sim {
 
-// Measured on one core of the machine that the project was developed on.
-struct Costs {
-  Duration sign{45};  // Ed25519
-  Duration verify{120};
-  Duration message{5};  // parsing, dispatch
-  Duration hash_per_kib{1};
-  Duration execute{3};  // one update
-};
+// The cores of one machine on which all servers run. They go to the servers in turn, in slices.
+class SharedCores {
+ public:
+  explicit SharedCores(std::uint32_t cores) : free_(cores) {}
 
-// The same for one site's key, by its scheme.
-struct SiteKeyCosts {
-  Duration share{0};
-  Duration proof{0};  // made for one share
-  Duration check{0};  // of one share
-  Duration combine{0};
-  Duration verify{0};
-  Duration deal{0};   // in a renewal: made
-  Duration renew{0};  // all deals opened, the new share made
+  void request(std::function<void()> granted);  // may call it at once
+  void release();
+
+ private:
+  std::uint32_t free_;
+  std::deque<std::function<void()>> waiting_;
 };
-SiteKeyCosts site_key_costs(const std::string& scheme, std::uint32_t rsa_bits,
-                            std::uint32_t threshold);
 
 class Cpu {
  public:
   enum class Lane { kProtocol, kVerify, kSigning };
 
-  explicit Cpu(EventQueue& events) : events_(events) {}
+  // `cores` outlives it; null if the server has a core of its own.
+  explicit Cpu(EventQueue& events, SharedCores* cores = nullptr) : events_(events), cores_(cores) {}
 
   // When its turn comes `start` runs and says what it cost; `finish` runs when that time has
   // passed. Work of one lane is done in order; between lanes the core goes to who used it least,
@@ -52,25 +42,32 @@ class Cpu {
   bool paused() const { return paused_; }
 
   std::size_t queued() const;
+  Duration busy() const { return busy_; }
 
  private:
   struct Job {
     std::function<Duration()> start;
     std::function<void()> finish;
     std::optional<Duration> left;  // once started
+    Hops hops;
   };
   struct Queue {
     std::deque<Job> jobs;
     Duration used{0};
   };
 
+  std::optional<std::size_t> next_lane() const;
   void next();
+  void start_slice(std::size_t lane);
   void slice_done(std::size_t lane);
 
   EventQueue& events_;
+  SharedCores* const cores_;
   std::array<Queue, 3> lanes_;
   std::uint32_t times_ = 1;
   bool paused_ = false;
+  bool waits_for_core_ = false;
+  Duration busy_{0};
   std::optional<EventQueue::EventId> running_;
 };
 

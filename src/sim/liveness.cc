@@ -38,7 +38,7 @@ Duration recognition(const ClusterConfig& config) {
 std::vector<SiteId> sites_of_core(const World& world, const std::set<ServerId>& outside) {
   std::vector<SiteId> sites;
   for (const auto& [id, machine] : world.machines()) {
-    if (!outside.contains(id) && !world.lies(id.site) &&
+    if (!outside.contains(id) && !world.deceives_clients(id.site) &&
         (sites.empty() || sites.back() != id.site)) {
       sites.push_back(id.site);
     }

@@ -38,11 +38,11 @@ Machine::Machine(ServerId self, const Environment& environment, const DiskModel&
       network_(network),
       to_client_(std::move(to_client)),
       verifier_(env_.config, env_.keys.directory, self),
-      cpu_(env_.events),
+      cpu_(env_.events, env_.cores),
       disk_(env_.events, disk),
       share_(env_.keys.shares.at(self)->encoded()) {
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    site_costs_.push_back(site_key_costs(site_scheme(env_.config, site),
+    site_costs_.push_back(site_key_costs(env_.costs, site_scheme(env_.config, site),
                                          env_.config.crypto.rsa_bits,
                                          env_.keys.directory->sites[site].site->threshold()));
   }
@@ -211,11 +211,11 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
 void Machine::step(Slot input, std::function<Duration()> prepare) {
   if (!*input && !prepare) return;
   const auto output = std::make_shared<replica::Output>();
-  const auto work = [this, input, output, prepare = std::move(prepare)] {
+  auto work = [this, input = std::move(input), output, prepare = std::move(prepare)] {
     const Duration prepared = prepare && !abandoned_ ? prepare() : Duration(0);
     return *input ? prepared + run_step(std::move(**input), *output) : prepared;
   };
-  cpu_.run(Cpu::Lane::kProtocol, work, [this, output] { perform(std::move(*output)); });
+  cpu_.run(Cpu::Lane::kProtocol, std::move(work), [this, output] { perform(std::move(*output)); });
 }
 
 Duration Machine::run_step(replica::Input input, replica::Output& output) {
@@ -243,18 +243,23 @@ void Machine::throttle() {
 // The order of things: see replica::Server.
 void Machine::perform(replica::Output output) {
   if (output.new_share) share_ = std::move(*output.new_share);
-  const auto promises = std::make_shared<std::vector<replica::Outgoing>>();
+  std::vector<replica::Outgoing> promises;
   for (replica::Outgoing& outgoing : output.sends) {
     if (outgoing.promise) {
-      promises->push_back(std::move(outgoing));
+      promises.push_back(std::move(outgoing));
     } else {
-      transmit(outgoing);
+      transmit(std::move(outgoing));
     }
   }
-  if (!output.write.empty() || !promises->empty()) {
-    disk_.submit(std::move(output.write), output.sync, [this, promises] {
-      for (const replica::Outgoing& outgoing : *promises) transmit(outgoing);
-    });
+  if (!output.write.empty() || !promises.empty()) {
+    auto send_promises = [this, promises = std::move(promises),
+                          hops = env_.events.hops()]() mutable {
+      const Hops outer = env_.events.hops();
+      env_.events.set_hops(hops);
+      for (replica::Outgoing& outgoing : promises) transmit(std::move(outgoing));
+      env_.events.set_hops(outer);
+    };
+    disk_.submit(std::move(output.write), output.sync, std::move(send_promises));
   }
   for (const replica::ToClient& message : output.to_clients) {
     answer(message);
@@ -274,7 +279,7 @@ void Machine::answer(const replica::ToClient& message) {
   if (told) to_client_(self_, {message.connection, message.client, std::move(*told)});
 }
 
-void Machine::transmit(const replica::Outgoing& outgoing) {
+void Machine::transmit(replica::Outgoing outgoing) {
   if (adversary_) return transmit_lies(outgoing);
   env_.checker.server_sent(self_, outgoing);
   env_.ambushes.sent(self_, outgoing);
@@ -282,17 +287,36 @@ void Machine::transmit(const replica::Outgoing& outgoing) {
     env_.checker.violation("persist before promise: server " + to_string(self_) +
                            " speaks before it is durable: " + *missing);
   }
-  const auto frame = std::make_shared<Bytes>();
-  const auto make = [this, outgoing, frame] {
-    *frame = replica::make_frame(outgoing, env_.domain, self_, *env_.keys.servers.at(self_));
-    const Duration sign = outgoing.sign ? env_.costs.sign : Duration(0);
-    return sign + hashing(env_.costs, frame->size());
+  const auto frame = std::make_shared<const Bytes>(
+      replica::make_frame(outgoing, env_.domain, self_, *env_.keys.servers.at(self_)));
+  usage_.signatures += outgoing.sign ? 1 : 0;
+  const Duration cost = (outgoing.sign ? env_.costs.sign : Duration(0)) +
+                        hashing(env_.costs, frame->size()) +
+                        env_.costs.send * std::ssize(outgoing.to);
+  cpu_.run(
+      Cpu::Lane::kVerify, [cost] { return cost; },
+      [this, frame, outgoing = std::move(outgoing)] { send_copies(outgoing, frame); });
+}
+
+void Machine::send_copies(const replica::Outgoing& outgoing, const Frame& frame) {
+  const bool is_relay = outgoing.kind == wire::KIND_FORWARD ||
+                        outgoing.kind == wire::KIND_SITE_DATA ||
+                        outgoing.kind == wire::KIND_SITE_WORD;
+  const Hops before = env_.events.hops();
+  const auto count_hop = [&](ServerId peer) {
+    Hops hops = before;
+    ++(network_.is_wide(self_, peer) ? hops.wide : is_relay ? hops.relays : hops.local);
+    env_.events.set_hops(hops);
   };
-  const auto send = [this, frame, to = outgoing.to, to_self = outgoing.to_self] {
-    for (const ServerId& peer : to) network_.send(self_, peer, frame);
-    if (to_self) hear_self(*frame);
-  };
-  cpu_.run(Cpu::Lane::kVerify, make, send);
+  for (const ServerId& peer : outgoing.to) {
+    count_hop(peer);
+    network_.send(self_, peer, frame);
+  }
+  if (outgoing.to_self) {
+    // A slow server's own vote can complete a round, which is a round all the same.
+    outgoing.to.empty() ? env_.events.set_hops(before) : count_hop(self_);
+    hear_self(*frame);
+  }
 }
 
 void Machine::hear_self(const Bytes& frame) {
@@ -335,6 +359,8 @@ void Machine::run_job(const site::SigningJob& job) {
         {"steward/simulated entropy", env_.keys.directory->cluster_id().view(), place});
     slot->emplace(replica::SigningDone{site::run_signing_job(job, entropy.view())});
     env_.trace.add(Trace::Event::kSigned);
+    usage_.shares += std::holds_alternative<site::ShareJob>(job) ? 1U : 0U;
+    usage_.combinations += std::holds_alternative<site::CombineJob>(job) ? 1U : 0U;
     return cost_of(job);
   };
   cpu_.run(Cpu::Lane::kSigning, work, [this, slot] { step(slot); });
@@ -372,7 +398,7 @@ void Machine::jump_clock(Duration by) {
   const auto armed = timers_;
   for (const auto& [timer, event] : armed) {
     env_.events.cancel(event);
-    set_timer(timer, std::max(env_.events.now(), event.first - by));
+    set_timer(timer, std::max(env_.events.now(), event.when - by));
   }
 }
 
@@ -428,7 +454,14 @@ void Machine::mark(const replica::Mark& mark) {
   started_.erase(begun);
 }
 
-Duration Machine::cost_of(const replica::Work& work) const {
+Usage Machine::usage() const {
+  Usage usage = usage_;
+  usage.busy = cpu_.busy();
+  return usage;
+}
+
+Duration Machine::cost_of(const replica::Work& work) {
+  usage_.verifications += work.server_signatures + work.site_signatures.size();
   Duration cost = env_.costs.message + hashing(env_.costs, work.bytes) +
                   env_.costs.verify * static_cast<std::int64_t>(work.server_signatures);
   for (const SiteId site : work.site_signatures) cost += site_costs_[site].verify;
@@ -438,7 +471,11 @@ Duration Machine::cost_of(const replica::Work& work) const {
 Duration Machine::cost_of(const replica::Output& output) const {
   std::size_t updates = 0;
   for (const replica::Executed& executed : output.executed) updates += executed.batch->items.size();
-  return env_.costs.message + env_.costs.execute * static_cast<std::int64_t>(updates);
+  Duration cost = env_.costs.message + env_.costs.execute * static_cast<std::int64_t>(updates);
+  for (const replica::ToClient& answer : output.to_clients) {
+    if (answer.message.has_query_reply()) cost += env_.costs.read;
+  }
+  return cost;
 }
 
 Duration Machine::cost_of(const site::SigningJob& job) const {

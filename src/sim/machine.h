@@ -13,6 +13,7 @@
 #include "sim/adversary.h"
 #include "sim/ambush.h"
 #include "sim/checker.h"
+#include "sim/costs.h"
 #include "sim/cpu.h"
 #include "sim/disk.h"
 #include "sim/keys.h"
@@ -42,6 +43,16 @@ struct Environment {
   std::optional<replica::Admission::Limits> admission = {};  // in place of a real server's limits
   bool throttles = false;                                    // heavy keys, as a real server does
   std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
+  SharedCores* cores = nullptr;
+};
+
+// What a server has done since the start of the run.
+struct Usage {
+  Duration busy{0};
+  std::uint64_t signatures = 0;
+  std::uint64_t verifications = 0;
+  std::uint64_t shares = 0;
+  std::uint64_t combinations = 0;
 };
 
 // Time between a server's marks (replica::Mark).
@@ -108,6 +119,7 @@ class Machine {
   const std::map<std::string, std::uint64_t>& refused() const { return refused_; }
   std::size_t backlog() const { return cpu_.queued() + disk_.unsynced_writes(); }
   std::size_t disk_bytes() const { return disk_.bytes(); }
+  Usage usage() const;
   const Span& ordering() const { return ordering_; }
   const Span& signing() const { return signing_; }
 
@@ -123,7 +135,8 @@ class Machine {
   void throttle();
   bool abandons(replica::Output& output);
   void perform(replica::Output output);
-  void transmit(const replica::Outgoing& outgoing);
+  void transmit(replica::Outgoing outgoing);
+  void send_copies(const replica::Outgoing& outgoing, const Frame& frame);
   void transmit_lies(const replica::Outgoing& outgoing);
   void hear_self(const Bytes& frame);
   void answer(const replica::ToClient& message);
@@ -133,7 +146,7 @@ class Machine {
   void observe(const replica::Output& output);
   void tell(const replica::Output& output) const;
   void mark(const replica::Mark& mark);
-  Duration cost_of(const replica::Work& work) const;
+  Duration cost_of(const replica::Work& work);
   Duration cost_of(const replica::Output& output) const;
   Duration cost_of(const site::SigningJob& job) const;
 
@@ -166,6 +179,7 @@ class Machine {
   Sequence digested_ = 0;  // sequence whose state digest was last compared
   std::map<std::string, std::uint64_t> refused_;
   std::map<std::pair<replica::Mark::Kind, std::uint64_t>, Duration> started_;
+  Usage usage_;
   Span ordering_;
   Span signing_;
 };

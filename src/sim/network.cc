@@ -20,25 +20,79 @@ Network::Network(const ClusterConfig& config, EventQueue& events, Random random,
       events_(events),
       random_(random),
       deliver_(std::move(deliver)),
-      deliver_damaged_(std::move(deliver_damaged)) {}
+      deliver_damaged_(std::move(deliver_damaged)),
+      first_of_site_(1, 0) {
+  for (const SiteConfig& site : config.sites) {
+    first_of_site_.push_back(first_of_site_.back() + site.servers.size());
+  }
+  link_of_pair_.resize(first_of_site_.back() * first_of_site_.back());
+}
+
+bool Network::is_wide(ServerId from, ServerId to) const {
+  return testbed_ ? testbed_->place_of(from) != testbed_->place_of(to) : from.site != to.site;
+}
+
+// The routes that share a link of a testbed differ in their latency, so the link itself has none.
+std::pair<Network::LinkName, LinkConfig> Network::describe_link(ServerId from, ServerId to) const {
+  if (!is_wide(from, to)) return {{from, to}, config_.topology.local};
+  if (!testbed_) {
+    return {{{from.site, 0}, {to.site, 0}}, config_.topology.between(from.site, to.site)};
+  }
+  const std::size_t link = testbed_->route(from, to).link;
+  const ServerId nobody{~SiteId{0}, static_cast<ServerIndex>(link)};
+  return {{nobody, nobody}, {Duration(0), testbed_->link_rates[link], 0}};
+}
+
+Duration Network::route_latency(ServerId from, ServerId to) const {
+  return testbed_ && is_wide(from, to) ? testbed_->route(from, to).latency : Duration(0);
+}
 
 Network::Link& Network::link_between(ServerId from, ServerId to) {
-  const bool wide = from.site != to.site;
-  const auto key =
-      wide ? std::pair(ServerId{from.site, 0}, ServerId{to.site, 0}) : std::pair(from, to);
-  auto found = links_.find(key);
+  const auto number = [this](ServerId id) { return first_of_site_.at(id.site) + id.server; };
+  Link*& known = link_of_pair_.at(number(from) * first_of_site_.back() + number(to));
+  if (known != nullptr) return *known;
+  const auto [name, link] = describe_link(from, to);
+  auto found = links_.find(name);
   if (found == links_.end()) {
-    const LinkConfig& link = config_.topology.between(from.site, to.site);
-    net::Shaper shaper(link, net::Shaper::Loss::kDrop, random_.next());
-    found = links_.emplace(key, Link{shaper, shaper, link.latency, 0, {}}).first;
+    const net::Shaper shaper(link, net::Shaper::Loss::kDrop, random_.next());
+    found = links_.emplace(name, Link{shaper, shaper, link, 0, 0, {}}).first;
   }
-  return found->second;
+  return *(known = &found->second);
+}
+
+Network::BusyTimes Network::link_busy() const {
+  BusyTimes times;
+  for (const auto& [name, link] : links_) {
+    const std::uint64_t rate = link.config.rate_bits_per_s;
+    if (link.wide_bytes == 0 || rate == 0) continue;
+    const double sending_s = 8 * static_cast<double>(link.wide_bytes) / static_cast<double>(rate);
+    const Duration ahead = std::max(link.with_bulk.free_at() - events_.now(), Duration(0));
+    times[name] = Duration(static_cast<std::int64_t>(sending_s * 1e6)) - ahead;
+  }
+  return times;
+}
+
+void Network::count(Link& link, ServerId from, ServerId to, std::size_t bytes) {
+  if (!is_wide(from, to)) return;
+  link.wide_bytes += bytes;
+  ++wide_traffic_.messages;
+  wide_traffic_.bytes += bytes;
+}
+
+std::optional<Duration> Network::carry_for_client(ServerId from, ServerId to, std::size_t bytes) {
+  if (is_cut_off(from.site, to.site)) return std::nullopt;
+  if (!is_wide(from, to)) return events_.now() + config_.topology.local.latency;
+  Link& link = link_between(from, to);
+  count(link, from, to, bytes + kFramingBytes);
+  return occupy(link, from, to, bytes + kFramingBytes, 1);
+}
+
+bool Network::is_cut_off(SiteId from, SiteId to) const {
+  return from != to && (cut_sites_.contains(from) || cut_sites_.contains(to));
 }
 
 bool Network::is_cut(ServerId from, ServerId to) const {
-  if (from.site != to.site && (cut_sites_.contains(from.site) || cut_sites_.contains(to.site))) {
-    return true;
-  }
+  if (is_cut_off(from.site, to.site)) return true;
   if (cut_servers_.empty() && blocked_.empty()) return false;
   if (spares(from, to)) return false;
   return cut_servers_.contains(from) || cut_servers_.contains(to) || blocked_.contains({from, to});
@@ -102,7 +156,7 @@ void Network::change_pace() {
 
 void Network::wait(Link& link, std::uint64_t number, Duration arrival) {
   Waiting& one = link.waiting.at(number);
-  one.leaves = arrival - link.latency;
+  one.leaves = arrival - link.config.latency - route_latency(one.carried.from, one.carried.to);
   one.arrives = events_.at(arrival, [this, &link, number] {
     const auto arrived = link.waiting.extract(number);
     land(link, arrived.mapped().carried);
@@ -139,8 +193,15 @@ void Network::heal() {
 std::optional<Duration> Network::pass(Link& link, ServerId from, ServerId to, std::size_t bytes) {
   const bool slow = !slow_.empty() && !spares(from, to);
   const std::size_t times = slow ? std::max(times_slower(from), times_slower(to)) : 1;
-  const auto behind_all = link.with_bulk.pass(events_.now(), bytes * times);
-  return bytes >= wire::kBulkBytes ? behind_all : link.shaper.pass(events_.now(), bytes * times);
+  return occupy(link, from, to, bytes, times);
+}
+
+std::optional<Duration> Network::occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
+                                        std::size_t times) {
+  auto arrival = link.with_bulk.pass(events_.now(), bytes * times);
+  if (bytes < wire::kBulkBytes) arrival = link.shaper.pass(events_.now(), bytes * times);
+  if (arrival) *arrival += route_latency(from, to);
+  return arrival;
 }
 
 void Network::send(ServerId from, ServerId to, const Frame& frame) {
@@ -152,6 +213,7 @@ void Network::send(ServerId from, ServerId to, const Frame& frame) {
     return;
   }
   if (from.site != to.site) wide_bytes_[{from.site, to.site}] += bytes;
+  count(link, from, to, bytes);
   const bool spared = spares(from, to);
   const auto arrival = pass(link, from, to, bytes);
   if (!arrival || (!spared && random_.chance(faults_.loss_ppm))) {
@@ -185,7 +247,7 @@ void Network::arrive(Link& link, ServerId from, ServerId to, const Frame& frame,
   max_backlog_bytes_ = std::max(max_backlog_bytes_, link.backlog_bytes);
   Carried carried{from, to, damaged ? damage(frame) : frame, damaged};
   if (slow_.empty() && link.waiting.empty()) {
-    events_.at(when, [this, &link, carried] { land(link, carried); });
+    events_.at(when, [this, &link, carried = std::move(carried)] { land(link, carried); });
     return;
   }
   link.waiting[++last_waiting_].carried = std::move(carried);

@@ -1,13 +1,14 @@
 // The network between servers: the link model of real servers (net/shaper.h) for each directed pair
-// of sites, shared by all their servers, and worse on demand: loss, duplicates, damage, delay
-// spikes, reordering, slow links, cut sites and servers, pairs of servers that do not reach each
-// other.
+// of sites, shared by all their servers, or the links of a testbed. It gets worse on demand: loss,
+// duplicates, damage, delay spikes, reordering, slow links, cut sites and servers, pairs of servers
+// that do not reach each other.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 
 #include "common/bytes.h"
@@ -15,6 +16,7 @@
 #include "net/shaper.h"
 #include "sim/event_queue.h"
 #include "sim/random.h"
+#include "sim/testbed.h"
 #include "steward/cluster_config.h"
 
 namespace steward::sim {
@@ -39,7 +41,13 @@ class Network {
   Network(const ClusterConfig& config, EventQueue& events, Random random, Deliver deliver,
           Deliver deliver_damaged = {});
 
+  void use_testbed(Testbed testbed) { testbed_ = std::move(testbed); }  // before the first message
+  bool is_wide(ServerId from, ServerId to) const;  // whether they are in different places
+
   void send(ServerId from, ServerId to, const Frame& frame);
+  // When a message between a server and a client arrives; nullopt if it is lost. The client is
+  // given as a server beside it.
+  std::optional<Duration> carry_for_client(ServerId from, ServerId to, std::size_t bytes);
 
   void set_faults(const NetworkFaults& faults) { faults_ = faults; }
   void cut_site(SiteId site, bool cut);        // from all other sites
@@ -61,6 +69,15 @@ class Network {
   const std::map<std::pair<SiteId, SiteId>, std::uint64_t>& wide_bytes() const {
     return wide_bytes_;
   }
+  struct Traffic {
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
+  };
+  const Traffic& wide_traffic() const { return wide_traffic_; }  // between places, of clients too
+  // For how long each link between places has been sending.
+  using LinkName = std::pair<ServerId, ServerId>;
+  using BusyTimes = std::map<LinkName, Duration>;
+  BusyTimes link_busy() const;
   std::uint64_t delivered() const { return delivered_; }
   std::uint64_t dropped() const { return dropped_; }
   std::uint64_t damaged() const { return damaged_; }
@@ -82,17 +99,24 @@ class Network {
   struct Link {
     net::Shaper shaper;
     net::Shaper with_bulk;  // which waits for all; the rest overtakes it, as in net/pieces.h
-    Duration latency{0};
+    LinkConfig config;
+    std::uint64_t wide_bytes = 0;
     std::size_t backlog_bytes = 0;
     std::map<std::uint64_t, Waiting> waiting;  // in order; where there are slow links
   };
 
   Link& link_between(ServerId from, ServerId to);
+  std::pair<LinkName, LinkConfig> describe_link(ServerId from, ServerId to) const;
+  Duration route_latency(ServerId from, ServerId to) const;
+  void count(Link& link, ServerId from, ServerId to, std::size_t bytes);
+  bool is_cut_off(SiteId from, SiteId to) const;
   bool is_cut(ServerId from, ServerId to) const;
   bool spares(ServerId from, ServerId to) const;
   std::uint32_t times_slower(ServerId server) const;
   Frame damage(const Frame& frame);
   std::optional<Duration> pass(Link& link, ServerId from, ServerId to, std::size_t bytes);
+  std::optional<Duration> occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
+                                 std::size_t times);
   void arrive(Link& link, ServerId from, ServerId to, const Frame& frame, Duration when);
   void wait(Link& link, std::uint64_t number, Duration arrival);
   void land(Link& link, const Carried& carried);
@@ -104,7 +128,11 @@ class Network {
   const Deliver deliver_;
   const Deliver deliver_damaged_;
   NetworkFaults faults_;
-  std::map<std::pair<ServerId, ServerId>, Link> links_;
+  std::optional<Testbed> testbed_;
+  std::map<LinkName, Link> links_;
+  std::vector<std::size_t> first_of_site_;  // the number of each site's first server, and the count
+  std::vector<Link*> link_of_pair_;         // by those numbers; null before its first use
+  Traffic wide_traffic_;
   std::set<SiteId> cut_sites_;
   std::set<ServerId> cut_servers_;
   std::map<std::pair<ServerId, ServerId>, std::uint32_t> blocked_;  // how often

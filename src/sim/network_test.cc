@@ -11,6 +11,7 @@ namespace {
 ClusterConfig two_sites() {
   ClusterConfig config;
   config.sites.resize(2);
+  for (SiteConfig& site : config.sites) site.servers.resize(4);
   config.topology.wide = {50ms, 10'000'000, 0};
   config.topology.local = {100us, 1'000'000'000, 0};
   return config;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <ostream>
 #include <set>
 
@@ -44,7 +45,8 @@ Latency summarize(std::vector<Duration> latencies) {
   const auto at = [&latencies](std::size_t percent) {
     return latencies[(latencies.size() - 1) * percent / 100];
   };
-  return {latencies.size(), at(50), at(99), latencies.back()};
+  const Duration sum = std::accumulate(latencies.begin(), latencies.end(), Duration(0));
+  return {latencies.size(), at(50), at(99), latencies.back(), sum / std::ssize(latencies)};
 }
 
 // Where a server stands, in one line.

@@ -32,6 +32,7 @@ struct Latency {
   Duration median{0};
   Duration p99{0};
   Duration max{0};
+  Duration mean{0};
 };
 Latency summarize(std::vector<Duration> latencies);
 

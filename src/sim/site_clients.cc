@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cluster_options.h"
 #include "service/kv/kv.pb.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -14,16 +15,21 @@ constexpr Duration kPauseAfterFailure{100'000};
 constexpr std::size_t kMostOperators = 8;
 constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
+std::uint32_t users_of(SiteId site, std::size_t sites, const Workload& workload) {
+  if (!workload.total_users) return workload.users;
+  return static_cast<std::uint32_t>((*workload.total_users + sites - 1 - site) / sites);
+}
+
 client::Options client_options(SiteId site, const Environment& env, const Workload& workload) {
-  const Quorums quorums = env.config.sites[site].quorums();
-  client::Options options;
+  client::Options options = client::options_for(env.config, site);
   options.client = env.keys.clients[site]->public_key();
-  options.trust = client::Trust(
-      {client::SiteTrust{quorums.peers, {quorums.one_correct(), quorums.quorum()}}});
-  options.retry = env.config.timeouts.client_retry;
-  options.max_outstanding = workload.users + kMostOperators;
-  if (workload.as_gateway) options.few_timeout = 10ms;
+  options.max_outstanding = users_of(site, env.config.sites.size(), workload) + kMostOperators;
+  if (!workload.as_gateway) options.few_timeout = Duration(0);
   return options;
+}
+
+Bytes origin_of(std::size_t process) {
+  return Bytes(wire::kOriginBytes, static_cast<char>(process));
 }
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
@@ -39,12 +45,13 @@ SiteClients::SiteClients(SiteId site, const Environment& environment, const Work
       env_(environment),
       workload_(workload),
       carry_(std::move(carry)),
-      users_(workload.users) {
+      servers_(client::servers_for(environment.config, site)),
+      users_(users_of(site, environment.config.sites.size(), workload)) {
   for (User& user : users_) user.name = next_name_++;
   client::Options options = client_options(site, environment, workload);
   for (std::uint32_t process = 0; process < workload.processes; ++process) {
-    if (workload.processes > 1)
-      options.origin = Bytes(wire::kOriginBytes, static_cast<char>(process));
+    if (workload.processes > 1) options.origin = origin_of(process);
+    if (workload.is_spread) options.sessions_apart = std::uint64_t{process} << 20;
     clients_.emplace_back(options);
   }
 }
@@ -54,26 +61,37 @@ bool SiteClients::idle() const {
                      [](const client::Client& one) { return one.outstanding() == 0; });
 }
 
-void SiteClients::connected(ServerIndex server) {
+ServerId SiteClients::beside(std::size_t process) const {
+  return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
+}
+
+bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
+  return !workload_.is_spread || reply.origin() == wire::owner_of(origin_of(process));
+}
+
+ServerIndex SiteClients::index_of(ServerId server) const {
+  return static_cast<ServerIndex>(std::ranges::find(servers_, server) - servers_.begin());
+}
+
+void SiteClients::connected(ServerId server) {
   for (client::Client& client : clients_) {
     client::Output output;
-    client.connected(server, output);
+    client.connected(index_of(server), output);
     perform(client, std::move(output));
   }
 }
 
-void SiteClients::disconnected(ServerIndex server) {
+void SiteClients::disconnected(ServerId server) {
   for (client::Client& client : clients_) {
     client::Output output;
-    client.disconnected(server, output);
+    client.disconnected(index_of(server), output);
     perform(client, std::move(output));
   }
 }
 
-void SiteClients::receive(std::size_t process, ServerIndex from,
-                          const wire::ClientMessage& message) {
+void SiteClients::receive(std::size_t process, ServerId from, const wire::ClientMessage& message) {
   client::Output output;
-  clients_[process].received(from, message, output);
+  clients_[process].received(index_of(from), message, output);
   perform(clients_[process], std::move(output));
 }
 
@@ -121,6 +139,8 @@ Duration SiteClients::waited(const User& user) const {
 void SiteClients::ask(std::size_t index) {
   if (stopped_) return;
   User& user = users_[index];
+  user.request = ++requests_ * env_.config.sites.size() + site_;
+  env_.events.set_hops({.request = user.request});
   user.waiting = true;
   ++user.operations;
   user.asked = env_.events.now();
@@ -239,6 +259,7 @@ void SiteClients::completed(const client::Completion& completion) {
     if (!deceived_) check_read(user, *completion.result, completion.sequence);
   } else {
     update_latencies_.push_back(latency);
+    if (env_.events.hops().request == user.request) update_hops_.push_back(env_.events.hops());
     write_completed(user, *completion.result, completion.sequence);
   }
   if (completion.result && !user.packed && env_.config.accountability.enabled) {
@@ -279,11 +300,21 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
   }
 }
 
+void SiteClients::send(std::size_t process, const client::Send& send) {
+  const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
+  if (workload_.is_spread && send.message.has_update() && send.to.size() == 1) {
+    return carry_(process, beside(process), frame);
+  }
+  const auto carry = [this, process, frame, to = send.to] {
+    for (const ServerIndex server : to) carry_(process, servers_[server], frame);
+  };
+  if (!send.message.has_query() || env_.costs.read == Duration(0)) return carry();
+  env_.events.after(env_.costs.read, carry);
+}
+
 void SiteClients::perform(client::Client& client, client::Output output) {
-  for (const client::Send& send : output.sends) {
-    const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
-    const auto process = static_cast<std::size_t>(&client - clients_.data());
-    for (const ServerIndex to : send.to) carry_(process, to, frame);
+  for (const client::Send& one : output.sends) {
+    send(static_cast<std::size_t>(&client - clients_.data()), one);
   }
   for (client::SignRequest& request : output.to_sign) {
     auto update =

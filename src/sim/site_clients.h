@@ -3,6 +3,7 @@
 // own writes back. What they are told goes to the checker.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -29,19 +30,27 @@ struct Workload {
   // Writes are transactions that return their value, and some reserve too little room for that.
   bool reserves = false;
   bool reads_counters = false;  // too, on which servers often disagree
+  // In place of `users`: so many in all, dealt out to the sites in turn.
+  std::optional<std::uint32_t> total_users = {};
+  // Each process stands beside the server of its number and sends it its updates. The processes
+  // behave as if each had a key of its own.
+  bool is_spread = false;
 };
 
 class SiteClients {
  public:
-  // Carries a message to a server of the site.
-  using Carry = std::function<void(std::size_t process, ServerIndex to, const Frame& frame)>;
+  // Carries a message to a server.
+  using Carry = std::function<void(std::size_t process, ServerId to, const Frame& frame)>;
 
   SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry);
 
-  // Connections to the site's servers.
-  void connected(ServerIndex server);
-  void disconnected(ServerIndex server);
-  void receive(std::size_t process, ServerIndex from, const wire::ClientMessage& message);
+  // Connections to the servers of the site, or with cross-site answers to all.
+  bool talks_to(ServerId server) const { return std::ranges::count(servers_, server) > 0; }
+  ServerId beside(std::size_t process) const;  // a server in the same place
+  bool is_for(std::size_t process, const wire::Reply& reply) const;
+  void connected(ServerId server);
+  void disconnected(ServerId server);
+  void receive(std::size_t process, ServerId from, const wire::ClientMessage& message);
 
   void start();
   void stop() { stopped_ = true; }  // what is under way goes on
@@ -65,6 +74,9 @@ class SiteClients {
   const Bytes& public_key() const { return env_.keys.directory->clients[site_]; }
   const std::vector<Duration>& update_latencies() const { return update_latencies_; }
   const std::vector<Duration>& read_latencies() const { return read_latencies_; }
+  // Of those updates that never waited for the work that another request had caused.
+  const std::vector<Hops>& update_hops() const { return update_hops_; }
+  std::size_t users() const { return users_.size(); }
   std::uint64_t failed() const { return failed_; }
   const client::Client& client() const { return clients_.front(); }
 
@@ -82,8 +94,11 @@ class SiteClients {
     Duration asked{0};
     Duration longest{0};
     Sequence seen = 0;
+    std::uint64_t request = 0;  // as in Hops
   };
 
+  ServerIndex index_of(ServerId server) const;
+  void send(std::size_t process, const client::Send& send);
   Duration waited(const User& user) const;  // for what it asked last, as far as it counts
   void ask(std::size_t user);
   Bytes write_payload(User& user);
@@ -99,11 +114,13 @@ class SiteClients {
   const Environment& env_;
   const Workload workload_;
   const Carry carry_;
+  const std::vector<ServerId> servers_;  // by their index in a client
   std::vector<client::Client> clients_;
   std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;
   std::vector<User> users_;
   std::uint64_t next_name_ = 0;
   std::uint64_t next_nonce_ = 0;
+  std::uint64_t requests_ = 0;
   bool stopped_ = false;
   bool deceived_ = false;
   bool may_lose_writes_ = false;
@@ -117,6 +134,7 @@ class SiteClients {
   Duration most_before_{0};
   std::vector<Duration> update_latencies_;
   std::vector<Duration> read_latencies_;
+  std::vector<Hops> update_hops_;
   std::uint64_t failed_ = 0;
 };
 

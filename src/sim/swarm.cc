@@ -76,6 +76,9 @@ class MechanismDraw {
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
+    if (run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3)) {
+      run_.config.cross_site_answers = true;
+    }
     if (options_.faults.storms) draw_storms();
     // With the default, another fault nearly always replaces a censoring leader first.
     if (options_.byzantine && chosen("little patience with a censor", 2)) {
@@ -119,6 +122,8 @@ class MechanismDraw {
       ordering.wide_checkpoint_interval = power_of_two(5);
     }
     if (chosen("another wide window", 4)) ordering.wide_window = power_of_two(7);
+    if (chosen("few updates in a proposal", 12)) ordering.max_proposal_items = power_of_two(2);
+    if (chosen("the unoptimised form", 16)) ordering.optimised = false;
     if (composed && chosen("small links", 4)) {
       // With less, a site that only listens gets messages more slowly than the others make them.
       ordering.link_window = 8 * ordering.wide_window;

@@ -71,6 +71,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
           [this](const std::string& what) {
             if (tell_) tell_(events_.now(), what);
           }),
+      cores_(options.cores),
       environment_{config_,
                    keys_,
                    domain_,
@@ -86,10 +87,12 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    options.skips_spare_votes,
                    options.admission,
                    options.throttles,
-                   options.bad_client_bytes},
+                   options.bad_client_bytes,
+                   options.cores > 0 ? &cores_ : nullptr},
       processes_(options.workload.processes),
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {
+  if (options.testbed) network_.use_testbed(*options.testbed);
   if (tell_) {
     environment_.tell = [this](const std::string& who, const std::string& what) {
       tell_(events_.now(), who + " " + what);
@@ -105,8 +108,8 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     clients_.push_back(std::make_unique<SiteClients>(
         site, environment_, options.workload,
-        [this, site](std::size_t process, ServerIndex to, const Frame& frame) {
-          carry_to_server({site, to}, process, frame);
+        [this, site](std::size_t process, ServerId to, const Frame& frame) {
+          carry_to_server(site, process, to, frame);
         }));
     for (ServerIndex index = 0; index < config_.sites[site].servers.size(); ++index) {
       const ServerId id{site, index};
@@ -165,7 +168,7 @@ bool World::settle(Duration bound) {
 
 bool World::settled() {
   for (SiteId site = 0; site < clients_.size(); ++site) {
-    if (!lying_sites_.contains(site) && !clients_[site]->idle()) return false;
+    if (!deceives_clients(site) && !clients_[site]->idle()) return false;
   }
   return std::all_of(machines_.begin(), machines_.end(), [this](const auto& entry) {
     const auto& [id, machine] = entry;
@@ -181,8 +184,12 @@ void World::start(ServerId server) {
   started.start();
   if (!started.running()) return;
   if (const auto twin = twins_.find(server); twin != twins_.end()) twin->second.machine->start();
-  connections_[server] = std::exchange(next_connection_, next_connection_ + processes_);
-  clients(server.site).connected(server.server);
+  connections_[server] = next_connection_;
+  for (const auto& clients : clients_) {
+    if (!clients->talks_to(server)) continue;
+    next_connection_ += processes_;
+    clients->connected(server);
+  }
 }
 
 void World::crash(ServerId server) {
@@ -192,7 +199,9 @@ void World::crash(ServerId server) {
     twin->second.machine->crash(random_);
   }
   connections_.erase(server);
-  clients(server.site).disconnected(server.server);
+  for (const auto& clients : clients_) {
+    if (clients->talks_to(server)) clients->disconnected(server);
+  }
 }
 
 void World::distrust(ServerId server) {
@@ -210,7 +219,7 @@ void World::distrust(ServerId server) {
 void World::distrust_site(SiteId site) {
   checker_.sites().distrust(site);
   lying_sites_.insert(site);
-  clients_[site]->are_deceived();
+  if (deceives_clients(site)) clients_[site]->are_deceived();
   const bool bearable =
       config_.wide == WideProtocol::kPbft && lying_sites_.size() <= config_.site_faults;
   STEWARD_CHECK(bearable || beyond_ > 0);
@@ -230,11 +239,7 @@ bool World::quorum_holds(SiteId site, Sequence batch) {
 
 void World::corrupt_site(SiteId site, StrategyPtr strategy) {
   distrust_site(site);
-  std::vector<ServerId> servers;
-  for (ServerIndex server = 0; server < config_.sites[site].servers.size(); ++server) {
-    servers.push_back({site, server});
-  }
-  corrupt(servers, std::move(strategy));
+  corrupt(servers_of(site), std::move(strategy));
 }
 
 SiteSeal World::seal_of(SiteId site) const {
@@ -267,9 +272,16 @@ std::vector<std::string> World::corrupt_sites_at_random() {
   const std::uint64_t first = adversary_random_.below(config_.sites.size());
   for (std::uint32_t left = config_.site_faults + beyond_; left > 0; --left) {
     const auto site = static_cast<SiteId>((first + left) % config_.sites.size());
-    StrategyPtr strategy = draw_site_strategy(seal_of(site), config_, adversary_random_);
-    told.push_back("byzantine: all of site " + std::to_string(site) + ", " + strategy->name());
-    corrupt_site(site, std::move(strategy));
+    std::vector<StrategyPtr> strategies;
+    strategies.push_back(draw_site_strategy(seal_of(site), config_, adversary_random_));
+    if (config_.cross_site_answers) {
+      strategies.push_back(deceive_clients(static_cast<Deceit>(adversary_random_.below(4))));
+    }
+    std::string line = "byzantine: all of site " + std::to_string(site);
+    for (const StrategyPtr& strategy : strategies) line += ", " + strategy->name();
+    told.push_back(std::move(line));
+    distrust_site(site);
+    corrupt(servers_of(site), std::move(strategies));
   }
   return told;
 }
@@ -350,16 +362,24 @@ void World::deliver(ServerId from, ServerId to, const Frame& frame) {
   (second ? *twin->second.machine : machine(to)).receive(from, frame);
 }
 
-void World::carry_to_server(ServerId server, std::size_t process, const Frame& frame) {
+replica::ConnectionId World::connection_offset(SiteId site, ServerId server) const {
+  return (site + clients_.size() - server.site) % clients_.size() * processes_;
+}
+
+void World::carry_to_server(SiteId site, std::size_t process, ServerId server, const Frame& frame) {
   const auto connection = connections_.find(server);
   if (connection == connections_.end()) return;
-  events_.after(config_.topology.local.latency, [=, this, id = connection->second] {
+  const ServerId from = clients(site).beside(process);
+  const auto arrival = network_.carry_for_client(from, server, frame->size());
+  if (!arrival) return;
+  events_.at(*arrival, [=, this, id = connection->second] {
     const auto open = connections_.find(server);
     if (open == connections_.end() || open->second != id) return;
+    count_client_hop(from, server);
     trace_.add(Trace::Event::kClient);
     trace_.add(*frame);
-    machine(server).receive_from_client(id + process, keys_.clients[server.site]->public_key(),
-                                        frame);
+    machine(server).receive_from_client(id + connection_offset(site, server) + process,
+                                        keys_.clients[site]->public_key(), frame);
   });
 }
 
@@ -368,21 +388,37 @@ void World::carry_to_client(ServerId from, const replica::ToClient& message) {
     if (message.client == client->public_key())
       return client->receive(from, message.message.reply());
   }
+  if (!config_.cross_site_answers) return carry_to_site(from, from.site, message);
+  for (SiteId site = 0; site < clients_.size(); ++site) carry_to_site(from, site, message);
+}
+
+// Only if the message is meant for the clients of that site.
+void World::carry_to_site(ServerId from, SiteId site, const replica::ToClient& message) {
   const auto connection = connections_.find(from);
   if (connection == connections_.end()) return;
   const bool to_all = message.connection == 0;
-  const std::uint64_t process = message.connection - connection->second;
-  const bool meant =
-      to_all ? message.client == keys_.clients[from.site]->public_key() : process < processes_;
-  if (!meant) return;
-  const auto carried = std::make_shared<const wire::ClientMessage>(message.message);
-  events_.after(config_.topology.local.latency, [=, this, id = connection->second] {
-    const auto open = connections_.find(from);
-    if (open == connections_.end() || open->second != id) return;
-    for (std::size_t each = 0; each < processes_; ++each) {
-      if (to_all || each == process) clients(from.site).receive(each, from.server, *carried);
-    }
-  });
+  if (to_all && message.client != keys_.clients[site]->public_key()) return;
+  const replica::ConnectionId first = connection->second + connection_offset(site, from);
+  for (std::size_t process = 0; process < processes_; ++process) {
+    const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
+                                 : message.connection == first + process;
+    if (!is_meant) continue;
+    const ServerId to = clients(site).beside(process);
+    const auto arrival = network_.carry_for_client(from, to, message.message.ByteSizeLong());
+    if (!arrival) continue;
+    events_.at(*arrival, [=, this, id = connection->second, carried = message.message] {
+      const auto open = connections_.find(from);
+      if (open == connections_.end() || open->second != id) return;
+      count_client_hop(from, to);
+      clients(site).receive(process, from, carried);
+    });
+  }
+}
+
+void World::count_client_hop(ServerId from, ServerId to) {
+  Hops hops = events_.hops();
+  hops.wide += network_.is_wide(from, to) ? 1U : 0U;
+  events_.set_hops(hops);
 }
 
 void World::sample() {

@@ -31,6 +31,8 @@ struct WorldOptions {
   std::optional<replica::Admission::Limits> admission = {};
   bool throttles = false;
   std::size_t bad_client_bytes = 0;
+  std::optional<Testbed> testbed = {};  // in place of the links of the cluster file
+  std::uint32_t cores = 0;              // that all servers share; 0: each has its own
   // What happens, for people to read, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;
 };
@@ -75,10 +77,11 @@ class World {
   void corrupt(const std::vector<ServerId>& servers, std::vector<StrategyPtr> strategies);
   void corrupt(const std::vector<ServerId>& servers, StrategyPtr strategy);
   // The same for all servers of a site, of at most F in a run, under wide pbft. Its clients may be
-  // told anything.
+  // told anything, unless they require cross-site answers.
   void corrupt_site(SiteId site, StrategyPtr strategy);
   bool has_lost_site() const { return doomed_ && doomed_->is_lost; }    // by its fault plan
   bool lies(SiteId site) const { return lying_sites_.contains(site); }  // as a whole
+  bool deceives_clients(SiteId site) const { return lies(site) && !config_.cross_site_answers; }
   SiteSeal seal_of(SiteId site) const;
   // From now on there are two of this server, the second with an empty disk; each peer talks to
   // one of them, and whom to is drawn anew after each `interval`. The server counts as Byzantine.
@@ -109,7 +112,10 @@ class World {
   World(const ClusterConfig& config, const WorldOptions& options, ClusterKeys keys);
 
   void deliver(ServerId from, ServerId to, const Frame& frame);
-  void carry_to_server(ServerId server, std::size_t process, const Frame& frame);
+  void carry_to_server(SiteId site, std::size_t process, ServerId server, const Frame& frame);
+  void carry_to_site(ServerId from, SiteId site, const replica::ToClient& message);
+  void count_client_hop(ServerId from, ServerId to);
+  replica::ConnectionId connection_offset(SiteId site, ServerId server) const;
   void carry_to_client(ServerId from, const replica::ToClient& message);
   void add_bad_client(std::shared_ptr<const crypto::Signer> key, Duration pause, Random random);
   void start(ServerId server);
@@ -177,12 +183,13 @@ class World {
   Checker checker_;
   Network network_;
   Ambushes ambushes_;
+  SharedCores cores_;
   Environment environment_;
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   // To each running server, the connection of the first process of its site. Those of the other
-  // processes follow it.
+  // processes follow it, and then those of the following sites.
   std::map<ServerId, replica::ConnectionId> connections_;
   replica::ConnectionId next_connection_ = 1;
   const std::uint32_t processes_;

@@ -1,0 +1,17 @@
+// Attacks that last for a whole measurement. Each uses as many servers or sites as the cluster
+// tolerates, and takes those that lead and forward at the start.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/world.h"
+
+namespace steward::sim {
+
+std::vector<std::string> steady_attack_names();
+
+// Fails if there is no such attack, or if the cluster does not tolerate it.
+Status begin_steady_attack(World& world, const std::string& name);
+
+}  // namespace steward::sim
