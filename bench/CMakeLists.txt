@@ -21,10 +21,6 @@ target_link_libraries(accountability_bench PRIVATE steward_options steward_studi
 add_executable(audit_bench audit_bench.cc)
 target_link_libraries(audit_bench PRIVATE steward_options steward_service fmt::fmt)
 
-add_executable(steward_bench steward_bench.cc)
-target_link_libraries(steward_bench PRIVATE steward_options steward_sim fmt::fmt)
-steward_headers(steward_bench wire)
-
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_load peers/etcd.cc peers/load.cc peers/redis.cc)
 target_include_directories(peer_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

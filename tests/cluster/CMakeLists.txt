@@ -31,10 +31,12 @@ endfunction()
 
 cluster_test(accountability quick)
 cluster_test(bad_input quick)
+cluster_test(cross_site quick)
 cluster_test(damaged_disk quick)
 cluster_test(init quick)
 cluster_test(maintenance quick)
 cluster_test(maxmemory quick)
+cluster_test(paper quick)
 cluster_test(rules quick)
 
 cluster_test(access ci)

@@ -1,0 +1,102 @@
+"""Experiments that the papers did not make. They use today's costs, and sites of four servers or,
+under Paxos, of three."""
+
+from dataclasses import replace
+
+from paper.figures import LATENCY, LINK_LIMIT, RATE, Curve, Experiment, Mark, Panel
+from paper.points import Point
+
+STEWARD = Point("steward", "pbft", sites=3, servers=4, testbed="pairs")
+SYSTEMS = {
+    "Steward": STEWARD,
+    "Paxos over Paxos": replace(STEWARD, wide="paxos", local="paxos", servers=3),
+    "PBFT over Paxos": replace(STEWARD, wide="pbft", local="paxos", sites=4, servers=3,
+                               cross_site_answers=True),
+    "Paxos over PBFT": replace(STEWARD, wide="paxos"),
+    "PBFT over PBFT": replace(STEWARD, wide="pbft", sites=4, cross_site_answers=True),
+    "flat PBFT": replace(STEWARD, wide="pbft", local="single", sites=4, servers=1,
+                         cross_site_answers=True),
+}
+SHORT_TIMEOUTS = ('view_change = "300ms"', 'idle_status_interval = "300ms"')
+
+
+def tolerates(system: Point, attack: str) -> bool:
+    if attack.endswith("-site"):
+        return system.wide == "pbft"
+    return system.servers > 1 if attack == "crashed" else system.local == "pbft"
+
+
+def attacks(quick: bool) -> Experiment:
+    names = ["crashed", "wrong-shares", "silent-forwarder", "flood", "byzantine-site", "slow-leader",
+             "slow-site"]
+    cases: list[tuple[str, tuple[str, ...]]] = [(name, ()) for name in names]
+    cases += [] if quick else [(name, SHORT_TIMEOUTS) for name in names[-2:]]
+    curves = []
+    for colour, (label, system) in enumerate(SYSTEMS.items()):
+        if quick and label not in ("Steward", "Paxos over PBFT", "flat PBFT"):
+            continue
+        base: dict[float, Point] = {
+            x: replace(system, clients=12, duration_s=4, timeouts=timeouts)
+            for x, (attack, timeouts) in enumerate(cases) if tolerates(system, attack)}
+        attacked = {x: replace(point, attack=cases[int(x)][0]) for x, point in base.items()}
+        curves.append(Curve(label, colour, attacked, base))
+    labels = [attack.replace("-", "\n") + (", 300 ms" if timeouts else "") for attack, timeouts in cases]
+    panels = [Panel("Throughput", "", RATE, curves, categories=labels, y_label="ratio to no attack"),
+              Panel("Latency", "", LATENCY, curves, categories=labels, y_label="ratio to no attack",
+                    marks=[Mark(-1, 1, label="no attack")])]
+    return Experiment("Under attack, 12 clients", 1, panels)
+
+
+def with_limits(curves: list[Curve]) -> list[Curve]:
+    return [*curves, *(replace(curve, label=f"{curve.label}: what the links allow",
+                               metric=LINK_LIMIT, dashed=True) for curve in curves)]
+
+
+def some_systems() -> list[tuple[int, str, Point]]:
+    return [(colour, label, system) for colour, (label, system) in enumerate(SYSTEMS.items())
+            if system.local == "pbft"]
+
+
+def sites(quick: bool) -> Experiment:
+    """The load is about what keeps the leader site's uplink busy."""
+    def point(system: Point, count: int) -> Point:
+        return replace(system, sites=count, testbed="uplinks", cross_site_answers=False,
+                       clients=max(3000 // count, 2 * count), duration_s=0.5,
+                       ordering=("wide_checkpoint_interval = 64",))
+
+    counts = [3, 8] if quick else [3, 5, 8, 16, 32]
+    curves = [Curve(label, colour, {max(count, system.sites): point(system, max(count, system.sites))
+                                    for count in counts})
+              for colour, label, system in some_systems()]
+    panels = [Panel("Throughput", "sites", RATE, with_limits(curves), logarithmic="xy"),
+              Panel("Latency under that load", "sites", LATENCY, curves, logarithmic="x")]
+    return Experiment("More sites, with uplinks of 10 Mbit/s", 2, panels)
+
+
+def fast_links(quick: bool) -> Experiment:
+    clients = {200: {10: 1500, 100: 2400, 1000: 2400}, 16384: {10: 30, 100: 240, 1000: 600}}
+    rates = [10, 100] if quick else [10, 100, 1000]
+    panels = []
+    for payload, by_rate in clients.items():
+        curves = [Curve(label, colour, {rate: replace(system, rate_mbit=rate, payload=payload,
+                                                      clients=by_rate[rate], cross_site_answers=False)
+                                        for rate in rates})
+                  for colour, label, system in some_systems()]
+        panels.append(Panel(f"Updates of {payload:,} bytes", "Mbit/s on each link", RATE,
+                            with_limits(curves), logarithmic="xy"))
+    return Experiment("Faster links", 2, panels)
+
+
+def batching(quick: bool) -> Experiment:
+    steward = replace(STEWARD, sites=5, options=("--cost=share=2.5ms,combine=450us,site_verify=30us",))
+    wide_open = ("local_window = 64", "wide_window = 64")
+    systems = {"Steward, unoptimised": (replace(steward, form="unoptimised"), 100),
+               "Steward, optimised": (replace(steward, form="optimised"), 500),
+               "Steward, batched": (replace(steward, ordering=wide_open), 4000),
+               "Paxos over PBFT, batched": (replace(steward, wide="paxos", ordering=wide_open), 4000)}
+    clients = [100, 2000] if quick else [5, 100, 500, 2000, 4000]
+    curves = [Curve(label, colour, {n: replace(system, clients=n) for n in clients if n <= most})
+              for colour, (label, (system, most)) in enumerate(systems.items())]
+    panels = [Panel("Throughput", "clients", RATE, curves, logarithmic="x"),
+              Panel("Latency", "clients", LATENCY, curves, logarithmic="x")]
+    return Experiment("What batching gains: 5 sites of 4 servers, 10 Mbit/s for each pair", 2, panels)
