@@ -4,6 +4,7 @@
 
 #include "sim/run.h"
 #include "stored_keys.h"
+#include "wire/state.pb.h"
 
 namespace steward::sim {
 namespace {
@@ -74,6 +75,48 @@ TEST_P(RepairInSite, TakesANewerCheckpointWhenTheOthersHaveMovedOn) {
   EXPECT_GT(status(victim).transfer().fetched_bytes(), 0U);
   EXPECT_TRUE(server(victim).voting());
   EXPECT_FALSE(forgot(victim));
+}
+
+class RepairWithGap : public StoredKeys {
+ protected:
+  // The server never gets the batch `gap`, and gets the state of this checkpoint at most.
+  void withhold(ServerId id, Sequence gap, std::optional<Sequence> checkpoint) {
+    world_->network().lose([=](ServerId from, ServerId to, const Bytes& frame) {
+      wire::Envelope envelope;
+      if (!envelope.ParseFromString(frame)) return false;
+      if (wire::StateRequest request; from == id && envelope.kind() == wire::KIND_STATE_REQUEST) {
+        return request.ParseFromString(envelope.body()) && request.sequence() != checkpoint;
+      }
+      wire::AgreementMessage message;
+      return to == id && envelope.kind() == wire::KIND_AGREEMENT &&
+             message.ParseFromString(envelope.body()) &&
+             (message.committed().sequence() == gap || message.pre_prepare().sequence() == gap);
+    });
+  }
+};
+
+// The victim's log has a gap before a checkpoint, and batches after it. It executes those as soon
+// as it has the snapshot, and has to sign their outputs.
+TEST_F(RepairWithGap, ContinuesBeyondANewerCheckpointAtItsStart) {
+  begin(test_cluster(3, 4));
+  rest();
+  const ServerId victim{0, 1};
+  const Sequence gap = status(victim).local_committed() + 1;
+  const Sequence newer = status(victim).local_stable() + kInterval;
+  withhold(victim, gap, std::nullopt);
+  while (status({0, 0}).local_stable() < newer) submit({"INCR", "filler"});
+  submit({"INCR", "filler"});
+  ASSERT_EQ(status({0, 0}).local_stable(), newer);
+  ASSERT_EQ(status(victim).local_committed(), gap - 1);
+  world_->inject(Crash{victim});
+  rot_root(victim);
+  world_->inject(Restart{victim});
+  read_until_it_waits(victim);
+  withhold(victim, gap, newer);
+  rest();
+  EXPECT_GT(status(victim).transfer().fetched_bytes(), 0U);
+  EXPECT_GT(status(victim).local_committed(), newer);
+  EXPECT_TRUE(server(victim).voting());
 }
 
 TEST(DrawnRot, DamagesRecordsAndMakesServersAbandonSteps) {

@@ -91,6 +91,10 @@ class StoredKeys : public WorldCase {
     world_->inject(Crash{id});
     rot_root(id);
     world_->inject(Restart{id});
+    read_until_it_waits(id);
+  }
+
+  void read_until_it_waits(ServerId id) {
     for (int i = 0; i < 1000 && world_->machine(id).reloads() == 0; ++i) {
       world_->clients(id.site).query(payload_of({"GET", "filled7"}), [](const auto&) {});
       world_->run_for(5ms);
