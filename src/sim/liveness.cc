@@ -139,13 +139,14 @@ bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bou
   return false;
 }
 
-bool fair(World& world, const std::vector<SiteId>& sites, Duration allowance) {
+bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) {
   std::vector<Duration> waits;
   for (const SiteId site : sites) {
+    if (demand.delayed.contains(site)) continue;
     const std::vector<Duration> more = world.clients(site).longest_waits();
     waits.insert(waits.end(), more.begin(), more.end());
   }
-  return world.checker().clients_waited(std::move(waits), allowance);
+  return world.checker().clients_waited(std::move(waits), demand.allowance);
 }
 
 }  // namespace
@@ -181,7 +182,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
                       to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
       return std::nullopt;
     }
-    if (!fair(world, sites, demand.allowance)) return std::nullopt;
+    if (!fair(world, sites, demand)) return std::nullopt;
     if (stopped && !since) break;
     world.run_for(kStep);
   }

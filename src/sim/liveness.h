@@ -19,9 +19,10 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 Duration fairness_allowance(const ClusterConfig& config);
 
 struct Demand {
-  Duration load{0};       // clients ask for so long
-  Duration bound{0};      // see progress_bound
-  Duration allowance{0};  // see fairness_allowance
+  Duration load{0};            // clients ask for so long
+  Duration bound{0};           // see progress_bound
+  Duration allowance{0};       // see fairness_allowance
+  std::set<SiteId> delayed{};  // Only the bound applies to the clients of these sites.
 };
 
 // Heals all servers but those outside, lets clients ask for the load, and on until all that they

@@ -23,18 +23,21 @@ std::string text(const Latency& latency) {
 
 // The clients of a lost site wait for its recovery. With a very short checkpoint interval, a site
 // that needs a snapshot stays behind for as long as the load lasts.
-bool may_keep_a_site_waiting(const World& world) {
+std::set<SiteId> delayed_sites(const World& world) {
   constexpr Sequence kShortInterval = 16;
   const Sequence interval = world.config().ordering.wide_checkpoint_interval;
-  std::set<SiteId> level;
+  std::set<SiteId> delayed;
+  for (SiteId site = 0; interval <= kShortInterval && site < world.config().sites.size(); ++site) {
+    delayed.insert(site);
+  }
   for (const auto& [id, machine] : world.machines()) {
     if (!machine->running()) continue;
     if (machine->server().executed() + 2 * interval >= world.checker().agreed()) {
-      level.insert(id.site);
+      delayed.erase(id.site);
     }
   }
-  return world.has_lost_site() ||
-         (interval <= kShortInterval && level.size() < world.config().sites.size());
+  if (const auto lost = world.lost_site()) delayed.insert(*lost);
+  return delayed;
 }
 
 }  // namespace
@@ -138,8 +141,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound,
-                        may_keep_a_site_waiting(world) ? bound : fairness_allowance(config)};
+    const Demand demand{options.load, bound, fairness_allowance(config), delayed_sites(world)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

@@ -79,7 +79,7 @@ class World {
   // The same for all servers of a site, of at most F in a run, under wide pbft. Its clients may be
   // told anything, unless they require cross-site answers.
   void corrupt_site(SiteId site, StrategyPtr strategy);
-  bool has_lost_site() const { return doomed_ && doomed_->is_lost; }    // by its fault plan
+  std::optional<SiteId> lost_site() const;                              // by its fault plan
   bool lies(SiteId site) const { return lying_sites_.contains(site); }  // as a whole
   bool deceives_clients(SiteId site) const { return lies(site) && !config_.cross_site_answers; }
   SiteSeal seal_of(SiteId site) const;

@@ -191,6 +191,10 @@ void World::apply(const LoseSite& fault) {
   for (const ServerId id : servers) release(id);
 }
 
+std::optional<SiteId> World::lost_site() const {
+  return doomed_ && doomed_->is_lost ? std::optional(doomed_->site) : std::nullopt;
+}
+
 // A Byzantine server could replay what its site has forgotten: docs/protocols/site-recovery.md.
 bool World::can_bear_loss_of(SiteId site) {
   const std::vector<ServerId> servers = servers_of(site);
@@ -262,7 +266,7 @@ std::set<ServerId> World::lost_of(SiteId site) {
 std::set<ServerId> World::bearable(std::set<ServerId> outside) {
   // The site that was lost may still count as one of the F faulty ones, and its servers among the
   // f.
-  if (has_lost_site()) return {};
+  if (lost_site()) return {};
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     const SiteConfig& each = config_.sites[site];
     std::set<ServerId> ill = lost_of(site);
