@@ -67,8 +67,9 @@ class TooManyLiars : public WorldCase {
     for (const ServerId id : all) EXPECT_TRUE(world_->machine(id).running()) << to_string(id);
   }
 
-  static constexpr const char* kDisagreement[] = {
-      "agreement", "one site", "one voice", "links", "acknowledged", "order", "exactly once"};
+  static constexpr const char* kDisagreement[] = {"agreement",    "one site",     "one voice",
+                                                  "links",        "acknowledged", "order",
+                                                  "exactly once", "no fork"};
   std::vector<std::string> violations_;
 };
 
