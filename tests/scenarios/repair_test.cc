@@ -98,14 +98,18 @@ class RepairWithGap : public StoredKeys {
 // The victim's log has a gap before a checkpoint, and batches after it. It executes those as soon
 // as it has the snapshot, and has to sign their outputs.
 TEST_F(RepairWithGap, ContinuesBeyondANewerCheckpointAtItsStart) {
-  begin(test_cluster(3, 4));
+  constexpr std::uint32_t kLongInterval = 64;
+  begin(test_cluster(3, 4), 2000, kLongInterval);
   rest();
   const ServerId victim{0, 1};
   const Sequence gap = status(victim).local_committed() + 1;
-  const Sequence newer = status(victim).local_stable() + kInterval;
+  const Sequence newer = status(victim).local_stable() + kLongInterval;
   withhold(victim, gap, std::nullopt);
-  while (status({0, 0}).local_stable() < newer) submit({"INCR", "filler"});
-  submit({"INCR", "filler"});
+  while (status({0, 0}).local_committed() < newer + 4) {
+    world_->clients(0).submit(payload_of({"INCR", "filler"}), [](const auto&) {});
+    world_->run_for(20ms);
+  }
+  world_->run_for(1s);
   ASSERT_EQ(status({0, 0}).local_stable(), newer);
   ASSERT_EQ(status(victim).local_committed(), gap - 1);
   world_->inject(Crash{victim});
