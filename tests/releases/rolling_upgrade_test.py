@@ -22,6 +22,8 @@ RELEASE = "0e40f3d"
 # events, such as a message that came twice or a queue that was full.
 REFUSAL = re.compile(r"^rejected\.(?!.*too many bytes waiting)|malformed|bad batch|unknown word"
                      r"|unexpected message|another composition|own state differs")
+# An empty server cannot know the cluster's version, so it asks. The release refuses that question.
+UNKNOWN_MESSAGE = "rejected.server frame: a message that has no place in its kind, or not here"
 
 
 class Version:
@@ -128,6 +130,8 @@ class RollingUpgrade:
         cluster.start_gateway_of("gateway-new", 0, self.new_gateway_port, NEW.steward)
         self.writers = []
         self.stopped_writers = []
+        self.old_servers = set(cluster.live_servers())
+        self.refused_questions = {}
         self.addCleanup(self.stop_writers)
 
     def start_writers(self, phase):
@@ -158,19 +162,28 @@ class RollingUpgrade:
         for (site, server), report in reports.items():
             refused = {name: count for name, count in report["counters"].items()
                        if count and REFUSAL.search(name)}
-            self.assertEqual(refused, {}, f"server {site}.{server} refused messages")
+            questions = self.refused_questions.get((site, server))
+            self.assertEqual(refused, {UNKNOWN_MESSAGE: questions} if questions else {},
+                             f"server {site}.{server} refused messages")
             self.assertEqual(report["evidence"], [], f"server {site}.{server} accuses another")
             self.assertNotRegex(self.cluster.log(site, server),
-                                r"refused a \w+ frame: (?!too many bytes waiting)")
+                                r"refused a \w+ frame: (?!too many bytes waiting|.* has no place)")
 
     def replace_server(self, site, server, wipe=False):
         self.check_nothing_refused()
         self.assertEqual(self.cluster.stop_server(site, server), 0)
+        self.old_servers.remove((site, server))
+        self.refused_questions.pop((site, server), None)
         if wipe:
             self.cluster.wipe_server(site, server)
         self.cluster.start_server(site, server, (NEW.steward, "server"))
         self.cluster.wait_connected()
         self.progress()
+        if wipe:
+            # The server votes by now, so these counts must not grow any further.
+            reports = self.cluster.reports()
+            self.refused_questions = {old: reports[old]["counters"].get(UNKNOWN_MESSAGE)
+                                      for old in self.old_servers}
 
     def replace_gateway(self, site, version):
         self.assertEqual(self.cluster.stop_gateway_of(f"gateway-{self.cluster.sites[site]}"), 0)
