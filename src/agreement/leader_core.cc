@@ -405,9 +405,8 @@ void LeaderCore::learn_checkpoint(const wire::StableCheckpoint& certificate, Pee
   }
   if (ahead_ && ahead_->certificate.sequence() > n) return;
   ahead_ = Ahead{certificate, from, false};
-  // Who has come so far shows no batch any more of which this core could make use.
-  const bool too_far =
-      options_.reliable && n > log_.committed() + 2 * Sequence{options_.checkpoint_interval};
+  // The checkpoint lies beyond this core's window, so batches cannot lead there.
+  const bool too_far = n > log_.committed() + 2 * Sequence{options_.checkpoint_interval};
   if (too_far || !exchange_.has_timer()) fetch_ahead(actions);
 }
 
