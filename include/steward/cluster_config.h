@@ -79,6 +79,7 @@ struct TimeoutConfig {
   Duration fair{10'000'000};     // T_fair: one that passes over a client or a link for so long, too
   Duration wide_view_change{0};  // the same of a leader site; 0: see wide_view_change()
   Duration wide_view_change_cap{60'000'000};
+  Duration leader_term{0};  // The servers of a pbft site take turns as its leader; 0: they do not.
 };
 
 struct OrderingConfig {

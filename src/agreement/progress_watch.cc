@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace steward::agreement {
 namespace {
@@ -36,6 +37,7 @@ void ProgressWatch::note_progress(Sequence executed) {
   if (executed <= executed_) return;
   progress_ += executed - executed_;
   executed_ = executed;
+  has_expired_ = false;
   if (progress_ < kBatchesPerHalving) return;
   progress_ = 0;
   if (doublings_ > 0) --doublings_;
@@ -62,6 +64,7 @@ void ProgressWatch::rearm(Waiting waiting, View view, Sequence executed, bool le
 bool ProgressWatch::expired() {
   if (armed_ == Armed{}) return false;
   armed_ = {};
+  has_expired_ = true;
   return true;
 }
 
@@ -80,6 +83,7 @@ bool ProgressWatch::proposal_came() {
 }
 
 void ProgressWatch::changing() {
+  if (!std::exchange(has_expired_, false) && options_.has_terms) return;
   doublings_ = std::min(doublings_ + 1, kMaxDoublings);
   progress_ = 0;
 }

@@ -67,6 +67,7 @@ class ProgressWatch {
   // Where lateness adapts, which is never where it is part of a replicated state.
   std::uint32_t late_doublings_ = 0;
   std::uint32_t on_time_ = 0;  // proposals, one after the other
+  bool has_expired_ = false;   // since the last progress or change; it matters only with terms
 };
 
 }  // namespace steward::agreement

@@ -49,6 +49,11 @@ std::string topology_toml(const ClusterConfig& config) {
 std::string tuning_toml(const ClusterConfig& config) {
   const TimeoutConfig& t = config.timeouts;
   const OrderingConfig& o = config.ordering;
+  // Earlier releases refuse this key.
+  const std::string term =
+      t.leader_term == Duration(0)
+          ? ""
+          : fmt::format("leader_term = \"{}\"\n", format_duration(t.leader_term));
   return fmt::format("\n[crypto]\nscheme = \"{}\"\nrsa_bits = {}\nrefresh_interval = \"{}\"\n",
                      config.crypto.scheme, config.crypto.rsa_bits,
                      format_duration(config.crypto.refresh_interval)) +
@@ -62,6 +67,7 @@ std::string tuning_toml(const ClusterConfig& config) {
              format_duration(t.client_retry), format_duration(t.view_change),
              format_duration(t.view_change_cap), format_duration(t.fair),
              format_duration(t.wide_view_change), format_duration(t.wide_view_change_cap)) +
+         term +
          fmt::format(
              "\n[ordering]\nlocal_window = {}\nwide_window = {}\nmax_batch_items = {}\n"
              "max_batch_bytes = \"{}\"\ncheckpoint_interval = {}\nwide_checkpoint_interval = {}\n"

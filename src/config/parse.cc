@@ -223,6 +223,7 @@ void read_tuning(TableReader& root, Mistakes& mistakes, ClusterConfig& config) {
     reader.duration("fair", config.timeouts.fair);
     reader.duration("wide_view_change", config.timeouts.wide_view_change);
     reader.duration("wide_view_change_cap", config.timeouts.wide_view_change_cap);
+    reader.duration("leader_term", config.timeouts.leader_term);
     reader.finish();
   }
   if (const toml::table* table = root.sub_table("ordering")) {

@@ -156,6 +156,7 @@ TEST(Parse, WhatIsWrittenIsReadBackTheSame) {
   config.ordering.transfer_rate_bits_per_s = 12'345'678;
   config.timeouts.status_interval = Duration(1'500);
   config.timeouts.wide_view_change = Duration(7'000'000);
+  config.timeouts.leader_term = Duration(30'000'000);
   config.sites[0].scheme = "bls12-381";
   config.crypto.refresh_interval = Duration(90'000'000);
   config.accountability = {true, 4321, 77 << 20};
@@ -179,6 +180,7 @@ TEST(Parse, WhatIsWrittenIsReadBackTheSame) {
   EXPECT_EQ(again.timeouts.status_interval, Duration(1'500));
   EXPECT_EQ(again.timeouts.wide_view_change, Duration(7'000'000));
   EXPECT_EQ(again.timeouts.wide_view_change_cap, Duration(60'000'000));
+  EXPECT_EQ(again.timeouts.leader_term, Duration(30'000'000));
   EXPECT_EQ(again.sites[1].servers[0].host, "::1");
 }
 

@@ -234,6 +234,12 @@ Check check_timeouts(const TimeoutConfig& timeouts) {
   if (auto bad = check_range("timeouts.view_change", timeouts.view_change, least, kMaxTimeout)) {
     return bad;
   }
+  if (timeouts.leader_term != Duration(0)) {
+    if (auto bad = check_range("timeouts.leader_term", timeouts.leader_term, timeouts.view_change,
+                               kMaxTimeout)) {
+      return bad;
+    }
+  }
   return check_range("timeouts.view_change_cap", timeouts.view_change_cap, timeouts.view_change,
                      kMaxTimeout);
 }

@@ -195,6 +195,8 @@ INSTANTIATE_TEST_SUITE_P(
              "ordering.link_queue_bytes", "0B is not in 1MiB to 4GiB"},
         Case{"TransferRate", [](auto& c) { c.ordering.transfer_rate_bits_per_s = 7'999'999; },
              "ordering.transfer_rate", "7999999bit/s is less than 8Mbit/s"},
+        Case{"ShortTerm", [](auto& c) { c.timeouts.leader_term = c.timeouts.view_change / 2; },
+             "timeouts.leader_term", "is not in"},
         Case{"ProposalItems", [](auto& c) { c.ordering.max_proposal_items = 1 << 20; },
              "ordering.max_proposal_items", "is not in 0 to"},
         Case{"CrossSiteAnswers", [](auto& c) { c.cross_site_answers = true; }, "cross_site_answers",

@@ -63,6 +63,7 @@ class StewardCore : public Core {
     if (executed || event.served) time_outs_.on_progress();
   }
   void on(const SuspectRepresentative&) { local_view_change_.suspect(); }
+  void on(const TermOver& term) { local_view_change_.end_term(term.is_over); }
   void on(const CheckpointTaken& event) {
     reconciliation_.on_checkpoint_taken(event.sequence, event.digest);
   }

@@ -81,6 +81,10 @@ struct Progressed {
 // The representative passes over somebody while it serves others: as if its time were up, and for
 // as long as it represents the site.
 struct SuspectRepresentative {};
+// Whether the term of the present representative is over. Unlike a suspicion, it can be withdrawn.
+struct TermOver {
+  bool is_over = false;
+};
 // The host's state at this sequence has this digest and is durable.
 struct CheckpointTaken {
   Sequence sequence = 0;
@@ -96,8 +100,9 @@ struct SnapshotGone {
   Sequence sequence = 0;
 };
 
-using Event = std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
-                           SuspectRepresentative, CheckpointTaken, SnapshotInstalled, SnapshotGone>;
+using Event =
+    std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
+                 SuspectRepresentative, TermOver, CheckpointTaken, SnapshotInstalled, SnapshotGone>;
 
 // To servers of the own site or another one; `to` may hold the sender itself.
 struct Send {

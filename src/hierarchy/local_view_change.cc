@@ -6,7 +6,7 @@ namespace steward::hierarchy {
 
 void LocalViewChange::follow(bool time_is_up) {
   const View next = context_.views.now.local + 1;
-  const View wanted = time_is_up || suspected_ == next ? next : next - 1;
+  const View wanted = time_is_up || suspected_ == next || after_term_ == next ? next : next - 1;
   if (wanted < next) on_standing(context_.options.self.server, wanted);
   if (std::exchange(context_.wanted.local, wanted) < wanted && wanted == next) say();
 }

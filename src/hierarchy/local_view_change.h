@@ -29,6 +29,7 @@ class LocalViewChange {
 
   // The representative passes over somebody while it serves others.
   void suspect() { suspected_ = context_.views.now.local + 1; }
+  void end_term(bool is_over) { after_term_ = is_over ? context_.views.now.local + 1 : 0; }
   // After each step: is the time of the representative up?
   void follow(bool time_is_up);
 
@@ -53,7 +54,8 @@ class LocalViewChange {
 
   Context& context_;
   std::map<ServerIndex, Said> said_;
-  View suspected_ = 0;  // that is waited for since the one before it is suspected
+  View suspected_ = 0;   // that is waited for since the one before it is suspected
+  View after_term_ = 0;  // the view that follows a term which is over
 };
 
 }  // namespace steward::hierarchy

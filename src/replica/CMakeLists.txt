@@ -7,11 +7,12 @@ steward_library(replica
     steward_server.cc steward_signing.cc steward_updates.cc store_layout.cc transfer.cc verifier.cc
     verifier_agreement.cc verifier_hierarchy.cc verifier_keys.cc verifier_rules.cc verifier_views.cc
     verifier_wide.cc wishes.cc stored_checkpoint.cc server_bulk.cc transit.cc
-    idle_compaction.cc record_repair.cc scrubber.cc stored_records.cc fork_watch.cc start_wait.cc
+    idle_compaction.cc leader_term.cc record_repair.cc scrubber.cc stored_records.cc fork_watch.cc start_wait.cc
     admission.cc heavy_keys.cc late_notices.cc
   DEPS steward_records steward_site steward_hierarchy steward_agreement steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(replica
   SOURCES awaited_test.cc births_test.cc client_table_test.cc execution_test.cc idle_compaction_test.cc
+    leader_term_test.cc
     page_set_test.cc page_staging_test.cc readmission_backup_test.cc
     readmission_reach_test.cc readmission_swarm_test.cc readmission_test.cc server_test.cc
     state_donor_test.cc state_fetch_test.cc store_layout_test.cc verifier_limits_test.cc

@@ -64,7 +64,7 @@ TEST(Admission, SlowReadsPauseOnlyWhileAnotherKeyWrites) {
 }
 
 // The key "a" always has an update that waits to be verified.
-class AdmissionOfUpdates : public testing::Test {
+class AdmissionOfUpdates : public ::testing::Test {
  protected:
   AdmissionOfUpdates() {
     admission_.add(Stage::kVerify, {"a"}, [] {});

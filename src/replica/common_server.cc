@@ -57,6 +57,7 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
       window_(window_bytes(config_), wire::longest_hold(config_)),
       start_wait_(config_, nonce_, *this),
       forks_(config_, *this),
+      term_(config_, *this),
       awaited_(kind.awaited),
       integrated_(kind.integrated),
       restored_(options.restored) {}
@@ -349,6 +350,8 @@ void CommonServer::handle(TimerFired input) {
       return start_wait_.on_timer();
     case TimerClass::kForkWatch:
       return forks_.on_timer();
+    case TimerClass::kTerm:
+      return term_.on_timer();
     case TimerClass::kCore:
     case TimerClass::kLogicalMachine:
     case TimerClass::kRetransmit:

@@ -13,6 +13,7 @@
 #include "replica/execution.h"
 #include "replica/fork_watch.h"
 #include "replica/idle_compaction.h"
+#include "replica/leader_term.h"
 #include "replica/outbox.h"
 #include "replica/readmission.h"
 #include "replica/record_repair.h"
@@ -109,6 +110,7 @@ class CommonServer : public Server, protected Outbox {
   std::optional<Readmission> readmission_;  // from open on
   StartWait start_wait_;
   ForkWatch forks_;
+  LeaderTerm term_;
   std::vector<Outgoing> held_back_;  // said once this server may
   Awaited awaited_;
   bool idle_timer_ = false;

@@ -127,6 +127,7 @@ class ComposedServer final : public CommonServer {
 
   // --- the site's leader (server_views.cc)
   void expect_work();
+  void follow_term();
   void follow_view();
   void watch_queues();
   void watch_links(Duration tick);

@@ -7,7 +7,7 @@
 namespace steward::replica {
 namespace {
 
-class Notices : public testing::Test {
+class Notices : public ::testing::Test {
  protected:
   using Ticks = std::vector<int>;
 

@@ -73,7 +73,9 @@ ComposedServer::ComposedServer(Options options)
 Status ComposedServer::open_core(const std::vector<agreement::Record>& records) {
   const auto protocol = site_.protocol == LocalProtocol::kPbft ? agreement::Protocol::kPbft
                                                                : agreement::Protocol::kPaxos;
-  auto core = agreement::open_core(protocol, local_options(config_, self_, *readmission_), records);
+  agreement::Options options = local_options(config_, self_, *readmission_);
+  options.has_terms = term_.is_enabled();
+  auto core = agreement::open_core(protocol, options, records);
   if (!core) return core.error();
   core_ = std::move(*core);
   return {};
@@ -149,6 +151,7 @@ void ComposedServer::settle() {
   follow_start();
   follow_greetings();
   follow_start_wait();
+  follow_term();
   follow_view();
   follow_leader_site();
   ask_for_checkpoints();

@@ -39,6 +39,17 @@ void ComposedServer::expect_work() {
   set_timer(timer_id(TimerClass::kWatch), config_.timeouts.view_change / kWatchPart);
 }
 
+// A server cannot return to a view that it has left, so all have to agree on what is progress.
+void ComposedServer::follow_term() {
+  if (!term_.is_enabled()) return;
+  const agreement::Progress now = core_->progress();
+  if (now.changing) return;
+  term_.follow(now.view, now.committed);
+  if (term_.has_expired() && now.committed > now.bound) {
+    step_core(agreement::SuspectLeader{now.view});
+  }
+}
+
 // A new leader may order anew what a former one drew and lost, and gets what waits here.
 void ComposedServer::follow_view() {
   const agreement::Progress now = core_->progress();

@@ -281,6 +281,7 @@ void StewardServer::settle() {
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
   follow_start_wait();
+  follow_term();
   follow_leader();
   ask_for_checkpoint();
   follow_awaited();

@@ -100,6 +100,7 @@ class StewardServer final : public CommonServer {
   void forget_settled();  // whoever it was that had them executed, or expired
   void forward(Bytes update);
   void flush_forward();
+  void follow_term();
   void follow_leader();
   void propose();
   void expect_work();
@@ -155,6 +156,7 @@ class StewardServer final : public CommonServer {
   bool forward_timer_ = false;
   bool late_timer_ = false;
   bool work_expected_ = false;
+  bool is_term_over_ = false;
   bool awaited_told_ = false;  // the representative knows which sequence others wait for
   hierarchy::ViewPair followed_view_;
   ServerId followed_leader_;

@@ -156,6 +156,14 @@ void StewardServer::expect_work() {
   set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookAtWaitingPart);
 }
 
+void StewardServer::follow_term() {
+  if (!term_.is_enabled()) return;
+  const hierarchy::Progress now = core_->progress();
+  term_.follow(now.view.local, now.aru);
+  const bool is_over = term_.has_expired() && term_.is_busy();
+  if (is_over != std::exchange(is_term_over_, is_over)) step_core(hierarchy::TermOver{is_over});
+}
+
 void StewardServer::watch_updates() {
   const Duration tick = config_.timeouts.client_retry / kLookAtWaitingPart;
   const auto patience = static_cast<std::uint32_t>(config_.timeouts.fair / tick);

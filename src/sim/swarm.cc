@@ -79,6 +79,9 @@ class MechanismDraw {
     if (run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3)) {
       run_.config.cross_site_answers = true;
     }
+    if (chosen("leaders take turns", 8)) {
+      run_.config.timeouts.leader_term = run_.config.timeouts.view_change * power_of_two(3);
+    }
     if (options_.faults.storms) draw_storms();
     // With the default, another fault nearly always replaces a censoring leader first.
     if (options_.byzantine && chosen("little patience with a censor", 2)) {

@@ -5,6 +5,7 @@
 
 #include "sim/run.h"
 #include "sim/testing/clusters.h"
+#include "wire/batch.h"
 
 namespace steward::sim {
 namespace {
@@ -27,6 +28,27 @@ TEST(Load, AnUpdateOf200BytesCostsAtMost400BytesOnEachLink) {
   for (const LinkReport& link : report->links) {
     EXPECT_LE(link.bytes_per_update, 400) << "from site " << link.from << " to " << link.to;
   }
+}
+
+TEST(Load, ALocalBatchHoldsWhatALinkCarriesIn50Milliseconds) {
+  ClusterConfig config = test_cluster(3, 4);
+  config.topology.wide.rate_bits_per_s = 16'000'000;
+  WorldOptions options = full_load(0s).world;
+  options.workload.users = 600;
+  auto world = *World::make(config, options);
+  std::size_t most = 0;
+  world->network().lose([&most](ServerId /*from*/, ServerId /*to*/, const Bytes& frame) {
+    wire::Envelope envelope;
+    if (envelope.ParseFromString(frame) && envelope.kind() == wire::KIND_AGREEMENT) {
+      if (const auto batch = wire::decode_batch(envelope.attachment())) {
+        most = std::max(most, (*batch)->items.size());
+      }
+    }
+    return false;
+  });
+  world->start_clients();
+  world->run_for(1s);
+  EXPECT_EQ(most, 200U);
 }
 
 // Half a simulated minute by default; STEWARD_LONG_TESTS=1 makes it the ten minutes of a release.

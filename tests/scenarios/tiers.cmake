@@ -13,6 +13,7 @@ set(ci_scenarios
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
+  Compositions/Terms.LeaveASlowLeaderOnlyItsShareOfTheTime/*
   Evidence.AServerThatWasDownHearsOfItLater
   Faults.EverythingAtOnceComesBack
   Faults.LeadersThatStopComeBack
