@@ -21,7 +21,7 @@ constexpr std::uint32_t kOnTimePerHalving = 1024;
 
 Duration ProgressWatch::timeout(Waiting waiting) const {
   const bool first = doublings_ == 0 || waiting != Waiting::kNewView;
-  // A change has just doubled it: the new view may still take as long as the old one had.
+  // A change has usually just doubled it: the new view may still take as long as the old one had.
   const std::uint32_t doublings = first ? doublings_ : doublings_ - 1;
   const Duration longest = std::max(options_.view_change_timeout, options_.view_change_cap);
   return std::min(options_.view_change_timeout * (std::int64_t{1} << doublings), longest);

@@ -36,7 +36,7 @@ class ProgressWatch {
   // A proposal came. True when the leader has been late too often.
   bool proposal_came();
 
-  void changing();  // to another view: the next time-out is twice as long
+  void changing();  // to another view: doubles the timeout, but see Options::has_terms
   // A view: its leader begins with a clean record, and with more time after a slow one.
   void installed();
 
