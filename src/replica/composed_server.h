@@ -162,6 +162,8 @@ class ComposedServer final : public CommonServer {
 
   // --- updates for the leader site (server_wide.cc)
   void forward(const CheckedUpdate& update);
+  struct Forwarded;
+  void avoid_receiver_of(const Forwarded& one);
   void flush_forward();
   bool remember_forwarded(const CheckedUpdate& update);  // false: its client has too many
   void forget_forwarded(const site::UpdateKey& key);
@@ -249,14 +251,14 @@ class ComposedServer final : public CommonServer {
   // To the leader site, and not executed yet.
   struct Forwarded {
     CheckedUpdate update;
-    Duration age{0};    // since then
-    bool late = false;  // so that it is ordered here
+    std::uint32_t shift = 0;  // forward_shift_ when it was last sent
+    Duration age{0};          // since then
+    bool late = false;        // so that it is ordered here
   };
   std::map<site::UpdateKey, Forwarded> forwarded_;
   std::size_t forwarded_bytes_ = 0;
   std::map<Bytes, std::size_t> forwarded_by_client_;
   std::uint32_t forward_shift_ = 0;  // from our index to that of the server they go to
-  bool shifted_ = false;             // since the last look at them
   bool late_timer_ = false;
   View followed_wide_view_ = 0;
   SiteId followed_leader_ = 0;

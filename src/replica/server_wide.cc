@@ -39,17 +39,24 @@ std::optional<CheckedUpdate> known_update(const Bytes& encoded) {
 // Gathers: the first goes at once, what follows shortly after goes together.
 void ComposedServer::forward(const CheckedUpdate& update) {
   if (machine_.leader_site() != self_.site) {
-    // It comes again, so whoever got it may be down: from now on the next server gets all.
     const auto known = forwarded_.find(key_of(update));
     const bool again = known != forwarded_.end();
     if (again && known->second.age < transit_.times().across(update.encoded.size())) {
       return reject("forward: may be under way");
     }
-    if (again && !std::exchange(shifted_, true)) ++forward_shift_;
+    if (again) {
+      avoid_receiver_of(known->second);
+      known->second.shift = forward_shift_;
+    }
     if (!again && !remember_forwarded(update)) return reject("forward: too many of one client");
   }
   to_forward_.push_back(update.encoded);
   if (!forward_timer_) flush_forward();
+}
+
+// The update is late or comes again, so the server that got it may be down.
+void ComposedServer::avoid_receiver_of(const Forwarded& one) {
+  if (one.shift == forward_shift_) ++forward_shift_;
 }
 
 void ComposedServer::flush_forward() {
@@ -78,7 +85,7 @@ bool ComposedServer::remember_forwarded(const CheckedUpdate& update) {
   std::size_t& of_client = forwarded_by_client_[update.client];
   if (of_client + bytes > std::min(kMaxForwardedOfClient, kMaxForwardedBytes - forwarded_bytes_))
     return false;
-  if (!forwarded_.emplace(key_of(update), Forwarded{update}).second) return true;
+  if (!forwarded_.emplace(key_of(update), Forwarded{update, forward_shift_}).second) return true;
   of_client += bytes;
   forwarded_bytes_ += bytes;
   if (!std::exchange(late_timer_, true)) {
@@ -99,7 +106,6 @@ void ComposedServer::forget_forwarded(const site::UpdateKey& key) {
 // What is not executed T0 after it was passed on is ordered by this site: all its servers, and then
 // all sites, know of it.
 void ComposedServer::watch_forwarded() {
-  shifted_ = false;
   const Duration t0 = config_.timeouts.client_retry;
   std::vector<site::UpdateKey> settled;
   std::vector<const CheckedUpdate*> late;
@@ -113,6 +119,7 @@ void ComposedServer::watch_forwarded() {
   for (auto& [key, one] : forwarded_) {
     if (late_already >= kMaxLate || machine_.leader_site() == self_.site) break;
     if (one.late || one.age < late_after(one.update) || execution_.settled(key)) continue;
+    avoid_receiver_of(one);
     one.late = true;
     ++late_already;
     late.push_back(&one.update);
@@ -157,6 +164,7 @@ void ComposedServer::follow_leader_site() {
     // The server that the client asks first has it, and is one; if it does not pass it on, it will
     // be late again.
     if (key.session % site_.servers.size() != self_.server) continue;
+    one.shift = forward_shift_;
     to_forward_.push_back(one.update.encoded);
   }
   if (!forward_timer_) flush_forward();
