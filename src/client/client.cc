@@ -30,7 +30,8 @@ constexpr TimerId timer_of(RequestId request, TimerKind kind) {
 constexpr TimerId kProbeTimer = 0;
 constexpr TimerId kIdleTimer = 1;
 constexpr TimerId kForgiveTimer = ~TimerId{0};
-constexpr int kForgiveAfter = 150;  // times T0
+// A client avoids its own site for 2·T0 at first, and for twice as long each time up to 128·T0.
+constexpr std::uint32_t kMaxAvoidanceDoublings = 7;
 
 // A query's id names its attempt too, so that an answer to the first is not taken for the second's.
 constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
@@ -172,7 +173,8 @@ void Client::send_update(RequestId id, Request& request, Output& out) {
   if (request.chosen && options_.trust.site_of(*request.chosen) != 0 &&
       !std::exchange(will_forgive_, true)) {
     steward::probe<"client sends an update to another site">();
-    out.timers.push_back({kForgiveTimer, kForgiveAfter * options_.retry});
+    avoidances_ = std::min(avoidances_ + 1, kMaxAvoidanceDoublings);
+    out.timers.push_back({kForgiveTimer, options_.retry * (1 << avoidances_)});
   }
   request.sent_to.insert(to.begin(), to.end());
   request.was_sent |= !to.empty();
@@ -304,10 +306,21 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
   }
 }
 
+// An outage of the whole cluster looks like a fault of the own site, so the first period is short.
+void Client::forgive_own_site(Output& out) {
+  if (!std::exchange(will_forgive_, false)) {
+    avoidances_ = 0;  // The site has served this client for the longest period.
+    return;
+  }
+  steward::probe<"client returns to its own site">();
+  servers_.forgive_own_site();
+  out.timers.push_back({kForgiveTimer, options_.retry * (1 << kMaxAvoidanceDoublings)});
+}
+
 void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
-  if (timer == kForgiveTimer && std::exchange(will_forgive_, false)) servers_.forgive_own_site();
+  if (timer == kForgiveTimer) forgive_own_site(out);
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;

@@ -204,6 +204,7 @@ class Client {
   void await_standings(RequestId id, Output& out);
   void begin(Output& out);
   void look_if_idle(Output& out);
+  void forgive_own_site(Output& out);
 
   const Options options_;
   Servers servers_;
@@ -218,6 +219,7 @@ class Client {
   RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
   std::vector<std::uint64_t> lies_;
   bool will_forgive_ = false;      // its own site, while updates go to another
+  std::uint32_t avoidances_ = 0;   // of its own site, in close succession
   std::size_t payload_bytes_ = 0;  // of all requests
 
   std::uint64_t probes_ = 0;

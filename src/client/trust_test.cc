@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <ranges>
+
 #include "client/client.h"
 
 namespace steward::client {
@@ -80,10 +82,30 @@ TEST_F(AllSites, ASiteWhoseServersLeaveWithUpdatesIsAvoidedForAWhile) {
   EXPECT_EQ(submit(), 0U) << "One server may be faulty in a correct site.";
   client_.disconnected(receiver(), out_);
   EXPECT_NE(submit(), 0U);
-  const auto forgives = std::ranges::find(out_.timers, 300s, &TimerChange::after);
+  const auto forgives = std::ranges::find(out_.timers, 4s, &TimerChange::after);
   ASSERT_NE(forgives, out_.timers.end());
   client_.timer_fired(forgives->timer, out_);
   EXPECT_EQ(submit(), 0U);
+}
+
+TEST_F(AllSites, ASiteThatFailsAgainIsAvoidedForLonger) {
+  constexpr TimerId kForgiveTimer = ~TimerId{0};
+  const auto fail_until_avoided = [this] {
+    while (submit() == 0) {
+      const ServerIndex server = receiver();
+      client_.disconnected(server, out_);
+      client_.connected(server, out_);
+    }
+    const auto timers = std::views::reverse(out_.timers);
+    const auto period = std::ranges::find(timers, kForgiveTimer, &TimerChange::timer)->after;
+    client_.timer_fired(kForgiveTimer, out_);
+    return period;
+  };
+  for (const Duration period : {4s, 8s, 16s, 32s, 64s, 128s, 256s, 256s}) {
+    EXPECT_EQ(fail_until_avoided(), period);
+  }
+  client_.timer_fired(kForgiveTimer, out_);
+  EXPECT_EQ(fail_until_avoided(), 4s);
 }
 
 TEST_F(AllSites, ALargeUpdateIsRepeatedToADifferentSiteEachTime) {

@@ -66,6 +66,32 @@ TEST_P(Failover, TakesTheTimeOutAndLittleMore) {
   EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
 }
 
+class AfterFailover : public testing::TestWithParam<bool> {};
+
+// The sites replace the leader site too. No client may keep paying a timeout, because its server
+// forwards to one that is down, or a detour, because it blames its own site.
+TEST_P(AfterFailover, ACrashedServerInEachSiteCostsNothing) {
+  ClusterConfig config = test_cluster(4, 3, LocalProtocol::kPaxos, WideProtocol::kPbft);
+  config.cross_site_answers = GetParam();
+  WorldOptions options;
+  options.workload.users = 1;
+  options.workload.read_percent = 0;
+  const auto world = *World::make(config, options);
+  const auto updates_in = [&world](Duration time) {
+    const std::uint64_t before = world->checker().updates_executed();
+    world->run_for(time);
+    return world->checker().updates_executed() - before;
+  };
+  world->start_clients();
+  world->run_for(1s);
+  const std::uint64_t usual = updates_in(3s);
+  for (SiteId site = 0; site < 4; ++site) world->inject(Crash{{site, 0}});
+  world->run_for(20s);
+  EXPECT_GE(updates_in(3s), usual * 9 / 10);
+  EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+}
+
+INSTANTIATE_TEST_SUITE_P(CrossSiteAnswers, AfterFailover, testing::Bool());
 INSTANTIATE_TEST_SUITE_P(Users, Failover, testing::Values(1, 2, 8));
 
 }  // namespace
