@@ -89,7 +89,7 @@ TEST_F(AllSites, ASiteWhoseServersLeaveWithUpdatesIsAvoidedForAWhile) {
 }
 
 TEST_F(AllSites, ASiteThatFailsAgainIsAvoidedForLonger) {
-  constexpr TimerId kForgiveTimer = ~TimerId{0};
+  static constexpr TimerId kForgiveTimer = ~TimerId{0};
   const auto fail_until_avoided = [this] {
     while (submit() == 0) {
       const ServerIndex server = receiver();

@@ -90,7 +90,7 @@ class ClusterBackend::Impl {
   const std::vector<ServerId> servers_;  // by their index in the client
   client::Client client_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
-  std::map<client::TimerId, std::unique_ptr<boost::asio::steady_timer>> timers_;
+  std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
   std::map<client::Token, Callback> callbacks_;
   client::Token last_token_ = 0;
   std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
@@ -190,19 +190,16 @@ void ClusterBackend::Impl::send(const client::Send& send) {
 void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
   timers_.erase(change.timer);
   if (!change.after) return;
-  auto timer = std::make_unique<boost::asio::steady_timer>(context_, *change.after);
-  timer->async_wait(
-      [this, id = change.timer, self = timer.get()](const boost::system::error_code& error) {
-        // One that had expired already when it was moved says no error, and is not the one in
-        // place.
-        if (error) return;
-        const auto armed = timers_.find(id);
-        if (armed == timers_.end() || armed->second.get() != self) return;
-        timers_.erase(armed);
-        client::Output out;
-        client_.timer_fired(id, out);
-        perform(std::move(out));
-      });
+  auto timer = std::make_shared<boost::asio::steady_timer>(context_, *change.after);
+  timer->async_wait([this, id = change.timer,
+                     self = std::weak_ptr(timer)](const boost::system::error_code& error) {
+    // A timer that had already expired when it was moved reports no error.
+    if (error || self.expired()) return;
+    timers_.erase(id);
+    client::Output out;
+    client_.timer_fired(id, out);
+    perform(std::move(out));
+  });
   timers_[change.timer] = std::move(timer);
 }
 
