@@ -1,6 +1,7 @@
 // What a server of Steward does with clients' updates (SPEC 1.12). They go to the representative of
-// the leader site at once. What is not executed after T0 is told to all of the site and to a server
-// of each other one (Pending_Notice), so that a quorum of each knows of it, and its time-outs run.
+// the leader site at once. What is not executed after T0 is told to all of the site and to its
+// counterparts in the others (Pending_Notice), so that a quorum of each knows of it, and its
+// time-outs run.
 
 #include <utility>
 
@@ -197,7 +198,12 @@ void StewardServer::announce(const std::vector<Bytes>& late) {
   std::vector<ServerId> elsewhere;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
-    if (site != self_.site) elsewhere.push_back({site, self_.server % servers});
+    if (site == self_.site) continue;
+    // Every server of a larger site needs a sender, or its f faults could be all that are told.
+    const auto step = static_cast<ServerIndex>(site_.servers.size());
+    for (ServerIndex server = self_.server % servers; server < servers; server += step) {
+      elsewhere.push_back({site, server});
+    }
   }
   send_updates(elsewhere, far);
 }
