@@ -163,7 +163,9 @@ class ComposedServer final : public CommonServer {
   // --- updates for the leader site (server_wide.cc)
   void forward(const CheckedUpdate& update);
   struct Forwarded;
+  std::uint32_t shift_of(const Bytes& client) const;
   void avoid_receiver_of(const Forwarded& one);
+  void send_to_leader_site(std::vector<Bytes> updates);
   void flush_forward();
   bool remember_forwarded(const CheckedUpdate& update);  // false: its client has too many
   void forget_forwarded(const site::UpdateKey& key);
@@ -251,14 +253,17 @@ class ComposedServer final : public CommonServer {
   // To the leader site, and not executed yet.
   struct Forwarded {
     CheckedUpdate update;
-    std::uint32_t shift = 0;  // forward_shift_ when it was last sent
-    Duration age{0};          // since then
-    bool late = false;        // so that it is ordered here
+    std::uint32_t shift = 0;  // of its client, when it was last sent
+    Duration sent{0};         // its age at that time
+    Duration age{0};
+    bool late = false;  // so that it is ordered here
   };
   std::map<site::UpdateKey, Forwarded> forwarded_;
   std::size_t forwarded_bytes_ = 0;
   std::map<Bytes, std::size_t> forwarded_by_client_;
-  std::uint32_t forward_shift_ = 0;  // from our index to that of the server they go to
+  // From our index to that of the receiver. Each client has its own, or a faulty one would steer
+  // all.
+  std::map<Bytes, std::uint32_t> forward_shifts_;
   bool late_timer_ = false;
   View followed_wide_view_ = 0;
   SiteId followed_leader_ = 0;

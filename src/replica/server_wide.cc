@@ -3,6 +3,7 @@
 // hands them to the next leader site (docs/protocols/wide-view-changes.md).
 
 #include <algorithm>
+#include <set>
 
 #include "common/probe.h"
 #include "replica/composed_server.h"
@@ -22,6 +23,7 @@ constexpr std::size_t kForwardedOverhead = 1 << 10;  // counted for each
 constexpr int kLookPart = 4;
 constexpr int kForgetAfter = 8;
 // Of one server at a time: enough to make all sites expect work, and no burden to a slow cluster.
+// Each client can have one beyond that, so that no client hides the updates of another.
 constexpr std::size_t kMaxLate = 64;
 
 site::UpdateKey key_of(const CheckedUpdate& update) {
@@ -46,7 +48,8 @@ void ComposedServer::forward(const CheckedUpdate& update) {
     }
     if (again) {
       avoid_receiver_of(known->second);
-      known->second.shift = forward_shift_;
+      known->second.shift = shift_of(update.client);
+      known->second.sent = known->second.age;
     }
     if (!again && !remember_forwarded(update)) return reject("forward: too many of one client");
   }
@@ -54,28 +57,41 @@ void ComposedServer::forward(const CheckedUpdate& update) {
   if (!forward_timer_) flush_forward();
 }
 
+std::uint32_t ComposedServer::shift_of(const Bytes& client) const {
+  const auto found = forward_shifts_.find(client);
+  return found == forward_shifts_.end() ? 0 : found->second;
+}
+
 // The update is late or comes again, so the server that got it may be down.
 void ComposedServer::avoid_receiver_of(const Forwarded& one) {
-  if (one.shift == forward_shift_) ++forward_shift_;
+  if (one.shift == shift_of(one.update.client)) ++forward_shifts_[one.update.client];
+}
+
+void ComposedServer::send_to_leader_site(std::vector<Bytes> updates) {
+  const SiteId site = machine_.leader_site();
+  const auto servers = static_cast<ServerIndex>(config_.sites[site].servers.size());
+  std::map<ServerIndex, std::vector<Bytes>> by_receiver;
+  for (Bytes& update : updates) {
+    const auto key = forward_shifts_.empty() ? std::nullopt : site::update_key(update);
+    const std::uint32_t shift = key ? shift_of(key->client) : 0;
+    by_receiver[(self_.server + shift) % servers].push_back(std::move(update));
+  }
+  for (const auto& [server, some] : by_receiver) send_updates({{site, server}}, some);
 }
 
 void ComposedServer::flush_forward() {
   if (to_forward_.empty()) return;
-  // Into another site: to the server with our index, or after a repeat to the next. Within the
-  // leader site: to the local leader.
-  const SiteId leader_site = machine_.leader_site();
-  ServerId target = in_site(core_->progress().leader);
-  if (leader_site != self_.site) {
-    const auto servers = config_.sites[leader_site].servers.size();
-    target = {leader_site, static_cast<ServerIndex>((self_.server + forward_shift_) % servers)};
-  }
-  if (target == self_) {  // became leader meanwhile
+  const ServerId leader = in_site(core_->progress().leader);
+  if (machine_.leader_site() != self_.site) {
+    send_to_leader_site(std::exchange(to_forward_, {}));
+  } else if (leader != self_) {
+    send_updates({leader}, std::exchange(to_forward_, {}));
+  } else {  // became leader meanwhile
     for (const Bytes& encoded : std::exchange(to_forward_, {})) {
       if (const auto update = known_update(encoded)) accept_update(*update, false);
     }
     return;
   }
-  send_updates({target}, std::exchange(to_forward_, {}));
   forward_timer_ = true;
   set_timer(timer_id(TimerClass::kForward), kForwardDelay);
 }
@@ -85,7 +101,8 @@ bool ComposedServer::remember_forwarded(const CheckedUpdate& update) {
   std::size_t& of_client = forwarded_by_client_[update.client];
   if (of_client + bytes > std::min(kMaxForwardedOfClient, kMaxForwardedBytes - forwarded_bytes_))
     return false;
-  if (!forwarded_.emplace(key_of(update), Forwarded{update, forward_shift_}).second) return true;
+  if (!forwarded_.emplace(key_of(update), Forwarded{update, shift_of(update.client)}).second)
+    return true;
   of_client += bytes;
   forwarded_bytes_ += bytes;
   if (!std::exchange(late_timer_, true)) {
@@ -110,16 +127,20 @@ void ComposedServer::watch_forwarded() {
   std::vector<site::UpdateKey> settled;
   std::vector<const CheckedUpdate*> late;
   std::size_t late_already = 0;
+  std::set<Bytes> late_clients;
   for (auto& [key, one] : forwarded_) {
     one.age += t0 / kLookPart;
     late_already += one.late ? 1 : 0;
+    if (one.late) late_clients.insert(key.client);
     if (execution_.settled(key) || one.age > kForgetAfter * late_after(one.update))
       settled.push_back(key);
   }
   for (auto& [key, one] : forwarded_) {
-    if (late_already >= kMaxLate || machine_.leader_site() == self_.site) break;
-    if (one.late || one.age < late_after(one.update) || execution_.settled(key)) continue;
-    avoid_receiver_of(one);
+    if (machine_.leader_site() == self_.site) break;
+    if (one.age < late_after(one.update) || execution_.settled(key)) continue;
+    if (one.age - one.sent >= late_after(one.update)) avoid_receiver_of(one);
+    const bool is_first_of_client = late_clients.insert(key.client).second;
+    if (one.late || (late_already >= kMaxLate && !is_first_of_client)) continue;
     one.late = true;
     ++late_already;
     late.push_back(&one.update);
@@ -159,12 +180,12 @@ void ComposedServer::follow_leader_site() {
   }
   if (led) hand_over(core_->progress().leader == self_.server);
   for (auto& [key, one] : forwarded_) {
-    one.age = Duration(0);
+    one.age = one.sent = Duration(0);
     one.late = machine_.knows(key);
     // The server that the client asks first has it, and is one; if it does not pass it on, it will
     // be late again.
     if (key.session % site_.servers.size() != self_.server) continue;
-    one.shift = forward_shift_;
+    one.shift = shift_of(key.client);
     to_forward_.push_back(one.update.encoded);
   }
   if (!forward_timer_) flush_forward();

@@ -2,6 +2,8 @@
 // where a single server knows of the only work there is.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 
@@ -89,6 +91,41 @@ TEST_P(AfterFailover, ACrashedServerInEachSiteCostsNothing) {
   world->run_for(20s);
   EXPECT_GE(updates_in(3s), usual * 9 / 10);
   EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+}
+
+TEST(Forwarding, AFaultyClientDoesNotSteerOthersToACrashedServer) {
+  WorldOptions options;
+  options.workload.users = 1;
+  options.workload.read_percent = 0;
+  options.bad_clients = 2;
+  options.bad_client_pause = 200ms;
+  const auto world = *World::make(test_cluster(3, 4), options);
+  world->inject(Crash{{0, 2}});
+  world->clients(1).start();
+  for (const auto& client : world->bad_clients()) client->start();
+  world->run_for(25s);
+  const std::vector<Duration>& latencies = world->clients(1).update_latencies();
+  EXPECT_GT(latencies.size(), 100U);
+  EXPECT_LE(std::ranges::count_if(latencies, [](Duration one) { return one > 1s; }), 1);
+}
+
+TEST(Forwarding, LateUpdatesOfStewardReachALargerSite) {
+  ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
+  config.sites[2].servers.resize(10);
+  config.sites[2].faults = 3;
+  WorldOptions options;
+  options.workload.users = 1;
+  options.workload.read_percent = 0;
+  const auto world = *World::make(config, options);
+  world->run_for(1s);
+  world->inject(Crash{{1, 3}});
+  for (ServerIndex server = 0; server < 3; ++server) world->inject(Crash{{2, server}});
+  for (ServerIndex server = 0; server < 4; ++server) world->inject(Crash{{0, server}});
+  world->clients(1).start();
+  for (int second = 0; second < 200 && world->checker().updates_executed() == 0; ++second) {
+    world->run_for(1s);
+  }
+  EXPECT_GT(world->checker().updates_executed(), 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(CrossSiteAnswers, AfterFailover, testing::Bool());
