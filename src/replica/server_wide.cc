@@ -23,7 +23,7 @@ constexpr std::size_t kForwardedOverhead = 1 << 10;  // counted for each
 constexpr int kLookPart = 4;
 constexpr int kForgetAfter = 8;
 // Of one server at a time: enough to make all sites expect work, and no burden to a slow cluster.
-// Each client can have one beyond that, so that no client hides the updates of another.
+// Each client can have one beyond that, so that no client takes all of these places.
 constexpr std::size_t kMaxLate = 64;
 
 site::UpdateKey key_of(const CheckedUpdate& update) {
