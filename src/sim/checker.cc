@@ -125,7 +125,10 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
   const bool back = status.local_view() < reached.view || status.local_stable() < reached.stable ||
                     status.sequence() < reached.executed;
   if (back) violation("no going back: server " + to_string(server) + " did");
-  reached = {status.local_view(), status.local_stable(), status.sequence()};
+  // A server that finds that its disk is an old copy drops the view change which that copy holds.
+  const bool may_drop_view = status.local_changing() && !status.silent().empty();
+  reached = {may_drop_view ? reached.view : status.local_view(), status.local_stable(),
+             status.sequence()};
   sites_.server_status(server, status);
   for (const SiteId site : status.fork().sites()) {
     if (sites_.distrusts(site) || sites_.distrusts(server.site)) continue;
