@@ -17,30 +17,38 @@ SYSTEMS = {
     "flat PBFT": replace(STEWARD, wide="pbft", local="single", sites=4, servers=1,
                          cross_site_answers=True),
 }
-SHORT_TIMEOUTS = ('view_change = "300ms"', 'idle_status_interval = "300ms"')
+TERM_S = 15
+REMEDIES = {"": (), "300 ms": ('view_change = "300ms"', 'idle_status_interval = "300ms"'),
+            "terms": (f'leader_term = "{TERM_S}s"',)}
 
 
-def tolerates(system: Point, attack: str) -> bool:
+def applies(system: Point, attack: str, remedy: str) -> bool:
     if attack.endswith("-site"):
         return system.wide == "pbft"
-    return system.servers > 1 if attack == "crashed" else system.local == "pbft"
+    return system.servers > 1 if (attack, remedy) == ("crashed", "") else system.local == "pbft"
+
+
+def attack_on(point: Point, attack: str, remedy: str) -> Point:
+    """With terms, the measurement lasts until each server has had its turn."""
+    duration_s = point.servers * TERM_S if remedy == "terms" else point.duration_s
+    return replace(point, attack=attack, timeouts=REMEDIES[remedy], duration_s=duration_s)
 
 
 def attacks(quick: bool) -> Experiment:
     names = ["crashed", "wrong-shares", "silent-forwarder", "flood", "byzantine-site", "slow-leader",
              "slow-site"]
-    cases: list[tuple[str, tuple[str, ...]]] = [(name, ()) for name in names]
-    cases += [] if quick else [(name, SHORT_TIMEOUTS) for name in names[-2:]]
+    cases = [(name, "") for name in names]
+    cases += [] if quick else [("slow-leader", "300 ms"), ("slow-site", "300 ms"),
+                               ("slow-leader", "terms"), ("crashed", "terms")]
     curves = []
     for colour, (label, system) in enumerate(SYSTEMS.items()):
         if quick and label not in ("Steward", "Paxos over PBFT", "flat PBFT"):
             continue
-        base: dict[float, Point] = {
-            x: replace(system, clients=12, duration_s=4, timeouts=timeouts)
-            for x, (attack, timeouts) in enumerate(cases) if tolerates(system, attack)}
-        attacked = {x: replace(point, attack=cases[int(x)][0]) for x, point in base.items()}
-        curves.append(Curve(label, colour, attacked, base))
-    labels = [attack.replace("-", "\n") + (", 300 ms" if timeouts else "") for attack, timeouts in cases]
+        loaded = replace(system, clients=12, duration_s=4)
+        attacked: dict[float, Point] = {x: attack_on(loaded, *case) for x, case in enumerate(cases)
+                                        if applies(system, *case)}
+        curves.append(Curve(label, colour, attacked, dict.fromkeys(attacked, loaded)))
+    labels = [f"{attack}-{remedy}".strip("-").replace("-", "\n") for attack, remedy in cases]
     panels = [Panel("Throughput", "", RATE, curves, categories=labels, y_label="ratio to no attack"),
               Panel("Latency", "", LATENCY, curves, categories=labels, y_label="ratio to no attack",
                     marks=[Mark(-1, 1, label="no attack")])]

@@ -141,7 +141,7 @@ def compositions(quick: bool) -> Experiment:
              "optimised": [Mark(3, 4 * 84, label=PEAK), Mark(4, 3 * 84, label=PEAK)]}
     panels = []
     for costs in costs_of(quick):
-        for latency in [50] if quick else [50, 100]:
+        for latency in [50, 100] if costs == "papers" and not quick else [50]:
             for form in peaks:
                 curves = [curve(colour, label, replace(system, form=form, costs=costs,
                                                        latency_ms=latency, duration_s=0.5))
