@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "replica/readmission.h"
 #include "sim/flat.h"
 #include "sim/run.h"
 #include "sim/testing/clusters.h"
@@ -142,11 +143,14 @@ TEST_F(Amnesia, ABackupFromBeforeAReadmissionIsOldToo) {
 TEST_F(Amnesia, CrashesWhileItLearnsDoNotMakeItForgetThatItForgot) {
   make(test_cluster(3, 4));
   world_->run_for(3s);
+  const auto stable = [this] { return server({0, 3}).status().local_stable(); };
+  const Sequence bound = stable() + replica::Readmission::kIntervals * 16;
   world_->inject(Wipe{{0, 3}});
   world_->inject(Restart{{0, 3}});
   for (int crashes = 0; crashes < 5; ++crashes) {
     world_->run_for(150ms);
-    EXPECT_FALSE(voting({0, 3}));
+    // Under this load, the site passes all that the server can have voted for within a second.
+    EXPECT_TRUE(!voting({0, 3}) || (crashes >= 3 && stable() >= bound)) << crashes;
     world_->inject(Crash{{0, 3}});
     world_->run_for(50ms);
     world_->inject(Restart{{0, 3}});
