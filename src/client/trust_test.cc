@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <ranges>
-
 #include "client/client.h"
 
 namespace steward::client {
@@ -91,13 +89,13 @@ TEST_F(AllSites, ASiteWhoseServersLeaveWithUpdatesIsAvoidedForAWhile) {
 TEST_F(AllSites, ASiteThatFailsAgainIsAvoidedForLonger) {
   static constexpr TimerId kForgiveTimer = ~TimerId{0};
   const auto fail_until_avoided = [this] {
+    out_ = {};
     while (submit() == 0) {
       const ServerIndex server = receiver();
       client_.disconnected(server, out_);
       client_.connected(server, out_);
     }
-    const auto timers = std::views::reverse(out_.timers);
-    const auto period = std::ranges::find(timers, kForgiveTimer, &TimerChange::timer)->after;
+    const auto period = std::ranges::find(out_.timers, kForgiveTimer, &TimerChange::timer)->after;
     client_.timer_fired(kForgiveTimer, out_);
     return period;
   };
