@@ -115,7 +115,7 @@ def write_svg(experiment: Experiment, results: dict[Point, Figures], path: Path)
     script = [f"set terminal svg size {columns * panel_width},{height} noenhanced font 'sans-serif,12' "
               "background 'white'", "set multiplot", "unset key", "set samples 2",
               "set border 3 lc rgb '#555555'", "set xtics nomirror", "set ytics nomirror", "set format y '%.10g'",
-              "set grid ytics lt 1 lc rgb '#e4e4e4'", "set lmargin 10", "set bmargin 4.6",
+              "set grid ytics lt 1 lc rgb '#e4e4e4'", "set lmargin 12", "set bmargin 4.6",
               f"set size {1 / columns},{PANEL_HEIGHT / height}"]
     for number, panel in enumerate(experiment.panels):
         row, column = divmod(number, columns)
