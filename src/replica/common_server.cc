@@ -239,7 +239,7 @@ void CommonServer::handle(FromServer input) {
       repair_.needs_newer_checkpoint() ? certificate_in(*input.message) : std::nullopt;
   if (certificate && certificate->sequence() > snapshots_.stored().sequence) {
     const bool near = input.from.site == self_.site;
-    follow_fetch(snapshots_.fetch(*certificate, near ? input.from.server : self_.server));
+    snapshots_.fetch(*certificate, near ? input.from.server : self_.server);
   }
 }
 

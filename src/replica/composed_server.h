@@ -69,6 +69,7 @@ class ComposedServer final : public CommonServer {
 
   // --- ordering (server_ordering.cc)
   void step_core(agreement::Event event);
+  void report_checkpoints();
   void apply(agreement::Actions actions);
   void send_agreement(agreement::Send send);
   void watch_proposals(const wire::SiteData& data);
@@ -201,6 +202,7 @@ class ComposedServer final : public CommonServer {
   site::ShareKeeper keeper_;
   site::blink::Forwarder forwarder_;
 
+  std::deque<agreement::CheckpointTaken> checkpoints_;  // not yet reported to the core
   Sequence proposed_ = 0;  // highest local sequence proposed by this server
   Duration quiet_{0};      // since a batch was executed, as long as something has waited
 

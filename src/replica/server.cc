@@ -85,6 +85,7 @@ void ComposedServer::replay() {
   agreement::Actions actions;
   core_->start(actions);
   apply(std::move(actions));
+  report_checkpoints();
 }
 
 void ComposedServer::resume() {

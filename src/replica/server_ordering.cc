@@ -57,6 +57,17 @@ void ComposedServer::step_core(agreement::Event event) {
   agreement::Actions actions;
   core_->step(std::move(event), actions);
   apply(std::move(actions));
+  report_checkpoints();
+}
+
+// The core hears of a checkpoint only when all the batches of its last step have been executed.
+void ComposedServer::report_checkpoints() {
+  while (!checkpoints_.empty()) {
+    agreement::Actions actions;
+    core_->step(checkpoints_.front(), actions);
+    checkpoints_.pop_front();
+    apply(std::move(actions));
+  }
 }
 
 void ComposedServer::apply(agreement::Actions actions) {
@@ -71,7 +82,7 @@ void ComposedServer::apply(agreement::Actions actions) {
   }
   for (const agreement::Commit& one : actions.commits) commit(one);
   if (actions.fetch && actions.fetch->certificate.sequence() > machine_.executed()) {
-    apply(snapshots_.fetch(actions.fetch->certificate, actions.fetch->from));
+    snapshots_.fetch(actions.fetch->certificate, actions.fetch->from);
   }
 }
 
@@ -160,7 +171,7 @@ void ComposedServer::take_checkpoint(Sequence local) {
   const crypto::Digest digest = snapshots_.pages().root();
   snapshots_.keep(local, digest, replaying_);
   store_wide_state();
-  step_core(agreement::CheckpointTaken{local, digest});
+  checkpoints_.push_back({local, digest});
 }
 
 // --- the logical machine

@@ -29,7 +29,7 @@ void ComposedServer::follow_wanted_state() {
 void ComposedServer::fetch_wanted_state() {
   const auto& [certificate, from] = *machine_.wanted_state();
   const auto servers = static_cast<ServerIndex>(config_.sites[from].servers.size());
-  apply(snapshots_.fetch_wide(certificate, {from, self_.server % servers}));
+  snapshots_.fetch_wide(certificate, {from, self_.server % servers});
 }
 
 void ComposedServer::on_wide_outcome(Snapshots::Outcome outcome) {
@@ -57,10 +57,11 @@ void ComposedServer::resume_stalled() {
   while (!stalled_.empty()) {
     const agreement::Commit next = stalled_.front();
     const bool known = next.sequence <= machine_.executed();
-    if (!known && lacks_state(*next.batch)) return;
+    if (!known && lacks_state(*next.batch)) break;
     stalled_.pop_front();
     if (!known) execute(next);
   }
+  report_checkpoints();
 }
 
 // Once the site has its next checkpoint, this server can take that instead.

@@ -71,7 +71,7 @@ void ComposedServer::apply(Snapshots::Outcome outcome) {
   const auto next = std::move(outcome.snapshot->next);
   install(std::move(*outcome.snapshot));
   // What came meanwhile is newer than anything that the others still show as batches.
-  if (next && next->sequence() > machine_.executed()) apply(snapshots_.fetch(*next, self_.server));
+  if (next && next->sequence() > machine_.executed()) snapshots_.fetch(*next, self_.server);
 }
 
 void ComposedServer::install(StateFetch::Snapshot snapshot) {

@@ -145,8 +145,8 @@ void Snapshots::on_move_timer() {
 
 // --- taken
 
-Snapshots::Outcome Snapshots::fetch(const wire::StableCheckpoint& certificate, ServerIndex from) {
-  return follow(false, own_.fetch(certificate, box_.in_site(from)));
+void Snapshots::fetch(const wire::StableCheckpoint& certificate, ServerIndex from) {
+  own_.fetch(certificate, box_.in_site(from));
 }
 
 Snapshots::Outcome Snapshots::on(ServerId from, const wire::StateAnswer& in) {
@@ -168,9 +168,9 @@ Snapshots::Outcome Snapshots::follow(bool wide, Transfer::Outcome outcome) {
   return {wide, outcome.gone, std::move(outcome.snapshot)};
 }
 
-Snapshots::Outcome Snapshots::fetch_wide(const wire::StableCheckpoint& certificate, ServerId from) {
+void Snapshots::fetch_wide(const wire::StableCheckpoint& certificate, ServerId from) {
   wants_wide_ = true;
-  return follow(true, wide_.fetch(certificate, from));
+  wide_.fetch(certificate, from);
 }
 
 // The next one may want much of the same.

@@ -56,7 +56,7 @@ class Snapshots {
     Sequence gone = 0;
     std::optional<StateFetch::Snapshot> snapshot;
   };
-  [[nodiscard]] Outcome fetch(const wire::StableCheckpoint& certificate, ServerIndex from);
+  void fetch(const wire::StableCheckpoint& certificate, ServerIndex from);
   [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in);
   [[nodiscard]] Outcome on_fetch_timer(bool wide = false);  // TimerClass::kFetch
   bool fetching() const { return own_.fetching(); }
@@ -74,7 +74,7 @@ class Snapshots {
   // none.
   void store_wide(Sequence sequence);
   // What was fetched stays in the store until none is wanted any more.
-  [[nodiscard]] Outcome fetch_wide(const wire::StableCheckpoint& certificate, ServerId from);
+  void fetch_wide(const wire::StableCheckpoint& certificate, ServerId from);
   void stop_wide();
   // The pages have become other ones, at no checkpoint of the site: stored as they are all the
   // same.

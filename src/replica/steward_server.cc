@@ -81,6 +81,7 @@ void StewardServer::replay() {
   hierarchy::Actions actions;
   core_->start(actions);
   apply(std::move(actions));
+  report_execution();
 }
 
 void StewardServer::resume() {
@@ -137,6 +138,18 @@ void StewardServer::step_core(hierarchy::Event event) {
   hierarchy::Actions actions;
   core_->step(std::move(event), actions);
   apply(std::move(actions));
+  report_execution();
+}
+
+// The core hears of checkpoints and progress only when all the batches of its last step have been
+// executed.
+void StewardServer::report_execution() {
+  while (!reports_.empty()) {
+    hierarchy::Actions actions;
+    core_->step(std::move(reports_.front()), actions);
+    reports_.pop_front();
+    apply(std::move(actions));
+  }
 }
 
 void StewardServer::apply(hierarchy::Actions actions) {
@@ -155,7 +168,7 @@ void StewardServer::apply(hierarchy::Actions actions) {
   for (const agreement::Commit& one : actions.commits) commit(one);
   const bool served = std::exchange(served_, false);
   if ((execution_.updates() > updates || served) && !replaying_) {
-    step_core(hierarchy::Progressed{execution_.updates(), served});
+    reports_.emplace_back(hierarchy::Progressed{execution_.updates(), served});
   }
   if (actions.fetch) fetch(actions.fetch->checkpoint);
 }
@@ -199,7 +212,7 @@ void StewardServer::take_checkpoint(Sequence sequence) {
   const crypto::Digest digest = snapshots_.pages().root();
   snapshots_.keep(sequence, digest, replaying_);
   if (execution_.rules().has(Feature::kComparedCheckpoints)) forks_.on_checkpoint(sequence, digest);
-  step_core(hierarchy::CheckpointTaken{sequence, digest});
+  reports_.emplace_back(hierarchy::CheckpointTaken{sequence, digest});
 }
 
 // --- snapshots
@@ -211,7 +224,7 @@ bool StewardServer::wants(const hierarchy::SiteWord& checkpoint) const {
 }
 
 void StewardServer::fetch(const hierarchy::SiteWordPtr& checkpoint) {
-  if (wants(*checkpoint)) apply(snapshots_.fetch(certificate_of(*checkpoint), self_.server));
+  if (wants(*checkpoint)) snapshots_.fetch(certificate_of(*checkpoint), self_.server);
 }
 
 // Peers show their stable checkpoint to one who has executed nothing. Which of the site answer

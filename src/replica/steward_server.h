@@ -65,6 +65,7 @@ class StewardServer final : public CommonServer {
 
   // --- the core, and execution (steward_server.cc)
   void step_core(hierarchy::Event event);
+  void report_execution();
   void apply(hierarchy::Actions actions);
   void say(hierarchy::Send send);
   void commit(const agreement::Commit& commit);
@@ -131,6 +132,7 @@ class StewardServer final : public CommonServer {
 
   const crypto::SiteKeySharePtr share_;
   std::unique_ptr<hierarchy::Core> core_;
+  std::deque<hierarchy::Event> reports_;  // what execution has yet to tell the core
 
   // What this server has decided to sign, with the batch that goes with it; and under which roots.
   struct Statement {

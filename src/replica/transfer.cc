@@ -52,10 +52,11 @@ void Transfer::answer(StateDonor::Answers answers) {
 
 // --- taken
 
-Transfer::Outcome Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
+void Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
   StateFetch::Actions actions;
   fetch_.begin(certificate, index_of(from), actions);
-  return perform(std::move(actions));
+  const Outcome outcome = perform(std::move(actions));
+  STEWARD_CHECK(outcome.gone == 0 && !outcome.snapshot);  // only answers and ticks end a fetch
 }
 
 Transfer::Outcome Transfer::on(ServerId from, const wire::StateAnswer& in, const Pages& own) {

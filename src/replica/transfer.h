@@ -47,7 +47,7 @@ class Transfer {
     std::optional<StateFetch::Snapshot> snapshot;
   };
   // `own`: what this server has; `from` is asked first.
-  [[nodiscard]] Outcome fetch(const wire::StableCheckpoint& certificate, ServerId from);
+  void fetch(const wire::StableCheckpoint& certificate, ServerId from);
   [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in, const Pages& own);
   [[nodiscard]] Outcome on_fetch_timer();
   void resume(PageMap fetched) { fetch_.resume(std::move(fetched)); }
