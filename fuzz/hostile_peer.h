@@ -6,8 +6,8 @@
 
 #include <array>
 
-#include "replica/verifier.h"
 #include "site/testing/sites.h"
+#include "verify/verifier.h"
 
 namespace steward::fuzz {
 

@@ -15,10 +15,10 @@
 #include "fuzz/input.h"
 #include "fuzz/make_corpus_steward.h"
 #include "net/frame.h"
-#include "replica/page_set.h"
-#include "replica/store_layout.h"
 #include "service/kv/kv.pb.h"
 #include "service/kv/kv_store.h"
+#include "state/page_set.h"
+#include "step/store_layout.h"
 
 namespace steward::fuzz {
 namespace {
@@ -345,10 +345,10 @@ void make_snapshot(const fs::path& root) {
 
 void make_store(const fs::path& root) {
   storage::WriteBatch batch;
-  replica::layout::put_record({1, 3, "record"}, batch);
-  replica::layout::put_record({2, 4, ""}, batch);
-  batch.puts.emplace_back(replica::layout::page_key(7), "page");
-  replica::layout::put_marker(128, crypto::sha256("state"), 0, batch);
+  step::layout::put_record({1, 3, "record"}, batch);
+  step::layout::put_record({2, 4, ""}, batch);
+  batch.puts.emplace_back(step::layout::page_key(7), "page");
+  step::layout::put_marker(128, crypto::sha256("state"), 0, batch);
   Bytes bytes = one(1);
   for (const auto& [key, value] : batch.puts) {
     bytes += one(static_cast<std::uint8_t>(key.size())) + key + framed(*value);

@@ -7,8 +7,8 @@
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
 #include "replica/server.h"
-#include "replica/testing/memory_store.h"
 #include "service/kv/kv_store.h"
+#include "storage/testing/memory_store.h"
 #include "wire/client.pb.h"
 
 using namespace steward;
@@ -74,21 +74,21 @@ class Run {
   }
 
   void step(Input input) {
-    Output output = server_->step(std::move(input));
+    step::Output output = server_->step(std::move(input));
     server_->check_invariants();
     take(std::move(output));
   }
 
-  void take(Output output) {
+  void take(step::Output output) {
     STEWARD_CHECK(disk_.write(output.write, output.sync).ok());
-    for (const TimerChange& change : output.timers) {
+    for (const step::TimerChange& change : output.timers) {
       if (change.after) {
         timers_.insert(change.timer);
       } else {
         timers_.erase(change.timer);
       }
     }
-    for (Outgoing& send : output.sends) waiting_.push_back(std::move(send));
+    for (step::Outgoing& send : output.sends) waiting_.push_back(std::move(send));
     if (output.new_share) {
       const auto& key = *liars().keys().directory->sites[fuzz::kSelf.site].site;
       share_ = dynamic_cast<const crypto::RenewableSiteKey&>(key).decode_share(
@@ -102,7 +102,7 @@ class Run {
   }
 
   void from_server(ServerId from, BytesView frame) {
-    Work work;
+    verify::Work work;
     auto message = verifier_.from_server(from, frame, work);
     if (message.ok()) step(FromServer{from, std::move(*message)});
   }
@@ -114,7 +114,7 @@ class Run {
   }
 
   void from_client(BytesView frame) {
-    Work work;
+    verify::Work work;
     auto message = verifier_.from_client(liars().keys().client->public_key(), frame, work);
     if (message.ok()) step(FromClient{1, std::move(*message)});
   }
@@ -122,19 +122,19 @@ class Run {
   void fire(std::size_t which) {
     if (timers_.empty()) return;
     const auto timer = std::next(timers_.begin(), static_cast<long>(which % timers_.size()));
-    const TimerId id = *timer;
+    const step::TimerId id = *timer;
     timers_.erase(timer);
     step(replica::TimerFired{id});
   }
 
   // What the server has sent reaches itself and its neighbours.
   void deliver() {
-    const Outgoing sent = std::move(waiting_.front());
+    const step::Outgoing sent = std::move(waiting_.front());
     waiting_.pop_front();
     const auto& signer = *liars().keys().servers.at(fuzz::kSelf);
     if (sent.to_self) {
       auto message =
-          verifier_.from_self(make_frame(sent, liars().keys().domain, fuzz::kSelf, signer));
+          verifier_.from_self(step::make_frame(sent, liars().keys().domain, fuzz::kSelf, signer));
       STEWARD_CHECK(message.ok());
       step(FromServer{fuzz::kSelf, std::move(*message)});
     }
@@ -145,7 +145,7 @@ class Run {
     for (const ServerIndex neighbour : kHonest) answer({fuzz::kSelf.site, neighbour}, sent);
   }
 
-  void answer(ServerId neighbour, const Outgoing& sent) {
+  void answer(ServerId neighbour, const step::Outgoing& sent) {
     wire::Envelope envelope;
     envelope.set_kind(sent.kind);
     envelope.set_body(sent.body);
@@ -178,11 +178,11 @@ class Run {
     from_server(neighbour, liars().frame(neighbour, std::move(envelope), sign));
   }
 
-  const Verifier verifier_;
-  replica::testing::MemoryStore disk_;
+  const verify::Verifier verifier_;
+  storage::testing::MemoryStore disk_;
   std::unique_ptr<Server> server_;
-  std::deque<Outgoing> waiting_;
-  std::set<TimerId> timers_;
+  std::deque<step::Outgoing> waiting_;
+  std::set<step::TimerId> timers_;
   Sequence executed_ = 0;
   crypto::SiteKeySharePtr share_ = liars().keys().shares[fuzz::kSelf.site][fuzz::kSelf.server];
   std::uint64_t jobs_ = 0;

@@ -5,11 +5,11 @@
 #include "common/features.h"
 #include "crypto/ideal.h"
 #include "fuzz/input.h"
-#include "replica/client_table.h"
-#include "replica/page_set.h"
-#include "replica/testing/memory_store.h"
 #include "site/logical_machine.h"
 #include "site/testing/sites.h"
+#include "state/client_table.h"
+#include "state/page_set.h"
+#include "state/testing/memory_store.h"
 
 using namespace steward;
 
@@ -75,25 +75,25 @@ void load_machine(fuzz::Input& in, bool lying_sites) {
 }
 
 void load_clients(fuzz::Input& in) {
-  replica::ClientTable table;
+  state::ClientTable table;
   std::map<PageKey, Bytes> pages = read_pages(in, false);
   if (!table.load(pages, 0)) return;
   STEWARD_CHECK(table.collect().empty());
   const site::UpdateKey key{"a client", 1ULL << 40, 1};
-  if (table.judge(key) == replica::ClientTable::Verdict::kExecute) {
+  if (table.judge(key) == state::ClientTable::Verdict::kExecute) {
     const std::size_t sessions = table.sessions();
     table.record(key, 1, "result");
     STEWARD_CHECK(table.find(key.client, key.session) != nullptr);
     STEWARD_CHECK(table.sessions() <= sessions + 1);
     apply_changes(table.collect(), pages);
-    replica::ClientTable again;
+    state::ClientTable again;
     STEWARD_CHECK(again.load(pages, 0) && again.sessions() == table.sessions());
   }
 }
 
 void read_list(fuzz::Input& in) {
   const BytesView bytes = in.rest();
-  const auto list = replica::decode_groups(bytes);
+  const auto list = state::decode_groups(bytes);
   if (!list) return;
   Bytes again;
   for (const auto& [key, digest] : *list) {
@@ -101,24 +101,24 @@ void read_list(fuzz::Input& in) {
     again.append(digest.view());
   }
   STEWARD_CHECK(again == bytes);
-  (void)replica::groups_root(*list);
+  (void)state::groups_root(*list);
 }
 
 void read_group(fuzz::Input& in) {
   const BytesView bytes = in.rest();
-  const auto digests = replica::decode_group(7, bytes);
+  const auto digests = state::decode_group(7, bytes);
   if (!digests) return;
-  replica::PageMap pages;
+  state::PageMap pages;
   for (const auto& [key, digest] : *digests) {
-    STEWARD_CHECK(replica::group_of(key) == 7);
+    STEWARD_CHECK(state::group_of(key) == 7);
     pages[key] = {nullptr, digest};
   }
-  STEWARD_CHECK(replica::encode_group(pages) == bytes);
-  STEWARD_CHECK(replica::make_group(7, pages)->digest == replica::group_digest(7, bytes));
+  STEWARD_CHECK(state::encode_group(pages) == bytes);
+  STEWARD_CHECK(state::make_group(7, pages)->digest == state::group_digest(7, bytes));
 }
 
 void keep_pages(fuzz::Input& in) {
-  replica::PageSet pages;
+  state::PageSet pages;
   PageChanges changes;
   while (!in.empty()) {
     const PageKey key = in.u8();
@@ -130,11 +130,11 @@ void keep_pages(fuzz::Input& in) {
     if (in.u8() % 2 == 0) pages.apply(std::exchange(changes, {}), 7);
   }
   pages.apply(changes, 7);
-  replica::PageSet again;
+  state::PageSet again;
   again.load(pages.range(0, 0));
   STEWARD_CHECK(again.root() == pages.root());
-  const auto list = replica::decode_groups(replica::encode_groups(pages.pages()));
-  STEWARD_CHECK(list && replica::groups_root(*list) == pages.root());
+  const auto list = state::decode_groups(state::encode_groups(pages.pages()));
+  STEWARD_CHECK(list && state::groups_root(*list) == pages.root());
 }
 
 }  // namespace

@@ -1,11 +1,10 @@
-// replica/verifier.h: frames of any content, as they come and as a peer with valid keys would make
+// verify/verifier.h: frames of any content, as they come and as a peer with valid keys would make
 // them. What is accepted keeps its promises to the cores, and is accepted again when sent on.
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
 #include "wire/limits.h"
 
 using namespace steward;
-using namespace steward::replica;
 
 namespace {
 
@@ -14,14 +13,14 @@ struct Scene {
       : peer(local, wide), verifier(peer.config(), peer.keys().directory, fuzz::kSelf) {}
 
   bool accepts(ServerId from, wire::Envelope envelope) const {
-    Work work;
+    verify::Work work;
     envelope.set_site(from.site);
     envelope.set_server(from.server);
     return verifier.from_server(from, envelope.SerializeAsString(), work).ok();
   }
 
   fuzz::HostilePeer peer;
-  Verifier verifier;
+  verify::Verifier verifier;
 };
 
 const Scene& scene(std::uint8_t which) {
@@ -32,13 +31,13 @@ const Scene& scene(std::uint8_t which) {
   return kScenes[which % std::size(kScenes)];
 }
 
-void check_update(const Scene& scene, const CheckedUpdate& update) {
+void check_update(const Scene& scene, const verify::CheckedUpdate& update) {
   wire::ClientMessage message;
   STEWARD_CHECK(message.mutable_update()->ParseFromString(update.encoded));
-  Work work;
+  verify::Work work;
   const auto again = scene.verifier.from_client(update.client, message.SerializeAsString(), work);
   STEWARD_CHECK(again.ok());
-  const auto* same = std::get_if<CheckedUpdate>(&**again);
+  const auto* same = std::get_if<verify::CheckedUpdate>(&**again);
   STEWARD_CHECK(same != nullptr && same->session == update.session);
   STEWARD_CHECK(same->timestamp == update.timestamp && same->client == update.client);
   STEWARD_CHECK(update.encoded.size() <= limits::kMaxUpdateBytes);
@@ -78,8 +77,10 @@ struct Check {
     envelope.set_body(body);
     STEWARD_CHECK(scene.accepts(from, envelope));
   }
-  void operator()(const LocalAgreement& in) const { check_agreement(scene, from, **in.message); }
-  void operator()(const ExpiredTimer& in) const {
+  void operator()(const verify::LocalAgreement& in) const {
+    check_agreement(scene, from, **in.message);
+  }
+  void operator()(const verify::ExpiredTimer& in) const {
     wire::SignedHeader header;
     STEWARD_CHECK(header.ParseFromString(in.proof));
     wire::Envelope envelope;
@@ -88,7 +89,7 @@ struct Check {
     envelope.set_signature(header.signature());
     STEWARD_CHECK(scene.accepts({header.site(), header.server()}, envelope));
   }
-  void operator()(const SiteDataReceived& in) const {
+  void operator()(const verify::SiteDataReceived& in) const {
     const wire::SiteData& data = *in.data;
     STEWARD_CHECK(data.site() != fuzz::kSelf.site && !data.leaves().empty());
     for (const wire::Leaf& leaf : data.leaves()) {
@@ -98,9 +99,9 @@ struct Check {
     // As the servers of the site pass it on to each other.
     Check{scene, fuzz::kLiar}.again(wire::KIND_SITE_DATA, data.SerializeAsString());
   }
-  void operator()(const ForwardedUpdates& in) const {
+  void operator()(const verify::ForwardedUpdates& in) const {
     STEWARD_CHECK(in.updates.size() <= limits::kMaxForwardUpdates);
-    for (const CheckedUpdate& update : in.updates) check_update(scene, update);
+    for (const verify::CheckedUpdate& update : in.updates) check_update(scene, update);
   }
   void operator()(const wire::Share& in) const {
     STEWARD_CHECK(in.share().size() <= limits::kMaxShareBytes);
@@ -115,7 +116,7 @@ struct Check {
 };
 
 void check_from_server(const Scene& scene, ServerId from, BytesView frame) {
-  Work work;
+  verify::Work work;
   const auto inbound = scene.verifier.from_server(from, frame, work);
   if (!inbound) {
     STEWARD_CHECK(!inbound.error().message.empty());
@@ -125,11 +126,12 @@ void check_from_server(const Scene& scene, ServerId from, BytesView frame) {
 }
 
 void check_from_client(const Scene& scene, BytesView frame) {
-  Work work;
+  verify::Work work;
   const Bytes client = scene.peer.keys().client->public_key();
   const auto inbound = scene.verifier.from_client(client, frame, work);
   if (!inbound) return;
-  if (const auto* update = std::get_if<CheckedUpdate>(&**inbound)) check_update(scene, *update);
+  if (const auto* update = std::get_if<verify::CheckedUpdate>(&**inbound))
+    check_update(scene, *update);
 }
 
 }  // namespace

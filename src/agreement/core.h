@@ -210,8 +210,8 @@ struct Options {
   bool adapts_lateness = false;
   // Leaders take turns, so a change of view doubles the timeout only where that has expired.
   bool has_terms = false;
-  // Readmission (replica/readmission.h): may this core vote at once, when did its memory begin, and
-  // that of the peers that ever lost theirs.
+  // Readmission (ordering/readmission.h): may this core vote at once, when did its memory begin,
+  // and that of the peers that ever lost theirs.
   bool voting = true;
   std::uint64_t since = 0;
   std::map<PeerId, Birth> born;

@@ -106,7 +106,7 @@ class LeaderCore : public Core {
   const Options options_;
   View view_ = 0;
   bool installed_ = true;  // else this peer is changing to view_, and votes for nothing
-  bool voting_;            // may this core promise anything? See replica/readmission.h
+  bool voting_;            // may this core promise anything? See ordering/readmission.h
   OrderedLog log_;
 
  private:

@@ -8,12 +8,12 @@
 #include "cli/exit_code.h"
 #include "cli/output.h"
 #include "cli/stopped_server.h"
-#include "replica/stored_records.h"
+#include "state/stored_records.h"
 
 namespace steward::cli {
 namespace {
 
-using Findings = replica::StoredRecords::Findings;
+using Findings = state::StoredRecords::Findings;
 
 double mebibytes(std::uint64_t bytes) { return static_cast<double>(bytes) / (1 << 20); }
 
@@ -27,7 +27,7 @@ int report_damaged_log(Error error) {
 int verify_data(const std::string& data) {
   const auto store = open_stopped_store(data);
   if (!store) return report_damaged_log(store.error());
-  const auto records = replica::StoredRecords::open(**store);
+  const auto records = state::StoredRecords::open(**store);
   if (!records) return report_damaged_log(records.error());
   fmt::print("The write-ahead log and the state pages are intact.\n");
   flush_answer();

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "replica/store_layout.h"
+#include "step/store_layout.h"
 #include "wire/limits.h"
 
 namespace steward::replica {
@@ -37,7 +37,7 @@ Error snapshot_mismatch() {
 }  // namespace
 
 CommonServer::CommonServer(Options& options, const Kind& kind)
-    : Outbox(options.self, options.config.sites.at(options.self.site).servers.size()),
+    : step::Outbox(options.self, options.config.sites.at(options.self.site).servers.size()),
       config_(std::move(options.config)),
       site_(config_.sites.at(self_.site)),
       keys_(std::move(options.keys)),
@@ -64,7 +64,7 @@ CommonServer::CommonServer(Options& options, const Kind& kind)
 
 Status CommonServer::open(const storage::Store& store) try {
   if (Status opened = snapshots_.forest().open(store); !opened) return opened;
-  auto stored = layout::load(store);
+  auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   evidence_.load(std::move(stored->evidence));
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
@@ -81,16 +81,16 @@ Status CommonServer::open(const storage::Store& store) try {
   forks_.open(stored->fork, stored->digests);
   // After a plain restart, a peer that is silent for as long as a leader may be is taken for gone.
   readmission_.emplace(
-      Readmission::Options{self_.server, site_.quorums(), nonce_,
-                           config_.ordering.checkpoint_interval, integrated_,
-                           config_.timeouts.view_change, start_wait_.is_declared()},
-      Readmission::Stored{stored->own_life, stored->lives, stored->said, blank});
+      ordering::Readmission::Options{self_.server, site_.quorums(), nonce_,
+                                     config_.ordering.checkpoint_interval, integrated_,
+                                     config_.timeouts.view_change, start_wait_.is_declared()},
+      ordering::Readmission::Stored{stored->own_life, stored->lives, stored->said, blank});
   return open_core(stored->records);
 } catch (const records::Unreadable& failure) {
   return failure.error;
 }
 
-Output CommonServer::start() try {
+step::Output CommonServer::start() try {
   snapshots_.start();
   scrubber_.start();
   if (must_wait()) on_waiting_timer();
@@ -129,7 +129,7 @@ bool CommonServer::must_wait() {
 void CommonServer::on_waiting_timer() {
   if (started_) return;
   if (repair_.needs_newer_checkpoint()) ask_for_certificate();
-  set_timer(timer_id(TimerClass::kRepair, 1), kAskForCertificateAgain);
+  set_timer(step::timer_id(step::TimerClass::kRepair, 1), kAskForCertificateAgain);
 }
 
 // `installed` is the certificate of a snapshot that has just replaced the stored one.
@@ -145,7 +145,7 @@ void CommonServer::begin(const std::optional<wire::StableCheckpoint>& installed)
   if (!installed && snapshots_.fetching()) snapshots_.forget_fetched();
   start_wait_.start(remembered());
   resume();
-  Readmission::Actions asking;
+  ordering::Readmission::Actions asking;
   readmission_->start(asking);
   apply(std::move(asking));
   forks_.start();
@@ -153,7 +153,7 @@ void CommonServer::begin(const std::optional<wire::StableCheckpoint>& installed)
   idle_compaction_.start();
 }
 
-void CommonServer::follow_fetch(Snapshots::Outcome outcome) {
+void CommonServer::follow_fetch(state::Snapshots::Outcome outcome) {
   if (started_) return apply(std::move(outcome));
   if (!outcome.snapshot) return;
   const wire::StableCheckpoint& certificate = outcome.snapshot->certificate;
@@ -163,7 +163,7 @@ void CommonServer::follow_fetch(Snapshots::Outcome outcome) {
   begin(certificate);
 }
 
-Output CommonServer::step(Input input) try {
+step::Output CommonServer::step(Input input) try {
   if (forks_.has_stopped()) {
     step_while_stopped(std::move(input));
     return std::exchange(out_, {});
@@ -177,7 +177,7 @@ Output CommonServer::step(Input input) try {
 // The other sites and the operator can still find out what has happened.
 void CommonServer::step_while_stopped(Input input) {
   if (const auto* server = std::get_if<FromServer>(&input)) {
-    const auto* in = std::get_if<Introduced>(&*server->message);
+    const auto* in = std::get_if<verify::Introduced>(&*server->message);
     if (in != nullptr && in->body.has_digest_question()) take_comparison(server->from, in->body);
   } else if (auto* client = std::get_if<FromClient>(&input)) {
     if (std::holds_alternative<wire::StatusRequest>(*client->message)) handle(std::move(*client));
@@ -185,9 +185,9 @@ void CommonServer::step_while_stopped(Input input) {
 }
 
 // To the others this is a crash. The note makes the next run repair the range before it starts.
-Output CommonServer::abandon_step(const records::Unreadable& failure) {
+step::Output CommonServer::abandon_step(const records::Unreadable& failure) {
   probe<"step abandoned for damaged records">();
-  Output output;
+  step::Output output;
   if (failure.error.code == ErrorCode::kCorrupt) {
     snapshots_.forest().note_failure(failure.range, output.write);
   }
@@ -196,12 +196,13 @@ Output CommonServer::abandon_step(const records::Unreadable& failure) {
   return output;
 }
 
-Output CommonServer::finish() {
+step::Output CommonServer::finish() {
   records::Forest& forest = snapshots_.forest();
   if (!started_ && !must_wait()) begin(std::nullopt);
   if (started_) {
     settle();
-    if (readmission_->state() != Readmission::State::kAsking) start_wait_.erase_record_if_ended();
+    if (readmission_->state() != ordering::Readmission::State::kAsking)
+      start_wait_.erase_record_if_ended();
     forks_.on_transfer(snapshots_.transferring());
   }
   repair_.follow();
@@ -212,7 +213,7 @@ Output CommonServer::finish() {
   }
   if (!started_) return std::exchange(out_, {});
   for (std::string& line : execution_.take_orders()) out_.orders.push_back(std::move(line));
-  Output output = take_output();
+  step::Output output = take_output();
   if (forks_.has_stopped()) {
     output.sends.clear();
     output.to_clients.clear();
@@ -227,7 +228,7 @@ void CommonServer::handle(FromServer input) {
   const auto* answer = std::get_if<wire::StateAnswer>(&*input.message);
   if (answer != nullptr && repair_.on(input.from, *answer)) return;
   if (started_) {
-    const auto* in = std::get_if<Introduced>(&*input.message);
+    const auto* in = std::get_if<verify::Introduced>(&*input.message);
     if (in == nullptr || !take_comparison(input.from, in->body)) hear(std::move(input));
     return;
   }
@@ -259,12 +260,12 @@ bool CommonServer::take_comparison(ServerId from, const wire::Introduction& in) 
   return true;
 }
 
-StartWait::Here CommonServer::here() const {
+ordering::StartWait::Here CommonServer::here() const {
   return {execution_.rules().has(Feature::kUntimedStart) ||
           expected_rules_.has(Feature::kUntimedStart)};
 }
 
-void CommonServer::on_gone(ConnectionId connection, const DeclaredGone& in) {
+void CommonServer::on_gone(step::ConnectionId connection, const verify::DeclaredGone& in) {
   const wire::GoneRequest& request = in.request;
   const bool is_near = request.site() == self_.site;
   if (std::ranges::count(request.runs(), nonce_) == 0 || request.has_server() != is_near) {
@@ -274,7 +275,7 @@ void CommonServer::on_gone(ConnectionId connection, const DeclaredGone& in) {
     const std::string peer = is_near ? "server " + to_string(in_site(request.server()))
                                      : "site " + std::to_string(request.site());
     out_.orders.push_back("statement of " + to_hex(in.client) + ": " + peer + " is gone");
-    Readmission::Actions actions;
+    ordering::Readmission::Actions actions;
     if (is_near) readmission_->declare_gone(request.server(), actions);
     if (!is_near) start_wait_.declare_gone(request.site());
     apply(std::move(actions));
@@ -283,7 +284,7 @@ void CommonServer::on_gone(ConnectionId connection, const DeclaredGone& in) {
 }
 
 void CommonServer::handle(FromClient input) {
-  if (const auto* gone = std::get_if<DeclaredGone>(&*input.message)) {
+  if (const auto* gone = std::get_if<verify::DeclaredGone>(&*input.message)) {
     if (started_) on_gone(input.connection, *gone);
     return;
   }
@@ -312,56 +313,56 @@ void CommonServer::signing_done(const site::SigningResult& result) {
 }
 
 void CommonServer::handle(TimerFired input) {
-  const auto timer_class = static_cast<TimerClass>(input.timer >> 56);
+  const auto timer_class = static_cast<step::TimerClass>(input.timer >> 56);
   const std::uint64_t number = input.timer & ((1ULL << 56) - 1);
   switch (timer_class) {
-    case TimerClass::kSigning: {
+    case step::TimerClass::kSigning: {
       signing_timer_ = false;
       site::SigningActions actions;
       signing_.retry(actions);
       return apply(std::move(actions));
     }
-    case TimerClass::kFetch:
+    case step::TimerClass::kFetch:
       return follow_fetch(snapshots_.on_fetch_timer(number != 0));
-    case TimerClass::kDonor:
+    case step::TimerClass::kDonor:
       return snapshots_.on_donor_timer(number != 0);
-    case TimerClass::kMovePages:
+    case step::TimerClass::kMovePages:
       return snapshots_.on_move_timer();
-    case TimerClass::kIntroduce: {
-      Readmission::Actions actions;
+    case step::TimerClass::kIntroduce: {
+      ordering::Readmission::Actions actions;
       readmission_->on_timer(actions);
       return apply(std::move(actions));
     }
-    case TimerClass::kIdle:
+    case step::TimerClass::kIdle:
       return on_idle_timer();
-    case TimerClass::kEvidence:
+    case step::TimerClass::kEvidence:
       return evidence_.on_timer();
-    case TimerClass::kTransit:
+    case step::TimerClass::kTransit:
       return transit_.on_timer();
-    case TimerClass::kReads:
+    case step::TimerClass::kReads:
       return answers_.on_timer(number);
-    case TimerClass::kScrub:
+    case step::TimerClass::kScrub:
       return scrubber_.on_timer(!started_);
-    case TimerClass::kRepair:
+    case step::TimerClass::kRepair:
       return number == 0 ? repair_.on_timer() : on_waiting_timer();
-    case TimerClass::kSpace:
+    case step::TimerClass::kSpace:
       return on_space_timer(number);
-    case TimerClass::kStartWait:
+    case step::TimerClass::kStartWait:
       return start_wait_.on_timer();
-    case TimerClass::kForkWatch:
+    case step::TimerClass::kForkWatch:
       return forks_.on_timer();
-    case TimerClass::kTerm:
+    case step::TimerClass::kTerm:
       return term_.on_timer();
-    case TimerClass::kCore:
-    case TimerClass::kLogicalMachine:
-    case TimerClass::kRetransmit:
-    case TimerClass::kAckRepeat:
-    case TimerClass::kForward:
-    case TimerClass::kRefresh:
-    case TimerClass::kWatch:
-    case TimerClass::kLate:
-    case TimerClass::kDoubt:
-    case TimerClass::kGreeting:
+    case step::TimerClass::kCore:
+    case step::TimerClass::kLogicalMachine:
+    case step::TimerClass::kRetransmit:
+    case step::TimerClass::kAckRepeat:
+    case step::TimerClass::kForward:
+    case step::TimerClass::kRefresh:
+    case step::TimerClass::kWatch:
+    case step::TimerClass::kLate:
+    case step::TimerClass::kDoubt:
+    case step::TimerClass::kGreeting:
       break;
   }
   if (transit_.draws_out(input.timer, time_for_bulk(timer_class, number))) return;
@@ -403,22 +404,22 @@ bool CommonServer::log_is_full() const { return log_bytes_ >= kMaxLogBytes; }
 void CommonServer::ask_for_shares() {
   if (signing_timer_ || !signing_.needs_retry()) return;
   signing_timer_ = true;
-  set_timer(timer_id(TimerClass::kSigning), config_.timeouts.retransmit);
+  set_timer(step::timer_id(step::TimerClass::kSigning), config_.timeouts.retransmit);
 }
 
 void CommonServer::add_common_status(wire::StatusReply& reply) {
   reply.set_site(self_.site);
   reply.set_server(self_.server);
   if (loaded_) execution_.add_status(reply);
-  add_counters("server.", rejections_, reply);
-  add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
+  step::add_counters("server.", rejections_, reply);
+  step::add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
   const records::Forest::Figures records = snapshots_.forest().figures();
-  add_counters("bytes.records_",
-               {{"on_disk", records.on_tape},
-                {"cached", records.cached},
-                {"written", records.written},
-                {"compacted", records.compacted}},
-               reply);
+  step::add_counters("bytes.records_",
+                     {{"on_disk", records.on_tape},
+                      {"cached", records.cached},
+                      {"written", records.written},
+                      {"compacted", records.compacted}},
+                     reply);
   wire::RecordHealth health;
   scrubber_.add_to(health);
   repair_.add_to(health);

@@ -16,13 +16,13 @@
 #include <string>
 
 #include "agreement/core.h"
+#include "ordering/composed/proposal_watch.h"
 #include "replica/common_server.h"
-#include "replica/proposal_watch.h"
-#include "replica/store_layout.h"
 #include "site/blink/forwarder.h"
 #include "site/event_queue.h"
 #include "site/logical_machine.h"
 #include "site/share_keeper.h"
+#include "step/store_layout.h"
 
 namespace steward::replica {
 
@@ -41,31 +41,32 @@ class ComposedServer final : public CommonServer {
   void resume() override;
   void hear(FromServer input) override;
   void hear(FromClient input) override;
-  void fired(TimerClass timer_class, std::uint64_t number) override;
+  void fired(step::TimerClass timer_class, std::uint64_t number) override;
   void signing_done(const site::SigningResult& result) override;
 
-  void on(ServerId from, const LocalAgreement& in);
-  void on(ServerId from, const ExpiredTimer& in);
-  void on(ServerId from, const ShareReceived& in);
+  void on(ServerId from, const verify::LocalAgreement& in);
+  void on(ServerId from, const verify::ExpiredTimer& in);
+  void on(ServerId from, const verify::ShareReceived& in);
   void on(ServerId from, const wire::ShareRequest& in);
-  void on(ServerId from, const SiteDataReceived& in);
-  void on(ServerId from, const ForwardedUpdates& in);
+  void on(ServerId from, const verify::SiteDataReceived& in);
+  void on(ServerId from, const verify::ForwardedUpdates& in);
   void on(ServerId from, const wire::StateRequest& in);
   void on(ServerId from, const wire::StateAnswer& in);
-  void on(ServerId from, const RefreshReceived& in);
-  void on(ServerId from, const Accusation& in);
-  void on(ServerId from, const ProposalsShown& in);
-  void on(ServerId from, const Introduced& in);
+  void on(ServerId from, const verify::RefreshReceived& in);
+  void on(ServerId from, const verify::Accusation& in);
+  void on(ServerId from, const verify::ProposalsShown& in);
+  void on(ServerId from, const verify::Introduced& in);
   template <class Other>
   void on(ServerId /*from*/, const Other& /*in*/) {
     reject("a message of another composition");
   }
 
-  void on(ConnectionId connection, const CheckedUpdate& in);
-  void on(ConnectionId connection, const wire::Query& in);
-  void on(ConnectionId connection, const wire::StatusRequest& in);
-  void on(ConnectionId connection, const RefreshOrdered& in);
-  void on(ConnectionId /*connection*/, const DeclaredGone& /*in*/) {}  // CommonServer takes it
+  void on(step::ConnectionId connection, const verify::CheckedUpdate& in);
+  void on(step::ConnectionId connection, const wire::Query& in);
+  void on(step::ConnectionId connection, const wire::StatusRequest& in);
+  void on(step::ConnectionId connection, const verify::RefreshOrdered& in);
+  void on(step::ConnectionId /*connection*/, const verify::DeclaredGone& /*in*/) {
+  }  // CommonServer takes it
 
   // --- ordering (server_ordering.cc)
   void step_core(agreement::Event event);
@@ -89,9 +90,9 @@ class ComposedServer final : public CommonServer {
   void settle() override;
 
   // --- may this server vote? (server_lives.cc)
-  Readmission::Standing standing() const;
-  void apply(Readmission::Actions actions) override;
-  bool heard_in_time(ServerId from, const LocalAgreement& in);
+  ordering::Readmission::Standing standing() const;
+  void apply(ordering::Readmission::Actions actions) override;
+  bool heard_in_time(ServerId from, const verify::LocalAgreement& in);
   void look_for_own_birth(const std::map<agreement::PeerId, agreement::Birth>& births);
   void hold_back();
   void stamp();
@@ -104,13 +105,13 @@ class ComposedServer final : public CommonServer {
   void on_doubt(ServerId from, const wire::Doubt& in);
   void assure(ServerIndex server, std::uint64_t nonce);
   void on_sure(ServerId from, const wire::Sure& in);
-  bool waits_for_start(ServerId from, const LocalAgreement& in);
+  bool waits_for_start(ServerId from, const verify::LocalAgreement& in);
   bool greets(SiteId site) const;
   void follow_greetings();
   void on_greeting_timer();
   bool hear_greeting(ServerId from, const wire::SiteData& data);
   bool is_silent(SiteId site) const override;
-  StartWait::Here here() const override;
+  ordering::StartWait::Here here() const override;
   void follow_start_wait();
   bool answer_waits() const;
   bool may_give_up_on_sites() const;
@@ -141,18 +142,19 @@ class ComposedServer final : public CommonServer {
   // --- snapshots (server_transfer.cc)
   bool load_snapshot(Sequence sequence) override;
   void ask_for_certificate() override;
-  std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const override;
+  std::optional<wire::StableCheckpoint> certificate_in(
+      const verify::Inbound& message) const override;
   void tell_installed(const wire::StableCheckpoint& certificate) override;
-  IdleCompaction::Stable stable() const override;
+  state::IdleCompaction::Stable stable() const override;
   void ask_for_checkpoints();
-  void apply(Snapshots::Outcome outcome) override;
-  void install(StateFetch::Snapshot snapshot);
+  void apply(state::Snapshots::Outcome outcome) override;
+  void install(state::StateFetch::Snapshot snapshot);
   void resume_from_state();
 
   // --- the state of other sites (server_state.cc)
   void follow_wanted_state();
   void fetch_wanted_state();
-  void on_wide_outcome(Snapshots::Outcome outcome);
+  void on_wide_outcome(state::Snapshots::Outcome outcome);
   bool lacks_state(const wire::Batch& batch) const;
   void resume_stalled();
   void await_checkpoint();
@@ -162,42 +164,42 @@ class ComposedServer final : public CommonServer {
   bool lags() const { return snapshots_.fetching() || !stalled_.empty(); }
 
   // --- updates for the leader site (server_wide.cc)
-  void forward(const CheckedUpdate& update);
+  void forward(const verify::CheckedUpdate& update);
   struct Forwarded;
   std::uint32_t shift_of(const Bytes& client) const;
   void avoid_receiver_of(const Forwarded& one);
   void send_to_leader_site(std::vector<Bytes> updates);
   void flush_forward();
-  bool remember_forwarded(const CheckedUpdate& update);  // false: its client has too many
+  bool remember_forwarded(const verify::CheckedUpdate& update);  // false: its client has too many
   void forget_forwarded(const site::UpdateKey& key);
   void watch_forwarded();
-  void order_here(const CheckedUpdate& update);
+  void order_here(const verify::CheckedUpdate& update);
   void follow_leader_site();
   void hand_over(bool to_send);
 
   // --- large updates (server_bulk.cc)
-  Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const override;
+  Duration time_for_bulk(step::TimerClass timer_class, std::uint64_t number) const override;
   bool holds_back_expiry(site::LmTimerId timer) const;
   bool has_said_expired(site::LmTimerId timer) const;
-  Duration late_after(const CheckedUpdate& update) const;
-  bool has_too_much_under_way(const CheckedUpdate& update) const;
+  Duration late_after(const verify::CheckedUpdate& update) const;
+  bool has_too_much_under_way(const verify::CheckedUpdate& update) const;
   site::UpdateWindow* window();
   void watch_window(Duration tick);
 
   // --- clients and recovery (server_clients.cc)
-  void accept_update(const CheckedUpdate& update, bool pass_on);
-  void hurry(const std::vector<CheckedUpdate>& updates);
+  void accept_update(const verify::CheckedUpdate& update, bool pass_on);
+  void hurry(const std::vector<verify::CheckedUpdate>& updates);
   void answer_clients();
   bool updates_wait() const;
 
-  Output take_output() override;
+  step::Output take_output() override;
 
   const bool signs_;  // local agreement messages carry signatures
 
   site::LogicalMachine machine_;
   std::unique_ptr<agreement::Core> core_;
-  ProposalWatch proposals_;       // of the servers of this site
-  ProposalWatch site_proposals_;  // of all sites
+  ordering::ProposalWatch proposals_;       // of the servers of this site
+  ordering::ProposalWatch site_proposals_;  // of all sites
   site::EventQueue queue_;
   site::ShareKeeper keeper_;
   site::blink::Forwarder forwarder_;
@@ -211,8 +213,8 @@ class ComposedServer final : public CommonServer {
     bool doubted_at_once = false;   // and not only since the rules were raised under it
     std::set<SiteId> asking_sites;  // that follow rules by which sites ask
     std::set<ServerIndex> assured_by;
-    std::map<ServerIndex, std::uint64_t> doubters;    // their nonces, until this server is sure
-    std::map<ServerIndex, LocalAgreement> proposals;  // the last of each, until then
+    std::map<ServerIndex, std::uint64_t> doubters;  // their nonces, until this server is sure
+    std::map<ServerIndex, verify::LocalAgreement> proposals;  // the last of each, until then
     bool timer = false;
     bool said = false;         // that it has started, since that timer was set
     std::uint32_t rounds = 0;  // of asking the site, begun since this server may vote
@@ -254,7 +256,7 @@ class ComposedServer final : public CommonServer {
   bool forward_timer_ = false;
   // To the leader site, and not executed yet.
   struct Forwarded {
-    CheckedUpdate update;
+    verify::CheckedUpdate update;
     std::uint32_t shift = 0;  // of its client, when it was last sent
     Duration sent{0};         // its age at that time
     Duration age{0};

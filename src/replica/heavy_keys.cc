@@ -22,15 +22,16 @@ HeavyKeys::HeavyKeys(const ClusterConfig& config)
 
 void HeavyKeys::before_step(const Input& input, Duration now) {
   if (const auto* client = std::get_if<FromClient>(&input)) {
-    if (const auto* update = std::get_if<CheckedUpdate>(&*client->message)) asked(*update, now);
+    if (const auto* update = std::get_if<verify::CheckedUpdate>(&*client->message))
+      asked(*update, now);
   } else if (const auto* server = std::get_if<FromServer>(&input)) {
-    const auto* forwarded = std::get_if<ForwardedUpdates>(&*server->message);
+    const auto* forwarded = std::get_if<verify::ForwardedUpdates>(&*server->message);
     if (forwarded == nullptr || forwarded->overdue) return;
-    for (const CheckedUpdate& update : forwarded->updates) asked(update, now);
+    for (const verify::CheckedUpdate& update : forwarded->updates) asked(update, now);
   }
 }
 
-void HeavyKeys::asked(const CheckedUpdate& update, Duration now) {
+void HeavyKeys::asked(const verify::CheckedUpdate& update, Duration now) {
   auto& sessions = keys_[update.client].sessions;
   // Clients number their sessions upwards, so the lowest is the oldest.
   if (sessions.size() > limits::kMaxSessionsPerClient) sessions.erase(sessions.begin());
@@ -38,8 +39,8 @@ void HeavyKeys::asked(const CheckedUpdate& update, Duration now) {
   if (!session.asked && update.timestamp > session.timestamp) session = {update.timestamp, now};
 }
 
-void HeavyKeys::after_step(const Output& output, Duration now) {
-  for (const Executed& batch : output.executed) {
+void HeavyKeys::after_step(const step::Output& output, Duration now) {
+  for (const step::Executed& batch : output.executed) {
     std::vector<site::UpdateKey> updates;
     std::map<Bytes, std::size_t> weights;
     for (const Bytes& item : batch.batch->items) {

@@ -20,7 +20,7 @@ class HeavyKeys {
   explicit HeavyKeys(const ClusterConfig& config);
 
   void before_step(const Input& input, Duration now);
-  void after_step(const Output& output, Duration now);
+  void after_step(const step::Output& output, Duration now);
 
   // Returns the server's next input if the set of throttled keys has changed. The caller asks after
   // each step, and again at `pause_ends()`.
@@ -41,7 +41,7 @@ class HeavyKeys {
     Throttle::Baseline baseline;
   };
 
-  void asked(const CheckedUpdate& update, Duration now);
+  void asked(const verify::CheckedUpdate& update, Duration now);
   void executed(const site::UpdateKey& update, Duration now);
 
   const Duration longest_pause_;

@@ -8,7 +8,7 @@
 namespace steward {
 
 struct TestVerifier {
-  static wire::Verified<replica::ClientInbound> pass(replica::CheckedUpdate update) {
+  static wire::Verified<verify::ClientInbound> pass(verify::CheckedUpdate update) {
     return {std::move(update), wire::Voucher{}};
   }
 };
@@ -32,11 +32,11 @@ class HeavyKeysTest : public ::testing::Test {
     return site::testing::signed_update(keys_, *keys_.client, kSession, timestamp, "x");
   }
   void ask(std::uint64_t session, std::uint64_t timestamp) {
-    const CheckedUpdate update{keys_.client->public_key(), session, timestamp, {}};
+    const verify::CheckedUpdate update{keys_.client->public_key(), session, timestamp, {}};
     heavy_keys_.before_step(FromClient{1, TestVerifier::pass(update)}, now_);
   }
   void execute(Duration after, const std::vector<Bytes>& updates) {
-    Output output;
+    step::Output output;
     output.executed.push_back({1, wire::make_batch(updates)});
     heavy_keys_.after_step(output, now_ += after);
   }

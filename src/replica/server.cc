@@ -14,7 +14,7 @@ namespace {
 constexpr int kSlowestEmptyPart = 16;
 
 agreement::Options local_options(const ClusterConfig& config, ServerId self,
-                                 const Readmission& readmission) {
+                                 const ordering::Readmission& readmission) {
   agreement::Options options;
   options.self = self.server;
   options.quorums = config.sites[self.site].quorums();
@@ -58,7 +58,8 @@ site::EventQueue::Limits queue_limits(const ClusterConfig& config) {
 
 ComposedServer::ComposedServer(Options options)
     : CommonServer(options, {false,
-                             {Readmission::kIntervals * options.config.ordering.checkpoint_interval,
+                             {ordering::Readmission::kIntervals *
+                                  options.config.ordering.checkpoint_interval,
                               options.config.timeouts.view_change / kSlowestEmptyPart}}),
       signs_(site_.protocol == LocalProtocol::kPbft),
       machine_(config_, domain_, self_.site, keys_->sites[self_.site].site, execution_),
@@ -114,39 +115,39 @@ void ComposedServer::signing_done(const site::SigningResult& result) {
   apply(std::move(renewal));
 }
 
-void ComposedServer::fired(TimerClass timer_class, std::uint64_t number) {
+void ComposedServer::fired(step::TimerClass timer_class, std::uint64_t number) {
   const auto site = static_cast<SiteId>(number);
-  if (timer_class == TimerClass::kCore) {
+  if (timer_class == step::TimerClass::kCore) {
     step_core(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
-  } else if (timer_class == TimerClass::kLogicalMachine) {
+  } else if (timer_class == step::TimerClass::kLogicalMachine) {
     on_lm_timer(number);
-  } else if (timer_class == TimerClass::kRetransmit) {
+  } else if (timer_class == step::TimerClass::kRetransmit) {
     site::blink::ForwarderActions actions;
     forwarder_.on_retransmit_timer(site, machine_, signing_, actions);
     apply(std::move(actions));
-  } else if (timer_class == TimerClass::kAckRepeat) {
+  } else if (timer_class == step::TimerClass::kAckRepeat) {
     forwarder_.on_ack_timer({static_cast<SiteId>(number >> 32), static_cast<ServerIndex>(number)});
-  } else if (timer_class == TimerClass::kRefresh) {
+  } else if (timer_class == step::TimerClass::kRefresh) {
     on_refresh_timer();
-  } else if (timer_class == TimerClass::kForward) {
+  } else if (timer_class == step::TimerClass::kForward) {
     forward_timer_ = false;
     flush_forward();
-  } else if (timer_class == TimerClass::kLate) {
+  } else if (timer_class == step::TimerClass::kLate) {
     late_timer_ = false;
     watch_forwarded();
-  } else if (timer_class == TimerClass::kDoubt) {
+  } else if (timer_class == step::TimerClass::kDoubt) {
     start_.timer = false;
-  } else if (timer_class == TimerClass::kGreeting) {
+  } else if (timer_class == step::TimerClass::kGreeting) {
     on_greeting_timer();
   } else {
-    STEWARD_CHECK(timer_class == TimerClass::kWatch);  // else a timer nobody set
+    STEWARD_CHECK(timer_class == step::TimerClass::kWatch);  // else a timer nobody set
     watch_timer_ = false;
     watch_queues();
   }
 }
 
 void ComposedServer::settle() {
-  Readmission::Actions readmission;
+  ordering::Readmission::Actions readmission;
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
   follow_start();
@@ -190,9 +191,9 @@ wire::StatusReply ComposedServer::status() {
     out->set_next_in(link.next_in());
     out->set_failures(link.failures());
   }
-  add_counters("local.", core_->rejections(), reply);
-  add_counters("machine.", machine_.rejections(), reply);
-  add_counters("wide.", machine_.wide_core().rejections(), reply);
+  step::add_counters("local.", core_->rejections(), reply);
+  step::add_counters("machine.", machine_.rejections(), reply);
+  step::add_counters("wide.", machine_.wide_core().rejections(), reply);
   add_key_status(reply);
   return reply;
 }
@@ -217,22 +218,6 @@ Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Sto
     return opened(std::make_unique<StewardServer>(std::move(options)));
   }
   return opened(std::make_unique<ComposedServer>(std::move(options)));
-}
-
-Bytes make_frame(const Outgoing& outgoing, const wire::Domain& domain, ServerId self,
-                 const crypto::Signer& signer) {
-  wire::Envelope envelope;
-  envelope.set_kind(outgoing.kind);
-  envelope.set_site(self.site);
-  envelope.set_server(self.server);
-  envelope.set_body(outgoing.body);
-  if (outgoing.sign) {
-    envelope.set_signature(
-        signer.sign(wire::server_statement(domain, outgoing.kind, self, outgoing.body)));
-  }
-  if (outgoing.life) *envelope.mutable_life() = *outgoing.life;
-  if (outgoing.attachment) envelope.set_attachment(outgoing.attachment->encoded);
-  return envelope.SerializeAsString();
 }
 
 }  // namespace steward::replica

@@ -33,16 +33,16 @@ Duration time_for_slowness(site::LmTimerId timer, const ClusterConfig& config, D
 
 }  // namespace
 
-Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t number) const {
+Duration ComposedServer::time_for_bulk(step::TimerClass timer_class, std::uint64_t number) const {
   const wire::BulkTimes& times = transit_.times();
   const std::size_t expected = transit_.expected_bytes();
-  if (timer_class == TimerClass::kCore) {
+  if (timer_class == step::TimerClass::kCore) {
     using agreement::ProgressWatch;
     const bool patience = number == ProgressWatch::kTimer || number == ProgressWatch::kLateTimer;
     return times.within(patience ? expected : 0);
   }
   const auto site = static_cast<SiteId>(number);
-  const site::LmTimerId kind = timer_class == TimerClass::kLogicalMachine ? number - site : 0;
+  const site::LmTimerId kind = timer_class == step::TimerClass::kLogicalMachine ? number - site : 0;
   // Large messages do not delay the repeats of an expiry. Slow servers do, unless the timer
   // replaces a virtual link or the leader site.
   if (kind != 0 && has_said_expired(number)) {
@@ -50,7 +50,7 @@ Duration ComposedServer::time_for_bulk(TimerClass timer_class, std::uint64_t num
         kind == site::kLinkTimer || number == (site::kWideTimer | agreement::ProgressWatch::kTimer);
     return replaces ? Duration(0) : forwarder_.extra_delay();
   }
-  if (timer_class == TimerClass::kRetransmit || kind == site::kLinkTimer) {
+  if (timer_class == step::TimerClass::kRetransmit || kind == site::kLinkTimer) {
     return times.across(expected + bulk_on(machine_.links().at(site)));
   }
   if (kind != site::kWideTimer) return Duration(0);
@@ -75,7 +75,7 @@ bool ComposedServer::has_said_expired(site::LmTimerId timer) const {
 }
 
 // A large update crosses to the leader site, waits there for its turn, and crosses back.
-Duration ComposedServer::late_after(const CheckedUpdate& update) const {
+Duration ComposedServer::late_after(const verify::CheckedUpdate& update) const {
   const Duration crossing = transit_.times().across(transit_.expected_bytes());
   const Duration soon = config_.timeouts.client_retry + crossing + forwarder_.extra_delay();
   if (update.encoded.size() < wire::kBulkBytes) return soon;
@@ -84,7 +84,7 @@ Duration ComposedServer::late_after(const CheckedUpdate& update) const {
 
 // What is held back goes in the end, so the window alone does not bound a client that waits for
 // nothing.
-bool ComposedServer::has_too_much_under_way(const CheckedUpdate& update) const {
+bool ComposedServer::has_too_much_under_way(const verify::CheckedUpdate& update) const {
   return update.encoded.size() > site::UpdateWindow::kOwnBytes &&
          machine_.pending_updates().bytes_of(update.client) > wire::BulkTimes::kMostBytes;
 }

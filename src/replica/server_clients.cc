@@ -10,7 +10,7 @@
 namespace steward::replica {
 namespace {
 
-site::UpdateKey key_of(const CheckedUpdate& update) {
+site::UpdateKey key_of(const verify::CheckedUpdate& update) {
   return {update.client, update.session, update.timestamp};
 }
 
@@ -18,8 +18,9 @@ site::UpdateKey key_of(const CheckedUpdate& update) {
 
 // --- updates
 
-void ComposedServer::on(ConnectionId connection, const CheckedUpdate& in) {
-  if (answers_.answer_executed(connection, in)) return;
+void ComposedServer::on(step::ConnectionId connection, const verify::CheckedUpdate& in) {
+  if (answers_.answer_executed(connection, {in.client, in.session, in.timestamp}, in.origin))
+    return;
   accept_update(in, true);
   const site::UpdateKey key = key_of(in);
   answers_.asked(key, forwarded_.contains(key) || queue_.knows(key) || machine_.knows(key));
@@ -28,7 +29,7 @@ void ComposedServer::on(ConnectionId connection, const CheckedUpdate& in) {
 // Queues an update where it will be ordered, and sends it on towards there. All servers of the
 // leader site keep what they know of until it is executed: a leader that drops it is noticed, and
 // the next one has it.
-void ComposedServer::accept_update(const CheckedUpdate& update, bool pass_on) {
+void ComposedServer::accept_update(const verify::CheckedUpdate& update, bool pass_on) {
   const site::UpdateKey key = key_of(update);
   if (execution_.settled(key)) return reject("update: executed before");
   transit_.saw(update.encoded.size());
@@ -41,7 +42,7 @@ void ComposedServer::accept_update(const CheckedUpdate& update, bool pass_on) {
 }
 
 // Another server of the site holds that its leader, which we are, passes over these.
-void ComposedServer::hurry(const std::vector<CheckedUpdate>& updates) {
+void ComposedServer::hurry(const std::vector<verify::CheckedUpdate>& updates) {
   if (updates.size() > site::EventQueue::kOldest) return reject("forward: too many are overdue");
   for (auto update = updates.rbegin(); update != updates.rend(); ++update) {
     const site::UpdateKey key = key_of(*update);
@@ -50,19 +51,19 @@ void ComposedServer::hurry(const std::vector<CheckedUpdate>& updates) {
   }
 }
 
-void ComposedServer::on(ServerId from, const ForwardedUpdates& in) {
+void ComposedServer::on(ServerId from, const verify::ForwardedUpdates& in) {
   const bool ours = from.site == self_.site && core_->progress().leader == self_.server;
   if (in.overdue && ours) return hurry(in.updates);
   if (machine_.leader_site() != self_.site) {
     // An update crosses the wide area once: only the leader site takes what others forward. Who
     // does so within a site holds that the leader site is late.
     if (from.site != self_.site) return reject("forward: not the leader site");
-    for (const CheckedUpdate& update : in.updates) order_here(update);
+    for (const verify::CheckedUpdate& update : in.updates) order_here(update);
     return;
   }
   // Who forwards within a site sees to it that the leader gets it.
   const bool pass_on = from.site != self_.site;
-  for (const CheckedUpdate& update : in.updates) accept_update(update, pass_on);
+  for (const verify::CheckedUpdate& update : in.updates) accept_update(update, pass_on);
 }
 
 void ComposedServer::answer_clients() {
@@ -90,12 +91,12 @@ bool ComposedServer::updates_wait() const {
 
 // --- reads
 
-void ComposedServer::on(ConnectionId connection, const wire::Query& in) {
+void ComposedServer::on(step::ConnectionId connection, const wire::Query& in) {
   if (!may_read() && !wire::is_probe(in)) return reject("read: the site may have forgotten");
   answers_.read(connection, in);
 }
 
-void ComposedServer::on(ConnectionId connection, const wire::StatusRequest& in) {
+void ComposedServer::on(step::ConnectionId connection, const wire::StatusRequest& in) {
   wire::StatusReply reply = status();
   reply.set_state_digest(execution_.digest().str());
   answers_.tell_status(connection, in.id(), std::move(reply));

@@ -66,7 +66,7 @@ void ComposedServer::apply(site::KeeperActions actions) {
 
 void ComposedServer::arm_refresh_timer() {
   if (std::exchange(refresh_timer_, true)) return;
-  set_timer(timer_id(TimerClass::kRefresh), kRepeatRefresh);
+  set_timer(step::timer_id(step::TimerClass::kRefresh), kRepeatRefresh);
 }
 
 void ComposedServer::on_refresh_timer() {
@@ -90,7 +90,7 @@ bool ComposedServer::queue_renewal(const Bytes& event) {
 
 // The limit is on the peer that brings a message and not on its signer, or a faulty peer could use
 // up the checks of a correct one by replaying its old deals.
-void ComposedServer::on(ServerId from, const RefreshReceived& in) {
+void ComposedServer::on(ServerId from, const verify::RefreshReceived& in) {
   const bool costly = site::is_costly_to_judge(in.event);
   if (costly && checks_in_vain_[from.server] >= kMaxChecksInVain) {
     return reject("refresh: too many of no use");
@@ -100,22 +100,22 @@ void ComposedServer::on(ServerId from, const RefreshReceived& in) {
   arm_refresh_timer();
 }
 
-void ComposedServer::on(ConnectionId connection, const RefreshOrdered& in) {
+void ComposedServer::on(step::ConnectionId connection, const verify::RefreshOrdered& in) {
   if (!machine_.key_refresh().possible()) {
     reject("refresh order: shares of this scheme cannot be renewed");
   } else {
     queue_renewal(in.event);
   }
-  ToClient answer{connection, {}, {}};
+  step::ToClient answer{connection, {}, {}};
   wire::RefreshReply* reply = answer.message.mutable_refresh_reply();
   reply->set_id(in.id);
   reply->set_share_epoch(machine_.key_refresh().key()->epoch());
   out_.to_clients.push_back(std::move(answer));
 }
 
-void ComposedServer::on(ServerId from, const Accusation& in) { evidence_.on(from, in); }
+void ComposedServer::on(ServerId from, const verify::Accusation& in) { evidence_.on(from, in); }
 
-void ComposedServer::on(ServerId /*from*/, const ProposalsShown& in) {
+void ComposedServer::on(ServerId /*from*/, const verify::ProposalsShown& in) {
   (in.one.of_site ? site_proposals_ : proposals_).on(in);
 }
 

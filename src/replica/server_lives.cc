@@ -1,9 +1,9 @@
 // How a server is kept from voting while it may have forgotten what it voted for: readmission.h.
 
 #include "common/check.h"
+#include "ordering/lives.h"
+#include "ordering/promises.h"
 #include "replica/composed_server.h"
-#include "replica/lives.h"
-#include "replica/promises.h"
 
 namespace steward::replica {
 namespace {
@@ -24,26 +24,26 @@ bool is_local_protocol(wire::Kind kind) {
 
 }  // namespace
 
-Readmission::Standing ComposedServer::standing() const {
+ordering::Readmission::Standing ComposedServer::standing() const {
   const agreement::Progress now = core_->progress();
   return {now.view, now.installed, now.changing, now.stable};
 }
 
-void ComposedServer::on(ServerId from, const Introduced& in) {
+void ComposedServer::on(ServerId from, const verify::Introduced& in) {
   if (in.body.has_doubt()) return on_doubt(from, in.body.doubt());
   if (in.body.has_sure()) return on_sure(from, in.body.sure());
   if (in.body.has_awaited()) {
     const agreement::Progress now = core_->progress();
     return awaited_.ask(from, in.body.awaited().sequence(), now.stable, now.committed);
   }
-  Readmission::Actions actions;
+  ordering::Readmission::Actions actions;
   readmission_->receive(from.server, in, standing(), actions);
   apply(std::move(actions));
 }
 
-bool ComposedServer::heard_in_time(ServerId from, const LocalAgreement& in) {
+bool ComposedServer::heard_in_time(ServerId from, const verify::LocalAgreement& in) {
   if (!in.life || from == self_) return true;
-  Readmission::Actions actions;
+  ordering::Readmission::Actions actions;
   const bool current = readmission_->heard(from.server, *in.life, actions);
   apply(std::move(actions));
   if (!current) reject("local protocol: of an earlier life");
@@ -54,12 +54,12 @@ void ComposedServer::look_for_own_birth(
     const std::map<agreement::PeerId, agreement::Birth>& births) {
   const auto own = births.find(self_.server);
   if (own == births.end()) return;
-  Readmission::Actions actions;
+  ordering::Readmission::Actions actions;
   readmission_->shown(own->second, standing(), actions);
   apply(std::move(actions));
 }
 
-void ComposedServer::apply(Readmission::Actions actions) {
+void ComposedServer::apply(ordering::Readmission::Actions actions) {
   for (const auto& [peer, birth] : actions.reborn) step_core(agreement::PeerReborn{peer, birth});
   if (actions.memory_lost) {
     reject("readmission: this server has forgotten what it promised");
@@ -68,14 +68,14 @@ void ComposedServer::apply(Readmission::Actions actions) {
   }
   if (actions.admitted) {
     step_core(agreement::StartVoting{});
-    for (Outgoing& outgoing : std::exchange(held_back_, {})) {
+    for (step::Outgoing& outgoing : std::exchange(held_back_, {})) {
       out_.sends.push_back(std::move(outgoing));
     }
   }
   perform(actions, signs_, *this);
 }
 
-Output ComposedServer::take_output() {
+step::Output ComposedServer::take_output() {
   hold_back();
   stamp();
   return std::exchange(out_, {});
@@ -84,12 +84,12 @@ Output ComposedServer::take_output() {
 // What the server says for itself waits until it may vote; if it forgot, it says nothing.
 void ComposedServer::hold_back() {
   if (voting()) return;
-  std::vector<Outgoing> sends;
-  for (Outgoing& outgoing : std::exchange(out_.sends, {})) {
+  std::vector<step::Outgoing> sends;
+  for (step::Outgoing& outgoing : std::exchange(out_.sends, {})) {
     STEWARD_CHECK(!is_local_protocol(outgoing.kind) || !outgoing.promise);
     if (!speaks_for_server(outgoing.kind)) {
       sends.push_back(std::move(outgoing));
-    } else if (readmission_->state() == Readmission::State::kAsking &&
+    } else if (readmission_->state() == ordering::Readmission::State::kAsking &&
                held_back_.size() < kMaxHeldBack) {
       held_back_.push_back(std::move(outgoing));
     }
@@ -112,7 +112,7 @@ void ComposedServer::follow_awaited() {
   idle_at_ = now.committed;
   Duration after = awaited_.pace(now.committed);
   if (now.leader != self_.server) after += config_.timeouts.view_change / kTellAwaitedPart;
-  set_timer(timer_id(TimerClass::kIdle), after);
+  set_timer(step::timer_id(step::TimerClass::kIdle), after);
 }
 
 // Whoever was asked tells the others: the leader may not have been, nor those who would replace it.
@@ -123,7 +123,8 @@ void ComposedServer::on_idle_timer() {
   if (!voting() || !highest || now.committed != idle_at_) return;
   empty_due_ = true;
   idle_timer_ = true;
-  set_timer(timer_id(TimerClass::kIdle), config_.timeouts.view_change / kTellAwaitedPart);
+  set_timer(step::timer_id(step::TimerClass::kIdle),
+            config_.timeouts.view_change / kTellAwaitedPart);
   if (now.leader == self_.server) return;
   wire::Introduction out;
   out.mutable_awaited()->set_sequence(*highest);
@@ -134,9 +135,10 @@ void ComposedServer::on_idle_timer() {
 
 // What is promised says which durable step it rests on.
 void ComposedServer::stamp() {
-  write_lives(*readmission_, out_);
-  for (Outgoing& outgoing : out_.sends) {
-    STEWARD_CHECK(binding(outgoing.kind) != Binding::kAlways || outgoing.promise);
+  ordering::write_lives(*readmission_, out_);
+  for (step::Outgoing& outgoing : out_.sends) {
+    STEWARD_CHECK(ordering::binding(outgoing.kind) != ordering::Binding::kAlways ||
+                  outgoing.promise);
     if (outgoing.promise && is_local_protocol(outgoing.kind)) outgoing.life = readmission_->life();
   }
 }

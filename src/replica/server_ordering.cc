@@ -2,8 +2,8 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "ordering/promises.h"
 #include "replica/composed_server.h"
-#include "replica/promises.h"
 #include "site/machine_timers.h"
 
 namespace steward::replica {
@@ -35,7 +35,7 @@ wire::Kind kind_of(const wire::AgreementMessage& body) {
 
 // --- the local protocol
 
-void ComposedServer::on(ServerId from, const LocalAgreement& in) {
+void ComposedServer::on(ServerId from, const verify::LocalAgreement& in) {
   if (!heard_in_time(from, in)) return;
   if ((*in.message)->body.message_case() == wire::AgreementMessage::MESSAGE_NOT_SET)
     return;  // spare
@@ -72,13 +72,13 @@ void ComposedServer::report_checkpoints() {
 
 void ComposedServer::apply(agreement::Actions actions) {
   for (const agreement::Append& append : actions.appends) {
-    layout::put_record(append.record, out_.write);
+    step::layout::put_record(append.record, out_.write);
     if (!append.lazy) out_.sync = true;
   }
-  if (actions.truncate) layout::truncate_records(*actions.truncate, out_.write);
+  if (actions.truncate) step::layout::truncate_records(*actions.truncate, out_.write);
   for (agreement::Send& send : actions.sends) send_agreement(std::move(send));
   for (const agreement::TimerChange& change : actions.timers) {
-    out_.timers.push_back({timer_id(TimerClass::kCore, change.timer), change.after});
+    out_.timers.push_back({step::timer_id(step::TimerClass::kCore, change.timer), change.after});
   }
   for (const agreement::Commit& one : actions.commits) commit(one);
   if (actions.fetch && actions.fetch->certificate.sequence() > machine_.executed()) {
@@ -90,7 +90,7 @@ void ComposedServer::send_agreement(agreement::Send send) {
   if (send.body.has_committed() && transit_.is_on_its_way(*send.batch, self_.site)) {
     return reject("bulk: under way from the leader");
   }
-  Outgoing outgoing;
+  step::Outgoing outgoing;
   if (send.to) {
     outgoing.to_self = *send.to == self_.server;
     if (!outgoing.to_self) outgoing.to.push_back(in_site(*send.to));
@@ -99,7 +99,7 @@ void ComposedServer::send_agreement(agreement::Send send) {
     outgoing.to = others();
   }
   outgoing.promise = send.promise;
-  STEWARD_CHECK(!binds(send.body) || send.promise);
+  STEWARD_CHECK(!ordering::binds(send.body) || send.promise);
   outgoing.sign = signs_ && is_signed(send.body);
   outgoing.kind = kind_of(send.body);
   outgoing.body = send.body.SerializeAsString();
@@ -115,7 +115,7 @@ void ComposedServer::propose() {
     if (items.empty() && !doubts()) items = queue_.take(window());
     if (items.empty()) break;
     proposed_ = std::max(proposed_, core_->progress().committed) + 1;
-    out_.marks.push_back({Mark::Kind::kOrderingStarted, proposed_});
+    out_.marks.push_back({step::Mark::Kind::kOrderingStarted, proposed_});
     step_core(agreement::Propose{wire::make_batch(std::move(items))});
   }
   // An empty batch does nothing at all but to bring the site on, and is no matter of latencies.
@@ -136,7 +136,7 @@ void ComposedServer::commit(const agreement::Commit& commit) {
 }
 
 void ComposedServer::execute(const agreement::Commit& commit) {
-  if (!replaying_) out_.marks.push_back({Mark::Kind::kOrdered, commit.sequence});
+  if (!replaying_) out_.marks.push_back({step::Mark::Kind::kOrdered, commit.sequence});
   logged(commit.sequence, *commit.batch);
   quiet_ = Duration(0);
   site::LmOutputs outputs;
@@ -153,7 +153,7 @@ void ComposedServer::execute(const agreement::Commit& commit) {
   }
   if (outputs.installed) store_installed(commit.sequence);
   apply(outputs);
-  for (Execution::Done& done : execution_.take_executed()) {
+  for (state::Execution::Done& done : execution_.take_executed()) {
     out_.executed.push_back({done.sequence, std::move(done.batch)});
   }
   if (commit.sequence % config_.ordering.checkpoint_interval == 0) {
@@ -204,7 +204,7 @@ void ComposedServer::apply(const site::LmOutputs& outputs) {
 }
 
 void ComposedServer::arm_lm_timer(const site::LmTimerArm& arm) {
-  const TimerId timer = timer_id(TimerClass::kLogicalMachine, arm.timer);
+  const step::TimerId timer = step::timer_id(step::TimerClass::kLogicalMachine, arm.timer);
   if (arm.after) {
     lm_timers_[arm.timer] = arm.generation;
     // Of a state server_state.cc says when; what was said of the one before must not be repeated.
@@ -233,11 +233,11 @@ void ComposedServer::on_lm_timer(site::LmTimerId timer) {
   const bool held_back =
       timer == site::kPatienceTimer ? !may_give_up_on_sites() : holds_back_expiry(timer);
   if (!held_back) say_expired(expired);
-  set_timer(timer_id(TimerClass::kLogicalMachine, timer), kRepeatExpiry);
+  set_timer(step::timer_id(step::TimerClass::kLogicalMachine, timer), kRepeatExpiry);
 }
 
 void ComposedServer::say_expired(const wire::TimerExpired& expired) {
-  Outgoing outgoing;
+  step::Outgoing outgoing;
   outgoing.to = others();
   outgoing.to_self = true;
   outgoing.sign = true;
@@ -247,7 +247,7 @@ void ComposedServer::say_expired(const wire::TimerExpired& expired) {
   out_.sends.push_back(std::move(outgoing));
 }
 
-void ComposedServer::on(ServerId from, const ExpiredTimer& in) {
+void ComposedServer::on(ServerId from, const verify::ExpiredTimer& in) {
   // Only the newest word of each server on each timer counts, and only on timers that exist.
   if (!machine_.has_timer(in.timer)) return reject("timer proof: no such timer");
   auto& expiries = expiries_[in.timer];
@@ -283,7 +283,7 @@ void ComposedServer::start_signing(const site::LmOutputs::Signing& signing) {
       wire::site_statement(domain_, self_.site, signing.batch, signing.leaf_count, signing.root);
   statement.root = signing.root;
   statement.leaf_count = signing.leaf_count;
-  out_.marks.push_back({Mark::Kind::kSigningStarted, signing.batch});
+  out_.marks.push_back({step::Mark::Kind::kSigningStarted, signing.batch});
   site::SigningActions actions;
   signing_.start(signing.batch, std::move(statement), actions);
   apply(std::move(actions));
@@ -293,12 +293,12 @@ void ComposedServer::apply(site::SigningActions actions) {
   evidence_.perform(actions);
   if (actions.signed_statements.empty()) return;
   for (const site::StatementId& id : actions.signed_statements) {
-    out_.marks.push_back({Mark::Kind::kSigned, id.number});
+    out_.marks.push_back({step::Mark::Kind::kSigned, id.number});
   }
   for (const auto& [site, link] : machine_.links()) pump(site);
 }
 
-void ComposedServer::on(ServerId from, const ShareReceived& in) {
+void ComposedServer::on(ServerId from, const verify::ShareReceived& in) {
   site::SigningActions actions;
   signing_.on_share(from.server, in.share, in.header, actions);
   apply(std::move(actions));
@@ -325,17 +325,19 @@ void ComposedServer::pump(SiteId site) {
 void ComposedServer::apply(site::blink::ForwarderActions actions) {
   for (const auto& one : actions.sends) send({one.to}, wire::KIND_SITE_DATA, one.data);
   for (const auto& timer : actions.retransmit_timers) {
-    out_.timers.push_back({timer_id(TimerClass::kRetransmit, timer.link), timer.after});
+    out_.timers.push_back({step::timer_id(step::TimerClass::kRetransmit, timer.link), timer.after});
   }
   for (const auto& [to, after] : actions.ack_timers) {
-    set_timer(timer_id(TimerClass::kAckRepeat, std::uint64_t{to.site} << 32 | to.server), after);
+    set_timer(
+        step::timer_id(step::TimerClass::kAckRepeat, std::uint64_t{to.site} << 32 | to.server),
+        after);
   }
   site::SigningActions signing;
   for (const site::BatchNumber batch : actions.wanted) signing_.want(batch, signing);
   apply(std::move(signing));
 }
 
-void ComposedServer::on(ServerId from, const SiteDataReceived& in) {
+void ComposedServer::on(ServerId from, const verify::SiteDataReceived& in) {
   // The peer of a virtual link spreads what it receives in its site.
   if (from.site != self_.site) send(others(), wire::KIND_SITE_DATA, *in.data);
   if (!hear_greeting(from, *in.data)) return reject("site data: before this site has started");

@@ -49,7 +49,7 @@ void ComposedServer::follow_start() {
     wire::Introduction out;
     out.mutable_doubt()->set_nonce(nonce_);
     send(others(), wire::KIND_INTRODUCTION, out);
-    set_timer(timer_id(TimerClass::kDoubt), kRepeatDoubt);
+    set_timer(step::timer_id(step::TimerClass::kDoubt), kRepeatDoubt);
     start_.said = false;
     if (voting()) ++start_.rounds;
   }
@@ -88,7 +88,7 @@ void ComposedServer::on_sure(ServerId from, const wire::Sure& in) {
 
 // A leader that lies would have the site go on without asking. What a new view binds was prepared
 // before the start.
-bool ComposedServer::waits_for_start(ServerId from, const LocalAgreement& in) {
+bool ComposedServer::waits_for_start(ServerId from, const verify::LocalAgreement& in) {
   const agreement::Message& message = **in.message;
   const bool may_have_forgotten = start_.doubted_at_once || execution_.executed() == 0;
   if (!doubts() || !may_have_forgotten || from == self_) return false;
@@ -112,7 +112,7 @@ void ComposedServer::follow_greetings() {
       std::any_of(links.begin(), links.end(), [this](const auto& to) { return greets(to.first); });
   if (!start_.greeting_timer) return;
   const Duration retransmit = config_.timeouts.retransmit;
-  set_timer(timer_id(TimerClass::kGreeting),
+  set_timer(step::timer_id(step::TimerClass::kGreeting),
             start_.greetings < kQuickGreetings ? retransmit / 2 : 2 * retransmit);
 }
 
@@ -148,7 +148,7 @@ bool ComposedServer::is_silent(SiteId site) const {
   return machine_.memory().asks() && machine_.memory().closed(site);
 }
 
-StartWait::Here ComposedServer::here() const {
+ordering::StartWait::Here ComposedServer::here() const {
   return {CommonServer::here().raised, 0, machine_.memory().starts()};
 }
 

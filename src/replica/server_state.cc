@@ -32,7 +32,7 @@ void ComposedServer::fetch_wanted_state() {
   snapshots_.fetch_wide(certificate, {from, self_.server % servers});
 }
 
-void ComposedServer::on_wide_outcome(Snapshots::Outcome outcome) {
+void ComposedServer::on_wide_outcome(state::Snapshots::Outcome outcome) {
   if (outcome.gone > 0 && machine_.wanted_state()) {
     on_lm_timer(site::kStateGoneTimer);
     if (!stalled_.empty()) await_checkpoint();

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "replica/promises.h"
+#include "ordering/promises.h"
 #include "replica/testing/running_site.h"
 
 namespace steward::replica {
@@ -25,8 +25,8 @@ class EvidenceTest : public ::testing::Test {
  protected:
   EvidenceTest() : site_(one_site(4, LocalProtocol::kPbft)) {
     site_.start_all();
-    site_.watch = [this](ServerIndex server, const Output& output) {
-      for (const Outgoing& outgoing : output.sends) {
+    site_.watch = [this](ServerIndex server, const step::Output& output) {
+      for (const step::Outgoing& outgoing : output.sends) {
         if (outgoing.kind != wire::KIND_ACCUSATION) continue;
         ++shown_;
         const bool written = wrote_evidence(output.write) || on_disk(server);
@@ -48,7 +48,7 @@ class EvidenceTest : public ::testing::Test {
   }
 
   // A share that `server` signed, right or wrong, as others may show it.
-  Outgoing share_of(ServerIndex server, bool right) {
+  step::Outgoing share_of(ServerIndex server, bool right) {
     const crypto::Digest root = crypto::sha256("a root");
     const Bytes statement = wire::site_statement(site_.keys().domain, 0, 7, 1, root);
     const crypto::SiteKeyShare& key = *site_.keys().shares[0][server];
@@ -68,7 +68,7 @@ class EvidenceTest : public ::testing::Test {
                              .servers.at({0, server})
                              ->sign(wire::server_statement(site_.keys().domain, wire::KIND_SHARE,
                                                            {0, server}, body)));
-    Outgoing accusation;
+    step::Outgoing accusation;
     accusation.kind = wire::KIND_ACCUSATION;
     accusation.body = header.SerializeAsString();
     return accusation;
@@ -138,7 +138,7 @@ TEST_F(EvidenceTest, WhatConvincesAllTakesThePlaceOfWhatConvincesOne) {
 
 TEST_F(EvidenceTest, AShareWithoutProofOrOfOtherKeysShowsNothing) {
   for (const std::string_view other : {"proof", "epoch", "dealing"}) {
-    Outgoing accusation = share_of(1, true);
+    step::Outgoing accusation = share_of(1, true);
     wire::SignedHeader header;
     wire::Share share;
     ASSERT_TRUE(header.ParseFromString(accusation.body) && share.ParseFromString(header.body()));
@@ -187,15 +187,23 @@ TEST_F(EvidenceTest, IsShownEverMoreSeldom) {
 // --- what binds its sender
 
 // Decided for each kind that there is. A new one has no place here, and fails.
-const std::map<int, Binding> kBinding = {
-    {wire::KIND_AGREEMENT, Binding::kByContent},   {wire::KIND_TIMER_EXPIRED, Binding::kNever},
-    {wire::KIND_SHARE, Binding::kNever},           {wire::KIND_SHARE_REQUEST, Binding::kNever},
-    {wire::KIND_SITE_DATA, Binding::kNever},       {wire::KIND_FORWARD, Binding::kNever},
-    {wire::KIND_STATE_REQUEST, Binding::kNever},   {wire::KIND_STATE, Binding::kNever},
-    {wire::KIND_REFRESH, Binding::kNever},         {wire::KIND_ACCUSATION, Binding::kAlways},
-    {wire::KIND_VIEW_CHANGE, Binding::kByContent}, {wire::KIND_INTRODUCTION, Binding::kByContent},
-    {wire::KIND_HIERARCHY, Binding::kByContent},   {wire::KIND_SITE_WORD, Binding::kByContent},
-    {wire::KIND_PROPOSALS, Binding::kNever},       {wire::KIND_RENEWAL_EVENT, Binding::kNever}};
+const std::map<int, ordering::Binding> kBinding = {
+    {wire::KIND_AGREEMENT, ordering::Binding::kByContent},
+    {wire::KIND_TIMER_EXPIRED, ordering::Binding::kNever},
+    {wire::KIND_SHARE, ordering::Binding::kNever},
+    {wire::KIND_SHARE_REQUEST, ordering::Binding::kNever},
+    {wire::KIND_SITE_DATA, ordering::Binding::kNever},
+    {wire::KIND_FORWARD, ordering::Binding::kNever},
+    {wire::KIND_STATE_REQUEST, ordering::Binding::kNever},
+    {wire::KIND_STATE, ordering::Binding::kNever},
+    {wire::KIND_REFRESH, ordering::Binding::kNever},
+    {wire::KIND_ACCUSATION, ordering::Binding::kAlways},
+    {wire::KIND_VIEW_CHANGE, ordering::Binding::kByContent},
+    {wire::KIND_INTRODUCTION, ordering::Binding::kByContent},
+    {wire::KIND_HIERARCHY, ordering::Binding::kByContent},
+    {wire::KIND_SITE_WORD, ordering::Binding::kByContent},
+    {wire::KIND_PROPOSALS, ordering::Binding::kNever},
+    {wire::KIND_RENEWAL_EVENT, ordering::Binding::kNever}};
 
 using Agreement = wire::AgreementMessage;
 const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},
@@ -255,26 +263,29 @@ TEST(Promises, AreDecidedForEachKindOfMessage) {
     if (!wire::Kind_IsValid(kind)) continue;
     ++kinds;
     ASSERT_TRUE(kBinding.contains(kind)) << "does it bind? kind " << kind;
-    EXPECT_EQ(binding(static_cast<wire::Kind>(kind)), kBinding.at(kind)) << kind;
+    EXPECT_EQ(ordering::binding(static_cast<wire::Kind>(kind)), kBinding.at(kind)) << kind;
   }
   EXPECT_EQ(kinds, kBinding.size());
   const auto agreement = alternatives<wire::AgreementMessage>();
   EXPECT_EQ(agreement.size(), kAgreementBinds.size());
   for (const auto& body : agreement) {
     ASSERT_TRUE(kAgreementBinds.contains(body.message_case())) << body.message_case();
-    EXPECT_EQ(binds(body), kAgreementBinds.at(body.message_case())) << body.message_case();
+    EXPECT_EQ(ordering::binds(body), kAgreementBinds.at(body.message_case()))
+        << body.message_case();
   }
   const auto introductions = alternatives<wire::Introduction>();
   EXPECT_EQ(introductions.size(), kIntroductionBinds.size());
   for (const auto& body : introductions) {
     ASSERT_TRUE(kIntroductionBinds.contains(body.message_case())) << body.message_case();
-    EXPECT_EQ(binds(body), kIntroductionBinds.at(body.message_case())) << body.message_case();
+    EXPECT_EQ(ordering::binds(body), kIntroductionBinds.at(body.message_case()))
+        << body.message_case();
   }
   const auto hierarchy = alternatives<Hierarchy>();
   EXPECT_EQ(hierarchy.size(), kHierarchyBinds.size());
   for (const auto& body : hierarchy) {
     ASSERT_TRUE(kHierarchyBinds.contains(body.message_case())) << body.message_case();
-    EXPECT_EQ(binds(body), kHierarchyBinds.at(body.message_case())) << body.message_case();
+    EXPECT_EQ(ordering::binds(body), kHierarchyBinds.at(body.message_case()))
+        << body.message_case();
   }
 }
 
@@ -283,8 +294,8 @@ class Leaving {
  public:
   explicit Leaving(LocalProtocol local)
       : site_(one_site(local == LocalProtocol::kPbft ? 4 : 3, local)) {
-    site_.watch = [this](ServerIndex, const Output& output) {
-      for (const Outgoing& outgoing : output.sends) see(outgoing);
+    site_.watch = [this](ServerIndex, const step::Output& output) {
+      for (const step::Outgoing& outgoing : output.sends) see(outgoing);
     };
     site_.start_all();
     order(1, 9, 1);
@@ -306,7 +317,7 @@ class Leaving {
       site_.pass(100ms);
     }
   }
-  void see(const Outgoing& outgoing) {
+  void see(const step::Outgoing& outgoing) {
     const bool agreement =
         outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
     if (agreement) note<wire::AgreementMessage>(outgoing, kAgreementBinds);
@@ -315,7 +326,7 @@ class Leaving {
     }
   }
   template <class Message>
-  void note(const Outgoing& outgoing, const std::map<int, bool>& decided) {
+  void note(const step::Outgoing& outgoing, const std::map<int, bool>& decided) {
     Message body;
     ASSERT_TRUE(body.ParseFromString(outgoing.body));
     if (!decided.at(body.message_case())) return;

@@ -8,7 +8,7 @@
 namespace steward::replica {
 
 bool ComposedServer::load_snapshot(Sequence sequence) {
-  return machine_.load(snapshots_.pages().range(0, kExecutionPage)) && execution_.load() &&
+  return machine_.load(snapshots_.pages().range(0, state::kExecutionPage)) && execution_.load() &&
          machine_.executed() == sequence;
 }
 
@@ -20,8 +20,9 @@ void ComposedServer::ask_for_certificate() {
   send(others(), wire::KIND_AGREEMENT, body);
 }
 
-std::optional<wire::StableCheckpoint> ComposedServer::certificate_in(const Inbound& message) const {
-  const auto* in = std::get_if<LocalAgreement>(&message);
+std::optional<wire::StableCheckpoint> ComposedServer::certificate_in(
+    const verify::Inbound& message) const {
+  const auto* in = std::get_if<verify::LocalAgreement>(&message);
   if (in == nullptr || !(*in->message)->body.has_stable_checkpoint()) return std::nullopt;
   return (*in->message)->body.stable_checkpoint();
 }
@@ -33,7 +34,7 @@ void ComposedServer::tell_installed(const wire::StableCheckpoint& certificate) {
   step_core(agreement::SnapshotInstalled{certificate});
 }
 
-IdleCompaction::Stable ComposedServer::stable() const {
+state::IdleCompaction::Stable ComposedServer::stable() const {
   return {core_->progress().stable, machine_.wide().stable};
 }
 
@@ -64,7 +65,7 @@ void ComposedServer::on(ServerId from, const wire::StateAnswer& in) {
   apply(snapshots_.on(from, in));
 }
 
-void ComposedServer::apply(Snapshots::Outcome outcome) {
+void ComposedServer::apply(state::Snapshots::Outcome outcome) {
   if (outcome.wide) return on_wide_outcome(std::move(outcome));
   if (outcome.gone > 0) step_core(agreement::SnapshotGone{outcome.gone});
   if (!outcome.snapshot) return;
@@ -74,7 +75,7 @@ void ComposedServer::apply(Snapshots::Outcome outcome) {
   if (next && next->sequence() > machine_.executed()) snapshots_.fetch(*next, self_.server);
 }
 
-void ComposedServer::install(StateFetch::Snapshot snapshot) {
+void ComposedServer::install(state::StateFetch::Snapshot snapshot) {
   const Sequence sequence = snapshot.certificate.sequence();
   if (sequence <= machine_.executed()) return snapshots_.forget_fetched();
   probe<"server installs a snapshot of its site">();
@@ -82,16 +83,16 @@ void ComposedServer::install(StateFetch::Snapshot snapshot) {
   machine_.collect(own);
   snapshots_.pages().apply(own, 0);
   execution_.flush();
-  const Pages before = snapshots_.replace(std::move(snapshot.pages));
+  const state::Pages before = snapshots_.replace(std::move(snapshot.pages));
   // Certified by a quorum of the site: that it does not load is our own mistake.
-  STEWARD_CHECK(machine_.load(snapshots_.pages().range(0, kExecutionPage)));
+  STEWARD_CHECK(machine_.load(snapshots_.pages().range(0, state::kExecutionPage)));
   STEWARD_CHECK(execution_.load(&before));
   STEWARD_CHECK(machine_.executed() == sequence);
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
   STEWARD_CHECK(digest.has_value());
   snapshots_.installed(sequence, *digest);
   for (const auto& [timer, generation] : lm_timers_) {
-    out_.timers.push_back({timer_id(TimerClass::kLogicalMachine, timer), std::nullopt});
+    out_.timers.push_back({step::timer_id(step::TimerClass::kLogicalMachine, timer), std::nullopt});
   }
   lm_timers_.clear();
   expiries_.clear();

@@ -36,7 +36,7 @@ void ComposedServer::expect_work() {
   const bool alone = site_.servers.size() == 1 && config_.sites.size() == 1;
   if (watch_timer_ || queue_.empty() || (alone && !window_.holds_back())) return;
   watch_timer_ = true;
-  set_timer(timer_id(TimerClass::kWatch), config_.timeouts.view_change / kWatchPart);
+  set_timer(step::timer_id(step::TimerClass::kWatch), config_.timeouts.view_change / kWatchPart);
 }
 
 // A server cannot return to a view that it has left, so all have to agree on what is progress.

@@ -26,20 +26,20 @@ constexpr int kForgetAfter = 8;
 // Each client can have one beyond that, so that no client takes all of these places.
 constexpr std::size_t kMaxLate = 64;
 
-site::UpdateKey key_of(const CheckedUpdate& update) {
+site::UpdateKey key_of(const verify::CheckedUpdate& update) {
   return {update.client, update.session, update.timestamp};
 }
 
-std::optional<CheckedUpdate> known_update(const Bytes& encoded) {
+std::optional<verify::CheckedUpdate> known_update(const Bytes& encoded) {
   const auto key = site::update_key(encoded);
   if (!key) return std::nullopt;
-  return CheckedUpdate{key->client, key->session, key->timestamp, encoded};
+  return verify::CheckedUpdate{key->client, key->session, key->timestamp, encoded};
 }
 
 }  // namespace
 
 // Gathers: the first goes at once, what follows shortly after goes together.
-void ComposedServer::forward(const CheckedUpdate& update) {
+void ComposedServer::forward(const verify::CheckedUpdate& update) {
   if (machine_.leader_site() != self_.site) {
     const auto known = forwarded_.find(key_of(update));
     const bool again = known != forwarded_.end();
@@ -93,10 +93,10 @@ void ComposedServer::flush_forward() {
     return;
   }
   forward_timer_ = true;
-  set_timer(timer_id(TimerClass::kForward), kForwardDelay);
+  set_timer(step::timer_id(step::TimerClass::kForward), kForwardDelay);
 }
 
-bool ComposedServer::remember_forwarded(const CheckedUpdate& update) {
+bool ComposedServer::remember_forwarded(const verify::CheckedUpdate& update) {
   const std::size_t bytes = update.encoded.size() + kForwardedOverhead;
   std::size_t& of_client = forwarded_by_client_[update.client];
   if (of_client + bytes > std::min(kMaxForwardedOfClient, kMaxForwardedBytes - forwarded_bytes_))
@@ -106,7 +106,7 @@ bool ComposedServer::remember_forwarded(const CheckedUpdate& update) {
   of_client += bytes;
   forwarded_bytes_ += bytes;
   if (!std::exchange(late_timer_, true)) {
-    set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookPart);
+    set_timer(step::timer_id(step::TimerClass::kLate), config_.timeouts.client_retry / kLookPart);
   }
   return true;
 }
@@ -125,7 +125,7 @@ void ComposedServer::forget_forwarded(const site::UpdateKey& key) {
 void ComposedServer::watch_forwarded() {
   const Duration t0 = config_.timeouts.client_retry;
   std::vector<site::UpdateKey> settled;
-  std::vector<const CheckedUpdate*> late;
+  std::vector<const verify::CheckedUpdate*> late;
   std::size_t late_already = 0;
   std::set<Bytes> late_clients;
   for (auto& [key, one] : forwarded_) {
@@ -146,7 +146,7 @@ void ComposedServer::watch_forwarded() {
     late.push_back(&one.update);
   }
   const ServerIndex leader = core_->progress().leader;
-  for (const CheckedUpdate* update : late) {
+  for (const verify::CheckedUpdate* update : late) {
     probe<"late update ordered in its own site">();
     reject("forward: the leader site is late");
     order_here(*update);
@@ -154,10 +154,10 @@ void ComposedServer::watch_forwarded() {
   }
   for (const site::UpdateKey& key : settled) forget_forwarded(key);
   if (forwarded_.empty() || std::exchange(late_timer_, true)) return;
-  set_timer(timer_id(TimerClass::kLate), t0 / kLookPart);
+  set_timer(step::timer_id(step::TimerClass::kLate), t0 / kLookPart);
 }
 
-void ComposedServer::order_here(const CheckedUpdate& update) {
+void ComposedServer::order_here(const verify::CheckedUpdate& update) {
   const site::UpdateKey key = key_of(update);
   if (machine_.knows(key)) return reject("update: being ordered");
   if (execution_.settled(key)) return reject("update: executed before");

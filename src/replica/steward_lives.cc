@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "hierarchy/context.h"
-#include "replica/lives.h"
+#include "ordering/lives.h"
 #include "replica/steward_server.h"
 #include "wire/sessions.h"
 
@@ -25,7 +25,7 @@ constexpr int kTellAwaitedPart = 8;
 }  // namespace
 
 // A server acts in pairs of views in their order, and within its window.
-Readmission::Reach StewardServer::reach() const {
+ordering::Readmission::Reach StewardServer::reach() const {
   const hierarchy::Progress now = core_->progress();
   // One that is only waited for binds nothing.
   const View global = now.view.global - (now.global_installed ? 0 : 1);
@@ -33,7 +33,7 @@ Readmission::Reach StewardServer::reach() const {
           now.aru + config_.ordering.wide_window + hierarchy::kWindowSlack};
 }
 
-Readmission::Standing StewardServer::standing() const {
+ordering::Readmission::Standing StewardServer::standing() const {
   const View view = reach().view;
   return {view, view, false, execution_.executed()};
 }
@@ -42,27 +42,27 @@ bool StewardServer::may_promise() const {
   return voting() && !start_wait_.waits() && readmission_->granted(reach());
 }
 
-void StewardServer::on(ServerId from, const Introduced& in) {
+void StewardServer::on(ServerId from, const verify::Introduced& in) {
   if (in.body.has_awaited()) {
     const Sequence executed = execution_.executed();
     const wire::Awaited& asked = in.body.awaited();
     return awaited_.ask(from, asked.sequence(), executed, executed, asked.heard());
   }
-  Readmission::Actions actions;
+  ordering::Readmission::Actions actions;
   readmission_->receive(from.server, in, standing(), actions);
   apply(std::move(actions));
 }
 
 bool StewardServer::heard_in_time(ServerId from, const std::optional<wire::Life>& life) {
   if (!life || from.site != self_.site || from == self_) return true;
-  Readmission::Actions actions;
+  ordering::Readmission::Actions actions;
   const bool current = readmission_->heard(from.server, *life, actions);
   apply(std::move(actions));
   if (!current) reject("promise of an earlier life");
   return current;
 }
 
-void StewardServer::apply(Readmission::Actions actions) {
+void StewardServer::apply(ordering::Readmission::Actions actions) {
   if (actions.memory_lost) {
     reject("readmission: this server has forgotten what it promised");
     forget_held_promises();
@@ -95,7 +95,7 @@ void StewardServer::tell_leader_site(const wire::Introduction& message) {
 
 // --- may its site? (start_wait.h)
 
-StartWait::Here StewardServer::here() const {
+ordering::StartWait::Here StewardServer::here() const {
   return {CommonServer::here().raised, reach().view >> 32, execution_.executed(),
           core_->progress().leader_site == self_.site};
 }
@@ -106,9 +106,10 @@ wire::SiteSilence StewardServer::site_silence() const {
 }
 
 void StewardServer::follow_start_wait() {
-  const StartWait::Here now = here();
+  const ordering::StartWait::Here now = here();
   // Its peers remember it, so its site is not empty. They may run a release that does not answer.
-  if (readmission_->state() == Readmission::State::kLearning) start_wait_.end_unless_binding();
+  if (readmission_->state() == ordering::Readmission::State::kLearning)
+    start_wait_.end_unless_binding();
   // What was decided in an earlier view may break a forgotten promise for a later one.
   if (start_wait_.follow(now) && now.view != start_wait_.remembered().view) forget_held_promises();
   if (!start_wait_.waits()) return;
@@ -121,7 +122,7 @@ void StewardServer::follow_start_wait() {
   tell_leader_site(out);
 }
 
-void StewardServer::on(ConnectionId connection, const wire::Query& in) {
+void StewardServer::on(step::ConnectionId connection, const wire::Query& in) {
   if (start_wait_.is_outdated(execution_.executed()) && !wire::is_probe(in)) {
     return reject("read: the site may have forgotten");
   }
@@ -130,25 +131,25 @@ void StewardServer::on(ConnectionId connection, const wire::Query& in) {
 
 // Asks in time to be allowed more, and says what had to wait for it.
 void StewardServer::follow_reach() {
-  if (readmission_->state() == Readmission::State::kLearning) return;
-  const Readmission::Reach now = reach();
+  if (readmission_->state() == ordering::Readmission::State::kLearning) return;
+  const ordering::Readmission::Reach now = reach();
   const Sequence window = config_.ordering.wide_window;
   if (!readmission_->asked().covers({now.view, now.sequence + kAheadWindows * window})) {
-    Readmission::Actions actions;
+    ordering::Readmission::Actions actions;
     readmission_->extend({now.view, now.sequence + kExtendWindows * window}, actions);
     apply(std::move(actions));
   }
   if (!may_promise()) return;
-  for (Outgoing& outgoing : std::exchange(held_back_, {}))
+  for (step::Outgoing& outgoing : std::exchange(held_back_, {}))
     out_.sends.push_back(std::move(outgoing));
   for (hierarchy::Sign& one : std::exchange(held_signs_, {})) sign(std::move(one));
 }
 
 void StewardServer::hold_back() {
   if (may_promise()) return;
-  const bool waits = readmission_->state() != Readmission::State::kLearning;
-  std::vector<Outgoing> sends;
-  for (Outgoing& outgoing : std::exchange(out_.sends, {})) {
+  const bool waits = readmission_->state() != ordering::Readmission::State::kLearning;
+  std::vector<step::Outgoing> sends;
+  for (step::Outgoing& outgoing : std::exchange(out_.sends, {})) {
     const bool own = (outgoing.kind == wire::KIND_HIERARCHY && outgoing.promise) ||
                      outgoing.kind == wire::KIND_SHARE || outgoing.kind == wire::KIND_ACCUSATION;
     if (!own) {
@@ -160,10 +161,10 @@ void StewardServer::hold_back() {
   out_.sends = std::move(sends);
 }
 
-Output StewardServer::take_output() {
+step::Output StewardServer::take_output() {
   hold_back();
-  write_lives(*readmission_, out_);
-  for (Outgoing& outgoing : out_.sends) {
+  ordering::write_lives(*readmission_, out_);
+  for (step::Outgoing& outgoing : out_.sends) {
     const bool promises =
         outgoing.kind == wire::KIND_HIERARCHY || outgoing.kind == wire::KIND_SHARE;
     if (outgoing.promise && promises) outgoing.life = readmission_->life();
@@ -187,7 +188,7 @@ void StewardServer::follow_awaited() {
   idle_at_ = executed;
   Duration after = awaited_.pace(executed);
   if (now.leader != self_) after += config_.timeouts.view_change / kTellAwaitedPart;
-  set_timer(timer_id(TimerClass::kIdle), after);
+  set_timer(step::timer_id(step::TimerClass::kIdle), after);
 }
 
 // The representative may not have been asked, so it is told before it is expected to do anything.
@@ -199,7 +200,8 @@ void StewardServer::on_idle_timer() {
   if (!voting() || executed != idle_at_ || !highest || leader.site != self_.site) return;
   idle_timer_ = true;
   const Duration patience = config_.timeouts.view_change;
-  set_timer(timer_id(TimerClass::kIdle), leader == self_ ? patience : patience / kTellAwaitedPart);
+  set_timer(step::timer_id(step::TimerClass::kIdle),
+            leader == self_ ? patience : patience / kTellAwaitedPart);
   empty_due_ = leader == self_ || awaited_told_;
   if (leader == self_) return;
   awaited_told_ = true;

@@ -5,8 +5,8 @@
 #include "hierarchy/context.h"
 #include "hierarchy/decode.h"
 #include "hierarchy/time_outs.h"
-#include "replica/promises.h"
-#include "replica/store_layout.h"
+#include "ordering/promises.h"
+#include "step/store_layout.h"
 
 namespace steward::replica {
 namespace {
@@ -102,32 +102,33 @@ void StewardServer::hear(FromClient input) {
   std::visit([&](const auto& message) { on(input.connection, message); }, *input.message);
 }
 
-void StewardServer::fired(TimerClass timer_class, std::uint64_t number) {
-  if (timer_class == TimerClass::kCore) {
+void StewardServer::fired(step::TimerClass timer_class, std::uint64_t number) {
+  if (timer_class == step::TimerClass::kCore) {
     step_core(hierarchy::TimerFired{static_cast<hierarchy::TimerId>(number)});
-  } else if (timer_class == TimerClass::kForward) {
+  } else if (timer_class == step::TimerClass::kForward) {
     forward_timer_ = false;
     flush_forward();
   } else {
-    STEWARD_CHECK(timer_class == TimerClass::kLate);  // else a timer nobody set
+    STEWARD_CHECK(timer_class == step::TimerClass::kLate);  // else a timer nobody set
     late_timer_ = false;
     watch_updates();
   }
 }
 
-Duration StewardServer::time_for_bulk(TimerClass timer_class, std::uint64_t number) const {
-  const bool patience = timer_class == TimerClass::kCore && number != hierarchy::TimeOuts::kTick;
+Duration StewardServer::time_for_bulk(step::TimerClass timer_class, std::uint64_t number) const {
+  const bool patience =
+      timer_class == step::TimerClass::kCore && number != hierarchy::TimeOuts::kTick;
   return transit_.times().across(patience ? transit_.expected_bytes() : 0);
 }
 
-void StewardServer::on(ServerId from, const HierarchyMessage& in) {
+void StewardServer::on(ServerId from, const verify::HierarchyMessage& in) {
   if (!heard_in_time(from, in.life)) return;
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return on_named(from.server, body.sign_together());
   step_core(hierarchy::Received{in.message});
 }
 
-void StewardServer::on(ServerId from, const SiteWordReceived& in) {
+void StewardServer::on(ServerId from, const verify::SiteWordReceived& in) {
   if ((*in.word)->site == self_.site) hear_own_site(**in.word);
   step_core(hierarchy::Heard{from, in.word});
 }
@@ -154,15 +155,15 @@ void StewardServer::report_execution() {
 
 void StewardServer::apply(hierarchy::Actions actions) {
   for (const agreement::Append& append : actions.appends) {
-    layout::put_record(append.record, out_.write);
+    step::layout::put_record(append.record, out_.write);
     if (!append.lazy) out_.sync = true;
   }
-  if (actions.truncate) layout::truncate_records(*actions.truncate, out_.write);
+  if (actions.truncate) step::layout::truncate_records(*actions.truncate, out_.write);
   for (hierarchy::Send& send : actions.sends) say(std::move(send));
   for (const hierarchy::SendWord& word : actions.words) carry(word);
   for (hierarchy::Sign& one : actions.signs) sign(std::move(one));
   for (const agreement::TimerChange& change : actions.timers) {
-    out_.timers.push_back({timer_id(TimerClass::kCore, change.timer), change.after});
+    out_.timers.push_back({step::timer_id(step::TimerClass::kCore, change.timer), change.after});
   }
   const std::uint64_t updates = execution_.updates();
   for (const agreement::Commit& one : actions.commits) commit(one);
@@ -174,8 +175,8 @@ void StewardServer::apply(hierarchy::Actions actions) {
 }
 
 void StewardServer::say(hierarchy::Send send) {
-  STEWARD_CHECK(!binds(send.body) || send.promise);
-  Outgoing outgoing;
+  STEWARD_CHECK(!ordering::binds(send.body) || send.promise);
+  step::Outgoing outgoing;
   for (const ServerId& to : send.to) {
     if (to == self_) {
       outgoing.to_self = true;
@@ -184,7 +185,7 @@ void StewardServer::say(hierarchy::Send send) {
     }
   }
   if (send.body.has_pre_prepare() && outgoing.to_self) {
-    out_.marks.push_back({Mark::Kind::kOrderingStarted, send.body.pre_prepare().sequence()});
+    out_.marks.push_back({step::Mark::Kind::kOrderingStarted, send.body.pre_prepare().sequence()});
   }
   outgoing.promise = send.promise;
   outgoing.sign = hierarchy::is_signed(send.body);
@@ -199,7 +200,7 @@ void StewardServer::commit(const agreement::Commit& commit) {
   execution_.execute(commit.sequence, commit.batch);
   forget(*commit.batch);
   logged(commit.sequence, *commit.batch);
-  for (Execution::Done& done : execution_.take_executed()) {
+  for (state::Execution::Done& done : execution_.take_executed()) {
     out_.executed.push_back({done.sequence, std::move(done.batch)});
   }
   if (commit.sequence % config_.ordering.checkpoint_interval == 0) take_checkpoint(commit.sequence);
@@ -246,8 +247,9 @@ void StewardServer::ask_for_certificate() {
   }
 }
 
-std::optional<wire::StableCheckpoint> StewardServer::certificate_in(const Inbound& message) const {
-  const auto* in = std::get_if<SiteWordReceived>(&message);
+std::optional<wire::StableCheckpoint> StewardServer::certificate_in(
+    const verify::Inbound& message) const {
+  const auto* in = std::get_if<verify::SiteWordReceived>(&message);
   if (in == nullptr || !(*in->word)->body.has_site_checkpoint()) return std::nullopt;
   return certificate_of(**in->word);
 }
@@ -266,7 +268,7 @@ void StewardServer::ask_for_checkpoint() {
   awaited_.ask(self_, std::min((executed / interval + 1) * interval, reach), executed, executed);
 }
 
-void StewardServer::apply(Snapshots::Outcome outcome) {
+void StewardServer::apply(state::Snapshots::Outcome outcome) {
   if (outcome.gone > 0) step_core(hierarchy::SnapshotGone{outcome.gone});
   if (!outcome.snapshot) return;
   const wire::StableCheckpoint certificate = outcome.snapshot->certificate;
@@ -275,7 +277,7 @@ void StewardServer::apply(Snapshots::Outcome outcome) {
   }
   probe<"server of Steward installs a snapshot">();
   execution_.flush();
-  const Pages before = snapshots_.replace(std::move(outcome.snapshot->pages));
+  const state::Pages before = snapshots_.replace(std::move(outcome.snapshot->pages));
   // Certified by a quorum of a site: that it does not load is our own mistake.
   STEWARD_CHECK(execution_.load(&before));
   STEWARD_CHECK(execution_.executed() == certificate.sequence());
@@ -290,7 +292,7 @@ void StewardServer::apply(Snapshots::Outcome outcome) {
 // --- after each input
 
 void StewardServer::settle() {
-  Readmission::Actions readmission;
+  ordering::Readmission::Actions readmission;
   readmission_->observe(standing(), readmission);
   apply(std::move(readmission));
   follow_start_wait();
@@ -323,7 +325,7 @@ wire::StatusReply StewardServer::status() {
   reply.set_queued_events(pending_.size() + proposed_.size());
   const auto due = [this](const site::UpdateKey& key) { return execution_.due(key); };
   reply.set_updates_wait(pending_.has_update(due));
-  add_counters("hierarchy.", core_->rejections(), reply);
+  step::add_counters("hierarchy.", core_->rejections(), reply);
   const crypto::SitePublicKeyPtr& key = keys_->sites[self_.site].site;
   reply.set_site_key_scheme(key->scheme());
   reply.set_share_epoch(key->epoch());

@@ -19,8 +19,8 @@
 
 #include "crypto/merkle.h"
 #include "hierarchy/core.h"
+#include "ordering/integrated/late_notices.h"
 #include "replica/common_server.h"
-#include "replica/late_notices.h"
 #include "site/pending_updates.h"
 #include "site/sign_together.h"
 
@@ -40,28 +40,29 @@ class StewardServer final : public CommonServer {
   void resume() override;
   void hear(FromServer input) override;
   void hear(FromClient input) override;
-  void fired(TimerClass timer_class, std::uint64_t number) override;
-  Duration time_for_bulk(TimerClass timer_class, std::uint64_t number) const override;
+  void fired(step::TimerClass timer_class, std::uint64_t number) override;
+  Duration time_for_bulk(step::TimerClass timer_class, std::uint64_t number) const override;
 
-  void on(ServerId from, const HierarchyMessage& in);
-  void on(ServerId from, const SiteWordReceived& in);
-  void on(ServerId from, const ShareReceived& in);
+  void on(ServerId from, const verify::HierarchyMessage& in);
+  void on(ServerId from, const verify::SiteWordReceived& in);
+  void on(ServerId from, const verify::ShareReceived& in);
   void on(ServerId from, const wire::ShareRequest& in);
-  void on(ServerId from, const ForwardedUpdates& in);
+  void on(ServerId from, const verify::ForwardedUpdates& in);
   void on(ServerId from, const wire::StateRequest& in) { snapshots_.on(from, in); }
   void on(ServerId from, const wire::StateAnswer& in) { apply(snapshots_.on(from, in)); }
-  void on(ServerId from, const Accusation& in) { evidence_.on(from, in); }
-  void on(ServerId from, const Introduced& in);
+  void on(ServerId from, const verify::Accusation& in) { evidence_.on(from, in); }
+  void on(ServerId from, const verify::Introduced& in);
   template <class Other>
   void on(ServerId /*from*/, const Other& /*in*/) {
     reject("a message of another composition");
   }
 
-  void on(ConnectionId connection, const CheckedUpdate& in);
-  void on(ConnectionId connection, const wire::Query& in);
-  void on(ConnectionId connection, const wire::StatusRequest& in);
-  void on(ConnectionId connection, const RefreshOrdered& in);
-  void on(ConnectionId /*connection*/, const DeclaredGone& /*in*/) {}  // CommonServer takes it
+  void on(step::ConnectionId connection, const verify::CheckedUpdate& in);
+  void on(step::ConnectionId connection, const wire::Query& in);
+  void on(step::ConnectionId connection, const wire::StatusRequest& in);
+  void on(step::ConnectionId connection, const verify::RefreshOrdered& in);
+  void on(step::ConnectionId /*connection*/, const verify::DeclaredGone& /*in*/) {
+  }  // CommonServer takes it
 
   // --- the core, and execution (steward_server.cc)
   void step_core(hierarchy::Event event);
@@ -72,15 +73,16 @@ class StewardServer final : public CommonServer {
   void take_checkpoint(Sequence sequence);
   bool load_snapshot(Sequence sequence) override;
   void ask_for_certificate() override;
-  std::optional<wire::StableCheckpoint> certificate_in(const Inbound& message) const override;
+  std::optional<wire::StableCheckpoint> certificate_in(
+      const verify::Inbound& message) const override;
   void tell_installed(const wire::StableCheckpoint& certificate) override;
-  IdleCompaction::Stable stable() const override { return {core_->progress().stable, 0}; }
+  state::IdleCompaction::Stable stable() const override { return {core_->progress().stable, 0}; }
   void ask_for_checkpoint();
   bool wants(const hierarchy::SiteWord& checkpoint) const;
   void fetch(const hierarchy::SiteWordPtr& checkpoint);
-  void apply(Snapshots::Outcome outcome) override;
+  void apply(state::Snapshots::Outcome outcome) override;
   void settle() override;
-  Output take_output() override;
+  step::Output take_output() override;
 
   // --- what the site says (steward_signing.cc)
   void sign(hierarchy::Sign one);
@@ -95,8 +97,8 @@ class StewardServer final : public CommonServer {
   void forget_statements();
 
   // --- updates (steward_updates.cc)
-  void take(const CheckedUpdate& update, SiteId from, bool pass_on);
-  void hurry(const CheckedUpdate& update, ServerIndex by);
+  void take(const verify::CheckedUpdate& update, SiteId from, bool pass_on);
+  void hurry(const verify::CheckedUpdate& update, ServerIndex by);
   void forget(const wire::Batch& batch);
   void forget_settled();  // whoever it was that had them executed, or expired
   void forward(Bytes update);
@@ -110,14 +112,14 @@ class StewardServer final : public CommonServer {
   void answer_clients();
 
   // --- may this server promise anything? (steward_lives.cc)
-  Readmission::Reach reach() const;
-  Readmission::Standing standing() const;
+  ordering::Readmission::Reach reach() const;
+  ordering::Readmission::Standing standing() const;
   bool may_promise() const;
   bool heard_in_time(ServerId from, const std::optional<wire::Life>& life);
-  void apply(Readmission::Actions actions) override;
-  StartWait::Position remembered() const override { return core_->last_possible_vote(); }
-  StartWait::Here here() const override;
-  StartWait::Position last_vote_of(SiteId site) const override {
+  void apply(ordering::Readmission::Actions actions) override;
+  ordering::StartWait::Position remembered() const override { return core_->last_possible_vote(); }
+  ordering::StartWait::Here here() const override;
+  ordering::StartWait::Position last_vote_of(SiteId site) const override {
     return core_->last_votes().of(site);
   }
   bool is_silent(SiteId site) const override { return start_wait_.is_silent(site); }
@@ -152,7 +154,7 @@ class StewardServer final : public CommonServer {
   // Updates that are not executed: waiting, or proposed by this server since it leads.
   site::PendingUpdates pending_;
   std::map<site::UpdateKey, Bytes> proposed_;
-  LateNotices notices_;
+  ordering::LateNotices notices_;
   bool served_ = false;  // see hierarchy::Progressed
   std::vector<Bytes> to_forward_;
   bool forward_timer_ = false;

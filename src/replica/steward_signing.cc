@@ -23,9 +23,9 @@ site::StatementId id_of(const wire::Domain& domain, SiteId site, Sequence about,
 
 void StewardServer::sign(hierarchy::Sign one) {
   // In the site; the other sites are yet to agree.
-  if (one.body.has_proposal()) out_.marks.push_back({Mark::Kind::kOrdered, one.sequence});
+  if (one.body.has_proposal()) out_.marks.push_back({step::Mark::Kind::kOrdered, one.sequence});
   if (!may_promise()) {
-    const bool waits = readmission_->state() != Readmission::State::kLearning;
+    const bool waits = readmission_->state() != ordering::Readmission::State::kLearning;
     if (waits && held_signs_.size() < kMaxHeldSigns) held_signs_.push_back(std::move(one));
     return;
   }
@@ -93,7 +93,7 @@ void StewardServer::sign_group(const site::SignTogether::Group& statements, bool
   if (wanted && signing_.signature(id) != nullptr) {
     deliver(id);  // said before, and wanted once more
   } else if (wanted) {
-    out_.marks.push_back({Mark::Kind::kSigningStarted, id.number});
+    out_.marks.push_back({step::Mark::Kind::kSigningStarted, id.number});
     signing_.want(id, actions);
   }
   apply(std::move(actions));
@@ -107,7 +107,7 @@ void StewardServer::apply(site::SigningActions actions) {
     if (out_.sends[i].kind == wire::KIND_SHARE) out_.sends[i].promise = true;
   }
   for (const site::StatementId& id : actions.signed_statements) {
-    out_.marks.push_back({Mark::Kind::kSigned, id.number});
+    out_.marks.push_back({step::Mark::Kind::kSigned, id.number});
     deliver(id);
   }
 }
@@ -132,7 +132,7 @@ void StewardServer::deliver(const site::StatementId& group) {
     leaf = statement->second.leaf;
     leaf.set_index(static_cast<std::uint32_t>(i));
     for (const crypto::Digest& step : tree.path(i)) leaf.add_path(step.str());
-    Outgoing outgoing;
+    step::Outgoing outgoing;
     outgoing.to_self = true;
     outgoing.promise = true;
     outgoing.kind = wire::KIND_SITE_WORD;
@@ -151,7 +151,7 @@ void StewardServer::hear_own_site(const hierarchy::SiteWord& word) {
 }
 
 void StewardServer::carry(const hierarchy::SendWord& word) {
-  Outgoing outgoing;
+  step::Outgoing outgoing;
   outgoing.to = word.to;
   std::erase(outgoing.to, self_);
   if (outgoing.to.empty()) return;
@@ -162,7 +162,7 @@ void StewardServer::carry(const hierarchy::SendWord& word) {
   out_.sends.push_back(std::move(outgoing));
 }
 
-void StewardServer::on(ServerId from, const ShareReceived& in) {
+void StewardServer::on(ServerId from, const verify::ShareReceived& in) {
   if (!heard_in_time(from, in.life)) return;
   site::SigningActions actions;
   signing_.on_share(from.server, in.share, in.header, actions);

@@ -23,26 +23,27 @@ constexpr std::size_t kFullEnough = 2;
 
 }  // namespace
 
-void StewardServer::on(ConnectionId connection, const CheckedUpdate& in) {
-  if (answers_.answer_executed(connection, in)) return;
+void StewardServer::on(step::ConnectionId connection, const verify::CheckedUpdate& in) {
+  if (answers_.answer_executed(connection, {in.client, in.session, in.timestamp}, in.origin))
+    return;
   take(in, self_.site, true);
   const site::UpdateKey key{in.client, in.session, in.timestamp};
   answers_.asked(key, pending_.knows(key) || proposed_.contains(key));
 }
 
-void StewardServer::on(ServerId from, const ForwardedUpdates& in) {
+void StewardServer::on(ServerId from, const verify::ForwardedUpdates& in) {
   const hierarchy::Progress now = core_->progress();
   if (in.overdue && from.site == self_.site && now.leader == self_) {
-    for (const CheckedUpdate& update : in.updates) hurry(update, from.server);
+    for (const verify::CheckedUpdate& update : in.updates) hurry(update, from.server);
     return;
   }
   // Whoever forwards within a site tells all of it, and the representative.
   const bool pass_on = from.site != self_.site && now.leader_site == self_.site;
-  for (const CheckedUpdate& update : in.updates) take(update, from.site, pass_on);
+  for (const verify::CheckedUpdate& update : in.updates) take(update, from.site, pass_on);
 }
 
 // Kept until it is executed, wherever it is known: the next representative may need it.
-void StewardServer::take(const CheckedUpdate& update, SiteId from, bool pass_on) {
+void StewardServer::take(const verify::CheckedUpdate& update, SiteId from, bool pass_on) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (execution_.settled(key)) return reject("update: executed before");
   if (proposed_.contains(key)) return reject("update: being ordered");
@@ -54,7 +55,7 @@ void StewardServer::take(const CheckedUpdate& update, SiteId from, bool pass_on)
   if (pass_on && core_->progress().leader != self_) forward(update.encoded);
 }
 
-void StewardServer::hurry(const CheckedUpdate& update, ServerIndex by) {
+void StewardServer::hurry(const verify::CheckedUpdate& update, ServerIndex by) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (execution_.settled(key)) return;
   transit_.saw(update.encoded.size());
@@ -95,7 +96,7 @@ void StewardServer::flush_forward() {
   const std::vector<Bytes> updates = std::exchange(to_forward_, {});
   if (leader != self_) send_updates({leader}, updates);
   forward_timer_ = true;
-  set_timer(timer_id(TimerClass::kForward), kGatherFor);
+  set_timer(step::timer_id(step::TimerClass::kForward), kGatherFor);
 }
 
 // A new leader may not know what waits here, and what this server proposed before may be lost.
@@ -154,7 +155,8 @@ void StewardServer::expect_work() {
     step_core(hierarchy::WorkExpected{expected});
   }
   if (pending_.empty() || std::exchange(late_timer_, true)) return;
-  set_timer(timer_id(TimerClass::kLate), config_.timeouts.client_retry / kLookAtWaitingPart);
+  set_timer(step::timer_id(step::TimerClass::kLate),
+            config_.timeouts.client_retry / kLookAtWaitingPart);
 }
 
 void StewardServer::follow_term() {
@@ -213,16 +215,16 @@ void StewardServer::answer_clients() {
   answers_.schedule_waiting();
 }
 
-void StewardServer::on(ConnectionId connection, const wire::StatusRequest& in) {
+void StewardServer::on(step::ConnectionId connection, const wire::StatusRequest& in) {
   wire::StatusReply reply = status();
   reply.set_state_digest(execution_.digest().str());
   answers_.tell_status(connection, in.id(), std::move(reply));
 }
 
 // There is no order of events in the site that a renewal could go by.
-void StewardServer::on(ConnectionId connection, const RefreshOrdered& in) {
+void StewardServer::on(step::ConnectionId connection, const verify::RefreshOrdered& in) {
   reject("refresh order: not in this composition");
-  ToClient answer{connection, {}, {}};
+  step::ToClient answer{connection, {}, {}};
   wire::RefreshReply* reply = answer.message.mutable_refresh_reply();
   reply->set_id(in.id);
   reply->set_share_epoch(share_->epoch());

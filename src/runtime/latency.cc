@@ -13,16 +13,16 @@ std::uint64_t to_us(Latency::Clock::duration took) {
 
 }  // namespace
 
-void Latency::on_mark(const replica::Mark& mark) {
+void Latency::on_mark(const step::Mark& mark) {
   const std::lock_guard lock(mutex_);
   switch (mark.kind) {
-    case replica::Mark::Kind::kOrderingStarted:
+    case step::Mark::Kind::kOrderingStarted:
       return start(ordering_started_, mark.number);
-    case replica::Mark::Kind::kOrdered:
+    case step::Mark::Kind::kOrdered:
       return finish(ordering_started_, mark.number, ordering_);
-    case replica::Mark::Kind::kSigningStarted:
+    case step::Mark::Kind::kSigningStarted:
       return start(signing_started_, mark.number);
-    case replica::Mark::Kind::kSigned:
+    case step::Mark::Kind::kSigned:
       return finish(signing_started_, mark.number, signing_);
   }
 }

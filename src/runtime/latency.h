@@ -1,4 +1,4 @@
-// Where a server's time goes: durations between the marks of replica::Output, and of disk writes.
+// Where a server's time goes: durations between the marks of step::Output, and of disk writes.
 // Thread-safe.
 #pragma once
 
@@ -17,7 +17,7 @@ class Latency {
  public:
   using Clock = std::chrono::steady_clock;
 
-  void on_mark(const replica::Mark& mark);
+  void on_mark(const step::Mark& mark);
   void on_disk_write(Clock::duration took);
 
   // For each step NAME the counters NAME_count and NAME_us, the sum of its durations.

@@ -11,8 +11,8 @@
 #include "common/features.h"
 #include "common/log.h"
 #include "crypto/secret.h"
-#include "replica/order_trace.h"
 #include "runtime/agreed_settings.h"
+#include "state/order_trace.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
@@ -24,10 +24,10 @@ using Stage = Inbox::Stage;
 constexpr replica::Admission::Limits kLimitsOfServers{32 << 20, SIZE_MAX};
 
 // The server uses none of these numbers.
-constexpr replica::TimerId kThrottleTimer = 0;
-constexpr replica::TimerId kWriteTimer = 1;
-constexpr replica::TimerId kServersTimer = 2;
-constexpr replica::TimerId kClientsTimer = 3;
+constexpr step::TimerId kThrottleTimer = 0;
+constexpr step::TimerId kWriteTimer = 1;
+constexpr step::TimerId kServersTimer = 2;
+constexpr step::TimerId kClientsTimer = 3;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -84,7 +84,7 @@ ServerHost::ServerHost(ServerHostOptions options)
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
-      loop_([this](replica::TimerId timer) {
+      loop_([this](step::TimerId timer) {
         if (timer == kThrottleTimer) return throttle();
         if (timer == kServersTimer) return from_servers_.resume();
         if (timer == kClientsTimer) return from_clients_.resume();
@@ -182,7 +182,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
     return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
   }
   auto task = [=, this, frame = std::move(frame)] {
-    replica::Work work;
+    verify::Work work;
     auto message = verifier_.from_server(from, frame, work);
     if (!message) return reject("server frame", message.error().message);
     auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
@@ -221,13 +221,13 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
   if (parsed && (cuts || ours.has_ready_request() || ours.has_passages_request())) {
     return serve_operator(connection, key, ours, std::move(ticket));
   }
-  replica::Work work;
+  verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (!message) {
     reject("client frame", message.error().message);
     return links_->close_client(connection);
   }
-  if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
+  if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
     from_clients_.opened({key, update->session, update->timestamp}, frame.size());
   }
   from_clients_.post(
@@ -258,10 +258,10 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
   const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
   if (!status) return reject("client frame", "a cut of a site that is not in the cluster file");
   log::warning("order of {}: {} the links to sites {}",
-               replica::with_names(to_hex(key), *options_.directory),
+               state::with_names(to_hex(key), *options_.directory),
                ours.cut_request().cut() ? "cut" : "heal",
                fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
-  replica::ToClient done{connection, {}, {}};
+  step::ToClient done{connection, {}, {}};
   done.message.mutable_cut_reply()->set_id(ours.cut_request().id());
   answer(std::move(done));
 }
@@ -279,7 +279,7 @@ void ServerHost::on_client_closed(net::ClientConnectionId connection) {
 // --- the protocol thread
 
 void ServerHost::hear_vote(ServerId from, BytesView frame) {
-  replica::Work work;
+  verify::Work work;
   const auto is_spare = [this](const auto& body) { return server_->is_spare(body); };
   auto message = verifier_.from_server(from, frame, work, is_spare);
   if (message) return step(replica::FromServer{from, std::move(*message)});
@@ -288,7 +288,7 @@ void ServerHost::hear_vote(ServerId from, BytesView frame) {
 }
 
 void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {
-  replica::Work work;
+  verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (message) return step(replica::FromClient{connection, std::move(*message)});
   reject("client frame", message.error().message);
@@ -299,7 +299,7 @@ void ServerHost::step(replica::Input input) {
   if (failed_) return;
   if (passages_ && second_ != unix_second()) note_passage();
   heavy_keys_.before_step(input, steady_time());
-  replica::Output output = server_->step(std::move(input));
+  step::Output output = server_->step(std::move(input));
   heavy_keys_.after_step(output, steady_time());
   perform(std::move(output));
   if (failed_) return;
@@ -324,7 +324,7 @@ void ServerHost::note_passage() {
 void ServerHost::tell_passages(net::ClientConnectionId connection,
                                const wire::PassagesRequest& request) {
   note_passage();
-  replica::ToClient told{connection, {}, {}};
+  step::ToClient told{connection, {}, {}};
   *told.message.mutable_passages_reply() =
       passages_ ? passages_->answer(request) : wire::PassagesReply();
   answer(std::move(told));
@@ -358,10 +358,10 @@ void ServerHost::keep_older_programs_out(std::uint32_t rules) {
   ready_ = rules;
 }
 
-replica::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
-                                         const wire::ReadyRequest& request) {
+step::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
+                                      const wire::ReadyRequest& request) {
   if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
-  replica::ToClient done{connection, {}, {}};
+  step::ToClient done{connection, {}, {}};
   wire::ReadyReply& reply = *done.message.mutable_ready_reply();
   reply.set_id(request.id());
   reply.set_newest(kNewestRules);
@@ -369,9 +369,9 @@ replica::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
   return done;
 }
 
-void ServerHost::perform(replica::Output output) {
+void ServerHost::perform(step::Output output) {
   for (const std::string& line : output.orders) {
-    log::warning("{}", replica::with_names(line, *options_.directory));
+    log::warning("{}", state::with_names(line, *options_.directory));
   }
   if (output.new_share) {
     // Without the file the server goes on: the new share follows from the log again.
@@ -388,8 +388,8 @@ void ServerHost::perform(replica::Output output) {
   }
   if (!share_kept_)
     std::erase_if(output.sends, [](const auto& one) { return one.needs_share_file; });
-  for (const replica::Mark& mark : output.marks) latency_.on_mark(mark);
-  for (const replica::TimerChange& change : output.timers) {
+  for (const step::Mark& mark : output.marks) latency_.on_mark(mark);
+  for (const step::TimerChange& change : output.timers) {
     if (change.reader.empty()) {
       loop_.set_timer(change.timer, change.after);
     } else {
@@ -400,9 +400,9 @@ void ServerHost::perform(replica::Output output) {
   for (site::SigningJob& job : output.jobs) {
     signing_.post([this, job = std::move(job)] { run_job(job); });
   }
-  std::vector<replica::Outgoing> at_once;
-  std::vector<replica::Outgoing> promises;
-  for (replica::Outgoing& send : output.sends) {
+  std::vector<step::Outgoing> at_once;
+  std::vector<step::Outgoing> promises;
+  for (step::Outgoing& send : output.sends) {
     (send.promise ? promises : at_once).push_back(std::move(send));
   }
   transmit(std::move(at_once));
@@ -415,11 +415,11 @@ void ServerHost::perform(replica::Output output) {
       loop_.set_timer(kWriteTimer, kLongestUnwritten);
     }
   }
-  for (replica::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
+  for (step::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
   if (output.failure) fail(*output.failure);
 }
 
-void ServerHost::write(bool sync, std::vector<replica::Outgoing> promises) {
+void ServerHost::write(bool sync, std::vector<step::Outgoing> promises) {
   loop_.set_timer(kWriteTimer, std::nullopt);
   auto done = [this, sync, begun = Latency::Clock::now(),
                promises = std::move(promises)](const Status& status) mutable {
@@ -439,10 +439,10 @@ void ServerHost::run_job(site::SigningJob job) {
 
 // --- out
 
-void ServerHost::transmit(std::vector<replica::Outgoing> sends) {
-  for (const replica::Outgoing& outgoing : sends) {
+void ServerHost::transmit(std::vector<step::Outgoing> sends) {
+  for (const step::Outgoing& outgoing : sends) {
     const auto frame = std::make_shared<const Bytes>(
-        replica::make_frame(outgoing, domain_, options_.self, *options_.signer));
+        step::make_frame(outgoing, domain_, options_.self, *options_.signer));
     for (const ServerId to : outgoing.to) links_->send(to, frame);
     if (!outgoing.to_self) continue;
     auto message = verifier_.from_self(*frame);
@@ -456,7 +456,7 @@ void ServerHost::transmit(std::vector<replica::Outgoing> sends) {
   }
 }
 
-void ServerHost::answer(replica::ToClient answer, bool executed) {
+void ServerHost::answer(step::ToClient answer, bool executed) {
   if (answer.message.has_status_reply()) add_runtime_status(*answer.message.mutable_status_reply());
   const Bytes frame = answer.message.SerializeAsString();
   if (answer.message.has_reply()) {

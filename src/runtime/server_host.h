@@ -23,7 +23,6 @@
 #include "net/links.h"
 #include "replica/heavy_keys.h"
 #include "replica/server.h"
-#include "replica/verifier.h"
 #include "runtime/chronicle.h"
 #include "runtime/inbox.h"
 #include "runtime/latency.h"
@@ -36,6 +35,7 @@
 #include "steward/state_machine.h"
 #include "storage/log_writer.h"
 #include "storage/store.h"
+#include "verify/verifier.h"
 #include "wire/limits.h"
 
 namespace steward::runtime {
@@ -52,7 +52,7 @@ struct ServerHostOptions {
   std::unique_ptr<StateMachine> state_machine;
   std::unique_ptr<storage::Store> store;
   std::string folder;  // of the store
-  replica::RecordOptions records;
+  state::RecordOptions records;
   bool restored = false;  // an operator declares that the store is a backup
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
@@ -85,23 +85,22 @@ class ServerHost {
 
   void hear_vote(ServerId from, BytesView frame);  // protocol thread
   void hear_query(net::ClientConnectionId connection, const Bytes& key,
-                  BytesView frame);                                // likewise
-  void write(bool sync, std::vector<replica::Outgoing> promises);  // likewise
+                  BytesView frame);                             // likewise
+  void write(bool sync, std::vector<step::Outgoing> promises);  // likewise
 
-  void step(replica::Input input);       // protocol thread
-  void perform(replica::Output output);  // protocol thread
-  void open_passages();                  // protocol thread
-  void note_passage();                   // protocol thread
+  void step(replica::Input input);    // protocol thread
+  void perform(step::Output output);  // protocol thread
+  void open_passages();               // protocol thread
+  void note_passage();                // protocol thread
   void tell_passages(net::ClientConnectionId connection,
                      const wire::PassagesRequest& request);  // likewise
   void throttle();                                           // protocol thread
   void tell_changes();                                       // protocol thread
   void keep_older_programs_out(std::uint32_t rules);         // any thread
-  replica::ToClient make_ready(net::ClientConnectionId connection,
-                               const wire::ReadyRequest& request);
-  void transmit(std::vector<replica::Outgoing> sends);  // any thread
+  step::ToClient make_ready(net::ClientConnectionId connection, const wire::ReadyRequest& request);
+  void transmit(std::vector<step::Outgoing> sends);  // any thread
   void run_job(site::SigningJob job);
-  void answer(replica::ToClient answer, bool executed = false);
+  void answer(step::ToClient answer, bool executed = false);
   void add_runtime_status(wire::StatusReply& reply);  // protocol thread
   void add_peers(const net::LinksStats& links, wire::StatusReply& reply) const;
   void fail(const Error& error);
@@ -110,7 +109,7 @@ class ServerHost {
   ServerHostOptions options_;
   bool share_kept_ = true;  // the file holds the last `new_share`
   const wire::Domain domain_;
-  const replica::Verifier verifier_;
+  const verify::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;
   const StateMachine* service_ = nullptr;  // the server's
   std::optional<Passages> passages_;       // where there is accountability

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "replica/testing/memory_store.h"
+#include "storage/testing/memory_store.h"
 
 namespace steward::runtime {
 namespace {
@@ -23,7 +23,7 @@ class StoreClaim : public ::testing::Test {
   }
 
   ClusterConfig config_;
-  replica::testing::MemoryStore store_;
+  storage::testing::MemoryStore store_;
 };
 
 TEST_F(StoreClaim, IsOfOneServerOfOneCluster) {

@@ -46,7 +46,7 @@ Adversary::Adversary(const ClusterConfig& config, Random random,
                      std::vector<StrategyPtr> strategies)
     : config_(config), random_(random), strategies_(std::move(strategies)) {}
 
-std::vector<Parcel> Adversary::send(ServerId self, Duration now, const replica::Outgoing& outgoing,
+std::vector<Parcel> Adversary::send(ServerId self, Duration now, const step::Outgoing& outgoing,
                                     std::function<Bytes(wire::Kind kind, BytesView body)> sign) {
   std::vector<Parcel> parcels;
   for (const ServerId to : outgoing.to) parcels.push_back({to, outgoing});
@@ -97,7 +97,7 @@ std::string Adversary::name() const {
   return out;
 }
 
-std::optional<wire::AgreementMessage> agreement_in(const replica::Outgoing& message) {
+std::optional<wire::AgreementMessage> agreement_in(const step::Outgoing& message) {
   const bool agreement =
       message.kind == wire::KIND_AGREEMENT || message.kind == wire::KIND_VIEW_CHANGE;
   wire::AgreementMessage body;
@@ -105,13 +105,13 @@ std::optional<wire::AgreementMessage> agreement_in(const replica::Outgoing& mess
   return body;
 }
 
-void put_agreement(const wire::AgreementMessage& body, replica::Outgoing& message) {
+void put_agreement(const wire::AgreementMessage& body, step::Outgoing& message) {
   message.body = body.SerializeAsString();
 }
 
 Parcel agreement_parcel(ServerId to, const wire::AgreementMessage& body) {
   const bool about_views = body.has_view_change() || body.has_new_view() || body.has_evidence();
-  replica::Outgoing message;
+  step::Outgoing message;
   message.kind = about_views ? wire::KIND_VIEW_CHANGE : wire::KIND_AGREEMENT;
   message.sign = !body.has_evidence();
   put_agreement(body, message);

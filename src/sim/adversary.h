@@ -26,7 +26,7 @@ namespace steward::sim {
 // nothing here.
 struct Parcel {
   ServerId to;
-  replica::Outgoing message;
+  step::Outgoing message;
   Duration delay{0};
 };
 
@@ -61,7 +61,7 @@ class Adversary {
   Adversary(const ClusterConfig& config, Random random, std::vector<StrategyPtr> strategies);
 
   // What leaves `self` in place of `outgoing`, its word to itself included.
-  std::vector<Parcel> send(ServerId self, Duration now, const replica::Outgoing& outgoing,
+  std::vector<Parcel> send(ServerId self, Duration now, const step::Outgoing& outgoing,
                            std::function<Bytes(wire::Kind kind, BytesView body)> sign);
   Frame receive(ServerId self, Duration now, ServerId from, Frame frame);
   Frame receive_from_client(ServerId self, Duration now, const Bytes& client, Frame frame);
@@ -84,8 +84,8 @@ StrategyPtr make_face(std::shared_ptr<const std::set<ServerId>> second_peers, bo
 // --- What strategies are made of.
 
 // The agreement message in `message`; nullopt for other kinds.
-std::optional<wire::AgreementMessage> agreement_in(const replica::Outgoing& message);
-void put_agreement(const wire::AgreementMessage& body, replica::Outgoing& message);
+std::optional<wire::AgreementMessage> agreement_in(const step::Outgoing& message);
+void put_agreement(const wire::AgreementMessage& body, step::Outgoing& message);
 // A new agreement message to `to`, signed where its kind asks for that.
 Parcel agreement_parcel(ServerId to, const wire::AgreementMessage& body);
 

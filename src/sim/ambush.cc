@@ -81,7 +81,7 @@ std::vector<ServerId> servers_of(const ClusterConfig& config, std::optional<Site
 
 }  // namespace
 
-std::optional<Moment> moment_of(const replica::Outgoing& outgoing) {
+std::optional<Moment> moment_of(const step::Outgoing& outgoing) {
   if (const auto said = hierarchy_in(outgoing)) return moment_in_hierarchy(*said);
   const bool ordering =
       outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
@@ -133,7 +133,7 @@ bool Ambushes::withholds(ServerId from, ServerId to, const Bytes& frame) const {
   });
 }
 
-void Ambushes::sent(ServerId server, const replica::Outgoing& outgoing) {
+void Ambushes::sent(ServerId server, const step::Outgoing& outgoing) {
   if (laid_.empty()) return;
   if (const auto moment = moment_of(outgoing)) witness(server, *moment);
 }

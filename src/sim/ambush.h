@@ -26,7 +26,7 @@ struct Moment {
 };
 
 // What a server does by sending this; nullopt for all else.
-std::optional<Moment> moment_of(const replica::Outgoing& outgoing);
+std::optional<Moment> moment_of(const step::Outgoing& outgoing);
 
 class Ambushes {
  public:
@@ -42,7 +42,7 @@ class Ambushes {
   void lift_all();
 
   // A correct server says, or executes, this.
-  void sent(ServerId server, const replica::Outgoing& outgoing);
+  void sent(ServerId server, const step::Outgoing& outgoing);
   void executed(ServerId server, Sequence sequence);
   // Is this on its way to a server that is not to do what follows from it?
   bool withholds(ServerId from, ServerId to, const Bytes& frame) const;

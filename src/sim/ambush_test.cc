@@ -162,7 +162,7 @@ TEST(MomentOf, KnowsDeedsAndTheirOrder) {
   wire::AgreementMessage body;
   body.mutable_commit()->set_view(3);
   body.mutable_commit()->set_sequence(7);
-  replica::Outgoing outgoing;
+  step::Outgoing outgoing;
   outgoing.kind = wire::KIND_AGREEMENT;
   outgoing.body = body.SerializeAsString();
   EXPECT_EQ(moment_of(outgoing), (Moment{Deed::kPrepares, 3, 7}));

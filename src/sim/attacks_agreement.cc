@@ -57,7 +57,7 @@ class Equivocate final : public Strategy {
 
   static bool is_odd(ServerId peer) { return peer.server % 2 == 1; }
 
-  void propose(ServerId self, wire::PrePrepare& proposal, replica::Outgoing& message) {
+  void propose(ServerId self, wire::PrePrepare& proposal, step::Outgoing& message) {
     const wire::BatchPtr other = message.attachment ? other_batch(*message.attachment) : nullptr;
     if (!other) return;
     shown_[{self.site, proposal.view(), proposal.sequence()}] = {proposal.digest(),
@@ -195,7 +195,7 @@ class Flood final : public Strategy {
   }
   template <class Message>
   static Parcel plain(ServerId to, wire::Kind kind, const Message& message, bool sign) {
-    replica::Outgoing outgoing;
+    step::Outgoing outgoing;
     outgoing.kind = kind;
     outgoing.sign = sign;
     outgoing.body = message.SerializeAsString();

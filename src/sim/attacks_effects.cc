@@ -37,7 +37,7 @@ class SwellProposals final : public Strategy {
   }
 
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
-    replica::Outgoing& message = parcel.message;
+    step::Outgoing& message = parcel.message;
     if (auto body = agreement_in(message); body && parcel.to != scene.self) {
       if (body->has_pre_prepare()) propose(scene, *body->mutable_pre_prepare(), message);
       if (body->has_commit()) follow(*body->mutable_commit());
@@ -56,7 +56,7 @@ class SwellProposals final : public Strategy {
   static constexpr std::size_t kCopies = 64;
 
   template <class Proposal>
-  void propose(const Scene& scene, Proposal& proposal, replica::Outgoing& message) {
+  void propose(const Scene& scene, Proposal& proposal, step::Outgoing& message) {
     if (!message.attachment || message.attachment->items.empty()) return;
     if (shown_.size() > kRemembered) shown_.clear();
     wire::BatchPtr& shown = shown_[proposal.digest()];
@@ -100,7 +100,7 @@ class FloodRenewals final : public Strategy {
     wire::RefreshMessage junk;
     junk.mutable_deal()->set_share_epoch(1 + scene.random.below(4));
     junk.mutable_deal()->set_deal(padding(limits::kMaxDealBytes - 64));
-    replica::Outgoing message;
+    step::Outgoing message;
     message.kind = wire::KIND_REFRESH;
     message.sign = true;
     message.body = junk.SerializeAsString();

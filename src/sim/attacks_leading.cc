@@ -43,7 +43,7 @@ class OverrideProposals final : public Strategy {
   using Place = std::tuple<View, Sequence, Bytes>;  // and the digest of what it stands for
   static constexpr std::size_t kPlaces = 1024;
 
-  void propose(const Scene& scene, wire::PrePrepare& proposal, replica::Outgoing& message) {
+  void propose(const Scene& scene, wire::PrePrepare& proposal, step::Outgoing& message) {
     if (!message.attachment) return;
     const Place place{proposal.view(), proposal.sequence(), proposal.digest()};
     const auto [at, first] = shown_.emplace(place, nullptr);

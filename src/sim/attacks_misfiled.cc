@@ -30,7 +30,7 @@ class AnythingAsAnything final : public Strategy {
   Frame receive(const Scene& scene, ServerId /*from*/, Frame frame) override {
     wire::Envelope envelope;
     if (scene.random.below(one_in_) != 0 || !envelope.ParseFromString(*frame)) return frame;
-    replica::Outgoing heard;
+    step::Outgoing heard;
     heard.kind = envelope.kind();
     heard.body = envelope.body();
     heard.sign = !envelope.signature().empty();
@@ -45,11 +45,11 @@ class AnythingAsAnything final : public Strategy {
 
   struct Remembered {
     std::uint64_t seen = 0;
-    std::vector<replica::Outgoing> some;
+    std::vector<step::Outgoing> some;
   };
 
   // Of each content some of all that there were, so that the oldest stay long.
-  void remember(const Scene& scene, const replica::Outgoing& message) {
+  void remember(const Scene& scene, const step::Outgoing& message) {
     Remembered& all = said_[{message.kind, wire::first_field(message.body)}];
     ++all.seen;
     if (all.some.size() < kOfEach) {
@@ -59,7 +59,7 @@ class AnythingAsAnything final : public Strategy {
     }
   }
 
-  replica::Outgoing next(const Scene& scene) {
+  step::Outgoing next(const Scene& scene) {
     std::uint64_t turn = (*turn_)++;
     const auto take = [&turn](std::uint64_t choices) {
       return std::exchange(turn, turn / choices) % choices;
@@ -67,8 +67,8 @@ class AnythingAsAnything final : public Strategy {
     const std::uint64_t how = take(4);
     auto said = said_.begin();
     std::advance(said, take(said_.size()));
-    const std::vector<replica::Outgoing>& some = said->second.some;
-    replica::Outgoing message = some[scene.random.below(some.size())];
+    const std::vector<step::Outgoing>& some = said->second.some;
+    step::Outgoing message = some[scene.random.below(some.size())];
     // Again as it was; with a field changed; as another kind; both.
     if (how % 2 == 1) {
       const std::size_t fields = count_fields(message.body);

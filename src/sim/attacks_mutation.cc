@@ -161,13 +161,13 @@ class Mutate final : public Strategy {
  private:
   static constexpr std::size_t kRemembered = 32;
 
-  void remember(const replica::Outgoing& message) {
+  void remember(const step::Outgoing& message) {
     auto& earlier = earlier_[message.kind];
     earlier.push_back(message);
     if (earlier.size() > kRemembered) earlier.pop_front();
   }
 
-  void spoil(const Scene& scene, replica::Outgoing& message) const {
+  void spoil(const Scene& scene, step::Outgoing& message) const {
     const std::uint64_t choice = scene.random.below(4);
     if (choice == 0) {
       const auto& earlier = earlier_.at(message.kind);
@@ -180,7 +180,7 @@ class Mutate final : public Strategy {
   }
 
   // Items dropped, doubled, exchanged or changed, with the digest that fits.
-  static void change_batch(const Scene& scene, replica::Outgoing& message) {
+  static void change_batch(const Scene& scene, step::Outgoing& message) {
     std::vector<Bytes> items = message.attachment->items;
     const std::uint64_t choice = scene.random.below(4);
     if (items.empty()) return;
@@ -198,7 +198,7 @@ class Mutate final : public Strategy {
   }
 
   const std::uint32_t one_in_;
-  std::map<wire::Kind, std::deque<replica::Outgoing>> earlier_;
+  std::map<wire::Kind, std::deque<step::Outgoing>> earlier_;
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ void flip(Bytes& bytes, Random& random) {
 }
 
 template <class Message>
-void put(const Message& message, replica::Outgoing& outgoing) {
+void put(const Message& message, step::Outgoing& outgoing) {
   outgoing.body = message.SerializeAsString();
 }
 
@@ -150,8 +150,8 @@ class ReplaySiteData final : public Strategy {
 
  private:
   static constexpr std::size_t kRemembered = 256;
-  std::vector<replica::Outgoing> said_;
-  std::optional<replica::Outgoing> acknowledgement_;
+  std::vector<step::Outgoing> said_;
+  std::optional<step::Outgoing> acknowledgement_;
 };
 
 class LieInRenewal final : public Strategy {
@@ -215,7 +215,7 @@ class AccuseFalsely final : public Strategy {
     if (to == scene.self || to.site != scene.self.site || scene.random.below(20) != 0) return;
     for (const auto& [accused, header] : shares_) {
       if (accused.site != to.site || accused == to) continue;
-      replica::Outgoing accusation;
+      step::Outgoing accusation;
       accusation.kind = wire::KIND_ACCUSATION;
       accusation.body = header.SerializeAsString();
       out.push_back({to, std::move(accusation)});
@@ -243,7 +243,7 @@ class WaitForEver final : public Strategy {
     const Sequence reach = 4 * Sequence{scene.config.ordering.checkpoint_interval};
     wire::Introduction introduction;
     introduction.mutable_awaited()->set_sequence(body.status().stable() + reach);
-    replica::Outgoing asks;
+    step::Outgoing asks;
     asks.kind = wire::KIND_INTRODUCTION;
     asks.body = introduction.SerializeAsString();
     out.push_back({to, std::move(asks)});

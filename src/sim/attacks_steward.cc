@@ -14,7 +14,7 @@ namespace {
 
 namespace proto = wire::hierarchy;
 
-void put(const proto::ServerMessage& body, replica::Outgoing& message) {
+void put(const proto::ServerMessage& body, step::Outgoing& message) {
   message.body = body.SerializeAsString();
 }
 
@@ -75,7 +75,7 @@ class TwoFacedRepresentative final : public Strategy {
  private:
   static constexpr std::size_t kPlaces = 1024;
 
-  void propose(SiteId site, proto::PrePrepare& said, replica::Outgoing& message) {
+  void propose(SiteId site, proto::PrePrepare& said, step::Outgoing& message) {
     wire::BatchPtr other = message.attachment ? other_batch(*message.attachment) : nullptr;
     if (!other) return;
     said.set_digest(other->digest.str());

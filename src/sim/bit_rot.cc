@@ -28,8 +28,8 @@ class SecondLook final : public storage::Store {
 
 }  // namespace
 
-Result<replica::StoredRecords> stored_records(const Disk& disk) {
-  return replica::StoredRecords::open(SecondLook(disk));
+Result<state::StoredRecords> stored_records(const Disk& disk) {
+  return state::StoredRecords::open(SecondLook(disk));
 }
 
 std::optional<records::Link> draw_node(const Disk& disk, Random& random) {

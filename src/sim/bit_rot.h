@@ -3,14 +3,14 @@
 
 #include <optional>
 
-#include "replica/stored_records.h"
 #include "sim/disk.h"
 #include "sim/random.h"
+#include "state/stored_records.h"
 
 namespace steward::sim {
 
 // What a restart would find. A server may be running on the disk.
-Result<replica::StoredRecords> stored_records(const Disk& disk);
+Result<state::StoredRecords> stored_records(const Disk& disk);
 
 // One node of the stored snapshot, at any level of its tree; nullopt if there is none.
 std::optional<records::Link> draw_node(const Disk& disk, Random& random);

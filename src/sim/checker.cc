@@ -39,11 +39,11 @@ void Checker::server_refused(ServerId server, ServerId from, const std::string& 
             " says: " + why);
 }
 
-void Checker::server_ordered(ServerId server, const replica::Ordered& ordered) {
+void Checker::server_ordered(ServerId server, const step::Ordered& ordered) {
   if (!distrusts(server)) sites_.server_executed(server, ordered);
 }
 
-void Checker::server_sent(ServerId server, const replica::Outgoing& outgoing) {
+void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   sites_.server_sent(server, outgoing);
   if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body);
   if (const auto word = site_word_in(outgoing)) {
@@ -147,7 +147,7 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
   }
 }
 
-void Checker::server_executed(ServerId server, const replica::Executed& executed) {
+void Checker::server_executed(ServerId server, const step::Executed& executed) {
   if (distrusts(server)) return;
   const Sequence sequence = executed.sequence;
   const std::string where =

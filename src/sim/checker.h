@@ -51,7 +51,7 @@ class Checker {
   const SiteChecker& sites() const { return sites_; }
 
   void server_started(ServerId server);
-  void server_sent(ServerId server, const replica::Outgoing& outgoing);
+  void server_sent(ServerId server, const step::Outgoing& outgoing);
   // Something that it sent has reached another server.
   void server_heard(ServerId server) { spoken_[server].heard = true; }
   void server_refused(ServerId server, ServerId from, const std::string& why);
@@ -64,8 +64,8 @@ class Checker {
   // All of its servers at once: its own order begins anew.
   void site_lost_memory(SiteId site);
   void server_status(ServerId server, const wire::StatusReply& status);
-  void server_executed(ServerId server, const replica::Executed& executed);
-  void server_ordered(ServerId server, const replica::Ordered& ordered);
+  void server_executed(ServerId server, const step::Executed& executed);
+  void server_ordered(ServerId server, const step::Ordered& ordered);
   void server_at(ServerId server, Sequence sequence, const crypto::Digest& state);
   // Payloads of updates are all different.
   void update_completed(const Bytes& payload, const Bytes& result, Sequence sequence);
@@ -118,7 +118,7 @@ class Checker {
   void server_said(ServerId server, const wire::hierarchy::ServerMessage& body);
   void site_said(SiteId site, const wire::hierarchy::SiteMessage& body);
   void site_voted(SiteId site, Sequence sequence, View view, const Bytes& digest);
-  void count_wide(ServerId server, const replica::Outgoing& outgoing,
+  void count_wide(ServerId server, const step::Outgoing& outgoing,
                   const wire::hierarchy::SiteMessage& body);
   void server_voted(ServerId server, const Slot& slot, const Bytes& digest);
   void execute_update(Sequence sequence, const Bytes& signed_update);

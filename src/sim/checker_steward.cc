@@ -28,7 +28,7 @@ void Checker::server_said(ServerId server, const wire::hierarchy::ServerMessage&
   if (body.has_global_state()) promised = std::max(promised, view_pair(body.global_state()));
 }
 
-void Checker::count_wide(ServerId server, const replica::Outgoing& outgoing,
+void Checker::count_wide(ServerId server, const step::Outgoing& outgoing,
                          const wire::hierarchy::SiteMessage& body) {
   const auto crossings = std::count_if(outgoing.to.begin(), outgoing.to.end(),
                                        [&](const ServerId& to) { return to.site != server.site; });

@@ -135,12 +135,12 @@ TEST_F(CheckerTest, AnUpdateOutOfTurnDoesNotCount) {
   EXPECT_EQ(found(), "exactly once");
 }
 
-replica::Outgoing prepare(View view, Sequence sequence, const Bytes& digest) {
+step::Outgoing prepare(View view, Sequence sequence, const Bytes& digest) {
   wire::AgreementMessage body;
   body.mutable_prepare()->set_view(view);
   body.mutable_prepare()->set_sequence(sequence);
   body.mutable_prepare()->set_digest(digest);
-  replica::Outgoing outgoing;
+  step::Outgoing outgoing;
   outgoing.kind = wire::KIND_AGREEMENT;
   outgoing.body = body.SerializeAsString();
   return outgoing;
@@ -160,7 +160,7 @@ TEST_F(CheckerTest, NoticesASecondVoteEvenAfterARestart) {
 TEST_F(CheckerTest, NoticesAVoteBelowAPromise) {
   wire::AgreementMessage body;
   body.mutable_view_change()->set_view(3);
-  replica::Outgoing promise;
+  step::Outgoing promise;
   promise.kind = wire::KIND_VIEW_CHANGE;
   promise.body = body.SerializeAsString();
   checker_.server_sent({0, 0}, prepare(2, 5, "a"));

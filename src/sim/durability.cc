@@ -1,8 +1,8 @@
 #include "sim/durability.h"
 
 #include "agreement/ordered_log.h"
-#include "replica/store_layout.h"
 #include "sim/steward_words.h"
+#include "step/store_layout.h"
 #include "wire/agreement.pb.h"
 
 namespace steward::sim {
@@ -12,7 +12,7 @@ using agreement::RecordKind;
 
 template <class Record>
 std::optional<Record> read(const Disk& disk, Sequence sequence, RecordKind kind) {
-  const Bytes* found = disk.find(replica::layout::record_key(sequence, kind));
+  const Bytes* found = disk.find(step::layout::record_key(sequence, kind));
   Record record;
   if (found == nullptr || !record.ParseFromString(*found)) return std::nullopt;
   return record;
@@ -65,7 +65,7 @@ std::optional<std::string> missing_for_proposal(const Disk& disk, const Vote& vo
 
 // Of the checkpoint whose pages it holds.
 Sequence snapshot(const Disk& disk) {
-  const Bytes* found = disk.find(replica::layout::snapshot_key());
+  const Bytes* found = disk.find(step::layout::snapshot_key());
   wire::SnapshotMarker marker;
   return found != nullptr && marker.ParseFromString(*found) ? marker.sequence() : 0;
 }
@@ -81,7 +81,7 @@ std::optional<std::string> missing_for_checkpoint(const Disk& disk, const wire::
 
 }  // namespace
 
-std::optional<std::string> not_durable(const replica::Outgoing& outgoing, const Disk& disk) {
+std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Disk& disk) {
   if (const auto body = hierarchy_in(outgoing)) return not_durable_in_hierarchy(*body, disk);
   const bool votes =
       outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
@@ -110,7 +110,7 @@ bool holds_batch(const Disk& disk, LocalProtocol protocol, Sequence sequence) {
   const RecordKind voted =
       protocol == LocalProtocol::kPbft ? agreement::kPreparedRecord : agreement::kProposedRecord;
   const auto found = [&](RecordKind kind) {
-    return disk.find(replica::layout::record_key(sequence, kind)) != nullptr;
+    return disk.find(step::layout::record_key(sequence, kind)) != nullptr;
   };
   return found(voted) || found(agreement::kCommittedRecord);
 }

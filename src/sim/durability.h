@@ -12,7 +12,7 @@ namespace steward::sim {
 
 // What is missing on `disk`, were the power to fail now, for `outgoing` to be kept to after a
 // restart; nullopt when nothing is, and for messages that promise nothing.
-std::optional<std::string> not_durable(const replica::Outgoing& outgoing, const Disk& disk);
+std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Disk& disk);
 
 // Does `disk` hold what lets its server bring this batch of its site into any later view, or a
 // state with it?

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "agreement/ordered_log.h"
-#include "replica/store_layout.h"
+#include "step/store_layout.h"
 
 namespace steward::sim {
 namespace {
@@ -15,7 +15,7 @@ class Durability : public testing::Test {
  protected:
   template <class Message>
   void put(Sequence n, agreement::RecordKind kind, const Message& record) {
-    replica::layout::put_record({n, kind, record.SerializeAsString()}, batch_);
+    step::layout::put_record({n, kind, record.SerializeAsString()}, batch_);
   }
   void put_vote(Sequence n, View view, const crypto::Digest& digest) {
     wire::ProposedRecord record;
@@ -43,7 +43,7 @@ class Durability : public testing::Test {
   void write() { EXPECT_TRUE(disk_.write(std::exchange(batch_, {}), true)); }
 
   std::string missing(const wire::AgreementMessage& body) {
-    replica::Outgoing outgoing;
+    step::Outgoing outgoing;
     outgoing.kind = body.has_view_change() ? wire::KIND_VIEW_CHANGE : wire::KIND_AGREEMENT;
     outgoing.body = body.SerializeAsString();
     return not_durable(outgoing, disk_).value_or("nothing");
@@ -144,7 +144,7 @@ TEST_F(Durability, ACheckpointNeedsItsPages) {
   put(8, agreement::kCheckpointRecord, own);
   write();
   EXPECT_EQ(missing(body), "the pages of the checkpoint");
-  replica::layout::put_marker(8, kOne, 0, batch_);
+  step::layout::put_marker(8, kOne, 0, batch_);
   write();
   EXPECT_EQ(missing(body), "nothing");
 }

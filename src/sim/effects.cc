@@ -24,14 +24,14 @@ Bytes padding(std::size_t bytes) {
   return field + Bytes(kPaddingMark) + Bytes(bytes - kPaddingMark.size(), '.');
 }
 
-void Effects::server_stepped(ServerId server, const replica::Output& output) {
-  for (const replica::Outgoing& outgoing : output.sends) {
+void Effects::server_stepped(ServerId server, const step::Output& output) {
+  for (const step::Outgoing& outgoing : output.sends) {
     look_for_padding(server, "sends", outgoing.body);
     if (outgoing.attachment) look_for_padding(server, "sends", outgoing.attachment->encoded);
   }
-  for (const replica::Ordered& batch : output.ordered) ordered(server, batch);
-  for (const replica::Executed& batch : output.executed) executed(server, batch);
-  for (const replica::ToClient& message : output.to_clients) {
+  for (const step::Ordered& batch : output.ordered) ordered(server, batch);
+  for (const step::Executed& batch : output.executed) executed(server, batch);
+  for (const step::ToClient& message : output.to_clients) {
     if (message.connection == 0) announced(server, message.message.reply());
   }
 }
@@ -41,7 +41,7 @@ void Effects::look_for_padding(ServerId server, const char* deed, const Bytes& b
   violation_(fmt::format("effects: server {} {} an adversary's padding", to_string(server), deed));
 }
 
-void Effects::ordered(ServerId server, const replica::Ordered& batch) {
+void Effects::ordered(ServerId server, const step::Ordered& batch) {
   Log& log = ordered_[server.site];
   if (batch.sequence <= log.last) return;
   log = {batch.sequence, log.bytes + batch.batch->encoded.size()};
@@ -51,7 +51,7 @@ void Effects::ordered(ServerId server, const replica::Ordered& batch) {
       sites_ * (kMostCopies * asked_bytes_ + kBytesForEachBatch * log.last) + kBytesForViews);
 }
 
-void Effects::executed(ServerId server, const replica::Executed& batch) {
+void Effects::executed(ServerId server, const step::Executed& batch) {
   if (batch.sequence <= executed_.last) return;
   executed_ = {batch.sequence, executed_.bytes + batch.batch->encoded.size()};
   look_for_padding(server, "executes", batch.batch->encoded);

@@ -32,7 +32,7 @@ class Effects {
   void client_sent(std::size_t bytes) { asked_bytes_ += bytes; }
   void server_started(ServerId server) { announced_.erase(server); }
   // For each step of a correct server.
-  void server_stepped(ServerId server, const replica::Output& output);
+  void server_stepped(ServerId server, const step::Output& output);
 
  private:
   struct Log {
@@ -42,8 +42,8 @@ class Effects {
   using Update = std::tuple<Bytes, std::uint64_t, std::uint64_t>;  // client, session, timestamp
 
   void look_for_padding(ServerId server, const char* deed, const Bytes& bytes);
-  void ordered(ServerId server, const replica::Ordered& batch);
-  void executed(ServerId server, const replica::Executed& batch);
+  void ordered(ServerId server, const step::Ordered& batch);
+  void executed(ServerId server, const step::Executed& batch);
   void announced(ServerId server, const wire::Reply& reply);
   void check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed);
 

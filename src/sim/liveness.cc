@@ -8,7 +8,7 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kStep{50'000};
-constexpr Duration kSilentSource{1'000'000};  // replica/state_fetch.h: twice 500 ms
+constexpr Duration kSilentSource{1'000'000};  // state/state_fetch.h: twice 500 ms
 constexpr std::int64_t kClientBackOff = 8;    // client/client.cc: at most so many T0
 constexpr std::int64_t kLinkBackOff = 32;     // site/blink/virtual_links.h
 constexpr std::int64_t kCrossings = 3;        // of the wide area, for an update of a remote client

@@ -91,7 +91,7 @@ void Machine::start() {
       });
   if (env_.throttles) heavy_keys_.emplace(env_.config);
   server_->expect_rules(expected_rules_);
-  replica::Output output = server_->start();
+  step::Output output = server_->start();
   if (abandons(output)) return;
   observe(output);
   perform(std::move(output));
@@ -112,7 +112,7 @@ void Machine::rot(const records::Link& node, Random& random) {
 bool Machine::is_rotten() const { return has_rotted_ && has_damaged_records(disk_); }
 
 // As the real host does, it makes all writes durable before the store is opened again.
-bool Machine::abandons(replica::Output& output) {
+bool Machine::abandons(step::Output& output) {
   if (!output.failure) return false;
   if (!has_rotted_ || output.failure->code != ErrorCode::kCorrupt) {
     env_.checker.violation("storage: server " + to_string(self_) +
@@ -155,8 +155,8 @@ void Machine::receive(ServerId from, const Frame& sent) {
 }
 
 Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,
-                         const replica::Verifier::IsSpare& is_spare) {
-  replica::Work work;
+                         const verify::Verifier::IsSpare& is_spare) {
+  verify::Work work;
   auto message = verifier_.from_server(from, frame, work, is_spare);
   if (message) {
     input->emplace(replica::FromServer{from, std::move(*message)});
@@ -169,11 +169,11 @@ Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,
 
 void Machine::receive_damaged(ServerId from, const Frame& frame) {
   if (!running()) return;
-  replica::Work work;
+  verify::Work work;
   if (!verifier_.from_server(from, *frame, work)) ++damaged_refused_;
 }
 
-void Machine::receive_from_client(replica::ConnectionId connection, const Bytes& client,
+void Machine::receive_from_client(step::ConnectionId connection, const Bytes& client,
                                   const Frame& sent) {
   if (!running()) return;
   env_.checker.effects().client_sent(sent->size());
@@ -182,13 +182,13 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
   if (!frame || !reception_->admit(client, frame->size())) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
   const auto check = [this, connection, client, frame, slot] {
-    replica::Work work;
+    verify::Work work;
     auto message = verifier_.from_client(client, *frame, work);
     if (!message) {
       ++refused_[message.error().message];
       return cost_of(work);
     }
-    if (const auto* update = std::get_if<replica::CheckedUpdate>(&**message)) {
+    if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
       reception_->opened({client, update->session, update->timestamp}, frame->size());
     }
     slot->emplace(replica::FromClient{connection, std::move(*message)});
@@ -197,7 +197,7 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
   const auto lane = replica::Admission::lane_of(client, *frame);
   reception_->post(Reception::Stage::kVerify, lane, check, [this, lane, slot, frame] {
     if (!*slot) return reception_->release(lane.source, frame->size());
-    const auto output = std::make_shared<replica::Output>();
+    const auto output = std::make_shared<step::Output>();
     reception_->post(
         Reception::Stage::kStep, lane,
         [this, slot, output] { return run_step(std::move(**slot), *output); },
@@ -210,7 +210,7 @@ void Machine::receive_from_client(replica::ConnectionId connection, const Bytes&
 
 void Machine::step(Slot input, std::function<Duration()> prepare) {
   if (!*input && !prepare) return;
-  const auto output = std::make_shared<replica::Output>();
+  const auto output = std::make_shared<step::Output>();
   auto work = [this, input = std::move(input), output, prepare = std::move(prepare)] {
     const Duration prepared = prepare && !abandoned_ ? prepare() : Duration(0);
     return *input ? prepared + run_step(std::move(**input), *output) : prepared;
@@ -218,7 +218,7 @@ void Machine::step(Slot input, std::function<Duration()> prepare) {
   cpu_.run(Cpu::Lane::kProtocol, std::move(work), [this, output] { perform(std::move(*output)); });
 }
 
-Duration Machine::run_step(replica::Input input, replica::Output& output) {
+Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (abandoned_) return Duration(0);
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
   output = server_->step(std::move(input));
@@ -241,10 +241,10 @@ void Machine::throttle() {
 }
 
 // The order of things: see replica::Server.
-void Machine::perform(replica::Output output) {
+void Machine::perform(step::Output output) {
   if (output.new_share) share_ = std::move(*output.new_share);
-  std::vector<replica::Outgoing> promises;
-  for (replica::Outgoing& outgoing : output.sends) {
+  std::vector<step::Outgoing> promises;
+  for (step::Outgoing& outgoing : output.sends) {
     if (outgoing.promise) {
       promises.push_back(std::move(outgoing));
     } else {
@@ -256,30 +256,30 @@ void Machine::perform(replica::Output output) {
                           hops = env_.events.hops()]() mutable {
       const Hops outer = env_.events.hops();
       env_.events.set_hops(hops);
-      for (replica::Outgoing& outgoing : promises) transmit(std::move(outgoing));
+      for (step::Outgoing& outgoing : promises) transmit(std::move(outgoing));
       env_.events.set_hops(outer);
     };
     disk_.submit(std::move(output.write), output.sync, std::move(send_promises));
   }
-  for (const replica::ToClient& message : output.to_clients) {
+  for (const step::ToClient& message : output.to_clients) {
     answer(message);
     if (!message.message.has_reply()) continue;
     const wire::Reply& reply = message.message.reply();
     reception_->answered({reply.client(), reply.session(), reply.timestamp()},
                          !output.executed.empty());
   }
-  for (const replica::TimerChange& change : output.timers) change_timer(change);
+  for (const step::TimerChange& change : output.timers) change_timer(change);
   for (const site::SigningJob& job : output.jobs) run_job(job);
   if (heavy_keys_) throttle();
 }
 
-void Machine::answer(const replica::ToClient& message) {
+void Machine::answer(const step::ToClient& message) {
   if (!adversary_) return to_client_(self_, message);
   auto told = adversary_->answer(self_, env_.events.now(), message.message);
   if (told) to_client_(self_, {message.connection, message.client, std::move(*told)});
 }
 
-void Machine::transmit(replica::Outgoing outgoing) {
+void Machine::transmit(step::Outgoing outgoing) {
   if (adversary_) return transmit_lies(outgoing);
   env_.checker.server_sent(self_, outgoing);
   env_.ambushes.sent(self_, outgoing);
@@ -288,7 +288,7 @@ void Machine::transmit(replica::Outgoing outgoing) {
                            " speaks before it is durable: " + *missing);
   }
   const auto frame = std::make_shared<const Bytes>(
-      replica::make_frame(outgoing, env_.domain, self_, *env_.keys.servers.at(self_)));
+      step::make_frame(outgoing, env_.domain, self_, *env_.keys.servers.at(self_)));
   usage_.signatures += outgoing.sign ? 1 : 0;
   const Duration cost = (outgoing.sign ? env_.costs.sign : Duration(0)) +
                         hashing(env_.costs, frame->size()) +
@@ -298,7 +298,7 @@ void Machine::transmit(replica::Outgoing outgoing) {
       [this, frame, outgoing = std::move(outgoing)] { send_copies(outgoing, frame); });
 }
 
-void Machine::send_copies(const replica::Outgoing& outgoing, const Frame& frame) {
+void Machine::send_copies(const step::Outgoing& outgoing, const Frame& frame) {
   const bool is_relay = outgoing.kind == wire::KIND_FORWARD ||
                         outgoing.kind == wire::KIND_SITE_DATA ||
                         outgoing.kind == wire::KIND_SITE_WORD;
@@ -329,14 +329,14 @@ void Machine::hear_self(const Bytes& frame) {
 }
 
 // Lies cost their server no time.
-void Machine::transmit_lies(const replica::Outgoing& outgoing) {
+void Machine::transmit_lies(const step::Outgoing& outgoing) {
   const auto sign = [this](wire::Kind kind, BytesView body) {
     return env_.keys.servers.at(self_)->sign(
         wire::server_statement(env_.domain, kind, self_, body));
   };
   for (Parcel& parcel : adversary_->send(self_, env_.events.now(), outgoing, sign)) {
     const auto frame = std::make_shared<const Bytes>(
-        replica::make_frame(parcel.message, env_.domain, self_, *env_.keys.servers.at(self_)));
+        step::make_frame(parcel.message, env_.domain, self_, *env_.keys.servers.at(self_)));
     if (parcel.to == self_) {
       hear_self(*frame);
     } else if (parcel.delay == Duration(0)) {
@@ -366,9 +366,9 @@ void Machine::run_job(const site::SigningJob& job) {
   cpu_.run(Cpu::Lane::kSigning, work, [this, slot] { step(slot); });
 }
 
-void Machine::change_timer(const replica::TimerChange& change) {
+void Machine::change_timer(const step::TimerChange& change) {
   if (!change.reader.empty()) {
-    const auto output = std::make_shared<replica::Output>();
+    const auto output = std::make_shared<step::Output>();
     return reception_->post(
         Reception::Stage::kStep, {change.reader, true},
         [this, output, timer = change.timer] {
@@ -385,7 +385,7 @@ void Machine::change_timer(const replica::TimerChange& change) {
   set_timer(change.timer, env_.events.now() + *change.after * 100 / clock_percent_);
 }
 
-void Machine::set_timer(replica::TimerId timer, Duration when) {
+void Machine::set_timer(step::TimerId timer, Duration when) {
   timers_[timer] = env_.events.at(when, [this, timer] {
     timers_.erase(timer);
     env_.trace.add(Trace::Event::kTimer);
@@ -411,26 +411,26 @@ void Machine::rest(std::set<Bytes> clients) {
   step(std::make_shared<std::optional<replica::Input>>(replica::Resting{std::move(clients)}));
 }
 
-void Machine::tell(const replica::Output& output) const {
+void Machine::tell(const step::Output& output) const {
   const std::string who = "server " + to_string(self_);
-  for (const replica::Outgoing& outgoing : output.sends) {
+  for (const step::Outgoing& outgoing : output.sends) {
     if (const auto what = told(outgoing)) env_.tell(who, *what);
   }
-  for (const replica::Executed& executed : output.executed) env_.tell(who, told(executed));
+  for (const step::Executed& executed : output.executed) env_.tell(who, told(executed));
 }
 
-void Machine::observe(const replica::Output& output) {
+void Machine::observe(const step::Output& output) {
   if (env_.tell) tell(output);
   if (!env_.checker.distrusts(self_)) env_.checker.effects().server_stepped(self_, output);
-  for (const replica::Executed& executed : output.executed) {
+  for (const step::Executed& executed : output.executed) {
     env_.trace.add(Trace::Event::kExecuted);
     env_.trace.add(executed.sequence);
     env_.trace.add(executed.batch->digest.view());
     env_.checker.server_executed(self_, executed);
     if (!adversary_) env_.ambushes.executed(self_, executed.sequence);
   }
-  for (const replica::Ordered& one : output.ordered) env_.checker.server_ordered(self_, one);
-  for (const replica::Mark& one : output.marks) mark(one);
+  for (const step::Ordered& one : output.ordered) env_.checker.server_ordered(self_, one);
+  for (const step::Mark& one : output.marks) mark(one);
   const Sequence executed = server_->executed();
   if (executed != digested_ && executed % kDigestInterval == 0) {
     digested_ = executed;
@@ -438,8 +438,8 @@ void Machine::observe(const replica::Output& output) {
   }
 }
 
-void Machine::mark(const replica::Mark& mark) {
-  using Kind = replica::Mark::Kind;
+void Machine::mark(const step::Mark& mark) {
+  using Kind = step::Mark::Kind;
   if (mark.kind == Kind::kOrderingStarted || mark.kind == Kind::kSigningStarted) {
     if (started_.size() < kMaxMarks) started_[{mark.kind, mark.number}] = env_.events.now();
     return;
@@ -460,7 +460,7 @@ Usage Machine::usage() const {
   return usage;
 }
 
-Duration Machine::cost_of(const replica::Work& work) {
+Duration Machine::cost_of(const verify::Work& work) {
   usage_.verifications += work.server_signatures + work.site_signatures.size();
   Duration cost = env_.costs.message + hashing(env_.costs, work.bytes) +
                   env_.costs.verify * static_cast<std::int64_t>(work.server_signatures);
@@ -468,11 +468,11 @@ Duration Machine::cost_of(const replica::Work& work) {
   return cost;
 }
 
-Duration Machine::cost_of(const replica::Output& output) const {
+Duration Machine::cost_of(const step::Output& output) const {
   std::size_t updates = 0;
-  for (const replica::Executed& executed : output.executed) updates += executed.batch->items.size();
+  for (const step::Executed& executed : output.executed) updates += executed.batch->items.size();
   Duration cost = env_.costs.message + env_.costs.execute * static_cast<std::int64_t>(updates);
-  for (const replica::ToClient& answer : output.to_clients) {
+  for (const step::ToClient& answer : output.to_clients) {
     if (answer.message.has_query_reply()) cost += env_.costs.read;
   }
   return cost;

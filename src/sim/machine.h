@@ -9,7 +9,6 @@
 
 #include "replica/heavy_keys.h"
 #include "replica/server.h"
-#include "replica/verifier.h"
 #include "sim/adversary.h"
 #include "sim/ambush.h"
 #include "sim/checker.h"
@@ -20,6 +19,7 @@
 #include "sim/network.h"
 #include "sim/reception.h"
 #include "sim/trace.h"
+#include "verify/verifier.h"
 
 namespace steward::sim {
 
@@ -38,7 +38,7 @@ struct Environment {
   std::function<void(const std::string& who, const std::string& what)> tell;
   // This server has met damaged records, and has to be stopped and started again.
   std::function<void(ServerId)> reload;
-  replica::ClientTable::Limits table = {};
+  state::ClientTable::Limits table = {};
   bool skips_spare_votes = false;  // as a real server does that is not busy
   std::optional<replica::Admission::Limits> admission = {};  // in place of a real server's limits
   bool throttles = false;                                    // heavy keys, as a real server does
@@ -55,7 +55,7 @@ struct Usage {
   std::uint64_t combinations = 0;
 };
 
-// Time between a server's marks (replica::Mark).
+// Time between a server's marks (step::Mark).
 struct Span {
   std::uint64_t count = 0;
   Duration total{0};
@@ -63,7 +63,7 @@ struct Span {
 
 class Machine {
  public:
-  using ToClient = std::function<void(ServerId from, const replica::ToClient&)>;
+  using ToClient = std::function<void(ServerId from, const step::ToClient&)>;
 
   Machine(ServerId self, const Environment& environment, const DiskModel& disk, Network& network,
           ToClient to_client);
@@ -111,8 +111,7 @@ class Machine {
   // A frame that was damaged on its way: it is verified and counted like any other, and goes no
   // further, since TLS would not have let it through.
   void receive_damaged(ServerId from, const Frame& frame);
-  void receive_from_client(replica::ConnectionId connection, const Bytes& client,
-                           const Frame& sent);
+  void receive_from_client(step::ConnectionId connection, const Bytes& client, const Frame& sent);
 
   std::uint64_t damaged_refused() const { return damaged_refused_; }  // by the verifier
   // Frames that the verifier refused, by reason.
@@ -128,26 +127,26 @@ class Machine {
 
   Result<std::unique_ptr<replica::Server>> open();
   Duration verify(ServerId from, const Bytes& frame, const Slot& input,
-                  const replica::Verifier::IsSpare& is_spare);
+                  const verify::Verifier::IsSpare& is_spare);
   // `prepare` fills the slot on the protocol thread, and returns what that has cost.
   void step(Slot input, std::function<Duration()> prepare = {});
-  Duration run_step(replica::Input input, replica::Output& output);  // returns its cost
+  Duration run_step(replica::Input input, step::Output& output);  // returns its cost
   void throttle();
-  bool abandons(replica::Output& output);
-  void perform(replica::Output output);
-  void transmit(replica::Outgoing outgoing);
-  void send_copies(const replica::Outgoing& outgoing, const Frame& frame);
-  void transmit_lies(const replica::Outgoing& outgoing);
+  bool abandons(step::Output& output);
+  void perform(step::Output output);
+  void transmit(step::Outgoing outgoing);
+  void send_copies(const step::Outgoing& outgoing, const Frame& frame);
+  void transmit_lies(const step::Outgoing& outgoing);
   void hear_self(const Bytes& frame);
-  void answer(const replica::ToClient& message);
+  void answer(const step::ToClient& message);
   void run_job(const site::SigningJob& job);
-  void change_timer(const replica::TimerChange& change);
-  void set_timer(replica::TimerId timer, Duration when);
-  void observe(const replica::Output& output);
-  void tell(const replica::Output& output) const;
-  void mark(const replica::Mark& mark);
-  Duration cost_of(const replica::Work& work);
-  Duration cost_of(const replica::Output& output) const;
+  void change_timer(const step::TimerChange& change);
+  void set_timer(step::TimerId timer, Duration when);
+  void observe(const step::Output& output);
+  void tell(const step::Output& output) const;
+  void mark(const step::Mark& mark);
+  Duration cost_of(const verify::Work& work);
+  Duration cost_of(const step::Output& output) const;
   Duration cost_of(const site::SigningJob& job) const;
 
   const ServerId self_;
@@ -155,7 +154,7 @@ class Machine {
   Network& network_;
   const ToClient to_client_;
   std::shared_ptr<Adversary> adversary_;  // null: correct
-  const replica::Verifier verifier_;
+  const verify::Verifier verifier_;
   Cpu cpu_;
   Disk disk_;
   std::vector<SiteKeyCosts> site_costs_;  // by site
@@ -172,13 +171,13 @@ class Machine {
   std::optional<Reception> reception_;            // while it runs
   std::optional<replica::HeavyKeys> heavy_keys_;  // likewise, if it throttles
   std::optional<EventQueue::EventId> pause_ends_;
-  std::map<replica::TimerId, EventQueue::EventId> timers_;
+  std::map<step::TimerId, EventQueue::EventId> timers_;
   std::uint32_t clock_percent_ = 100;
   std::uint64_t damaged_refused_ = 0;
   std::uint64_t steps_ = 0;
   Sequence digested_ = 0;  // sequence whose state digest was last compared
   std::map<std::string, std::uint64_t> refused_;
-  std::map<std::pair<replica::Mark::Kind, std::uint64_t>, Duration> started_;
+  std::map<std::pair<step::Mark::Kind, std::uint64_t>, Duration> started_;
   Usage usage_;
   Span ordering_;
   Span signing_;

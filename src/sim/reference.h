@@ -1,5 +1,5 @@
 // Executes the agreed history once more, as directly as it can be written. The checker compares
-// what clients are told with its results. It shares no code with replica::Execution.
+// what clients are told with its results. It shares no code with state::Execution.
 #pragma once
 
 #include <cstdint>

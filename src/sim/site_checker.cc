@@ -30,7 +30,7 @@ void SiteChecker::site_lost_memory(SiteId site) {
   said_.erase(site);
 }
 
-void SiteChecker::server_executed(ServerId server, const replica::Ordered& ordered) {
+void SiteChecker::server_executed(ServerId server, const step::Ordered& ordered) {
   const Sequence sequence = ordered.sequence;
   const std::string where = "server " + to_string(server) + ", batch " + text(sequence);
   const auto last = executed_.find(server);
@@ -49,7 +49,7 @@ void SiteChecker::server_executed(ServerId server, const replica::Ordered& order
 }
 
 // The first server of its site to execute this batch.
-void SiteChecker::take(ServerId server, const replica::Ordered& ordered) {
+void SiteChecker::take(ServerId server, const step::Ordered& ordered) {
   Site& site = sites_[server.site];
   if (site.forgotten) {
     site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, {}, {}};
@@ -84,7 +84,7 @@ void SiteChecker::take(ServerId server, const replica::Ordered& ordered) {
   site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, site.taken, {}};
 }
 
-void SiteChecker::server_sent(ServerId server, const replica::Outgoing& outgoing) {
+void SiteChecker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   wire::Share share;
   if (outgoing.kind == wire::KIND_SHARE && share.ParseFromString(outgoing.body)) {
     return hear_root(server, share.batch(), share.leaf_count(), share.root());

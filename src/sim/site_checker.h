@@ -42,8 +42,8 @@ class SiteChecker {
   void site_lost_memory(SiteId site);
 
   void server_started(ServerId server) { executed_.erase(server); }
-  void server_executed(ServerId server, const replica::Ordered& ordered);
-  void server_sent(ServerId server, const replica::Outgoing& outgoing);
+  void server_executed(ServerId server, const step::Ordered& ordered);
+  void server_sent(ServerId server, const step::Outgoing& outgoing);
   void server_status(ServerId server, const wire::StatusReply& status);
 
   // Messages that correct servers of a site sent to another, acknowledgements apart, and how often
@@ -73,7 +73,7 @@ class SiteChecker {
   // a skip, which has the number of the last message that it stands for.
   using Place = std::tuple<std::uint32_t, std::uint64_t, bool>;
 
-  void take(ServerId server, const replica::Ordered& ordered);
+  void take(ServerId server, const step::Ordered& ordered);
   void hear_root(ServerId server, Sequence batch, std::uint32_t leaf_count, const Bytes& root);
   bool hear_leaf(SiteId site, const wire::SiteData& data, const wire::Leaf& leaf);
   void hear_vote(SiteId site, const wire::Leaf& leaf);

@@ -56,7 +56,7 @@ class SiteCheckerTest : public testing::Test {
     checker_.server_executed(server, {batch, wire::make_batch(std::move(items)), std::move(taken)});
   }
   void send(ServerId server, const wire::SiteData& said, ServerId to = {1, 0}) {
-    replica::Outgoing outgoing;
+    step::Outgoing outgoing;
     outgoing.to = {to};
     outgoing.kind = wire::KIND_SITE_DATA;
     outgoing.body = said.SerializeAsString();
@@ -116,7 +116,7 @@ TEST_F(SiteCheckerTest, NoticesDifferentRootsAlsoInShares) {
   share.set_batch(1);
   share.set_root("root");
   share.set_leaf_count(kLeaves);
-  replica::Outgoing outgoing;
+  step::Outgoing outgoing;
   outgoing.kind = wire::KIND_SHARE;
   outgoing.body = share.SerializeAsString();
   checker_.server_sent({0, 0}, outgoing);

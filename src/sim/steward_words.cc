@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "hierarchy/context.h"
-#include "replica/store_layout.h"
+#include "step/store_layout.h"
 #include "wire/site.pb.h"
 
 namespace steward::sim {
@@ -15,7 +15,7 @@ constexpr std::uint8_t kVoteRecord = 1;  // hierarchy/history.cc
 
 template <class Record>
 std::optional<Record> read(const Disk& disk, Sequence sequence, std::uint8_t kind) {
-  const Bytes* found = disk.find(replica::layout::record_key(sequence, kind));
+  const Bytes* found = disk.find(step::layout::record_key(sequence, kind));
   Record record;
   if (found == nullptr || !record.ParseFromString(*found)) return std::nullopt;
   return record;
@@ -47,7 +47,7 @@ std::string at(const Vote& vote) {
 
 }  // namespace
 
-std::optional<proto::ServerMessage> hierarchy_in(const replica::Outgoing& outgoing) {
+std::optional<proto::ServerMessage> hierarchy_in(const step::Outgoing& outgoing) {
   proto::ServerMessage body;
   if (outgoing.kind != wire::KIND_HIERARCHY || !body.ParseFromString(outgoing.body)) {
     return std::nullopt;
@@ -55,7 +55,7 @@ std::optional<proto::ServerMessage> hierarchy_in(const replica::Outgoing& outgoi
   return body;
 }
 
-std::optional<SiteSaid> site_word_in(const replica::Outgoing& outgoing) {
+std::optional<SiteSaid> site_word_in(const step::Outgoing& outgoing) {
   wire::SiteData data;
   SiteSaid said;
   const bool word = outgoing.kind == wire::KIND_SITE_WORD && data.ParseFromString(outgoing.body) &&

@@ -19,12 +19,12 @@ View view_pair(const Message& said) {
 }
 
 // Nullopt for other kinds, and for what does not parse.
-std::optional<wire::hierarchy::ServerMessage> hierarchy_in(const replica::Outgoing& outgoing);
+std::optional<wire::hierarchy::ServerMessage> hierarchy_in(const step::Outgoing& outgoing);
 struct SiteSaid {
   SiteId site = 0;
   wire::hierarchy::SiteMessage body;
 };
-std::optional<SiteSaid> site_word_in(const replica::Outgoing& outgoing);
+std::optional<SiteSaid> site_word_in(const step::Outgoing& outgoing);
 
 // What this message rests on and `disk` does not hold; nullopt when nothing is missing.
 std::optional<std::string> not_durable_in_hierarchy(const wire::hierarchy::ServerMessage& body,

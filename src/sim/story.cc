@@ -9,7 +9,7 @@ namespace steward::sim {
 namespace {
 
 template <class Proposal>
-std::string proposed(const Proposal& proposal, const replica::Outgoing& outgoing) {
+std::string proposed(const Proposal& proposal, const step::Outgoing& outgoing) {
   const std::size_t items = outgoing.attachment ? outgoing.attachment->items.size() : 0;
   return fmt::format("proposes {} events as local sequence {} in view {}", items,
                      proposal.sequence(), proposal.view());
@@ -17,7 +17,7 @@ std::string proposed(const Proposal& proposal, const replica::Outgoing& outgoing
 
 }  // namespace
 
-std::optional<std::string> told(const replica::Outgoing& outgoing) {
+std::optional<std::string> told(const step::Outgoing& outgoing) {
   const auto said = outgoing.to_self ? hierarchy_in(outgoing) : std::nullopt;
   if (said) return told_in_hierarchy(*said);
   const bool ordering =
@@ -36,7 +36,7 @@ std::optional<std::string> told(const replica::Outgoing& outgoing) {
   return std::nullopt;
 }
 
-std::string told(const replica::Executed& executed) {
+std::string told(const step::Executed& executed) {
   return fmt::format("executes sequence {}: {} updates, batch {}", executed.sequence,
                      executed.batch->items.size(), executed.batch->digest.hex().substr(0, 8));
 }

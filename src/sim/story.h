@@ -9,7 +9,7 @@
 namespace steward::sim {
 
 // nullopt for all that is not a step of its own towards a decision: votes, shares, repetitions.
-std::optional<std::string> told(const replica::Outgoing& outgoing);
-std::string told(const replica::Executed& executed);
+std::optional<std::string> told(const step::Outgoing& outgoing);
+std::string told(const step::Executed& executed);
 
 }  // namespace steward::sim

@@ -115,7 +115,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
       const ServerId id{site, index};
       machines_[id] = std::make_unique<Machine>(
           id, environment_, options.disk, network_,
-          [this](ServerId from, const replica::ToClient& m) { carry_to_client(from, m); });
+          [this](ServerId from, const step::ToClient& m) { carry_to_client(from, m); });
     }
   }
   Random bad(options.seed ^ kBadClientSeed);
@@ -329,7 +329,7 @@ void World::make_twins(ServerId server, Duration interval) {
   Twin& twin = twins_[server];
   // Only the first is known to clients.
   twin.machine = std::make_unique<Machine>(server, environment_, disk_, network_,
-                                           [](ServerId, const replica::ToClient&) {});
+                                           [](ServerId, const step::ToClient&) {});
   const auto face = [&](bool second) {
     std::vector<StrategyPtr> strategies;
     strategies.push_back(make_face(twin.peers, second));
@@ -362,7 +362,7 @@ void World::deliver(ServerId from, ServerId to, const Frame& frame) {
   (second ? *twin->second.machine : machine(to)).receive(from, frame);
 }
 
-replica::ConnectionId World::connection_offset(SiteId site, ServerId server) const {
+step::ConnectionId World::connection_offset(SiteId site, ServerId server) const {
   return (site + clients_.size() - server.site) % clients_.size() * processes_;
 }
 
@@ -383,7 +383,7 @@ void World::carry_to_server(SiteId site, std::size_t process, ServerId server, c
   });
 }
 
-void World::carry_to_client(ServerId from, const replica::ToClient& message) {
+void World::carry_to_client(ServerId from, const step::ToClient& message) {
   for (const auto& client : bad_clients_) {
     if (message.client == client->public_key())
       return client->receive(from, message.message.reply());
@@ -393,12 +393,12 @@ void World::carry_to_client(ServerId from, const replica::ToClient& message) {
 }
 
 // Only if the message is meant for the clients of that site.
-void World::carry_to_site(ServerId from, SiteId site, const replica::ToClient& message) {
+void World::carry_to_site(ServerId from, SiteId site, const step::ToClient& message) {
   const auto connection = connections_.find(from);
   if (connection == connections_.end()) return;
   const bool to_all = message.connection == 0;
   if (to_all && message.client != keys_.clients[site]->public_key()) return;
-  const replica::ConnectionId first = connection->second + connection_offset(site, from);
+  const step::ConnectionId first = connection->second + connection_offset(site, from);
   for (std::size_t process = 0; process < processes_; ++process) {
     const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
                                  : message.connection == first + process;

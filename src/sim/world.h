@@ -26,7 +26,7 @@ struct WorldOptions {
   // More may lie than the cluster tolerates. Agreement may break then, and the checker says so.
   bool beyond_tolerance = false;
   Duration bad_client_pause = 20ms;  // between its turns
-  replica::ClientTable::Limits table = {};
+  state::ClientTable::Limits table = {};
   bool skips_spare_votes = false;
   std::optional<replica::Admission::Limits> admission = {};
   bool throttles = false;
@@ -113,10 +113,10 @@ class World {
 
   void deliver(ServerId from, ServerId to, const Frame& frame);
   void carry_to_server(SiteId site, std::size_t process, ServerId server, const Frame& frame);
-  void carry_to_site(ServerId from, SiteId site, const replica::ToClient& message);
+  void carry_to_site(ServerId from, SiteId site, const step::ToClient& message);
   void count_client_hop(ServerId from, ServerId to);
-  replica::ConnectionId connection_offset(SiteId site, ServerId server) const;
-  void carry_to_client(ServerId from, const replica::ToClient& message);
+  step::ConnectionId connection_offset(SiteId site, ServerId server) const;
+  void carry_to_client(ServerId from, const step::ToClient& message);
   void add_bad_client(std::shared_ptr<const crypto::Signer> key, Duration pause, Random random);
   void start(ServerId server);
   void crash(ServerId server);
@@ -190,8 +190,8 @@ class World {
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   // To each running server, the connection of the first process of its site. Those of the other
   // processes follow it, and then those of the following sites.
-  std::map<ServerId, replica::ConnectionId> connections_;
-  replica::ConnectionId next_connection_ = 1;
+  std::map<ServerId, step::ConnectionId> connections_;
+  step::ConnectionId next_connection_ = 1;
   const std::uint32_t processes_;
   // The second of each pair of twins, and the peers that talk to it.
   struct Twin {

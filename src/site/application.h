@@ -1,5 +1,5 @@
 // What a logical machine hands ordered batches of updates to: the execution of the replicated
-// service (replica/execution.h). Called from within the machine's own deterministic step.
+// service (state/execution.h). Called from within the machine's own deterministic step.
 #pragma once
 
 #include <compare>

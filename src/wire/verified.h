@@ -6,7 +6,7 @@
 
 namespace steward {
 
-namespace replica {
+namespace verify {
 class Verifier;
 }
 namespace site {
@@ -18,7 +18,7 @@ namespace wire {
 
 class Voucher {
   Voucher() = default;
-  friend class replica::Verifier;
+  friend class verify::Verifier;
   friend class site::LogicalMachine;
   friend struct steward::TestVerifier;
 };

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "replica/readmission.h"
+#include "ordering/readmission.h"
 #include "sim/flat.h"
 #include "sim/run.h"
 #include "sim/testing/clusters.h"
@@ -144,7 +144,7 @@ TEST_F(Amnesia, CrashesWhileItLearnsDoNotMakeItForgetThatItForgot) {
   make(test_cluster(3, 4));
   world_->run_for(3s);
   const auto stable = [this] { return server({0, 3}).status().local_stable(); };
-  const Sequence bound = stable() + replica::Readmission::kIntervals * 16;
+  const Sequence bound = stable() + ordering::Readmission::kIntervals * 16;
   world_->inject(Wipe{{0, 3}});
   world_->inject(Restart{{0, 3}});
   for (int crashes = 0; crashes < 5; ++crashes) {

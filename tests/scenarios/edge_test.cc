@@ -2,11 +2,11 @@
 // messages that are checked for something else, or without the proofs.
 #include <gtest/gtest.h>
 
-#include "replica/execution.h"
-#include "replica/state_donor.h"
 #include "service/kv/kv_store.h"
 #include "sim/testing/world_case.h"
 #include "site/logical_machine.h"
+#include "state/execution.h"
+#include "state/state_donor.h"
 
 namespace steward::sim {
 namespace {
@@ -189,14 +189,14 @@ TEST_F(AheadAlone, WhatItCommittedIsNotReplacedByTheNextLeader) {
 
 struct Forged {
   Sequence sequence = 0;
-  replica::Pages pages;
+  state::Pages pages;
   crypto::Digest root;
 };
 
 // Of a site that nobody ever asked for anything.
 Forged forge_state(const ClusterConfig& config, const SiteSeal& seal, Sequence sequence) {
-  replica::PageSet pages;
-  replica::Execution execution(std::make_unique<kv::KvStore>(kv::HashKey{}), pages);
+  state::PageSet pages;
+  state::Execution execution(std::make_unique<kv::KvStore>(kv::HashKey{}), pages);
   site::LogicalMachine machine(config, seal.domain, 0, seal.key, execution);
   for (Sequence local = 1; local <= sequence; ++local) {
     site::LmOutputs outputs;
@@ -235,7 +235,7 @@ class ClaimState final : public Strategy {
       const auto asked = asked_.find({parcel.to, answer.number()});
       if (asked != asked_.end()) {
         parcel.message.body =
-            replica::answer_request(asked->second, state_.pages).SerializeAsString();
+            state::answer_request(asked->second, state_.pages).SerializeAsString();
       }
     }
     out.push_back(std::move(parcel));

@@ -12,7 +12,7 @@ namespace {
 // Keeps an old snapshot, and gives one true node of it for each request, just in time.
 class Dribble final : public Strategy {
  public:
-  explicit Dribble(replica::StoredRecords old) : old_(std::move(old)) {}
+  explicit Dribble(state::StoredRecords old) : old_(std::move(old)) {}
 
   std::string name() const override { return "dribble"; }
 
@@ -40,7 +40,7 @@ class Dribble final : public Strategy {
   }
 
  private:
-  replica::StoredRecords old_;
+  state::StoredRecords old_;
   Bytes asked_;
 };
 
@@ -72,7 +72,7 @@ class RepairSources : public StoredKeys {
 
   // The outermost leaf on that side of the tree.
   records::Link leaf_of(ServerId id, unsigned side) {
-    const replica::StoredRecords all = stored(id);
+    const state::StoredRecords all = stored(id);
     records::Link link = all.trees()[0]->root.link;
     while (true) {
       const auto node = all.forest().read(link, {}, records::Forest::Use::kOnce);
@@ -87,7 +87,7 @@ class RepairSources : public StoredKeys {
 TEST_F(RepairSources, OneThatGivesLittleAndLateDoesNotHoldUpANewerCheckpoint) {
   begin(test_cluster(3, 4));
   const ServerId victim{0, 1};
-  replica::StoredRecords old = stored(victim);
+  state::StoredRecords old = stored(victim);
   const Sequence then = old.sequence();
   make_it_wait(victim);
   ASSERT_EQ(stored(victim).sequence(), then);
@@ -164,7 +164,7 @@ TEST_F(RepairSources, MendADraftThatIsDamagedBeforeItIsInstalled) {
   std::optional<records::Link> chunk;
   for (int i = 0; i < 1000 && !chunk; ++i) {
     world_->run_for(50ms);
-    const replica::StoredRecords now = stored(victim);
+    const state::StoredRecords now = stored(victim);
     for (const auto& [number, draft] : now.forest().drafts()) {
       if (!chunk) chunk = find_chunk(now.forest(), draft.link, old_end);
     }

@@ -221,7 +221,7 @@ class AsksForState final : public Strategy {
       request.set_sequence(sequence);
       request.set_number(++number_);
       request.set_wide(scene.config.wide != WideProtocol::kSteward);
-      replica::Outgoing message;
+      step::Outgoing message;
       message.kind = wire::KIND_STATE_REQUEST;
       message.body = request.SerializeAsString();
       if (site != scene.self.site) out.push_back({{site, 1}, message});

@@ -9,12 +9,12 @@
 #include <fstream>
 
 #include "agreement/reader.h"
-#include "replica/store_layout.h"
-#include "replica/testing/introduced_site.h"
-#include "replica/testing/memory_store.h"
+#include "ordering/testing/introduced_site.h"
 #include "service/kv/kv_store.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
+#include "step/store_layout.h"
+#include "storage/testing/memory_store.h"
 
 namespace steward::sim {
 namespace {
@@ -59,7 +59,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
     const auto world = World::make(config_, options).value();
     world->start_clients();
     world->run_for(4s);
-    replica::testing::MemoryStore store;
+    storage::testing::MemoryStore store;
     for (const auto& [key, value] : world->machine(kServer).disk().image())
       store.pairs[key] = value;
     const auto server = begin(store);
@@ -76,7 +76,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
   struct Kept {
     Sequence executed = 0;
     crypto::Digest digest;
-    replica::testing::MemoryStore store;
+    storage::testing::MemoryStore store;
   };
   static Kept read() {
     std::ifstream in(file(), std::ios::binary);
@@ -109,13 +109,13 @@ TEST_P(StoredFormat, IsRead) {
 // Its server votes again if the others have heard no more than is in it, and else knows that it has
 // forgotten something, however often it was started.
 TEST_P(StoredFormat, HoldsAnIntactMemory) {
-  const auto stored = replica::layout::load(read().store);
+  const auto stored = step::layout::load(read().store);
   ASSERT_TRUE(stored && stored->own_life);
   const ServerIndex self = kServer.server;
   for (const std::uint64_t unheard : {0U, 1U}) {
-    replica::Site site(4, 1, true, GetParam().wide == WideProtocol::kSteward);
+    ordering::Site site(4, 1, true, GetParam().wide == WideProtocol::kSteward);
     for (const ServerIndex other : site.all_but(self)) {
-      replica::Readmission::Stored disk{wire::OwnLife(), {}, {}, false};
+      ordering::Readmission::Stored disk{wire::OwnLife(), {}, {}, false};
       ASSERT_TRUE(stored->lives.contains(other));
       *disk.own->mutable_life() = stored->lives.at(other);
       disk.peers[self] = stored->own_life->life();

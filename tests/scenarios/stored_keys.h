@@ -68,7 +68,7 @@ class StoredKeys : public WorldCase {
     return counter(id, "server.readmission: this server has forgotten what it promised") > 0;
   }
 
-  replica::StoredRecords stored(ServerId id) { return *stored_records(world_->machine(id).disk()); }
+  state::StoredRecords stored(ServerId id) { return *stored_records(world_->machine(id).disk()); }
   void rot(ServerId id, int nodes) {
     for (int i = 0; i < nodes; ++i) ASSERT_TRUE(world_->machine(id).rot(random_));
   }

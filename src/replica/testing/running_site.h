@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "replica/server.h"
-#include "replica/testing/memory_store.h"
-#include "replica/verifier.h"
 #include "site/testing/sites.h"
+#include "state/testing/memory_store.h"
+#include "verify/verifier.h"
 
 namespace steward::replica::testing {
 
@@ -40,7 +40,7 @@ class RunningSite {
     options.self = {0, server};
     options.keys = keys_.directory;
     options.share = keys_.shares[0][server];
-    options.state_machine = std::make_unique<Notebook>();
+    options.state_machine = std::make_unique<state::testing::Notebook>();
     options.nonce = ++runs_;
     auto opened = Server::open(std::move(options), nodes_[server]->store);
     ASSERT_TRUE(opened.ok());
@@ -57,14 +57,14 @@ class RunningSite {
   }
 
   // A message in the name of `from`, to one server.
-  void say(ServerIndex from, ServerIndex to, Outgoing message) {
+  void say(ServerIndex from, ServerIndex to, step::Outgoing message) {
     under_way_.push_back({{0, from}, to, frame(from, message)});
   }
   void ask(ServerIndex server, std::uint64_t timestamp) {
     wire::ClientMessage message;
     ASSERT_TRUE(message.mutable_update()->ParseFromString(
         site::testing::signed_update(keys_, *keys_.client, 1, timestamp, "x")));
-    Work work;
+    verify::Work work;
     auto checked = nodes_[server]->verifier.from_client(keys_.client->public_key(),
                                                         message.SerializeAsString(), work);
     ASSERT_TRUE(checked.ok()) << checked.error().message;
@@ -78,7 +78,7 @@ class RunningSite {
       under_way_.pop_front();
       Node& node = *nodes_[to];
       if (!node.server) continue;
-      Work work;
+      verify::Work work;
       auto message = from.server == to ? node.verifier.from_self(bytes)
                                        : node.verifier.from_server(from, bytes, work);
       ASSERT_TRUE(message.ok()) << message.error().message;
@@ -88,7 +88,7 @@ class RunningSite {
   void pass(Duration duration) {
     const Duration end = now_ + duration;
     while (true) {
-      std::pair<Duration, std::pair<ServerIndex, TimerId>> next{end, {servers(), 0}};
+      std::pair<Duration, std::pair<ServerIndex, step::TimerId>> next{end, {servers(), 0}};
       for (ServerIndex server = 0; server < servers(); ++server) {
         for (const auto& [timer, at] : nodes_[server]->timers) {
           next = std::min(next, {at, {server, timer}});
@@ -104,17 +104,17 @@ class RunningSite {
   }
 
   // Sees each output before it is carried out.
-  std::function<void(ServerIndex, const Output&)> watch;
+  std::function<void(ServerIndex, const step::Output&)> watch;
 
  private:
   struct Node {
     Node(const ClusterConfig& config, std::shared_ptr<const crypto::KeyDirectory> keys,
          ServerId self)
         : verifier(config, std::move(keys), self) {}
-    MemoryStore store;
-    Verifier verifier;
+    state::testing::MemoryStore store;
+    verify::Verifier verifier;
     std::unique_ptr<Server> server;
-    std::map<TimerId, Duration> timers;
+    std::map<step::TimerId, Duration> timers;
   };
   struct UnderWay {
     ServerId from;
@@ -122,24 +122,24 @@ class RunningSite {
     Bytes frame;
   };
 
-  Bytes frame(ServerIndex from, const Outgoing& message) const {
-    return make_frame(message, keys_.domain, {0, from}, *keys_.servers.at({0, from}));
+  Bytes frame(ServerIndex from, const step::Outgoing& message) const {
+    return step::make_frame(message, keys_.domain, {0, from}, *keys_.servers.at({0, from}));
   }
   void step(ServerIndex server, Input input) {
     perform(server, nodes_[server]->server->step(std::move(input)));
   }
-  void perform(ServerIndex server, Output output) {
+  void perform(ServerIndex server, step::Output output) {
     if (watch) watch(server, output);
     Node& node = *nodes_[server];
     EXPECT_TRUE(node.store.write(output.write, output.sync).ok());
-    for (const Outgoing& outgoing : output.sends) {
+    for (const step::Outgoing& outgoing : output.sends) {
       const Bytes bytes = frame(server, outgoing);
       for (const ServerId to : outgoing.to) {
         under_way_.push_back({{0, server}, to.server, bytes});
       }
       if (outgoing.to_self) under_way_.push_back({{0, server}, server, bytes});
     }
-    for (const TimerChange& change : output.timers) {
+    for (const step::TimerChange& change : output.timers) {
       node.timers.erase(change.timer);
       if (change.after) node.timers[change.timer] = now_ + *change.after;
     }

@@ -1,0 +1,286 @@
+#include "state/execution.h"
+
+#include "common/check.h"
+#include "common/features.h"
+#include "common/probe.h"
+#include "records/tree.h"
+#include "service/batch_budget.h"
+#include "wire/limits.h"
+#include "wire/pack.h"
+#include "wire/sessions.h"
+#include "wire/state.pb.h"
+
+namespace steward::state {
+namespace {
+
+constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // part of Feature::kRecords
+
+wire::Reply reply_to(const site::UpdateKey& key) {
+  wire::Reply reply;
+  reply.set_client(key.client);
+  reply.set_session(key.session);
+  reply.set_timestamp(key.timestamp);
+  return reply;
+}
+
+// The first part always, and further ones while the pack has cost less than one request may.
+template <class Run>
+Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
+  Bytes results;
+  for (const BytesView part : wire::parts_of(pack)) {
+    append_framed(results, run(part));
+    if (service.took_long() || results.size() >= wire::kEnoughResultBytes) break;
+  }
+  return results;
+}
+
+}  // namespace
+
+Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
+                     std::shared_ptr<const crypto::KeyDirectory> keys,
+                     const ClientTable::Limits& table)
+    : keys_(std::move(keys)), service_(std::move(service)), pages_(pages), table_(table) {
+  set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
+}
+
+// Servers mark their stores before an operator's order is given, so that no program executes one
+// that it does not know.
+void Execution::set_rules(Rules rules) {
+  STEWARD_CHECK(rules.is_known());
+  service_->set_rules(rules.number());
+  if (rules.has(Feature::kBoundedTablePages)) table_.bound_pages();
+  if (!std::exchange(rules_, rules).has(Feature::kRecords) && rules.has(Feature::kRecords)) {
+    service_->use_records(Records(records::Tree(pages_.forest())));
+  }
+}
+
+std::uint64_t Execution::unmoved_bytes() const {
+  return rules_.has(Feature::kRecords) ? service_->unmoved_bytes() : 0;
+}
+
+void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
+  STEWARD_CHECK(sequence == executed_ + 1);
+  executed_ = sequence;
+  begin_batch_of(*service_);
+  for (const Bytes& update : batch->items) execute_update(sequence, update);
+  if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
+  pages_.forest()->compact();
+  done_.push_back({sequence, batch});
+}
+
+bool Execution::settled(const site::UpdateKey& key) const {
+  const ClientTable::Verdict verdict = table_.judge(key);
+  return verdict == ClientTable::Verdict::kDuplicate || verdict == ClientTable::Verdict::kExpired;
+}
+
+void Execution::execute_update(Sequence sequence, BytesView signed_update) {
+  wire::SignedUpdate outer;
+  wire::Update update;
+  const auto size = static_cast<int>(signed_update.size());
+  if (!outer.ParseFromArray(signed_update.data(), size)) return;
+  if (!update.ParseFromString(outer.update())) return;
+  const site::UpdateKey key{update.client(), update.session(), update.timestamp()};
+  const BytesView owner =
+      rules_.has(Feature::kSessionOwners) ? wire::owner_of(update.origin()) : BytesView();
+  // Not answered here: that would go to the owner too, which may be an older program.
+  if (table_.taken(key, owner)) return;
+  const ClientTable::Verdict verdict = table_.judge(key);
+  if (verdict == ClientTable::Verdict::kExpired && makes_replies_) {
+    replies_.push_back(reply(key, update.origin()).value());
+  }
+  // A repeat gets no reply, which could be far larger than it. A client that has missed the first
+  // one asks again.
+  if (verdict != ClientTable::Verdict::kExecute) return;
+  Bytes result = apply(update, outer.update());
+  if (makes_replies_) {  // also if the table has no room for the result
+    wire::Reply& answer = replies_.emplace_back(reply_to(key));
+    answer.set_sequence(sequence);
+    answer.set_result(result);
+    answer.set_origin(Bytes(owner));
+  }
+  table_.record(key, sequence, std::move(result), owner);
+}
+
+// Of anybody else it is an update like any other, as for the first release, which may have ordered
+// some that are executed again.
+Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
+  const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
+  if (is_operator && wire::raises_rules(update)) {
+    const Rules raised(update.raise_rules());
+    if (!rules_.includes(raised)) set_rules(raised);
+    probe<"cluster version raised">();
+    orders_.add(executed_, update.client(), "rules " + std::to_string(rules_.number()), rules_);
+    ++updates_;
+    return std::to_string(rules_.number());
+  }
+  if (!update.packed() || !rules_.has(Feature::kPacks)) {
+    return serve({update.client(), signed_part, is_operator}, update.payload());
+  }
+  probe<"pack executed">();
+  const crypto::Digest whole = crypto::sha256(signed_part);
+  std::uint32_t number = 0;
+  return run_pack(update.payload(), *service_, [&](BytesView part) {
+    Bytes name = whole.str();
+    append_u32(name, number++);
+    return serve({update.client(), name, is_operator}, part);
+  });
+}
+
+Bytes Execution::serve(const Author& author, BytesView payload) {
+  Bytes result = service_->apply_from(author, payload);
+  STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
+  ++updates_;
+  if (pages_.forest()->has_written()) pages_.forest()->compact();  // one batch may write gigabytes
+  const auto words = service_->take_order();
+  if (words && author.is_operator) orders_.add(executed_, Bytes(author.client), *words, rules_);
+  return result;
+}
+
+Bytes Execution::query(BytesView client, BytesView payload, bool packed) const {
+  const auto read = [&](BytesView one) { return service_->query_from(client, one); };
+  return packed ? run_pack(payload, *service_, read) : read(payload);
+}
+
+std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key, BytesView origin) const {
+  wire::Reply reply = reply_to(key);
+  const ClientTable::Verdict verdict = table_.judge(key);
+  if (verdict == ClientTable::Verdict::kExpired) {
+    reply.set_outcome(wire::OUTCOME_SESSION_EXPIRED);
+    reply.set_executed_by(table_.executed_by(key));
+    reply.set_next_session(table_.next_session(key.client));
+    return reply;
+  }
+  const ClientTable::Session* session = table_.find(key.client, key.session);
+  if (session == nullptr) return std::nullopt;
+  reply.set_origin(session->owner);
+  // Older programs would take an outcome that they do not know for an empty result.
+  const auto known = [&origin](wire::Outcome outcome) {
+    return origin.empty() ? wire::OUTCOME_SESSION_EXPIRED : outcome;
+  };
+  if (table_.taken(key, wire::owner_of(origin))) {
+    reply.set_outcome(known(wire::OUTCOME_SESSION_TAKEN));
+    reply.set_next_session(table_.next_session(key.client));
+    return reply;
+  }
+  // Only the last answer of a session is kept; its client has seen the ones before.
+  if (session->timestamp != key.timestamp) return std::nullopt;
+  reply.set_sequence(session->sequence);
+  reply.set_result(session->result);
+  if (session->result_gone) reply.set_outcome(known(wire::OUTCOME_RESULT_GONE));
+  return reply;
+}
+
+void Execution::add_status(wire::StatusReply& reply) {
+  reply.set_sequence(executed_);
+  reply.set_updates_executed(updates_);
+  reply.set_sessions(table_.sessions());
+  reply.set_keys(records());
+  reply.set_rules(rules_.number());
+  const MemoryFigures memory = service_->memory();
+  reply.set_stored_bytes(memory.used);
+  reply.set_max_stored_bytes(memory.limit);
+  const auto account = service_->account();
+  if (!account) return;
+  wire::GraphStatus& out = *reply.mutable_graph();
+  out.set_updates(account->updates);
+  out.set_suspect(account->suspect);
+  out.set_corrupt(account->corrupt);
+  out.set_exposed(account->exposed);
+  out.set_marks(account->marks);
+  out.set_digest(account->digest);
+  out.set_clients_out_of_names(account->clients_out_of_names);
+  out.set_clients_out_of_history(account->clients_out_of_history);
+  out.set_updates_before_history(account->updates_before_history);
+}
+
+crypto::Digest Execution::checkpoint() {
+  const crypto::Digest now = digest();
+  const Pages& pages = pages_.pages();
+  if (rules_.has(Feature::kComparedCheckpoints)) digests_.emplace_back(executed_, now);
+  checkpoint_.emplace(executed_, Pages(pages.lower_bound(group_of(kExecutionPage)), pages.end()));
+  return now;
+}
+
+// The pages of the site's own machine stay.
+void Execution::install(Sequence sequence) {
+  STEWARD_CHECK(holds(sequence));
+  flush();
+  const Pages before = pages_.pages();
+  Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
+  after.merge(std::exchange(held_, std::nullopt)->second);
+  pages_.replace(std::move(after));
+  // Certified by the other sites: that it does not load is our own mistake.
+  STEWARD_CHECK(load(&before) && executed_ == sequence);
+}
+
+// Anyone may ask for the digest at any time, so it is computed once a sequence.
+crypto::Digest Execution::digest() {
+  if (!digest_ || digest_->first != executed_) {
+    flush();
+    digest_.emplace(executed_, pages_.root(kExecutionPage));
+  }
+  return digest_->second;
+}
+
+void Execution::flush() {
+  wire::ExecutionPage page;
+  page.set_sequence(executed_);
+  page.set_updates(updates_);
+  page.set_rules(rules_.number());
+  pages_.apply({{kExecutionPage, page.SerializeAsString()}}, 0);
+  pages_.apply(table_.collect(), kTablePages);
+  pages_.apply(service_->collect(), kServicePages);
+  pages_.apply(orders_.collect(), kOrdersPage);
+  flush_records();
+}
+
+std::vector<Records*> Execution::service_records() {
+  if (!rules_.has(Feature::kRecords)) return {};
+  std::vector<Records*> all = service_->records_of_state();
+  STEWARD_CHECK(all.size() <= 1U << kGroupBits);
+  return all;
+}
+
+void Execution::flush_records() {
+  PageKey key = kRecordsPages;
+  for (Records* one : service_records()) {
+    const records::Pin held =
+        one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
+    pages_.apply({{key++, held ? std::optional(held->root.summary()) : std::nullopt}}, 0);
+  }
+}
+
+bool Execution::load_records() {
+  PageKey key = kRecordsPages;
+  for (Records* one : service_records()) {
+    const StoredPage* page = find_page(pages_.pages(), key++);
+    if (page != nullptr && !page->records) return false;
+    one->tree().become(page == nullptr ? records::Root() : page->records->root);
+  }
+  return true;
+}
+
+bool Execution::load(const Pages* before) {
+  const auto own = pages_.range(kExecutionPage, kTablePages);
+  wire::ExecutionPage page;
+  if (own.size() != 1 || !page.ParseFromString(own.begin()->second)) return false;
+  digest_.reset();
+  executed_ = page.sequence();
+  updates_ = page.updates();
+  const Rules stored(page.rules());
+  if (!stored.is_known()) return false;
+  if (!stored.is(rules_)) {
+    set_rules(stored);
+    before = nullptr;  // that is not what the service holds any more
+  }
+  if (!table_.load(pages_.range(kTablePages, kRecordsPages), executed_)) return false;
+  if (!load_records()) return false;
+  if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
+  const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
+  if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
+    return true;
+  }
+  return service_->load(pages_.range(kServicePages, 0));
+}
+
+}  // namespace steward::state

@@ -1,0 +1,121 @@
+// Executes ordered batches on the replicated service, each update exactly once, and answers its
+// client. The application of the site's logical machine; its pages are the state that is equal at
+// every correct server of every site. Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "crypto/key_directory.h"
+#include "site/application.h"
+#include "state/client_table.h"
+#include "state/order_trace.h"
+#include "state/page_set.h"
+#include "steward/state_machine.h"
+#include "wire/client.pb.h"
+
+namespace steward::state {
+
+class Execution : public site::Application {
+ public:
+  // `pages` receives the state's pages, under kTablePages and kServicePages; it outlives this.
+  // `keys` say with which rules the cluster began, and who may raise them. Without keys
+  // the newest rules apply.
+  Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
+            std::shared_ptr<const crypto::KeyDirectory> keys = nullptr,
+            const ClientTable::Limits& table = {});
+
+  void execute(Sequence sequence, const wire::BatchPtr& batch) override;
+  crypto::Digest checkpoint() override;
+  void install(Sequence sequence) override;
+  bool settled(const site::UpdateKey& key) const override;
+  // Is this the next update of its session?
+  bool due(const site::UpdateKey& key) const {
+    return table_.judge(key) == ClientTable::Verdict::kExecute;
+  }
+
+  // Nobody waits for the replies while a server replays its log.
+  void make_replies(bool wanted) { makes_replies_ = wanted; }
+
+  // Digest of the state now, for whoever asks.
+  crypto::Digest digest();
+
+  // A state as servers of other sites have it at this sequence, fetched whole, for install.
+  void hold(Sequence sequence, Pages pages) { held_.emplace(sequence, std::move(pages)); }
+  void forget_held() { held_.reset(); }
+  bool holds(Sequence sequence) const { return held_ && held_->first == sequence; }
+  // The newest state at a checkpoint since the last call, to be given to others.
+  std::optional<std::pair<Sequence, Pages>> take_checkpoint() {
+    return std::exchange(checkpoint_, std::nullopt);
+  }
+
+  // The checkpoints since the last call that the other sites can be asked about.
+  std::vector<std::pair<Sequence, crypto::Digest>> take_digests() {
+    return std::exchange(digests_, {});
+  }
+
+  Sequence executed() const { return executed_; }
+  std::uint64_t updates() const { return updates_; }
+  Rules rules() const override { return rules_; }
+  const ClientTable& table() const { return table_; }
+  std::uint64_t records() const { return service_->size(); }
+  std::uint64_t unmoved_bytes() const;  // of the service, on their way from pages to records
+  void add_status(wire::StatusReply& reply);
+
+  // `client`: the public key of who asks.
+  Bytes query(BytesView client, BytesView payload, bool packed = false) const;
+
+  // The answer to an update that was executed or whose session is gone or another origin's;
+  // else nullopt.
+  std::optional<wire::Reply> reply(const site::UpdateKey& key, BytesView origin) const;
+
+  // Moves what changed into the page set.
+  void flush();
+  // Takes the whole state from the page set. `before`: what that held at the last flush, since
+  // which nothing was executed; where it can, the service takes only what differs.
+  bool load(const Pages* before = nullptr);
+
+  // What was executed and answered since the last call.
+  struct Done {
+    Sequence sequence;
+    wire::BatchPtr batch;
+  };
+  std::vector<Done> take_executed() { return std::exchange(done_, {}); }
+  std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
+  std::vector<std::string> take_orders() { return orders_.take_lines(); }
+
+ private:
+  void execute_update(Sequence sequence, BytesView signed_update);
+  Bytes apply(const wire::Update& update, BytesView signed_part);
+  Bytes serve(const Author& author, BytesView payload);
+  void set_rules(Rules rules);
+  std::vector<Records*> service_records();
+  void flush_records();
+  bool load_records();
+
+  std::shared_ptr<const crypto::KeyDirectory> keys_;
+  std::unique_ptr<StateMachine> service_;
+  PageSet& pages_;
+  ClientTable table_;
+  OrderTrace orders_;
+  Sequence executed_ = 0;
+  std::uint64_t updates_ = 0;
+  Rules rules_ = Rules::oldest();
+  std::optional<std::pair<Sequence, crypto::Digest>> digest_;  // the last that was computed
+  std::optional<std::pair<Sequence, Pages>> checkpoint_;
+  std::vector<std::pair<Sequence, crypto::Digest>> digests_;
+  std::optional<std::pair<Sequence, Pages>> held_;
+  std::vector<Done> done_;
+  bool makes_replies_ = true;
+  std::vector<wire::Reply> replies_;
+};
+
+// Page keys of a server's whole state. Below kExecutionPage: the logical machine's own.
+inline constexpr PageKey kExecutionPage = 0x3fffffff;
+inline constexpr PageKey kTablePages = 0x40000000;  // up to kRecordsPages
+inline constexpr PageKey kOrdersPage = 0x7fffffff;
+inline constexpr PageKey kServicePages = 0x80000000;
+
+}  // namespace steward::state

@@ -1,0 +1,217 @@
+#include "state/snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "state/execution.h"
+
+namespace steward::state {
+namespace {
+
+constexpr Duration kMoveInterval = 100ms;
+constexpr std::uint64_t kDraftBytes = 256 << 10;  // of fetched records, that a restart may lose
+
+// The servers of this site, then those of so many others.
+Transfer::Options options_for(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
+                              std::size_t other_sites) {
+  Transfer::Options options;
+  options.near = static_cast<std::uint32_t>(config.sites[self.site].servers.size());
+  options.faults = config.sites[self.site].faults;
+  options.rate_bytes_per_s = config.ordering.transfer_rate_bits_per_s / 8;
+  options.first_number = nonce << 32;
+  for (std::size_t i = 0; i <= other_sites; ++i) {
+    const auto site = static_cast<SiteId>((self.site + i) % config.sites.size());
+    options.liars += config.sites[site].faults;
+    if (i > 0) options.far.push_back(config.sites[site].quorums());
+    for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+      options.peers.push_back({site, server});
+    }
+  }
+  return options;
+}
+
+Transfer::Options own_options(const ClusterConfig& config, ServerId self, std::uint64_t nonce) {
+  const bool same_pages = config.wide == WideProtocol::kSteward;
+  return options_for(config, self, nonce, same_pages ? config.sites.size() - 1 : 0);
+}
+
+Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::uint64_t nonce) {
+  Transfer::Options options = options_for(config, self, nonce, config.sites.size() - 1);
+  options.wide = true;
+  if (config.wide == WideProtocol::kPbft) {
+    const auto larger = [](const SiteConfig& a, const SiteConfig& b) {
+      return a.servers.size() < b.servers.size();
+    };
+    const auto& largest = *std::max_element(config.sites.begin(), config.sites.end(), larger);
+    options.liars += config.site_faults * static_cast<std::uint32_t>(largest.servers.size());
+  }
+  return options;
+}
+
+}  // namespace
+
+Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
+                     const RecordOptions& records, step::Outbox& box)
+    : box_(box),
+      pages_(std::make_shared<records::Forest>(records.cache_bytes, records.slack_bytes)),
+      own_(own_options(config, self, nonce), pages_.forest(), box),
+      wide_(wide_options(config, self, nonce), pages_.forest(), box) {}
+
+bool Snapshots::open(step::layout::Stored& stored) {
+  PageMap fetched = staging_.open(stored);
+  wide_.resume(fetched);
+  own_.resume(std::move(fetched));
+  if (stored.snapshot == 0) return true;
+  pages_.load(std::move(stored.pages));
+  if (auto state = stored_wide_.open(stored, pages_)) {
+    wide_.keep(stored_wide_.sequence(), std::move(*state));
+  }
+  note_stored(stored.snapshot);
+  own_.keep(stored.snapshot, pages_.pages());
+  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
+  return pages_.root() == stored.snapshot_digest && std::ranges::all_of(stored_.records, is_held);
+}
+
+void Snapshots::note_stored(Sequence sequence) {
+  wire::ExecutionPage execution;
+  const StoredPage* page = find_page(pages_.pages(), kExecutionPage);
+  if (page != nullptr) execution.ParseFromString(*page->content);
+  stored_ = {sequence, execution.sequence(), records_pages(pages_.pages())};
+  const Pages records(pages_.pages().lower_bound(kRecordsGroup),
+                      pages_.pages().upper_bound(kRecordsGroup));
+  own_.keep_stored(records);
+  wide_.keep_stored(records);
+}
+
+// The pages as they are now go to the store in this step.
+void Snapshots::save_records(Sequence sequence) {
+  note_stored(sequence);
+  forest().forget_loaded();
+  forest().save(box_.output().write);
+}
+
+std::optional<std::pair<Sequence, crypto::Digest>> Snapshots::newest() const {
+  if (own_.kept().empty()) return std::nullopt;
+  const auto& [sequence, pages] = *own_.kept().rbegin();
+  return std::pair{sequence, pages_root(pages)};
+}
+
+// --- given
+
+void Snapshots::on(ServerId from, const wire::StateRequest& in) {
+  if (!transfer(in.wide()).knows(from)) return box_.reject("transfer: not of this site");
+  transfer(in.wide()).on(from, in);
+}
+
+void Snapshots::on_donor_timer(bool wide) { transfer(wide).on_donor_timer(); }
+
+// --- kept
+
+void Snapshots::keep(Sequence sequence, const crypto::Digest& digest, bool replaying) {
+  step::Output& out = box_.output();
+  staging_.save_changes(pages_, out.write);
+  step::layout::put_marker(sequence, digest, staging_.overlay(), out.write);
+  out.sync = true;
+  own_.keep(sequence, pages_.pages());
+  // It has come so far by itself: nothing is to be fetched, now or after the restart before.
+  if (!replaying && sequence >= own_.newest()) forget_fetched();
+  save_records(sequence);
+}
+
+void Snapshots::store_wide(Sequence sequence) {
+  const auto state = wide_.kept().find(sequence);
+  if (state == wide_.kept().end()) return stored_wide_.erase(box_.output().write);
+  stored_wide_.save(sequence, state->second, pages_.pages(), box_.output().write);
+}
+
+void Snapshots::forget_fetched() {
+  own_.abandon();
+  if (wants_wide_) return;
+  wide_.abandon();
+  forest().drafts().clear();
+  staging_.discard(box_.output().write);
+}
+
+void Snapshots::set_move_timer() {
+  if (move_timer_ || staging_.overlay() == 0) return;
+  move_timer_ = true;
+  box_.set_timer(step::timer_id(step::TimerClass::kMovePages), kMoveInterval);
+}
+
+void Snapshots::on_move_timer() {
+  move_timer_ = false;
+  if (staging_.move_some(pages_, box_.output().write)) set_move_timer();
+}
+
+// --- taken
+
+void Snapshots::fetch(const wire::StableCheckpoint& certificate, ServerIndex from) {
+  own_.fetch(certificate, box_.in_site(from));
+}
+
+Snapshots::Outcome Snapshots::on(ServerId from, const wire::StateAnswer& in) {
+  if (!transfer(in.wide()).knows(from)) {
+    box_.reject("transfer: not of this site");
+    return {};
+  }
+  return follow(in.wide(), transfer(in.wide()).on(from, in, pages_.pages()));
+}
+
+Snapshots::Outcome Snapshots::on_fetch_timer(bool wide) {
+  return follow(wide, transfer(wide).on_fetch_timer());
+}
+
+Snapshots::Outcome Snapshots::follow(bool wide, Transfer::Outcome outcome) {
+  staging_.stage(outcome.fetched, box_.output().write);
+  const bool much = transfer(wide).fetching() && forest().unsaved_bytes() >= kDraftBytes;
+  if (much || outcome.snapshot) forest().save_unsynced(box_.output().write);
+  return {wide, outcome.gone, std::move(outcome.snapshot)};
+}
+
+void Snapshots::fetch_wide(const wire::StableCheckpoint& certificate, ServerId from) {
+  wants_wide_ = true;
+  wide_.fetch(certificate, from);
+}
+
+// The next one may want much of the same.
+void Snapshots::stop_wide() {
+  wants_wide_ = false;
+  wide_.stop();
+}
+
+Pages Snapshots::replace(Pages pages) {
+  Pages before = pages_.pages();
+  pages_.replace(std::move(pages));
+  return before;
+}
+
+void Snapshots::installed(Sequence sequence, const crypto::Digest& digest) {
+  store_installed(sequence, digest);
+  own_.forget_all();
+  own_.keep(sequence, pages_.pages());
+}
+
+void Snapshots::store_installed(Sequence sequence, const crypto::Digest& digest) {
+  step::Output& out = box_.output();
+  staging_.install(pages_, out.write);
+  forest().drafts().clear();
+  save_records(sequence);
+  step::layout::put_marker(sequence, digest, staging_.overlay(), out.write);
+  out.sync = true;
+  set_move_timer();
+}
+
+// --- shown
+
+void Snapshots::add_status(wire::StatusReply& reply) const {
+  const StateFetch::Progress progress = (own_.fetching() ? own_ : wide_).progress();
+  wire::TransferStatus& out = *reply.mutable_transfer();
+  out.set_sequence(progress.sequence);
+  out.set_pages(progress.pages);
+  out.set_missing(progress.missing);
+  out.set_all_known(progress.all_known);
+  out.set_fetched_bytes(own_.progress().bytes + wide_.progress().bytes);
+  out.set_given_bytes(own_.given_bytes() + wide_.given_bytes());
+}
+
+}  // namespace steward::state

@@ -1,0 +1,108 @@
+// The state of a server as pages, and what it does with them: they go to the store at checkpoints,
+// are given to servers that lag, and are taken from others when this server lags itself: from those
+// of its site, and where the states of all sites are the same pages from those of others, too. In
+// the composed architecture that is so for a part of them ("wide"), which servers of all sites give
+// each other when a site lags. What the pages mean is the server's. Not thread-safe.
+#pragma once
+
+#include <optional>
+
+#include "state/page_set.h"
+#include "state/page_staging.h"
+#include "state/record_options.h"
+#include "state/stored_checkpoint.h"
+#include "state/transfer.h"
+#include "step/outbox.h"
+#include "step/store_layout.h"
+#include "steward/cluster_config.h"
+
+namespace steward::state {
+
+class Snapshots {
+ public:
+  // `box` outlives it. `nonce`: drawn for this run.
+  Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
+            const RecordOptions& records, step::Outbox& box);
+
+  PageSet& pages() { return pages_; }
+  records::Forest& forest() { return *pages_.forest(); }  // is opened first
+
+  // Takes over what the store holds: the pages of a snapshot, and those of a fetch that a restart
+  // cut short. False: they do not match their digest.
+  bool open(step::layout::Stored& stored);
+  void start() { set_move_timer(); }
+
+  // The snapshot that a restart would begin with.
+  struct Stored {
+    Sequence sequence = 0;
+    Sequence executed = 0;  // the global sequence in it
+    PageMap records;        // its pages of kRecordsGroup
+  };
+  const Stored& stored() const { return stored_; }
+  const StoredCheckpoint& stored_wide() const { return stored_wide_; }
+
+  const std::map<Sequence, Pages>& kept(bool wide) const { return (wide ? wide_ : own_).kept(); }
+  void forget_before(bool wide, Sequence sequence) { transfer(wide).forget_before(sequence); }
+
+  // The newest checkpoint that others can be given; nullopt: none.
+  std::optional<std::pair<Sequence, crypto::Digest>> newest() const;
+
+  // The state has come to this checkpoint; its pages go to the store in the same write as the
+  // marker. `replaying`: from the own log, which says nothing about a fetch that was under way.
+  void keep(Sequence sequence, const crypto::Digest& digest, bool replaying);
+
+  // What came of a fetch: a snapshot, for install; or `gone`: nobody gives any up to this one.
+  struct Outcome {
+    bool wide = false;
+    Sequence gone = 0;
+    std::optional<StateFetch::Snapshot> snapshot;
+  };
+  void fetch(const wire::StableCheckpoint& certificate, ServerIndex from);
+  [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in);
+  [[nodiscard]] Outcome on_fetch_timer(bool wide = false);  // TimerClass::kFetch
+  bool fetching() const { return own_.fetching(); }
+  bool transferring() const { return fetching() || wants_wide_; }
+  void forget_fetched();
+
+  // The pages become these. Gives those that were there; `installed` follows when the server has
+  // read the new ones.
+  Pages replace(Pages pages);
+  void installed(Sequence sequence, const crypto::Digest& digest);
+
+  // --- the part that is equal at all sites
+  void keep_wide(Sequence sequence, Pages pages) { wide_.keep(sequence, std::move(pages)); }
+  // With each snapshot that is stored: that of this checkpoint is stored, too, if it is kept. 0:
+  // none.
+  void store_wide(Sequence sequence);
+  // What was fetched stays in the store until none is wanted any more.
+  void fetch_wide(const wire::StableCheckpoint& certificate, ServerId from);
+  void stop_wide();
+  // The pages have become other ones, at no checkpoint of the site: stored as they are all the
+  // same.
+  void store_installed(Sequence sequence, const crypto::Digest& digest);
+
+  void on(ServerId from, const wire::StateRequest& in);
+  void on_donor_timer(bool wide = false);  // TimerClass::kDonor
+  void on_move_timer();                    // TimerClass::kMovePages
+
+  void add_status(wire::StatusReply& reply) const;
+
+ private:
+  Transfer& transfer(bool wide) { return wide ? wide_ : own_; }
+  Outcome follow(bool wide, Transfer::Outcome outcome);
+  void set_move_timer();
+  void note_stored(Sequence sequence);
+  void save_records(Sequence sequence);
+
+  step::Outbox& box_;
+  PageSet pages_;
+  Stored stored_;
+  Transfer own_;  // of the site's checkpoints, among its servers
+  Transfer wide_;
+  bool wants_wide_ = false;
+  StoredCheckpoint stored_wide_;
+  PageStaging staging_;
+  bool move_timer_ = false;
+};
+
+}  // namespace steward::state

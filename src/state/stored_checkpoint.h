@@ -1,0 +1,32 @@
+// The state of the last wide checkpoint, kept in the store so that other sites can be given it
+// after a restart: the next one may take a quorum of which they have to be part. Stored are the
+// pages in which it differs from the stored snapshot, each once. Not thread-safe.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "state/page_set.h"
+#include "step/store_layout.h"
+
+namespace steward::state {
+
+class StoredCheckpoint {
+ public:
+  // The state at sequence(); nullopt where the store holds none that goes with this snapshot.
+  std::optional<Pages> open(const step::layout::Stored& stored, PageSet& snapshot);
+  Sequence sequence() const { return sequence_; }
+  const PageMap& records() const { return records_; }
+
+  // `snapshot` goes to the store in the same batch.
+  void save(Sequence sequence, const Pages& state, const Pages& snapshot,
+            storage::WriteBatch& batch);
+  void erase(storage::WriteBatch& batch);
+
+ private:
+  Sequence sequence_ = 0;  // 0: none
+  std::set<PageKey> saved_;
+  PageMap records_;  // they hold the snapshots that the stored pages refer to
+};
+
+}  // namespace steward::state

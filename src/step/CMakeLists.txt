@@ -1,0 +1,6 @@
+steward_library(step
+  SOURCES output.cc store_layout.cc
+  DEPS steward_site HEADERS wire JOINED)
+steward_test(step
+  SOURCES store_layout_test.cc
+  DEPS steward_step HEADERS wire JOINED)

@@ -1,0 +1,107 @@
+// Where the parts of one server put what they want done (output.h says what becomes of it), and how
+// they address the others of its site. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "step/output.h"
+
+namespace steward::step {
+
+// Timers of a server: class in the top byte.
+enum class TimerClass : std::uint64_t {
+  kCore = 1,
+  kLogicalMachine,
+  kRetransmit,
+  kAckRepeat,
+  kSigning,
+  kForward,
+  kFetch,
+  kRefresh,
+  kWatch,
+  kIntroduce,
+  kIdle,
+  kEvidence,
+  kDonor,
+  kMovePages,
+  kLate,
+  kDoubt,
+  kGreeting,
+  kTransit,
+  kReads,
+  kScrub,
+  kRepair,
+  kSpace,
+  kStartWait,
+  kForkWatch,
+  kTerm,
+};
+constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
+  return static_cast<std::uint64_t>(timer_class) << 56 | number;
+}
+
+class Outbox {
+ public:
+  // `servers`: of the site.
+  Outbox(ServerId self, std::size_t servers) : self_(self), servers_(servers) {}
+
+  Output& output() { return out_; }
+  ServerId self() const { return self_; }
+
+  template <class Message>
+  void send(std::vector<ServerId> to, wire::Kind kind, const Message& message);
+  template <class Message>
+  void send_signed(wire::Kind kind, const Message& message, std::vector<ServerId> to);
+  std::vector<ServerId> others() const;  // the other servers of the site
+  ServerId in_site(ServerIndex server) const { return {self_.site, server}; }
+  void set_timer(TimerId timer, Duration after) { out_.timers.push_back({timer, after}); }
+  void reject(const std::string& reason) { ++rejections_[reason]; }
+
+ protected:
+  const ServerId self_;
+  Output out_;
+  std::map<std::string, std::uint64_t> rejections_;
+
+ private:
+  const std::size_t servers_;
+};
+
+inline void add_counters(const std::string& prefix,
+                         const std::map<std::string, std::uint64_t>& counters,
+                         wire::StatusReply& reply) {
+  for (const auto& [name, value] : counters) {
+    wire::Counter* counter = reply.add_counters();
+    counter->set_name(prefix + name);
+    counter->set_value(value);
+  }
+}
+
+template <class Message>
+void Outbox::send(std::vector<ServerId> to, wire::Kind kind, const Message& message) {
+  if (to.empty()) return;
+  Outgoing outgoing;
+  outgoing.to = std::move(to);
+  outgoing.kind = kind;
+  outgoing.body = message.SerializeAsString();
+  out_.sends.push_back(std::move(outgoing));
+}
+
+template <class Message>
+void Outbox::send_signed(wire::Kind kind, const Message& message, std::vector<ServerId> to) {
+  const std::size_t before = out_.sends.size();
+  send(std::move(to), kind, message);
+  if (out_.sends.size() > before) out_.sends.back().sign = true;
+}
+
+inline std::vector<ServerId> Outbox::others() const {
+  std::vector<ServerId> servers;
+  for (ServerIndex server = 0; server < servers_; ++server) {
+    if (server != self_.server) servers.push_back(in_site(server));
+  }
+  return servers;
+}
+
+}  // namespace steward::step
