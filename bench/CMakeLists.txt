@@ -8,8 +8,8 @@ steward_library(studies SOURCES studies/board.cc studies/picture.cc studies/scal
 target_include_directories(steward_studies PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 steward_test(studies SOURCES studies/studies_test.cc DEPS steward_studies)
 
-add_executable(graph_study studies/study_main.cc ${PROJECT_SOURCE_DIR}/src/cli/curve.cc
-  ${PROJECT_SOURCE_DIR}/src/cli/graph_progress.cc)
+add_executable(graph_study studies/study_main.cc ${PROJECT_SOURCE_DIR}/src/cli/graph/curve.cc
+  ${PROJECT_SOURCE_DIR}/src/cli/graph/graph_progress.cc)
 target_link_libraries(graph_study PRIVATE steward_options steward_studies CLI11::CLI11 fmt::fmt)
 steward_headers(graph_study plain)
 steward_cold(graph_study)

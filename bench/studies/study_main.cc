@@ -9,8 +9,8 @@
 #include <fstream>
 
 #include "accountability/classification.h"
-#include "cli/curve.h"
-#include "cli/graph_progress.h"
+#include "cli/graph/curve.h"
+#include "cli/graph/graph_progress.h"
 #include "studies/board.h"
 #include "studies/picture.h"
 #include "studies/scaling.h"

@@ -1,10 +1,10 @@
 #include <cstdio>
 #include <system_error>
 
-#include "cli/command_line.h"
 #include "cli/commands.h"
-#include "cli/exit_code.h"
-#include "cli/output.h"
+#include "process/command_line.h"
+#include "process/exit_code.h"
+#include "process/output.h"
 
 // For jemalloc. By default a process keeps for ten seconds, and for each thread apart, what a burst
 // has left: a fifth of a server's memory while it is being loaded.
@@ -37,9 +37,9 @@ constexpr const char* kDescription =
 }  // namespace
 
 int main(int argc, char** argv) {
-  steward::cli::occupy_standard_files();
-  int exit_code = steward::cli::kExitOk;
-  const auto add_verbs = [&exit_code](steward::cli::Verb program) {
+  steward::process::occupy_standard_files();
+  int exit_code = steward::process::kExitOk;
+  const auto add_verbs = [&exit_code](steward::process::Verb program) {
     steward::cli::add_init(program, exit_code);
     steward::cli::add_keygen(program, exit_code);
     steward::cli::add_keys(program, exit_code);
@@ -57,11 +57,12 @@ int main(int argc, char** argv) {
     steward::cli::add_graph(program, exit_code);
   };
   try {
-    const steward::cli::Program program{"steward", kDescription, add_verbs};
-    if (!steward::cli::run(program, argc, argv)) exit_code = steward::cli::kExitBadArguments;
+    const steward::process::Program program{"steward", kDescription, add_verbs};
+    if (!steward::process::run(program, argc, argv))
+      exit_code = steward::process::kExitBadArguments;
   } catch (const std::system_error& failure) {  // of fmt::print
     if (std::ferror(stdout) == 0) throw;
-    return steward::cli::report_unwritten(failure.code().value());
+    return steward::process::report_unwritten(failure.code().value());
   }
-  return steward::cli::finish_answer(exit_code);
+  return steward::process::finish_answer(exit_code);
 }

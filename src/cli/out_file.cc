@@ -11,7 +11,7 @@
 #include <optional>
 #include <system_error>
 
-#include "cli/output.h"
+#include "process/output.h"
 
 namespace steward::cli {
 namespace {
@@ -33,28 +33,28 @@ std::optional<int> descriptor_named(std::string_view path) {
 }
 
 Result<OutFile> stream_of(int descriptor, const std::string& path) {
-  if (descriptor < 0) return cannot_write(path, errno);
+  if (descriptor < 0) return process::cannot_write(path, errno);
   if (std::FILE* file = ::fdopen(descriptor, "w")) return OutFile(file, &std::fclose);
   const int error = errno;
   ::close(descriptor);
-  return cannot_write(path, error);
+  return process::cannot_write(path, error);
 }
 
 // Judges what was opened and not its name, which may be another file's by now.
 Status empty_if_own(int descriptor, const std::string& path, IsOwnOutput is_own) {
   struct stat info {};
-  if (::fstat(descriptor, &info) != 0) return cannot_write(path, errno);
+  if (::fstat(descriptor, &info) != 0) return process::cannot_write(path, errno);
   if (S_ISFIFO(info.st_mode) || S_ISCHR(info.st_mode)) return {};
   char start[1024];
   const ssize_t got = ::pread(descriptor, start, sizeof start, 0);
-  if (got < 0) return cannot_write(path, errno);
+  if (got < 0) return process::cannot_write(path, errno);
   const bool is_free =
       got == 0 ? info.st_nlink == 1 : is_own({start, static_cast<std::size_t>(got)});
   if (!S_ISREG(info.st_mode) || !is_free) {
     return bad_input(
         path + " would be written over, and is not of this verb: remove it, or name another file");
   }
-  return ::ftruncate(descriptor, 0) == 0 ? Status() : cannot_write(path, errno);
+  return ::ftruncate(descriptor, 0) == 0 ? Status() : process::cannot_write(path, errno);
 }
 
 Result<OutFile> open_out(const std::string& path, IsOwnOutput is_own) {
@@ -80,10 +80,10 @@ Status write_file(const std::string& path, IsOwnOutput is_own,
   try {
     write(file->get());
   } catch (const std::system_error& failure) {
-    return cannot_write(path, failure.code().value());
+    return process::cannot_write(path, failure.code().value());
   }
   const bool written = std::ferror(file->get()) == 0 && std::fclose(file->release()) == 0;
-  return written ? Status() : cannot_write(path, errno);
+  return written ? Status() : process::cannot_write(path, errno);
 }
 
 Status write_file(const std::string& path, IsOwnOutput is_own, BytesView content) {

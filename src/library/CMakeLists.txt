@@ -27,7 +27,7 @@ function(steward_shared name file)
 endfunction()
 
 steward_shared(client steward client.cc server.cc)
-target_link_libraries(steward_public_client PRIVATE steward_cli_server steward_gateway)
+target_link_libraries(steward_public_client PRIVATE steward_process steward_gateway)
 
 add_library(steward_public_server INTERFACE)
 add_library(steward::server ALIAS steward_public_server)

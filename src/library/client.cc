@@ -5,9 +5,9 @@
 #include <future>
 #include <thread>
 
-#include "cli/cluster_keys.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
+#include "process/cluster_keys.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
 
@@ -136,10 +136,10 @@ Result<Client> Client::open(const ClientOptions& options) {
   if (options.site >= config->sites.size()) {
     return bad_input(options.cluster + " has no site " + std::to_string(options.site));
   }
-  auto own =
-      cli::load_client_of(*config, options.keys, options.name, unlock_with(options.secret_file));
+  auto own = process::load_client_of(*config, options.keys, options.name,
+                                     unlock_with(options.secret_file));
   if (!own) return own.error();
-  auto backend = cli::backend_of(*config, options.site, std::move(*own));
+  auto backend = process::backend_of(*config, options.site, std::move(*own));
   backend.deadline = options.deadline;
   auto impl = std::make_unique<Impl>();
   if (Status started = impl->start(std::move(backend)); !started) return started.error();

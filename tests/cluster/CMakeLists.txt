@@ -1,10 +1,10 @@
 # Clusters of real processes, started and broken by Python's unittest.
 add_executable(lying_server lying_server.cc)
-target_link_libraries(lying_server PRIVATE steward_options steward_cli_server steward_service
+target_link_libraries(lying_server PRIVATE steward_options steward_process steward_service
   CLI11::CLI11)
 steward_test_code(lying_server wire)
 add_executable(flooding_client flooding_client.cc)
-target_link_libraries(flooding_client PRIVATE steward_options steward_cli_server steward_client)
+target_link_libraries(flooding_client PRIVATE steward_options steward_process steward_client)
 steward_test_code(flooding_client wire)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)

@@ -5,9 +5,9 @@
 #include <memory>
 #include <vector>
 
-#include "cli/cluster_keys.h"
 #include "client/client.h"
 #include "net/client_channel.h"
+#include "process/cluster_keys.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward {
@@ -32,7 +32,7 @@ Bytes increment(const Bytes& client, std::uint64_t session) {
 Error flood(const std::string& file, const std::string& keys, const std::string& name, int copies) {
   const auto config = load_cluster_config(file);
   if (!config) return config.error();
-  const auto own = cli::load_client_of(*config, keys, name, {});
+  const auto own = process::load_client_of(*config, keys, name, {});
   if (!own) return own.error();
   const crypto::KeyDirectory& directory = own->cluster.directory;
   boost::asio::io_context context;

@@ -5,9 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "cli/commands.h"
-#include "cli/exit_code.h"
-#include "cli/server_setup.h"
+#include "process/exit_code.h"
+#include "process/options.h"
+#include "process/server_setup.h"
 #include "service/kv/kv.pb.h"
 #include "steward/state_machine.h"
 
@@ -70,11 +70,11 @@ class Liar final : public StateMachine {
 int main(int argc, char** argv) {
   using namespace steward;
   CLI::App app("A server that lies to its clients, for tests");
-  cli::ServerFlags flags;
-  cli::add_server_options(cli::Verb(app), flags);
-  cli::read_numbers_as_decimal(app);
+  process::ServerFlags flags;
+  process::add_server_options(process::Verb(app), flags);
+  process::read_numbers_as_decimal(app);
   CLI11_PARSE(app, argc, argv);
-  return cli::run_server(flags, [](std::unique_ptr<StateMachine> honest) {
+  return process::run_server(flags, [](std::unique_ptr<StateMachine> honest) {
     return std::unique_ptr<StateMachine>(std::make_unique<Liar>(std::move(honest)));
   });
 }

@@ -1,0 +1,90 @@
+#include "cli/client/operator_client.h"
+
+#include <boost/asio/io_context.hpp>
+#include <memory>
+
+#include "cli/client/presentable.h"
+#include "net/client_channel.h"
+#include "process/cluster_keys.h"
+#include "process/options.h"
+
+namespace steward::cli {
+
+void add_operator_options(process::Verb verb, OperatorOptions& options) {
+  process::add_cluster_option(verb, options.cluster);
+  process::add_keys_option(verb, options.keys);
+  process::add_unlock_options(verb, options.unlock);
+  verb.add_option("--client", options.client, "Name of the client key to connect with")
+      .envname("STEWARD_CLIENT")
+      .show_default();
+}
+
+std::vector<ServerId> all_servers(const ClusterConfig& config) {
+  std::vector<ServerId> servers;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    for (ServerIndex i = 0; i < config.sites[site].servers.size(); ++i)
+      servers.push_back({site, i});
+  }
+  return servers;
+}
+
+Status check_operator(const OperatorOptions& options, const ClusterConfig& config) {
+  const auto keys = process::load_keys_of(config, options.keys);
+  if (!keys) return keys.error();
+  const crypto::KeyDirectory& all = keys->directory;
+  for (std::size_t i = 0; i < all.client_names.size(); ++i) {
+    if (all.client_names[i] != options.client || all.is_operator(all.clients[i])) continue;
+    return bad_input("client '" + options.client + "' is not an operator: see --client");
+  }
+  return {};
+}
+
+Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
+                          const std::vector<ServerId>& servers, const wire::ClientMessage& request,
+                          const std::function<bool(const wire::ClientMessage&)>& is_answer) {
+  const auto own = process::load_client_of(config, options.keys, options.client,
+                                           process::make_unlock(options.unlock));
+  if (!own) return own.error();
+  const crypto::SecretBytes seed = own->key.signer->copy_secret_seed();
+
+  boost::asio::io_context context;
+  Heard heard;
+  const auto stop_when_all_are_heard = [&] {
+    if (heard.answers.size() + heard.failures.size() == servers.size()) context.stop();
+  };
+  std::map<ServerId, std::unique_ptr<net::ClientChannel>> channels;
+  const auto frame = std::make_shared<const Bytes>(request.SerializeAsString());
+  for (const ServerId id : servers) {
+    const ServerConfig& address = config.sites[id.site].servers[id.server];
+    net::ClientChannelOptions channel_options;
+    channel_options.host = address.host;
+    channel_options.port = address.port;
+    channel_options.server_key = own->cluster.directory.sites[id.site].servers[id.server];
+    channel_options.seed = Bytes(seed.view());
+    net::ClientChannelCallbacks callbacks;
+    callbacks.on_up = [&, id] { (void)channels.at(id)->send(frame); };
+    callbacks.on_frame = [&, id](const Bytes& bytes) {
+      wire::ClientMessage message;
+      if (!message.ParseFromString(bytes) || !is_answer(message)) return;
+      if (message.has_status_reply()) make_presentable(config, id, *message.mutable_status_reply());
+      heard.failures.erase(id);
+      heard.answers.emplace(id, std::move(message));
+      stop_when_all_are_heard();
+    };
+    callbacks.on_down = [&, id](const std::string& reason) {
+      if (!heard.answers.contains(id)) heard.failures.emplace(id, presentable(reason));
+      stop_when_all_are_heard();
+    };
+    auto channel = net::ClientChannel::open(context, channel_options, std::move(callbacks));
+    if (!channel) return channel.error();
+    channels[id] = std::move(*channel);
+  }
+  context.run_for(options.timeout);
+  channels.clear();
+  for (const ServerId id : servers) {
+    if (!heard.answers.contains(id)) heard.failures.emplace(id, "it says nothing");
+  }
+  return heard;
+}
+
+}  // namespace steward::cli

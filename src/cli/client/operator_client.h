@@ -1,0 +1,49 @@
+// An operator's question to many servers at once: connects to each, asks, gathers what comes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "common/ids.h"
+#include "common/result.h"
+#include "common/time.h"
+#include "process/command_line.h"
+#include "process/unlock.h"
+#include "steward/cluster_config.h"
+#include "wire/client.pb.h"
+
+namespace steward::cli {
+
+struct OperatorOptions {
+  std::string cluster;
+  std::string keys;
+  process::UnlockFlags unlock;
+  std::string client = "operator";
+  Duration timeout{3'000'000};
+};
+
+// What came of a question to several servers: each is in one of the two.
+struct Heard {
+  std::map<ServerId, wire::ClientMessage> answers;
+  std::map<ServerId, std::string> failures;  // why there is no answer
+};
+
+// Sends `request` to each server of `servers` and takes the first answer of each that `is_answer`
+// accepts. A server that cannot be reached is not tried again; the others have the time-out.
+// Statuses come presentable (presentable.h).
+Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
+                          const std::vector<ServerId>& servers, const wire::ClientMessage& request,
+                          const std::function<bool(const wire::ClientMessage&)>& is_answer);
+
+// Servers do not answer the orders of a client that is no operator: this says why.
+Status check_operator(const OperatorOptions& options, const ClusterConfig& config);
+
+// --cluster, --keys, what opens them, and --client of a verb that asks servers.
+void add_operator_options(process::Verb verb, OperatorOptions& options);
+
+// All servers of all sites.
+std::vector<ServerId> all_servers(const ClusterConfig& config);
+
+}  // namespace steward::cli

@@ -1,0 +1,65 @@
+#include "cli/client/site_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "process/cluster_keys.h"
+#include "process/options.h"
+
+namespace steward::cli {
+
+void add_site_client_options(process::Verb verb, SiteClientOptions& options) {
+  add_operator_options(verb, options.connection);
+  verb.add_option("--site", options.site, "Number of the site to connect to, counted from 0")
+      .show_default();
+}
+
+Result<gateway::ClusterBackendOptions> backend_of(const ClusterConfig& config,
+                                                  const SiteClientOptions& options) {
+  const OperatorOptions& connection = options.connection;
+  if (Status site = process::check_site(config, options.site); !site) return site.error();
+  auto own = process::load_client_of(config, connection.keys, connection.client,
+                                     process::make_unlock(connection.unlock));
+  if (!own) return own.error();
+  return process::backend_of(config, options.site, std::move(*own));
+}
+
+Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config,
+                                                     const SiteClientOptions& options) {
+  auto prepared = backend_of(config, options);
+  if (!prepared) return prepared.error();
+  prepared->deadline = options.deadline;
+  auto client = std::unique_ptr<SiteClient>(new SiteClient());
+  auto backend = gateway::ClusterBackend::open(client->context_, std::move(*prepared));
+  if (!backend) return backend.error();
+  client->backend_ = std::move(*backend);
+  return client;
+}
+
+Result<Bytes> SiteClient::submit(Bytes update) {
+  backend_->submit(std::move(update), /*packed=*/false,
+                   [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<Bytes> SiteClient::raise_rules(std::uint32_t rules) {
+  backend_->raise_rules(rules, [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<Bytes> SiteClient::query(Bytes query) {
+  backend_->query(std::move(query), /*packed=*/false, seen_,
+                  [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<Bytes> SiteClient::wait() {
+  context_.restart();
+  while (!answer_) context_.run_one();
+  Result<gateway::Answer> answer = std::move(*std::exchange(answer_, std::nullopt));
+  if (!answer) return answer.error();
+  seen_ = std::max(seen_, answer->sequence);
+  return std::move(answer->result);
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,50 @@
+// A client of a running cluster that asks, or orders, one thing after the other: for verbs that
+// read or change what the cluster keeps. Like a gateway it believes what enough servers of a site
+// say.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <memory>
+#include <optional>
+
+#include "cli/client/operator_client.h"
+#include "gateway/cluster_backend.h"
+#include "process/command_line.h"
+
+namespace steward::cli {
+
+struct SiteClientOptions {
+  OperatorOptions connection;
+  std::uint32_t site = 0;
+  Duration deadline = 60s;  // of each request
+};
+
+// --cluster, --keys, what opens them, --client, and --site. `options` must outlive the parsing.
+void add_site_client_options(process::Verb verb, SiteClientOptions& options);
+
+// With the keys of the client that the options name.
+Result<gateway::ClusterBackendOptions> backend_of(const ClusterConfig& config,
+                                                  const SiteClientOptions& options);
+
+class SiteClient {
+ public:
+  static Result<std::unique_ptr<SiteClient>> open(const ClusterConfig& config,
+                                                  const SiteClientOptions& options);
+
+  // Each waits for the result, until the deadline at most.
+  Result<Bytes> submit(Bytes update);
+  Result<Bytes> raise_rules(std::uint32_t rules);
+  // Never from an older state than what came before.
+  Result<Bytes> query(Bytes query);
+
+ private:
+  SiteClient() = default;
+  Result<Bytes> wait();
+
+  boost::asio::io_context context_;
+  std::unique_ptr<gateway::ClusterBackend> backend_;
+  std::optional<Result<gateway::Answer>> answer_;
+  Sequence seen_ = 0;
+};
+
+}  // namespace steward::cli

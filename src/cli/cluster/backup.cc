@@ -1,0 +1,211 @@
+// `steward backup`: everything that the key-value service holds, as Redis commands.
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <functional>
+#include <memory>
+
+#include "cli/client/presentable.h"
+#include "cli/client/site_client.h"
+#include "cli/cluster/stopped_server.h"
+#include "cli/commands.h"
+#include "gateway/resp.h"
+#include "process/exit_code.h"
+#include "process/output.h"
+#include "service/audit/provenance.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr int kKeysAtOnce = 1000;
+// Longer than a cluster takes to replace a leader, or a leader site.
+constexpr Duration kPatienceWithOrdering = 20s;
+
+void add_command(kv::Request& request, std::initializer_list<BytesView> words) {
+  kv::Command& command = *request.add_commands();
+  for (const BytesView word : words) command.add_args(word.data(), word.size());
+}
+
+Error nonsense() { return bad_input("the servers' answer makes no sense"); }
+
+class Backup {
+ public:
+  using Source = std::function<Result<Bytes>(const Bytes& payload, bool ordered)>;
+
+  Backup(Source source, bool accountability)
+      : source_(std::move(source)), accountability_(accountability) {}
+
+  // If it is ordered with all updates, what was acknowledged before is in what is read after it.
+  Result<std::int64_t> count_keys(bool ordered) {
+    kv::Request request;
+    add_command(request, {"DBSIZE"});
+    const auto response = ask(request, ordered);
+    if (!response) return response.error();
+    return response->values(0).integer();
+  }
+
+  // How many keys were written to standard output.
+  Result<std::uint64_t> copy() {
+    Bytes cursor = "0";
+    do {
+      kv::Request request;
+      add_command(request, {"SCAN", cursor, "COUNT", std::to_string(kKeysAtOnce)});
+      const auto response = ask(request, false);
+      if (!response) return response.error();
+      const kv::Values& parts = response->values(0).array();
+      if (parts.values_size() != 2) return nonsense();
+      cursor = parts.values(0).bulk();
+      if (Status status = copy(parts.values(1).array()); !status) return status.error();
+    } while (cursor != "0");
+    process::flush_answer();
+    return copied_;
+  }
+
+ private:
+  // One value at least, and none that is an error.
+  Result<kv::Response> ask(const kv::Request& request, bool ordered) {
+    audit::Provenance provenance;  // what rests on a backup is for people to say
+    Bytes payload = request.SerializeAsString();
+    if (accountability_) payload = provenance.request(std::move(payload), ordered);
+    Result<Bytes> result = source_(payload, ordered);
+    if (result.ok() && accountability_) result = provenance.result(*result);
+    if (!result) return Error{result.error().code, presentable(result.error().message)};
+    kv::Response response;
+    if (!response.ParseFromString(*result) || response.values_size() == 0 ||
+        response.values_size() > request.commands_size()) {
+      return nonsense();
+    }
+    for (const kv::Value& value : response.values()) {
+      if (value.has_error()) return bad_input("the servers answer: " + presentable(value.error()));
+    }
+    return response;
+  }
+
+  // As many answers as fit come at once.
+  Status copy(const kv::Values& keys) {
+    int done = 0;
+    while (done < keys.values_size()) {
+      const int end = std::min(done + kKeysAtOnce, keys.values_size());
+      kv::Request request;
+      for (int i = done; i < end; ++i) add_command(request, {"GET", keys.values(i).bulk()});
+      const auto response = ask(request, false);
+      if (!response) return response.error();
+      for (const kv::Value& value : response->values()) {
+        const Bytes& key = keys.values(done++).bulk();
+        // A key that has gone since is no loss.
+        if (value.has_bulk()) write(key, value.bulk());
+      }
+    }
+    return {};
+  }
+
+  void write(const Bytes& key, const Bytes& value) {
+    kv::Value command;
+    for (const Bytes& word : {Bytes("SET"), key, value}) {
+      command.mutable_array()->add_values()->set_bulk(word);
+    }
+    Bytes text;
+    gateway::write_value(command, gateway::Protocol::kResp2, text);
+    fmt::print("{}", text);
+    ++copied_;
+  }
+
+  const Source source_;
+  const bool accountability_;
+  std::uint64_t copied_ = 0;
+};
+
+struct BackupFlags {
+  SiteClientOptions client;
+  std::string data;
+  bool never_stale = false;
+};
+
+Result<std::uint64_t> copy_all(Backup& backup, Result<std::int64_t> keys) {
+  if (!keys) return keys.error();
+  process::remark("copying {} keys\n", *keys);
+  return backup.copy();
+}
+
+Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
+  SiteClientOptions options = flags.client;
+  if (!flags.never_stale) options.deadline = kPatienceWithOrdering;
+  auto client = SiteClient::open(config, options);
+  if (!client) return client.error();
+  const auto ask = [&client](const Bytes& payload, bool ordered) {
+    return ordered ? (*client)->submit(payload) : (*client)->query(payload);
+  };
+  Backup backup(ask, config.accountability.enabled);
+  auto keys = backup.count_keys(true);
+  const bool unordered = !keys && (keys.error().code == ErrorCode::kUnavailable ||
+                                   keys.error().code == ErrorCode::kUnknown);
+  if (!unordered || flags.never_stale) return copy_all(backup, std::move(keys));
+  keys = backup.count_keys(false);
+  if (!keys) {
+    const std::string remedy =
+        config.cross_site_answers
+            ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster file"
+            : "; too few servers of this site agree: try another --site";
+    return Error{keys.error().code, keys.error().message + remedy +
+                                        ", or stop a server and use --data with its directory"};
+  }
+  process::remark(
+      "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
+      "copy may be stale: it may lack the newest writes\n");
+  return copy_all(backup, std::move(keys));
+}
+
+Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const BackupFlags& flags) {
+  const auto server = StoppedServer::open(config, flags.client.connection.keys, flags.data);
+  if (!server) return server.error();
+  process::remark(
+      "warning: this is one server's state at sequence {}, which no other server confirms. The "
+      "copy may be stale: it may lack the newest writes\n",
+      server->executed());
+  const auto ask = [&server](const Bytes& payload, bool /*ordered*/) {
+    return server->query(payload);
+  };
+  Backup backup(ask, config.accountability.enabled);
+  return copy_all(backup, backup.count_keys(false));
+}
+
+int run(const BackupFlags& flags) {
+  if (isatty(STDOUT_FILENO) != 0) {
+    return process::report(bad_input("the backup goes to standard output: add '> FILE'"));
+  }
+  const auto config = load_cluster_config(flags.client.connection.cluster);
+  if (!config) return process::report(config.error());
+  const auto copied =
+      flags.data.empty() ? back_up_cluster(*config, flags) : back_up_directory(*config, flags);
+  if (!copied) return process::report(copied.error());
+  process::remark("{} keys are copied\n", *copied);
+  return process::kExitOk;
+}
+
+}  // namespace
+
+void add_backup(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<BackupFlags>();
+  const process::Verb verb = app.add_subcommand(
+      "backup",
+      "Write all keys and values to standard output as Redis commands.\n"
+      "To restore them into a Steward cluster or a Redis server, run:\n"
+      "  redis-cli -p PORT --pipe < FILE\n"
+      "Each value is confirmed by enough servers to be trusted, and is at least as\n"
+      "recent as the start of the backup. If the cluster orders nothing for 20 s, the\n"
+      "backup warns and copies what f+1 servers agree on, which may be stale. If\n"
+      "clients write meanwhile, the backup is not a snapshot of one moment. It is\n"
+      "complete only if the exit code is 0.");
+  add_site_client_options(verb, flags->client);
+  const process::Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
+                                                    "Fail if the cluster cannot order updates");
+  verb.add_option("--data", flags->data,
+                  "Copy from the data directory of a stopped server instead. The copy may\n"
+                  "be stale, and rests on that server alone")
+      .not_empty()
+      .excludes(never_stale);
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,151 @@
+#include "gateway/gateway.h"
+
+#include <fmt/ranges.h>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/site_client.h"
+#include "cli/commands.h"
+#include "client/cluster_options.h"
+#include "common/log.h"
+#include "gateway/cluster_backend.h"
+#include "process/daemon.h"
+#include "process/exit_code.h"
+#include "process/options.h"
+#include "steward/cluster_config.h"
+
+namespace steward::cli {
+namespace {
+
+// Outlasts a change of leader, and not the 10 s after which containers are killed.
+constexpr Duration kStopPatience = 8s;
+
+struct GatewayFlags {
+  SiteClientOptions client;
+  std::string host;
+  std::optional<std::uint16_t> port;
+  bool linearizable = false;
+  bool unnamed_apart = false;
+  gateway::AccessFiles access;
+  process::LogFlags log;
+};
+
+// What clients need, for the log.
+std::string conditions(const gateway::AccessFiles& access) {
+  std::vector<std::string> needed;
+  if (!access.tls.certificate.empty()) needed.emplace_back("TLS");
+  if (!access.tls.authority.empty()) needed.emplace_back("a certificate");
+  if (!access.passwords.empty()) needed.emplace_back("a password");
+  return needed.empty() ? "" : fmt::format("; they need {}", fmt::join(needed, " and "));
+}
+
+int run(const GatewayFlags& flags) {
+  process::outlive_signals();
+  const auto config = load_cluster_config(flags.client.connection.cluster);
+  if (!config) return process::report(config.error());
+  auto options = backend_of(*config, flags.client);
+  if (!options) return process::report(options.error());
+  const SiteConfig& site = config->sites[flags.client.site];
+  if (!flags.port && site.gateway_port == 0) {
+    return process::report(
+        bad_input("site " + site.name + " has no gateway_port in the cluster file: give --port"));
+  }
+  const Status logging = process::open_log(flags.log, "gateway " + site.name);
+  if (!logging) return process::report(logging.error());
+  boost::asio::io_context context;
+  boost::asio::signal_set signals(context, SIGINT, SIGTERM);
+  auto backend = gateway::ClusterBackend::open(context, std::move(*options));
+  if (!backend) return process::report(backend.error());
+  gateway::GatewayOptions listen;
+  listen.servers = client::servers_for(*config, flags.client.site).size();
+  listen.host = flags.host.empty() ? site.gateway_host : flags.host;
+  listen.port = flags.port.value_or(site.gateway_port);
+  listen.linearizable_reads = flags.linearizable;
+  listen.accountability = config->accountability.enabled;
+  listen.unnamed_apart = flags.unnamed_apart;
+  listen.access = flags.access;
+  listen.may_be_open = config->open_gateways;
+  auto gateway = gateway::Gateway::listen(context, listen, **backend);
+  if (!gateway) return process::report(gateway.error());
+  log::info("steward {} of cluster {} is listening for Redis clients on {}:{}{}", STEWARD_VERSION,
+            config->name, listen.host, (*gateway)->port(), conditions(flags.access));
+  signals.async_wait([&](const boost::system::error_code&, int) {
+    signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
+    (*gateway)->stop(kStopPatience, [&] { context.stop(); });
+  });
+  process::say_ready();
+  context.run();
+  gateway->reset();
+  log::info("stopped");
+  return process::kExitOk;
+}
+
+void add_access_options(process::Verb verb, gateway::AccessFiles& access) {
+  const auto add = [verb](const char* flag, std::string& file, const char* help,
+                          const char* variable) {
+    return verb.add_option(flag, file, help).envname(variable).not_empty();
+  };
+  add("--password-file", access.passwords,
+      "File with one password per line. Clients must send one of them with\n"
+      "AUTH",
+      "STEWARD_PASSWORD_FILE");
+  const process::Option certificate =
+      add("--tls-cert", access.tls.certificate,
+          "Require TLS, and use the certificate in this file (PEM)", "STEWARD_TLS_CERT");
+  const process::Option key =
+      add("--tls-key", access.tls.key, "File with the private key for --tls-cert (PEM)",
+          "STEWARD_TLS_KEY");
+  add("--tls-ca", access.tls.authority,
+      "Accept only clients whose certificate is signed by a certificate\n"
+      "authority in this file (PEM)",
+      "STEWARD_TLS_CA")
+      .needs(certificate);
+  certificate.needs(key);
+  key.needs(certificate);
+}
+
+}  // namespace
+
+void add_gateway(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<GatewayFlags>();
+  const process::Verb verb = app.add_subcommand(
+      "gateway",
+      "Run a gateway, which connects Redis clients to the servers of one site.\n"
+      "The gateway speaks RESP2 and RESP3. It signs its clients' writes, and accepts an\n"
+      "answer only when enough servers agree on it (f+1 in a PBFT site). Clients trust\n"
+      "their gateway, so run it on their machine and never on a server's. It runs until\n"
+      "it receives SIGTERM or SIGINT. With cross_site_answers in the cluster file, it\n"
+      "connects to all sites, and F+1 of them must agree.");
+  OperatorOptions& connection = flags->client.connection;
+  process::add_cluster_option(verb, connection.cluster);
+  process::add_keys_option(verb, connection.keys);
+  process::add_unlock_options(verb, connection.unlock);
+  verb.add_option("--site", flags->client.site, "Number of the site to connect to, counted from 0")
+      .required();
+  verb.add_option("--client", connection.client, "Name of the client key that signs the requests")
+      .envname("STEWARD_CLIENT")
+      .required();
+  verb.add_option("--host", flags->host,
+                  "Address to listen on (default: gateway_host in the cluster file)");
+  verb.add_option("--port", flags->port,
+                  "Port to listen on (default: gateway_port in the cluster file)")
+      .envname("STEWARD_GATEWAY_PORT");
+  verb.add_flag("--linearizable", flags->linearizable,
+                "Make reads linearizable by ordering them like writes. A client can\n"
+                "opt out with CONFIG SET steward-read local");
+  verb.add_flag("--unnamed-apart", flags->unnamed_apart,
+                "In the Accountability Graph, treat each connection without a name as\n"
+                "a separate user. Do not use this with connection pools, where a\n"
+                "program reads on one connection and writes on another");
+  add_access_options(verb, flags->access);
+  process::add_log_options(verb, flags->log);
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,151 @@
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+
+#include "cli/client/operator_client.h"
+#include "cli/commands.h"
+#include "cli/status/reach.h"
+#include "process/cluster_keys.h"
+#include "process/exit_code.h"
+#include "process/options.h"
+#include "wire/signing.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr std::uint32_t kWholeSite = std::numeric_limits<std::uint32_t>::max();
+
+struct GoneFlags {
+  OperatorOptions connection;
+  std::uint32_t site = 0;
+  std::uint32_t server = kWholeSite;
+};
+
+class GoneCommand {
+ public:
+  GoneCommand(const GoneFlags& flags, const ClusterConfig& config)
+      : flags_(flags), config_(config), is_site_(flags.server == kWholeSite) {}
+
+  Status run() const {
+    wire::ClientMessage request;
+    request.mutable_status_request()->set_id(1);
+    const auto before = ask(all_servers(config_), request);
+    if (!before) return before.error();
+    if (is_running(*before)) {
+      return bad_input(name() + " answers, so it is not gone: repair the network between it and " +
+                       "the servers that wait");
+    }
+    const std::set<ServerId> waiting = waiting_in(*before);
+    if (waiting.empty()) {
+      if (before->empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
+      fmt::print("No server that answers is waiting for {}.\n", name());
+      return {};
+    }
+    if (Status made = make_statement(*before, *request.mutable_gone_request()); !made) return made;
+    const auto after = ask({waiting.begin(), waiting.end()}, request);
+    if (!after) return after.error();
+    std::set<ServerId> missed = waiting_in(*after);
+    for (const ServerId id : waiting) {
+      if (!after->contains(id)) missed.insert(id);
+    }
+    if (!missed.empty()) {
+      return Error{ErrorCode::kUnavailable,
+                   "the statement did not reach " + list(missed) + ": run this command again"};
+    }
+    fmt::print("{} no longer wait for {}. If it returns, start it on empty data directories.\n",
+               list(waiting), name());
+    return {};
+  }
+
+ private:
+  std::string name() const {
+    return is_site_ ? "site " + config_.sites[flags_.site].name
+                    : "server " + to_string(ServerId{flags_.site, flags_.server});
+  }
+
+  Result<Statuses> ask(const std::vector<ServerId>& servers,
+                       const wire::ClientMessage& request) const {
+    auto heard = ask_servers(flags_.connection, config_, servers, request,
+                             [](const auto& message) { return message.has_status_reply(); });
+    if (!heard) return heard.error();
+    Statuses statuses;
+    for (const auto& [id, message] : heard->answers) statuses[id] = message.status_reply();
+    return statuses;
+  }
+
+  bool is_running(const Statuses& statuses) const {
+    if (!is_site_) return statuses.contains({flags_.site, flags_.server});
+    const auto servers = std::ranges::count_if(
+        statuses, [this](const auto& entry) { return entry.first.site == flags_.site; });
+    return servers >= config_.sites[flags_.site].quorums().quorum();
+  }
+
+  std::set<ServerId> waiting_in(const Statuses& statuses) const {
+    std::set<ServerId> waiting;
+    for (const auto& [id, status] : statuses) {
+      const bool waits = is_site_
+                             ? std::ranges::count(status.wait().sites(), flags_.site) > 0
+                             : id.site == flags_.site &&
+                                   std::ranges::count(status.wait().servers(), flags_.server) > 0;
+      if (waits) waiting.insert(id);
+    }
+    return waiting;
+  }
+
+  Status make_statement(const Statuses& statuses, wire::GoneRequest& request) const {
+    if (Status may = check_operator(flags_.connection, config_); !may) return may;
+    const auto own =
+        process::load_client_of(config_, flags_.connection.keys, flags_.connection.client,
+                                process::make_unlock(flags_.connection.unlock));
+    if (!own) return own.error();
+    request.set_id(2);
+    request.set_site(flags_.site);
+    if (!is_site_) request.set_server(flags_.server);
+    for (const ServerId id : waiting_in(statuses)) request.add_runs(statuses.at(id).wait().run());
+    const wire::Domain domain{own->cluster.directory.cluster_id().str(), config_.epoch};
+    request.set_signature(own->key.signer->sign(wire::gone_statement(domain, request)));
+    return {};
+  }
+
+  const GoneFlags& flags_;
+  const ClusterConfig& config_;
+  const bool is_site_;
+};
+
+int declare_gone(const GoneFlags& flags) {
+  const auto config = load_cluster_config(flags.connection.cluster);
+  if (!config) return process::report(config.error());
+  if (Status site = process::check_site(*config, flags.site); !site)
+    return process::report(site.error());
+  const std::size_t servers = config->sites[flags.site].servers.size();
+  if (flags.server != kWholeSite && flags.server >= servers) {
+    return process::report(
+        bad_input(fmt::format("there is no server {}: site {} has servers 0 to {}", flags.server,
+                              flags.site, servers - 1)));
+  }
+  const Status status = GoneCommand(flags, *config).run();
+  return status ? process::kExitOk : process::report(status.error());
+}
+
+}  // namespace
+
+void add_gone(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<GoneFlags>();
+  const process::Verb verb = app.add_subcommand(
+      "gone",
+      "State that a site or server is gone, so that the others stop waiting for it.\n"
+      "Servers that start on empty or restored disks wait for their peers, which may be\n"
+      "the only ones that know what those disks have forgotten. `steward status` says\n"
+      "who waits for whom. Use this command if the peer has never run or is lost for\n"
+      "good. Acknowledged writes that only that peer holds are lost. The statement needs\n"
+      "an operator's key, is logged, and ends only the present wait.");
+  add_operator_options(verb, flags->connection);
+  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
+  verb.add_option("--server", flags->server,
+                  "Number of the server within that site. Without it, the whole site is gone");
+  verb.callback([flags, &exit_code] { exit_code = declare_gone(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,67 @@
+#include "cli/cluster/stopped_server.h"
+
+#include <utility>
+
+#include "process/cluster_keys.h"
+#include "process/server_setup.h"
+#include "process/store_kind.h"
+#include "runtime/store_claim.h"
+#include "storage/rocks_store.h"
+
+namespace steward::cli {
+namespace {
+
+Error advise_another_server(Error error) {
+  if (error.code == ErrorCode::kCorrupt) error.message += "; try the directory of another server";
+  return error;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<storage::Store>> open_stopped_store(const std::string& data) {
+  auto store = storage::RocksStore::open(data, {.read_only = true});
+  if (!store && store.error().code == ErrorCode::kUnavailable) {
+    return Error{ErrorCode::kIo, store.error().message + ": stop it first"};
+  }
+  if (!store) return store.error();
+  const auto archive = (*store)->scan(process::kArchiveRecord);
+  if (!archive) return archive.error();
+  if (!archive->empty()) {
+    return bad_input(data + " is an archive of `steward graph`, and no server's data");
+  }
+  return std::unique_ptr<storage::Store>(std::move(*store));
+}
+
+Result<StoppedServer> StoppedServer::open(const ClusterConfig& config, const std::string& keys,
+                                          const std::string& data) {
+  auto cluster = process::load_keys_of(config, keys);
+  if (!cluster) return cluster.error();
+  auto store = open_stopped_store(data);
+  if (!store) return advise_another_server(store.error());
+  replica::Server::Options options;
+  options.config = config;
+  options.keys = std::make_shared<crypto::KeyDirectory>(std::move(cluster->directory));
+  const auto self =
+      runtime::owner_of_store(**store, data, config, options.keys->cluster_id().view());
+  if (!self) return self.error();
+  options.self = *self;
+  options.state_machine = process::make_service(config, *options.keys);
+  StoppedServer stopped;
+  stopped.service_ = options.state_machine.get();
+  stopped.store_ = std::move(*store);
+  auto server = replica::Server::open(std::move(options), *stopped.store_);
+  if (!server) return advise_another_server(server.error());
+  stopped.server_ = std::move(*server);
+  const Status replayed = stopped.server_->replay_only();
+  if (!replayed) return advise_another_server(replayed.error());
+  if (stopped.executed() == 0) return bad_input("the server of " + data + " has executed nothing");
+  return stopped;
+}
+
+Result<Bytes> StoppedServer::query(BytesView payload) const try {
+  return service_->query(payload);
+} catch (const records::Unreadable& failure) {
+  return advise_another_server(failure.error);
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,68 @@
+// `steward verify`: checks the data directory of a stopped server.
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <memory>
+
+#include "cli/cluster/stopped_server.h"
+#include "cli/commands.h"
+#include "process/exit_code.h"
+#include "process/output.h"
+#include "state/stored_records.h"
+
+namespace steward::cli {
+namespace {
+
+using Findings = state::StoredRecords::Findings;
+
+double mebibytes(std::uint64_t bytes) { return static_cast<double>(bytes) / (1 << 20); }
+
+int report_damaged_log(Error error) {
+  if (error.code == ErrorCode::kCorrupt) {
+    error.message += "; the server will not start without --repair: see docs/recovery.md";
+  }
+  return process::report(error);
+}
+
+int verify_data(const std::string& data) {
+  const auto store = open_stopped_store(data);
+  if (!store) return report_damaged_log(store.error());
+  const auto records = state::StoredRecords::open(**store);
+  if (!records) return report_damaged_log(records.error());
+  fmt::print("The write-ahead log and the state pages are intact.\n");
+  process::flush_answer();
+  const bool watched = isatty(STDERR_FILENO) != 0;
+  const auto found = records->verify([watched](const Findings& so_far) {
+    if (watched) process::remark("\r{:.0f} MiB of records checked", mebibytes(so_far.bytes));
+  });
+  if (watched) process::remark("\r\x1b[K");
+  if (!found) return process::report(found.error());
+  if (found->holes == 0) {
+    fmt::print("All {} records of checkpoint {} are intact ({:.1f} MiB).\n", found->records,
+               records->sequence(), mebibytes(found->bytes));
+    return process::kExitOk;
+  }
+  return process::report(
+      {ErrorCode::kCorrupt,
+       fmt::format("the records in {} are damaged in {} range{}; check the disk, then "
+                   "start the server as usual: it fetches them from other servers",
+                   data, found->holes, found->holes == 1 ? "" : "s")});
+}
+
+}  // namespace
+
+void add_verify(process::Verb app, int& exit_code) {
+  auto data = std::make_shared<std::string>();
+  const process::Verb verb = app.add_subcommand(
+      "verify",
+      "Check the data directory of a stopped server against its checksums and digests.\n"
+      "It reads the log and the newest snapshot, changes nothing, and needs no keys.\n"
+      "The exit code is 0 if all is intact, and 1 if something is damaged or unreadable.\n"
+      "A running server checks its records by itself; `steward status` shows when.");
+  verb.add_option("--data", *data, "The server's data directory")
+      .envname("STEWARD_DATA")
+      .required();
+  verb.callback([data, &exit_code] { exit_code = verify_data(*data); });
+}
+
+}  // namespace steward::cli

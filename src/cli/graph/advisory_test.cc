@@ -1,0 +1,50 @@
+#include "cli/graph/advisory.h"
+
+#include <gtest/gtest.h>
+
+#include "accountability/plain_text.h"
+
+namespace steward::cli {
+namespace {
+
+// With a star behind what was a range.
+std::string bad_in(std::string_view text) {
+  Advisory advisory;
+  std::string out;
+  for (const std::string_view line : accountability::parts_of(text, "\n")) {
+    for (const auto& [name, was_range] : advisory.read(line))
+      out += (out.empty() ? "" : " ") + name + (was_range ? "*" : "");
+  }
+  return out;
+}
+
+TEST(Advisory, LosesNoNameOrVersionOfALine) {
+  EXPECT_EQ(bad_in("chalk@5.6.1, debug@4.4.2 ms"), "chalk=5.6.1 debug=4.4.2 ms");
+  for (const char* line : {"@c/t@4.1.1, @4.1.2", "@c/t@4.1.1, 4.1.2", "@c/t (4.1.1, 4.1.2)",
+                           "- `@c/t` 4.1.1 and 4.1.2", "npm,@c/t,= 4.1.1 || = 4.1.2,CVE-2026-1",
+                           "| @c/t | 4.1.1, 4.1.2 |"}) {
+    EXPECT_EQ(bad_in(line), "@c/t=4.1.1 @c/t=4.1.2") << line;
+  }
+  EXPECT_EQ(bad_in("0ad 1:0.26-0.2~bpo1\nlog=2.0@1"), "0ad=1:0.26-0.2~bpo1 log=2.0@1");
+  EXPECT_EQ(bad_in("pkg:npm/@c/t@4?a=b, 5"), "pkg:npm/@c/t@4 pkg:npm/@c/t@5");
+  EXPECT_EQ(bad_in("cpe:2.3:a:x:y:1:*:*"), "cpe:2.3:a:x:y:1:*:*");
+}
+
+TEST(Advisory, TakesTheColumnsThatItsHeaderNames) {
+  EXPECT_EQ(bad_in("Ecosystem,Namespace,Name,Version\nnpm,@c,t,4\nnpm,,ms,2"), "@c/t=4 ms=2");
+  EXPECT_EQ(bad_in("Package;Patched version;Affected version;Note\nms;3;2;see 4"), "ms=2");
+  EXPECT_EQ(bad_in("| Package | Versions |\n|---|---|\n| ms | 2, 3 |"), "ms=2 ms=3");
+}
+
+TEST(Advisory, TakesAllVersionsForARange) {
+  for (const char* range :
+       {",\"[2.0,2.15.0)\"", " (2.0,2.15)", ",2.0-2.14.1", ",2.0 – 2.15", ",2.0 - 2.15", ",≤ 2.15",
+        ",2.0+", " before 2.15.0", " 2.0 through 2.15", " 2.14 and earlier", "@2.x", "@~2.14.0",
+        "~=2.14.0", "<2.15", ", >=2.0 <2.15", "@*"}) {
+    EXPECT_EQ(bad_in(std::string("log") + range), "log*") << range;
+  }
+  EXPECT_EQ(bad_in("pkg:npm/log@2.*"), "pkg:npm/log*");
+}
+
+}  // namespace
+}  // namespace steward::cli

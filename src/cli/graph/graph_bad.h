@@ -1,0 +1,47 @@
+// What is bad, as verbs of `steward graph` are told: on the command line, or in a list such as
+// advisories have.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/graph/graph_names.h"
+#include "process/command_line.h"
+
+namespace steward::cli {
+
+inline constexpr const char* kMarkHelp =
+    "What is bad. Each mark has one of these forms:\n"
+    "X marks only that item, given as NAME (all versions), NAME=VERSION,\n"
+    "a purl, a CPE, an SPDX id or a checksum.\n"
+    "corrupt:X marks X and everything that its client made afterwards.\n"
+    "client:NAME[@TIME] marks everything that a client made from TIME on.\n"
+    "cleared:X states that X was inspected and is correct.";
+
+struct BadFlags {
+  std::vector<std::string> names;
+  std::string list;
+};
+
+void add_bad_options(process::Verb verb, BadFlags& flags);
+
+struct Bad {
+  struct Absent {
+    std::string name;
+    std::vector<std::string> versions;  // that are there
+  };
+
+  std::vector<accountability::Mark> marks;
+  std::size_t listed = 0;
+  std::vector<Absent> absent;  // of these
+};
+
+// A name on the command line has to be there; one in the list need not.
+Result<Bad> find_bad(const ItemNames& names, const BadFlags& flags);
+
+void print_absent(const Bad& bad, std::size_t most);
+
+// Trimmed, without empty ones and comments.
+Result<std::vector<std::string>> read_list(const std::string& path);
+
+}  // namespace steward::cli

@@ -1,0 +1,230 @@
+#include "cli/graph/live_graph.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "cli/client/presentable.h"
+#include "cli/graph/exported_updates.h"
+#include "cli/graph/graph.h"
+#include "process/cluster_keys.h"
+#include "process/options.h"
+#include "service/audit/account.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::cli {
+namespace {
+
+bool take_prefix(std::string& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.erase(0, prefix.size());
+  return true;
+}
+
+}  // namespace
+
+class LiveGraph::Impl {
+ public:
+  Impl(std::unique_ptr<SiteClient> client, crypto::ClusterKeys keys)
+      : client_(std::move(client)), keys_(std::move(keys)) {}
+
+  Result<audit::Response> exchange(const audit::Request& request, bool update) {
+    const Bytes payload = request.SerializeAsString();
+    const auto answer = update ? client_->submit(payload) : client_->query(payload);
+    if (!answer) return answer.error();
+    audit::Response response;
+    if (!response.ParseFromString(*answer)) {
+      return bad_input("the answer makes no sense: is accountability on in this cluster?");
+    }
+    if (response.has_error()) {
+      const std::string& text = response.error();  // code, blank, sentence
+      return bad_input(presentable(text.substr(std::min(text.size(), text.find(' ') + 1))));
+    }
+    return response;
+  }
+
+  const std::unique_ptr<SiteClient> client_;
+  const crypto::ClusterKeys keys_;
+};
+
+LiveGraph::LiveGraph(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+LiveGraph::~LiveGraph() = default;
+
+Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
+  const OperatorOptions& connection = options.connection;
+  if (connection.cluster.empty() || connection.keys.empty()) {
+    return bad_input("name a folder with --graph, or a running cluster with --cluster and --keys");
+  }
+  auto config = load_cluster_config(connection.cluster);
+  if (!config) return config.error();
+  if (!config->accountability.enabled) {
+    return bad_input(connection.cluster +
+                     ": this cluster keeps no graph; see 'accountability' in "
+                     "docs/configuration.md");
+  }
+  auto client = SiteClient::open(*config, options);
+  if (!client) return client.error();
+  auto keys = process::load_keys_of(*config, connection.keys);
+  if (!keys) return keys.error();
+  return std::unique_ptr<LiveGraph>(
+      new LiveGraph(std::make_unique<Impl>(std::move(*client), std::move(*keys))));
+}
+
+Result<audit::Answer> LiveGraph::ask(const audit::Question& question) {
+  audit::Request request;
+  *request.mutable_question() = question;
+  auto response = impl_->exchange(request, false);
+  if (!response) return response.error();
+  return std::move(*response->mutable_answer());
+}
+
+Result<audit::Overview> LiveGraph::overview() {
+  audit::Question question;
+  question.set_overview(true);
+  auto answer = ask(question);
+  if (!answer) return answer.error();
+  return std::move(*answer->mutable_overview());
+}
+
+Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
+  audit::Request request;
+  *request.mutable_order() = order;
+  auto response = impl_->exchange(request, true);
+  if (!response) return response.error();
+  return std::move(*response->mutable_answer());
+}
+
+Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
+  kv::Request get;
+  kv::Command& command = *get.add_commands();
+  command.add_args("GET");
+  command.add_args(key);
+  audit::Request request;
+  request.set_service(get.SerializeAsString());
+  const auto response = impl_->exchange(request, false);
+  if (!response) return response.error();
+  if (response->read().empty()) {
+    return Error{ErrorCode::kNotFound, "nobody has written the key '" + key + "'"};
+  }
+  return response->read(0).update();
+}
+
+std::uint32_t LiveGraph::sites() const {
+  return static_cast<std::uint32_t>(impl_->keys_.directory.sites.size());
+}
+
+std::string LiveGraph::client_name(const Bytes& client) const {
+  const Bytes key = client.substr(0, audit::kClientKeyBytes);
+  const std::string user = client.size() > key.size() ? "/" + client.substr(key.size()) : "";
+  const std::vector<Bytes>& keys = impl_->keys_.directory.clients;
+  const std::vector<std::string>& names = impl_->keys_.directory.client_names;
+  const auto found = std::find(keys.begin(), keys.end(), key);
+  const auto place = static_cast<std::size_t>(found - keys.begin());
+  return (place < names.size() ? names[place] : to_hex(key)) + presentable(user);
+}
+
+Result<Bytes> LiveGraph::find_client(const std::string& name) const {
+  const std::size_t slash = std::min(name.size(), name.find('/'));
+  const std::string key = name.substr(0, slash);
+  const std::vector<std::string>& names = impl_->keys_.directory.client_names;
+  const auto found = std::find(names.begin(), names.end(), key);
+  if (found == names.end()) {
+    return Error{ErrorCode::kNotFound,
+                 fmt::format("there is no client '{}'; there are {}", key, fmt::join(names, ", "))};
+  }
+  return impl_->keys_.directory.clients[static_cast<std::size_t>(found - names.begin())] +
+         name.substr(std::min(name.size(), slash + 1));
+}
+
+Result<std::uint64_t> LiveGraph::find_update(const std::string& text) {
+  std::string key = text;
+  if (!take_prefix(key, "key:")) {
+    if (const auto update = process::whole_number(text)) return *update;
+  }
+  return writer_of(key);
+}
+
+Result<audit::GraphMark> LiveGraph::find_mark(const std::string& text) {
+  audit::GraphMark mark;
+  std::string rest = text;
+  const bool restarted = take_prefix(rest, "restarted:");
+  if (restarted) {
+    const auto now = overview();
+    if (!now) return now.error();
+    if (!now->follows_exposure()) return needs_second_degree();
+    mark.set_from(now->end());
+  }
+  if (restarted || take_prefix(rest, "client:")) {
+    mark.set_kind(restarted ? audit::MARK_RESTARTED : audit::MARK_CLIENT_FROM);
+    if (const std::size_t at = rest.find('@'); at != std::string::npos) {
+      const auto from = find_update(rest.substr(at + 1));
+      if (!from) return from.error();
+      mark.set_from(*from);
+      rest.resize(at);
+    }
+    const auto client = find_client(rest);
+    if (!client) return client.error();
+    mark.set_client(*client);
+    return mark;
+  }
+  mark.set_kind(take_prefix(rest, "corrupt:")   ? audit::MARK_CORRUPT_UPDATE
+                : take_prefix(rest, "cleared:") ? audit::MARK_CLEARED
+                                                : audit::MARK_HONEST_BAD);
+  const auto update = find_update(rest);
+  if (!update) return update.error();
+  mark.set_update(*update);
+  return mark;
+}
+
+void add_graph_source_options(process::Verb verb, LiveOptions& live, std::string& folder) {
+  add_site_client_options(verb, live);
+  add_graph_folder_option(verb, folder);
+  for (const char* option : {"--cluster", "--keys", "--graph"}) {
+    verb.get_option(option).required(false);
+  }
+}
+
+Error needs_second_degree() {
+  return bad_input(
+      "this cluster does not follow who has seen taint: that begins with rules 6, see `steward "
+      "rules --raise`");
+}
+
+Bytes LiveGraph::cluster_id() const { return impl_->keys_.directory.cluster_id().str(); }
+
+Status LiveGraph::export_from(std::uint64_t first, const TakeExported& take, std::uint64_t end) {
+  audit::Question question;
+  question.set_export_from(first);
+  while (true) {
+    const auto answer = ask(question);
+    if (!answer) return answer.error();
+    std::vector<std::string> names;
+    for (const Bytes& client : answer->clients()) names.push_back(client_name(client));
+    if (Status status = take(*answer, names); !status) return status;
+    if (answer->next() == 0 || answer->next() >= end) return {};
+    question.set_export_from(answer->next());
+  }
+}
+
+Result<accountability::Catalogue> fetch_catalogue(const LiveOptions& options) {
+  auto live = LiveGraph::open(options);
+  if (!live) return live.error();
+  accountability::Catalogue out;
+  ExportedUpdates updates;
+  const Status fetched = (*live)->export_from(0, [&](const auto& answer, const auto& names) {
+    auto nodes = updates.take(answer, names);
+    if (!nodes) return Status(nodes.error());
+    for (ExportedNode& node : *nodes) {
+      if (Status status = add_to(out, std::move(node)); !status) return status;
+    }
+    return Status();
+  });
+  if (!fetched) return fetched.error();
+  out.clients = updates.clients();
+  out.origin = accountability::Origin::kCluster;
+  out.graph.amend(updates.amendments_for(out.graph));
+  return out;
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,250 @@
+// `steward measure`: the throughput and latency of a cluster file in the simulator.
+
+#include <fmt/core.h>
+
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "cli/commands.h"
+#include "config/units.h"
+#include "process/exit_code.h"
+#include "sim/measurement.h"
+#include "sim/steady_attack.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr std::uint32_t kMostClientsOfSite = 2000;  // Servers accept 2,048 updates of one key.
+constexpr std::uint32_t kRsaBitsOfPapers = 1024;
+constexpr double kSaturated = 0.9;
+
+struct MeasureFlags {
+  std::string cluster;
+  std::uint32_t clients = 10;
+  std::uint32_t reads = 0;
+  std::uint32_t payload = 200;
+  std::string testbed;
+  std::uint32_t places = 0;
+  std::string costs = "today";
+  std::vector<std::string> cost;
+  std::string sync;
+  std::uint32_t cores = 0;
+  std::string attack;
+  double duration_s = 1;
+  double pause_s = 0;
+  bool json = false;
+};
+
+Status set_places(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOptions& world) {
+  if (flags.testbed.empty() && flags.places == 0) return {};
+  const auto sites = static_cast<std::uint32_t>(config.sites.size());
+  const std::size_t to_place = sites > 1 ? sites : config.sites.front().servers.size();
+  if (flags.places > to_place) {
+    return bad_input(fmt::format("--places: the cluster has only {} {} to place", to_place,
+                                 sites > 1 ? "sites" : "servers"));
+  }
+  auto testbed = sim::make_testbed(flags.testbed.empty() ? "pairs" : flags.testbed,
+                                   flags.places == 0 ? sites : flags.places, config.topology.wide);
+  if (!testbed) return testbed.error();
+  if (sites == 1 && testbed->places > 1) {
+    testbed->spreads_servers = world.workload.is_spread = true;
+    world.workload.processes = testbed->places;
+  }
+  config.topology.wide = testbed->worst_link();
+  config.topology.overrides.clear();
+  world.testbed = std::move(*testbed);
+  return {};
+}
+
+Status set_costs(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOptions& world) {
+  if (flags.costs == "papers") {
+    world.costs = sim::costs_of_papers();
+    world.disk.sync = Duration(0);
+    config.crypto.scheme = "rsa-shoup";
+    config.crypto.rsa_bits = kRsaBitsOfPapers;
+    for (SiteConfig& site : config.sites) site.scheme.clear();
+  }
+  for (const std::string& setting : flags.cost) {
+    if (Status set = sim::set_cost(world.costs, setting); !set) return set;
+  }
+  if (flags.sync.empty()) return {};
+  const auto sync = config::parse_duration(flags.sync);
+  if (!sync || *sync > 1s) return bad_input("--sync takes a time of at most 1s, such as 1.5ms");
+  world.disk.sync = *sync;
+  return {};
+}
+
+Result<sim::Measurement> measure(const MeasureFlags& flags) {
+  auto config = load_cluster_config(flags.cluster);
+  if (!config) return config.error();
+  if (flags.clients > kMostClientsOfSite * config->sites.size()) {
+    return bad_input(fmt::format("--clients: each site takes at most {}", kMostClientsOfSite));
+  }
+  sim::MeasureOptions options;
+  sim::WorldOptions& world = options.world;
+  if (Status set = set_places(flags, *config, world); !set) return set.error();
+  if (Status set = set_costs(flags, *config, world); !set) return set.error();
+  world.cores = flags.cores;
+  world.skips_spare_votes = true;
+  world.workload.total_users = flags.clients;
+  world.workload.read_percent = flags.reads;
+  world.workload.payload_bytes = flags.payload;
+  world.workload.spread = 3 * longest_latency(*config);
+  world.workload.think = Duration(static_cast<std::int64_t>(flags.pause_s * 1e6));
+  options.attack = flags.attack;
+  options.duration = Duration(static_cast<std::int64_t>(flags.duration_s * 1e6));
+  return sim::measure(*config, options);
+}
+
+const char* bottleneck_of(const sim::Measurement& found) {
+  if (std::max(found.link_load, found.processor_load) < kSaturated) return "round trips";
+  return found.link_load > found.processor_load ? "link" : "processor";
+}
+
+nlohmann::json json_of(const sim::Latency& latency) {
+  return {{"count", latency.count},
+          {"mean_us", latency.mean.count()},
+          {"median_us", latency.median.count()},
+          {"p99_us", latency.p99.count()},
+          {"max_us", latency.max.count()}};
+}
+
+void print_as_json(const sim::Measurement& found) {
+  const sim::UpdateCounts& each = found.per_update;
+  const nlohmann::json out = {{"measured_us", found.measured.count()},
+                              {"updates_per_s", found.updates_per_s},
+                              {"reads_per_s", found.reads_per_s},
+                              {"update_latency", json_of(found.updates)},
+                              {"read_latency", json_of(found.reads)},
+                              {"link_load", found.link_load},
+                              {"processor_load", found.processor_load},
+                              {"bottleneck", bottleneck_of(found)},
+                              {"view_changes", found.view_changes},
+                              {"violations", found.violations},
+                              {"per_update",
+                               {{"signatures", each.signatures},
+                                {"shares", each.shares},
+                                {"combinations", each.combinations},
+                                {"verifications", each.verifications},
+                                {"messages", each.messages},
+                                {"wide_messages", each.wide_messages},
+                                {"wide_bytes", each.wide_bytes}}},
+                              {"rounds",
+                               {{"updates", found.rounds.updates},
+                                {"wide", found.rounds.wide},
+                                {"local", found.rounds.local},
+                                {"relays", found.rounds.relays}}}};
+  fmt::print("{}\n", out.dump(2));
+}
+
+void print_rate(const char* what, double rate, const sim::Latency& latency) {
+  if (latency.count == 0) return;
+  fmt::print(
+      "{}: {:.1f} per second; latency {:.1f} ms on average, median {:.1f} ms, p99 {:.1f} ms\n",
+      what, rate, to_ms(latency.mean), to_ms(latency.median), to_ms(latency.p99));
+}
+
+void print_as_text(const sim::Measurement& found) {
+  fmt::print("Measured for {:.1f} simulated seconds; view changes: {}\n",
+             to_ms(found.measured) / 1e3, found.view_changes);
+  if (found.updates.count + found.reads.count == 0) fmt::print("No request was answered.\n");
+  print_rate("Updates", found.updates_per_s, found.updates);
+  print_rate("Reads", found.reads_per_s, found.reads);
+  fmt::print("Limited by: {} (busiest link {:.0f}% in use, busiest processor {:.0f}%)\n",
+             bottleneck_of(found), 100 * found.link_load, 100 * found.processor_load);
+  if (const sim::UpdateCounts& each = found.per_update; found.updates.count > 0) {
+    fmt::print("For each update:\n");
+    if (const sim::Rounds& rounds = found.rounds; rounds.updates > 0) {
+      fmt::print("  rounds: {:.1f} wide-area, {:.1f} local, and {:.1f} local relays\n", rounds.wide,
+                 rounds.local, rounds.relays);
+    } else {
+      fmt::print("  rounds: counted only for a lone update; use --clients 1 --pause 1\n");
+    }
+    fmt::print("  messages: {:.1f} between servers; {:.1f} over the wide area, with {:.0f} bytes\n",
+               each.messages, each.wide_messages, each.wide_bytes);
+    fmt::print(
+        "  at a server of the first site: {:.2f} signatures, {:.2f} shares, {:.2f} combinations, "
+        "{:.1f} verifications\n",
+        each.signatures, each.shares, each.combinations, each.verifications);
+  }
+  for (const std::string& violation : found.violations) fmt::print("VIOLATION {}\n", violation);
+}
+
+int run_measure(const MeasureFlags& flags) {
+  const auto found = measure(flags);
+  if (!found) return process::report(found.error());
+  flags.json ? print_as_json(*found) : print_as_text(*found);
+  return found->violations.empty() ? process::kExitOk : process::kExitError;
+}
+
+void add_load_options(process::Verb verb, MeasureFlags& flags) {
+  verb.add_option("--clients", flags.clients,
+                  "Clients in total, each with one outstanding request. They are\n"
+                  "dealt out to the sites in turn")
+      .between(1, 64000)
+      .show_default();
+  verb.add_option("--reads", flags.reads, "Percentage of the requests that are reads")
+      .between(0, 100)
+      .show_default();
+  verb.add_option("--payload", flags.payload, "Bytes in an update")
+      .between(1, 1 << 20)
+      .show_default();
+  verb.add_option("--pause", flags.pause_s, "Seconds that a client waits between its requests")
+      .between(0.0, 30.0)
+      .show_default();
+  verb.add_option("--attack", flags.attack,
+                  "Measure under this attack, by as many servers or sites as the\n"
+                  "cluster tolerates")
+      .one_of(sim::steady_attack_names());
+  verb.add_option("--duration", flags.duration_s,
+                  "Least seconds of virtual time to measure, after the warm-up")
+      .between(0.01, 3600.0)
+      .show_default();
+}
+
+void add_machine_options(process::Verb verb, MeasureFlags& flags) {
+  verb.add_option("--testbed", flags.testbed,
+                  "Replace the file's links. With 'pairs', each pair of places has the\n"
+                  "file's wide-area link. With 'uplinks', all that a place sends\n"
+                  "shares one such link. The other two are the papers' networks")
+      .one_of({"pairs", "uplinks", "planetlab", "cairn"});
+  verb.add_option("--places", flags.places,
+                  "Deal the sites out to this many places, each with a local network\n"
+                  "(default: one for each site). If there is one site, deal out its\n"
+                  "servers and clients, which makes it a classic flat protocol")
+      .between(1, 32);
+  verb.add_option("--costs", flags.costs,
+                  "Use 'papers' for their processors, 1024-bit RSA and no disk")
+      .one_of({"today", "papers"})
+      .show_default();
+  verb.add_option("--cost", flags.cost,
+                  "Set single costs, as in sign=1.3ms,verify=70us. The others are\n"
+                  "share, combine, site_verify, message, send, execute and read")
+      .delimiter(',');
+  verb.add_option("--sync", flags.sync, "Time for a disk to sync (default: 300us)");
+  verb.add_option("--cores", flags.cores,
+                  "Let all servers share this many cores (default: one core each)")
+      .between(1, 1024);
+}
+
+}  // namespace
+
+void add_measure(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<MeasureFlags>();
+  const process::Verb verb = app.add_subcommand(
+      "measure",
+      "Measure a cluster's throughput and latency in the simulator.\n"
+      "The real server code runs in virtual time, so the figures do not depend on this\n"
+      "machine. The report names what limits the cluster, and counts the rounds,\n"
+      "messages and signatures of an update. For example:\n"
+      "  steward measure --cluster examples/steward-3x4.toml --clients 300");
+  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; see docs/configuration.md)")
+      .envname("STEWARD_CLUSTER")
+      .required();
+  add_load_options(verb, *flags);
+  add_machine_options(verb, *flags);
+  verb.add_flag("--json", flags->json, "Print the report as JSON");
+  verb.callback([flags, &exit_code] { exit_code = run_measure(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,244 @@
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "cli/commands.h"
+#include "process/exit_code.h"
+#include "process/options.h"
+#include "sim/flat.h"
+#include "sim/seeds.h"
+#include "sim/shorten.h"
+#include "steward/cluster_config.h"
+
+namespace steward::cli {
+namespace {
+
+struct Flags {
+  std::string cluster;
+  std::vector<std::string> flat;
+  std::optional<std::uint64_t> seed;
+  std::string seeds;
+  std::string crypto = "ideal";
+  double duration_s = 20;
+  std::uint32_t users = 4;
+  std::uint32_t bad_clients = 0;
+  std::uint32_t jobs = 1;
+  bool calm = false;
+  bool byzantine = false;
+  bool json = false;
+  bool shortest = false;
+  bool probes = false;
+};
+
+constexpr std::size_t kStoryLines = 40;
+
+nlohmann::json to_json(const sim::Latency& latency) {
+  return {{"count", latency.count},
+          {"mean_us", latency.mean.count()},
+          {"median_us", latency.median.count()},
+          {"p99_us", latency.p99.count()},
+          {"max_us", latency.max.count()}};
+}
+
+void print_json(const sim::Report& report) {
+  nlohmann::json out = {{"seed", report.seed},
+                        {"trace", fmt::format("{:016x}", report.trace_hash)},
+                        {"passed", report.passed()},
+                        {"violations", report.violations},
+                        {"updates", report.updates},
+                        {"sequences", report.sequences},
+                        {"failed_requests", report.failed},
+                        {"messages", report.messages},
+                        {"simulated_us", report.simulated.count()}};
+  for (const sim::Latency& site : report.update_latency) {
+    out["update_latency"].push_back(to_json(site));
+  }
+  for (const sim::Latency& site : report.read_latency) {
+    out["read_latency"].push_back(to_json(site));
+  }
+  for (const sim::LinkReport& link : report.links) {
+    out["links"].push_back({{"from", link.from},
+                            {"to", link.to},
+                            {"bytes", link.bytes},
+                            {"bytes_per_update", link.bytes_per_update}});
+  }
+  fmt::print("{}\n", out.dump(2));
+}
+
+// "A..B"; nullopt when it is not that.
+std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& text) {
+  const std::size_t dots = std::min(text.size(), text.find(".."));
+  const auto first = process::whole_number(std::string_view(text).substr(0, dots));
+  const auto last =
+      process::whole_number(std::string_view(text).substr(std::min(text.size(), dots + 2)));
+  if (!first || !last || *first > *last) return std::nullopt;
+  return std::pair{*first, *last};
+}
+
+sim::RunOptions run_options(const Flags& flags) {
+  sim::RunOptions options;
+  options.world.crypto = flags.crypto == "real" ? sim::Crypto::kReal : sim::Crypto::kIdeal;
+  options.duration = Duration(static_cast<std::int64_t>(flags.duration_s * 1e6));
+  options.world.workload.users = flags.users;
+  options.world.bad_clients = flags.bad_clients;
+  options.vary_load = !flags.calm;
+  if (flags.calm) options.faults = sim::kNoFaults;
+  options.byzantine = flags.byzantine;
+  return options;
+}
+
+Result<std::vector<sim::Composition>> compositions(const Flags& flags) {
+  std::vector<sim::Composition> out;
+  for (const std::string& name : flags.flat) {
+    auto config = sim::flat_cluster(name);
+    if (!config) return config.error();
+    out.push_back({"--flat " + name, std::move(*config)});
+  }
+  if (!out.empty()) return out;
+  if (flags.cluster.empty()) return bad_input("name a cluster: --cluster FILE or --flat pbft/4");
+  auto config = load_cluster_config(flags.cluster);
+  if (!config) return config.error();
+  out.push_back({"--cluster " + flags.cluster, std::move(*config)});
+  return out;
+}
+
+int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
+  const auto range = parse_range(flags.seeds);
+  if (!range) return process::report(bad_input("--seeds takes a range like 1..200"));
+  sim::Sweep sweep;
+  sweep.compositions = std::move(compositions);
+  sweep.options = run_options(flags);
+  sweep.first = range->first;
+  sweep.last = range->second;
+  sweep.jobs = flags.jobs;
+  sweep.print_probes = flags.probes;
+  sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
+    const std::string bad =
+        flags.bad_clients > 0 ? fmt::format(" --bad-clients {}", flags.bad_clients) : "";
+    return fmt::format("steward sim {} --seed {} --crypto {} --duration {} --users {}{}{}{}",
+                       composition.arguments, seed, flags.crypto, flags.duration_s, flags.users,
+                       flags.calm ? " --calm" : "", flags.byzantine ? " --byzantine" : "", bad);
+  };
+  return sim::run_seeds(sweep, std::cout) ? process::kExitOk : process::kExitError;
+}
+
+// The shortest run that goes wrong like this one: its faults, then what came before the end.
+int run_shortest(const ClusterConfig& config, const sim::RunOptions& options) {
+  const sim::FaultPlan plan = sim::plan_of(config, options);
+  const auto attempt = [&config](const sim::RunOptions& how, const sim::FaultPlan& what) {
+    return sim::run_apart(config, how, what, false);
+  };
+  const sim::Outcome outcome = attempt(options, plan);
+  if (outcome.passed()) {
+    fmt::print("seed {} passes\n", options.world.seed);
+    return process::kExitOk;
+  }
+  const sim::Shortest shortest = sim::shorten(options, plan, outcome.kind(), attempt);
+  const sim::Outcome last = sim::run_apart(config, shortest.options, shortest.plan, true);
+  fmt::print(
+      "seed {}: {}\nshortest of {} runs: {:.3f} s under faults, up to {} users a site, {} of {} "
+      "faults\n",
+      options.world.seed, last.passed() ? "" : last.violations.front(), shortest.tried,
+      to_ms(shortest.options.duration) / 1e3, shortest.options.world.workload.users,
+      shortest.plan.episodes.size(), plan.episodes.size());
+  for (const sim::Episode& episode : shortest.plan.episodes) {
+    fmt::print("{}\n", sim::to_string(episode));
+  }
+  const std::size_t lines = last.told.size();
+  fmt::print("the last {} things that happened:\n", std::min(lines, kStoryLines));
+  for (std::size_t i = lines - std::min(lines, kStoryLines); i < lines; ++i) {
+    fmt::print("{}\n", last.told[i]);
+  }
+  return process::kExitError;
+}
+
+int run(const Flags& flags) {
+  auto chosen = compositions(flags);
+  if (!chosen) return process::report(chosen.error());
+  if (!flags.seeds.empty()) return run_range(flags, std::move(*chosen));
+  if (chosen->size() > 1)
+    return process::report(bad_input("one cluster for one seed; or give --seeds"));
+  const ClusterConfig& config = chosen->front().config;
+  sim::RunOptions options = run_options(flags);
+  options.world.seed = flags.seed.value_or(1);
+  if (flags.shortest) return run_shortest(config, options);
+  const auto begun = std::chrono::steady_clock::now();
+  const auto result = sim::run(config, options);
+  if (!result) return process::report(result.error());
+  const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
+  if (flags.json) {
+    print_json(*result);
+  } else {
+    sim::print(*result, std::cout);
+    fmt::print("{:.2f} s of real time: {:.0f} simulated seconds in one\n", taken.count(),
+               to_ms(result->simulated) / 1e3 / taken.count());
+  }
+  return result->passed() ? process::kExitOk : process::kExitError;
+}
+
+}  // namespace
+
+void add_sim(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<Flags>();
+  const process::Verb verb = app.add_subcommand(
+      "sim",
+      "Run a cluster in the deterministic simulator.\n"
+      "The simulator runs the real server code in virtual time, under load and with\n"
+      "faults chosen by the seed, and checks every step. It then repairs a quorum,\n"
+      "which must serve its clients in time, and finally repairs everything, after\n"
+      "which the cluster must become idle. The same seed always gives the same run. The\n"
+      "exit code is 1 if a check fails.");
+  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; see docs/configuration.md)")
+      .envname("STEWARD_CLUSTER");
+  verb.add_option("--flat", flags->flat,
+                  "Simulate one group of servers instead of a cluster file, such as\n"
+                  "pbft/7 or paxos/3. With --seeds, this can be a comma-separated list")
+      .delimiter(',');
+  const process::Option seed =
+      verb.add_option("--seed", flags->seed, "Run this seed and report in detail (default 1)");
+  const process::Option seeds =
+      verb.add_option("--seeds", flags->seeds,
+                      "Run the seeds A..B, and print a replay command for each failure")
+          .excludes(seed);
+  verb.add_flag("--shortest", flags->shortest,
+                "If the seed fails, show the shortest run that fails in the same way")
+      .excludes(seeds);
+  verb.add_flag("--probes", flags->probes,
+                "With --seeds, print how many runs have reached each rare path of the\n"
+                "code")
+      .excludes(seed);
+  verb.add_option("--jobs", flags->jobs, "Number of parallel runs, each in its own process")
+      .between(1, 256)
+      .show_default();
+  verb.add_option("--duration", flags->duration_s, "Seconds of virtual time under load and faults")
+      .between(0.1, 86400.0)
+      .show_default();
+  verb.add_option("--users", flags->users,
+                  "Clients per site, each with one outstanding request. A run with\n"
+                  "faults picks a random number up to this")
+      .between(1, 10000)
+      .show_default();
+  verb.add_option("--crypto", flags->crypto,
+                  "Use 'ideal' for fast simulated signatures with a modelled cost, or\n"
+                  "'real' for real cryptography, which is slow")
+      .one_of({"ideal", "real"})
+      .show_default();
+  verb.add_flag("--calm", flags->calm, "Inject no faults");
+  verb.add_flag("--byzantine", flags->byzantine,
+                "Make up to f servers of each PBFT site Byzantine. With wide-area\n"
+                "PBFT, most runs also make F whole sites Byzantine");
+  verb.add_option("--bad-clients", flags->bad_clients,
+                  "Number of faulty clients, which sign different updates with one\n"
+                  "timestamp and send them to different servers and sites")
+      .between(0, 100)
+      .show_default();
+  verb.add_flag("--json", flags->json, "Print the report of a single run as JSON").excludes(seeds);
+  verb.callback([flags, &exit_code] { exit_code = run(*flags); });
+}
+
+}  // namespace steward::cli

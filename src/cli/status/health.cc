@@ -1,0 +1,401 @@
+#include "cli/status/health.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+#include "cli/status/key_shares.h"
+#include "cli/status/reach.h"
+#include "cli/status/record_status.h"
+#include "cli/status/recovery_status.h"
+#include "wire/offence.h"
+#include "wire/site_silence.h"
+#include "wire/stall_report.h"
+
+namespace steward::cli {
+namespace {
+
+std::set<ServerId> find_absent(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
+  std::set<ServerId> absent;
+  for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+    if (!statuses.contains({site, server})) absent.insert({site, server});
+  }
+  return absent;
+}
+
+// Its servers replace a leader that is gone once there is something to order.
+bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
+  const View view =
+      reached(config, statuses, site, [](const auto& status) { return status.local_view(); });
+  const auto servers = config.sites[site].servers.size();
+  return statuses.contains({site, static_cast<ServerIndex>(view % servers)});
+}
+
+// Servers whose state differs from what most servers at the same sequence hold, not all of whom can
+// lie.
+std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<Sequence, std::map<std::string, std::set<ServerId>>> by_state;
+  for (const auto& [id, status] : statuses) {
+    by_state[status.sequence()][status.state_digest()].insert(id);
+  }
+  std::vector<std::string> problems;
+  for (const auto& [sequence, states] : by_state) {
+    const auto most = std::max_element(
+        states.begin(), states.end(),
+        [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
+    if (!include_correct(config, most->second)) continue;
+    for (auto state = states.begin(); state != states.end(); ++state) {
+      if (state == most) continue;
+      for (const ServerId id : state->second) {
+        problems.push_back(
+            fmt::format("server {} holds another state than {} others at sequence {}",
+                        to_string(id), most->second.size(), sequence));
+      }
+    }
+  }
+  return problems;
+}
+
+// Servers that one correct server of their site, at least, holds to be faulty.
+std::vector<std::string> find_accused(const ClusterConfig& config, const Statuses& statuses) {
+  // Who says it of each, by what they say. One that repeats itself is still one.
+  std::map<ServerId, std::map<wire::Offence, std::set<ServerIndex>>> accused;
+  for (const auto& [id, status] : statuses) {
+    for (const wire::Evidence& evidence : status.evidence()) {
+      const bool other = !evidence.has_site() && evidence.server() != id.server;
+      if (other) accused[{id.site, evidence.server()}][evidence.offence()].insert(id.server);
+    }
+  }
+  std::vector<std::string> problems;
+  for (const auto& [id, offences] : accused) {
+    std::set<ServerIndex> accusers;
+    auto most = offences.begin();
+    for (auto one = offences.begin(); one != offences.end(); ++one) {
+      accusers.insert(one->second.begin(), one->second.end());
+      if (one->second.size() > most->second.size()) most = one;
+    }
+    if (accusers.size() < config.sites[id.site].quorums().one_correct()) continue;
+    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; replace it",
+                                   to_string(id), accusers.size(), wire::to_string(most->first)));
+  }
+  return problems;
+}
+
+// Sites that lie, say as many others as include a correct one; each of these by the word of servers
+// that include a correct one.
+std::vector<std::string> find_accused_sites(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<SiteId, std::map<SiteId, std::set<ServerIndex>>> accused;
+  for (const auto& [id, status] : statuses) {
+    for (const wire::Evidence& evidence : status.evidence()) {
+      const bool known = evidence.has_site() && evidence.site() < config.sites.size();
+      if (known && evidence.site() != id.site) accused[evidence.site()][id.site].insert(id.server);
+    }
+  }
+  std::vector<std::string> problems;
+  for (const auto& [site, accusers] : accused) {
+    const auto sites = std::count_if(accusers.begin(), accusers.end(), [&](const auto& one) {
+      return one.second.size() >= config.sites[one.first].quorums().one_correct();
+    });
+    if (sites < config.quorums().one_correct()) continue;
+    problems.push_back(fmt::format(
+        "site {} lies, by the word of {} other site{}: it {}; more of its servers are in the wrong "
+        "hands than it tolerates",
+        config.sites[site].name, sites, sites == 1 ? "" : "s",
+        wire::to_string(wire::OFFENCE_TWO_PROPOSALS)));
+  }
+  return problems;
+}
+
+// Servers that cannot sign for their site, because they miss a renewal of its key's shares.
+std::vector<std::string> find_shareless(const Statuses& statuses) {
+  std::vector<std::string> problems;
+  for (const auto& [id, status] : statuses) {
+    if (status.own_share_epoch() == status.share_epoch()) continue;
+    problems.push_back(
+        fmt::format("server {} holds a key share of epoch {}, its site is at {}: it does not sign",
+                    to_string(id), status.own_share_epoch(), status.share_epoch()));
+  }
+  return problems;
+}
+
+std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
+                                              const Statuses& statuses) {
+  std::vector<std::string> problems;
+  std::map<SiteId, std::uint32_t> paused;
+  for (const auto& [id, status] : statuses) {
+    if (status.refresh_phase() != "paused" || paused[id.site]++ != config.sites[id.site].faults)
+      continue;
+    problems.push_back(fmt::format(
+        "site {} has paused its key renewals for a server without a current share: bring that "
+        "server back, or resume without it with 'steward keys refresh --site {}'",
+        config.sites[id.site].name, id.site));
+  }
+  return problems;
+}
+
+// Servers that answer, and do not vote.
+std::vector<std::string> find_silent(const Statuses& statuses) {
+  std::vector<std::string> problems;
+  for (const auto& [id, status] : statuses) {
+    if (status.silent().empty()) continue;
+    problems.push_back(
+        fmt::format("server {} does not vote: it {}", to_string(id), status.silent()));
+  }
+  return problems;
+}
+
+// Keys that two servers run with.
+std::vector<std::string> find_twins(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<ServerId, std::set<ServerId>> seen_by;
+  for (const auto& [id, status] : statuses) {
+    for (const wire::PeerStatus& peer : status.peers()) {
+      if (peer.twin()) seen_by[{peer.site(), peer.server()}].insert(id);
+    }
+  }
+  std::vector<std::string> problems;
+  for (const auto& [id, others] : seen_by) {
+    if (!include_correct(config, others)) continue;
+    problems.push_back(fmt::format(
+        "two servers run as {}, say {}: stop the one that does not belong there; the logs "
+        "of the others say from where both are connected",
+        to_string(id), list(others)));
+  }
+  return problems;
+}
+
+// Servers that have another cluster file than most others. Of two halves each is told of.
+std::vector<std::string> find_different(const ClusterConfig& config, const Statuses& statuses) {
+  struct Opinions {
+    std::set<ServerId> different;
+    std::map<std::string, std::size_t> settings;  // by how many
+    std::size_t equal = 1;                        // with itself
+  };
+  std::map<ServerId, Opinions> opinions;
+  for (const auto& [id, status] : statuses) {
+    for (const wire::PeerStatus& peer : status.peers()) {
+      Opinions& of_peer = opinions[{peer.site(), peer.server()}];
+      if (peer.differs().empty()) {
+        if (peer.hears()) ++of_peer.equal;
+        continue;
+      }
+      of_peer.different.insert(id);
+      const std::set<std::string> names(peer.differs().begin(), peer.differs().end());
+      for (const std::string& name : names) ++of_peer.settings[name];
+    }
+  }
+  std::vector<std::string> problems;
+  for (const auto& [id, one] : opinions) {
+    if (one.different.size() < one.equal || !include_correct(config, one.different)) continue;
+    std::vector<std::string> names;
+    for (const auto& [name, times] : one.settings) {
+      if (2 * times >= one.different.size()) names.push_back(name);
+    }
+    problems.push_back(fmt::format(
+        "server {} runs with another cluster file than {}: {} differ{}; give all the same, and "
+        "start "
+        "again those that had another",
+        to_string(id), list(one.different), fmt::join(names, ", "), names.size() == 1 ? "s" : ""));
+  }
+  return problems;
+}
+
+// Updates wait, and nothing is executed: where a server is behind others it has itself to blame, or
+// its links. Where it is as far as anybody, the cluster stands still.
+struct Standstill {
+  bool of_all = false;
+  std::vector<std::string> problems;
+};
+Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses,
+                           const Reach& reach) {
+  // Longer than a site takes to replace a leader that is gone.
+  const Duration patience = 2 * config.timeouts.view_change;
+  const Sequence furthest =
+      reached(config, statuses, [](const auto& status) { return status.sequence(); });
+  std::multimap<Duration, ServerId> stuck;
+  std::map<SiteId, std::set<ServerId>> behind;
+  for (const auto& [id, status] : statuses) {
+    const Duration waited(std::min<std::uint64_t>(status.standstill_us(), 1ULL << 60));
+    const bool linked =
+        reach.able_sites().contains(id.site) && reach.able(id.site).contains(id.server);
+    if (waited < patience || !linked) continue;
+    if (status.sequence() < furthest) {
+      behind[id.site].insert(id);
+    } else {
+      stuck.emplace(waited, id);
+    }
+  }
+  Standstill found;
+  std::set<ServerId> witnesses;  // those who waited longest, until one of them must be right
+  for (auto one = stuck.rbegin(); one != stuck.rend() && !found.of_all; ++one) {
+    witnesses.insert(one->second);
+    found.of_all = include_correct(config, witnesses);
+    if (!found.of_all) continue;
+    found.problems.push_back(fmt::format("updates wait, and none has been executed for {}, say {}",
+                                         words(one->first), list(witnesses)));
+  }
+  for (const auto& [site, servers] : behind) {
+    if (servers.size() < config.sites[site].quorums().one_correct()) continue;
+    found.problems.push_back(
+        fmt::format("site {}: updates wait there until it has caught up with the others",
+                    config.sites[site].name));
+  }
+  return found;
+}
+
+Duration duration_of(const wire::StatusReply& status, std::string_view counter) {
+  return std::chrono::milliseconds(
+      std::min<std::uint64_t>(wire::counter_of(status, counter), 1ULL << 40));
+}
+
+// The clients of a server that lags behind its site get their answers from the other servers.
+bool lags_behind(const ClusterConfig& config, const wire::StatusReply& status, Sequence of_site) {
+  if (status.sequence() >= of_site) return false;
+  const Duration idle(std::min<std::uint64_t>(status.idle_us(), 1ULL << 60));
+  return of_site - status.sequence() > config.ordering.wide_window ||
+         idle >= config.timeouts.view_change;
+}
+
+// Sites that have a working quorum, and in which a correct server has answered none of its clients.
+std::vector<std::string> find_unanswered(const ClusterConfig& config, const Statuses& statuses,
+                                         const Reach& reach) {
+  std::vector<std::string> problems;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    const Sequence of_site =
+        reached(config, statuses, site, [](const auto& status) { return status.sequence(); });
+    std::vector<Duration> waits;
+    for (const auto& [id, status] : statuses) {
+      if (id.site != site || lags_behind(config, status, of_site)) continue;
+      waits.push_back(duration_of(status, wire::kUnansweredMs));
+    }
+    const std::size_t witnesses = config.sites[site].quorums().one_correct();
+    if (reach.able(site).empty() || waits.size() < witnesses) continue;
+    std::ranges::sort(waits, std::greater());
+    const Duration confirmed = waits[witnesses - 1];
+    if (confirmed < 2 * config.timeouts.view_change) continue;
+    problems.push_back(fmt::format("site {}: its clients have had no answer to a write for {}",
+                                   config.sites[site].name, words(confirmed)));
+  }
+  return problems;
+}
+
+std::vector<std::string> find_stalled_transfers(const Statuses& statuses) {
+  constexpr Duration kStalledAfter = 10s;
+  std::vector<std::string> problems;
+  for (const auto& [id, status] : statuses) {
+    const Duration stalled = duration_of(status, wire::kTransferStalledMs);
+    if (stalled < kStalledAfter) continue;
+    problems.push_back(fmt::format("server {} fetches the state, and has made no progress for {}",
+                                   to_string(id), words(stalled)));
+  }
+  return problems;
+}
+
+std::string names(const std::vector<std::string>& list) {
+  return fmt::format("{}", fmt::join(list, ", "));
+}
+
+// What can be lost of sites that work: servers of some, none of others.
+struct Spare {
+  std::vector<std::string> servers;
+  std::vector<std::string> none;
+};
+
+// Sites that cannot order updates, or not with all of their servers.
+std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses& statuses,
+                                     const Reach& reach, Spare& spare) {
+  const SiteId leads = leader_site(config, statuses).site;
+  std::vector<std::string> problems;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    const SiteConfig& one = config.sites[site];
+    const std::set<ServerId> absent = find_absent(config, statuses, site);
+    if (!absent.empty()) {
+      problems.push_back(fmt::format("site {}: {} of {} servers answer{}", one.name,
+                                     one.servers.size() - absent.size(), one.servers.size(),
+                                     reach.hearsay(absent)));
+    }
+    const std::size_t able = reach.able(site).size();
+    const std::size_t quorum = one.quorums().quorum();
+    const char* const after = leads == site ? "; it leads, and another takes over" : "";
+    if (able == 0) {
+      problems.push_back(fmt::format(
+          "site {} cannot order updates: too few servers{}{}", one.name,
+          one.servers.size() - absent.size() < quorum ? "" : " that vote, sign and hear each other",
+          after));
+      continue;
+    }
+    if (const auto silence = site_silence(config, statuses, site); silence != wire::SITE_VOTES) {
+      problems.push_back(
+          fmt::format("site {} does not vote: it {}", one.name, wire::to_string(silence)));
+    }
+    if (!leader_lives(config, statuses, site)) {
+      problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));
+    }
+    if (!reach.able_sites().contains(site)) {
+      if (leads == site && !reach.able_sites().empty()) {
+        problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
+      }
+    } else if (able > quorum) {
+      spare.servers.push_back(fmt::format("{} more of {}", able - quorum, one.name));
+    } else {
+      spare.none.push_back(one.name);
+    }
+  }
+  return problems;
+}
+
+}  // namespace
+
+Lead leader_site(const ClusterConfig& config, const Statuses& statuses) {
+  Lead lead;
+  lead.view = reached(config, statuses, [](const auto& status) { return status.wide_view(); });
+  lead.changing = std::none_of(statuses.begin(), statuses.end(), [&lead](const auto& one) {
+    return one.second.wide_view() >= lead.view && !one.second.wide_changing();
+  });
+  lead.site = static_cast<SiteId>(lead.view % config.sites.size());
+  return lead;
+}
+
+Health judge(const ClusterConfig& config, const Statuses& statuses) {
+  const Reach reach(config, statuses);
+  const Standstill standstill = find_standstill(config, statuses, reach);
+  const std::vector<std::string> unanswered = find_unanswered(config, statuses, reach);
+  const bool orders = !reach.able_sites().empty() && !standstill.of_all;
+  Health health;
+  health.healthy = orders && unanswered.empty();
+  Spare spare;
+  std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
+  for (auto&& more :
+       {standstill.problems, unanswered, reach.problems(), std::move(sites),
+        find_twins(config, statuses), find_different(config, statuses),
+        find_diverged(config, statuses), find_accused(config, statuses),
+        find_accused_sites(config, statuses), find_shareless(statuses),
+        find_paused_renewals(config, statuses), find_dealt_apart(config, statuses),
+        find_silent(statuses), find_damaged(config, statuses), find_stalled_transfers(statuses),
+        find_waiting(config, statuses), find_forks(config, statuses)}) {
+    health.problems.insert(health.problems.end(), more.begin(), more.end());
+  }
+  if (!orders) {
+    health.can_lose =
+        "It cannot order updates now; reads go on where enough servers of a site live.";
+    return health;
+  }
+  if (has_stopped_site(config, statuses)) {
+    health.healthy = false;
+    health.can_lose = "The clients of a site get no answers, and writes may be lost.";
+    return health;
+  }
+  const std::size_t more_sites = reach.able_sites().size() - config.quorums().quorum();
+  health.can_lose = fmt::format(
+      "It can still lose {}{}{}.",
+      spare.servers.empty() ? "no server" : "servers: " + names(spare.servers),
+      spare.none.empty() ? "" : " (none of " + names(spare.none) + ")",
+      more_sites == 0
+          ? ", and no site"
+          : fmt::format(", and {} whole site{}", more_sites, more_sites == 1 ? "" : "s"));
+  return health;
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,27 @@
+// From what the servers say: is the cluster well, and what can it still lose?
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/witnesses.h"
+
+namespace steward::cli {
+
+// Which site leads the others, as far as can be believed.
+struct Lead {
+  View view = 0;
+  bool changing = false;  // to this view, which no server has installed
+  SiteId site = 0;
+};
+Lead leader_site(const ClusterConfig& config, const Statuses& statuses);
+
+struct Health {
+  bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting
+  std::vector<std::string> problems;  // a line each
+  std::string can_lose;               // one sentence
+};
+
+Health judge(const ClusterConfig& config, const Statuses& statuses);
+
+}  // namespace steward::cli

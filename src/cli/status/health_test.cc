@@ -1,0 +1,458 @@
+#include "cli/status/health.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <stdexcept>
+
+#include "wire/stall_report.h"
+
+namespace steward::cli {
+namespace {
+
+ClusterConfig cluster() {
+  ClusterConfig config;
+  config.site_faults = 1;
+  for (const char* name : {"a", "b", "c"}) {
+    SiteConfig site;
+    site.name = name;
+    site.servers.resize(4);
+    config.sites.push_back(site);
+  }
+  return config;
+}
+
+Statuses all_well(const ClusterConfig& config) {
+  Statuses statuses;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+      wire::StatusReply& status = statuses[{site, server}];
+      status.set_sequence(7);
+      status.set_state_digest("same");
+    }
+  }
+  for (auto& [id, status] : statuses) {
+    for (const auto& [other, ignored] : statuses) {
+      if (other == id) continue;
+      wire::PeerStatus* peer = status.add_peers();
+      peer->set_site(other.site);
+      peer->set_server(other.server);
+      peer->set_hears(true);
+    }
+  }
+  return statuses;
+}
+
+wire::PeerStatus& view(Statuses& statuses, ServerId server, ServerId other) {
+  for (wire::PeerStatus& peer : *statuses.at(server).mutable_peers()) {
+    if (ServerId{peer.site(), peer.server()} == other) return peer;
+  }
+  throw std::logic_error("it has no such peer");
+}
+
+void make_deaf(Statuses& statuses, ServerId server, ServerId other) {
+  wire::PeerStatus& peer = view(statuses, server, other);
+  peer.set_hears(false);
+  peer.set_silence_us(12'000'000);
+}
+
+// In both directions.
+void cut(Statuses& statuses, const std::function<bool(ServerId, ServerId)>& between) {
+  for (const auto& [one, status] : statuses) {
+    for (const auto& [other, ignored] : statuses) {
+      if (one == other || !between(one, other)) continue;
+      make_deaf(statuses, one, other);
+      make_deaf(statuses, other, one);
+    }
+  }
+}
+
+void stand_still(Statuses& statuses, ServerId server) {
+  statuses.at(server).set_updates_wait(true);
+  statuses.at(server).set_standstill_us(9'000'000);
+}
+
+TEST(Health, AllWell) {
+  const Health health = judge(cluster(), all_well(cluster()));
+  EXPECT_TRUE(health.healthy);
+  EXPECT_TRUE(health.problems.empty());
+  EXPECT_NE(health.can_lose.find("1 more of a, 1 more of b, 1 more of c"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("1 whole site"), std::string::npos);
+}
+
+TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
+  Statuses statuses = all_well(cluster());
+  statuses.erase({1, 0});
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);  // two sites of three
+  ASSERT_EQ(health.problems.size(), 2U);
+  EXPECT_NE(health.problems[1].find("its leader is gone"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("1 more of a, 1 more of c (none of b)"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("1 whole site"), std::string::npos);
+}
+
+TEST(Health, ASiteThatHasForgottenIsALostOne) {
+  Statuses statuses = all_well(cluster());
+  statuses.at({1, 0}).set_site_silence(wire::SITE_LEARNS);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty()) << "one may lie";
+  statuses.at({1, 1}).set_site_silence(wire::SITE_LEARNS);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_TRUE(health.problems[0].starts_with("site b does not vote: it has forgotten"));
+  std::erase_if(statuses, [](const auto& one) { return one.first.site == 2; });
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+}
+
+TEST(Health, TwoSitesShortOfAQuorumAreTooMany) {
+  Statuses statuses = all_well(cluster());
+  for (SiteId site = 1; site < 3; ++site) {
+    statuses.erase({site, 2});
+    statuses.erase({site, 3});
+  }
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+}
+
+TEST(Health, AServerThatForgotDoesNotCountAsOneThatVotes) {
+  Statuses statuses = all_well(cluster());
+  statuses[{0, 2}].set_silent("has forgotten");
+  Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0], "server 0.2 does not vote: it has forgotten");
+  EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
+  statuses[{0, 3}].set_silent("has forgotten");
+  statuses[{1, 3}].set_silent("has forgotten");
+  statuses[{1, 2}].set_silent("has forgotten");
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+}
+
+TEST(Health, NamesTheServerWhoseStateDiffers) {
+  Statuses statuses = all_well(cluster());
+  statuses[{2, 3}].set_state_digest("other");
+  statuses[{0, 1}].set_sequence(6);  // behind is not different
+  statuses[{0, 1}].set_state_digest("older");
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("server 2.3"), std::string::npos);
+}
+
+TEST(Health, WhoLiesAboutItsStateAccusesNobody) {
+  Statuses statuses = all_well(cluster());
+  statuses[{0, 1}].set_sequence(8);  // ahead of the others
+  statuses[{0, 2}].set_sequence(8);
+  statuses[{0, 2}].set_state_digest("a lie");
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+}
+
+TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
+  ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  const auto accuse = [&](ServerIndex accuser) {
+    wire::Evidence* evidence = statuses[{1, accuser}].add_evidence();
+    evidence->set_server(2);
+    evidence->set_offence(wire::OFFENCE_WRONG_SHARE);
+  };
+  accuse(0);
+  accuse(0);
+  EXPECT_TRUE(judge(config, statuses).problems.empty());  // one may lie
+  accuse(3);
+  const Health health = judge(config, statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("server 1.2 is faulty, say 2 others: it gave a wrong share"),
+            std::string::npos);
+}
+
+TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
+  ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  const auto accuse = [&](ServerId accuser) {
+    wire::Evidence* evidence = statuses[accuser].add_evidence();
+    evidence->set_site(1);
+    evidence->set_offence(wire::OFFENCE_TWO_PROPOSALS);
+  };
+  accuse({0, 1});
+  accuse({1, 0});  // its word on itself is none
+  accuse({1, 1});
+  EXPECT_TRUE(judge(config, statuses).problems.empty());  // one may lie
+  accuse({0, 2});
+  const Health health = judge(config, statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0].rfind("site b lies, by the word of 1 other site: it signed two", 0),
+            0U)
+      << health.problems[0];
+}
+
+TEST(Health, WordsOffencesItself) {
+  ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  for (const ServerIndex accuser : {0U, 2U, 3U}) {
+    wire::Evidence* evidence = statuses[{1, accuser}].add_evidence();
+    evidence->set_server(2);  // its word on itself is none
+    evidence->set_offence(static_cast<wire::Offence>(accuser == 0 ? 77 : -1));
+  }
+  const Health health = judge(config, statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0],
+            "server 1.2 is faulty, say 2 others: it did wrong in a way that is not known here; "
+            "replace it");
+}
+
+TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
+  Statuses statuses = all_well(cluster());
+  statuses[{0, 3}].set_share_epoch(4);
+  statuses[{0, 3}].set_own_share_epoch(2);
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("server 0.3 holds a key share of epoch 2"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
+}
+
+TEST(Health, TellsOfPausedRenewalsWhenACorrectServerDoes) {
+  Statuses statuses = all_well(cluster());
+  statuses[{1, 3}].set_refresh_phase("paused");
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  for (const ServerIndex server : {0U, 1U}) statuses[{1, server}].set_refresh_phase("paused");
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("'steward keys refresh --site 1'"), std::string::npos);
+}
+
+TEST(Health, TellsOfSharesFromTwoDealings) {
+  Statuses statuses = all_well(cluster());
+  for (auto& [id, status] : statuses) {
+    status.set_site_key_scheme("rsa-shoup");
+    status.set_share_dealing(id == ServerId{0, 3} ? "b" : "a");
+  }
+  const Health health = judge(cluster(), statuses);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_NE(health.problems[0].find("0.3: 62"), std::string::npos);
+  EXPECT_NE(health.problems[0].find("one run of 'steward keys redeal'"), std::string::npos);
+  EXPECT_NE(health.can_lose.find("(none of a)"), std::string::npos);
+}
+
+// A quorum has to sign what a site tells the others.
+TEST(Health, SitesWithoutAQuorumOfSharesTellTheOthersNothing) {
+  ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  for (const ServerId id : {ServerId{0, 2}, {0, 3}, {1, 2}, {1, 3}}) {
+    statuses[id].set_share_epoch(1);
+  }
+  EXPECT_FALSE(judge(config, statuses).healthy);
+  config.site_faults = 0;
+  config.sites.resize(1);
+  std::erase_if(statuses, [](const auto& one) { return one.first.site > 0; });
+  EXPECT_TRUE(judge(config, statuses).healthy);  // there are no others
+}
+
+// --- who hears whom
+
+TEST(Health, ASiteThatIsCutOffIsToldWhileTheOthersGoOn) {
+  Statuses statuses = all_well(cluster());
+  cut(statuses, [](ServerId one, ServerId other) { return one.site == 2 && other.site != 2; });
+  // Its clients wait, and nobody has executed anything since.
+  for (ServerIndex server = 0; server < 4; ++server) stand_still(statuses, {2, server});
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0],
+            "site c is cut off: it and the other sites have not heard each other for 12 seconds");
+  EXPECT_NE(health.can_lose.find("1 more of a, 1 more of b, and no site"), std::string::npos)
+      << health.can_lose;
+}
+
+TEST(Health, AllSitesApartOrderNothingThoughAllAnswer) {
+  Statuses statuses = all_well(cluster());
+  cut(statuses, [](ServerId one, ServerId other) { return one.site != other.site; });
+  const Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  EXPECT_EQ(health.problems,
+            std::vector<std::string>{"the sites have not heard each other for 12 seconds"});
+}
+
+TEST(Health, ThoseWhomWeReachAreTooFew) {
+  Statuses statuses = all_well(cluster());
+  std::erase_if(statuses, [](const auto& one) { return one.first.site != 2; });
+  Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  ASSERT_FALSE(health.problems.empty());
+  EXPECT_EQ(
+      health.problems[0],
+      "site a: 0 of 4 servers answer; the others hear 0.0, 0.1, 0.2 and 0.3, so it is the way "
+      "from here that is broken");
+  for (ServerIndex server = 0; server < 4; ++server) {
+    for (ServerIndex other = 0; other < 4; ++other) make_deaf(statuses, {2, server}, {0, other});
+  }
+  health = judge(cluster(), statuses);
+  EXPECT_EQ(health.problems[0],
+            "site a: 0 of 4 servers answer; the others have not heard 0.0, 0.1, 0.2 and 0.3 for 12 "
+            "seconds");
+}
+
+TEST(Health, ServersOfASiteThatDoNotHearEachOtherOrderNothing) {
+  Statuses statuses = all_well(cluster());
+  cut(statuses, [](ServerId one, ServerId other) {
+    return one.site == other.site && one.site < 2 && one.server < 2 && other.server >= 2;
+  });
+  const Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  ASSERT_GE(health.problems.size(), 2U);
+  EXPECT_EQ(health.problems[0],
+            "server 0.0 and 0.2 and 0.3 have not heard each other for 12 seconds");
+}
+
+TEST(Health, AServerThatHearsNobodyIsNamedAlone) {
+  Statuses statuses = all_well(cluster());
+  for (const auto& [other, status] : all_well(cluster())) {
+    if (other != ServerId{1, 2}) make_deaf(statuses, {1, 2}, other);
+  }
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0],
+            "server 1.2 has not heard 0.0, 0.1, 0.2, 0.3 and 7 others for 12 seconds");
+  EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);
+}
+
+// --- whether anything is done
+
+TEST(Health, UpdatesThatWaitWhileAllHearEachOtherAreAStandstill) {
+  Statuses statuses = all_well(cluster());
+  stand_still(statuses, {0, 1});
+  EXPECT_TRUE(judge(cluster(), statuses).healthy);  // one may lie
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  stand_still(statuses, {0, 2});
+  const Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0],
+            "updates wait, and none has been executed for 9 seconds, say 0.1 and 0.2");
+}
+
+TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
+  Statuses statuses = all_well(cluster());
+  for (ServerIndex server = 0; server < 4; ++server) {
+    stand_still(statuses, {1, server});
+    statuses[{1, server}].set_sequence(5);
+  }
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0],
+            "site b: updates wait there until it has caught up with the others");
+}
+
+TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
+  Statuses statuses = all_well(cluster());
+  for (SiteId site = 0; site < 3; ++site) {  // one server of each site may be Byzantine
+    wire::add_counter(statuses[{site, 0}], wire::kUnansweredMs, ~0ULL);
+  }
+  wire::add_counter(statuses[{1, 1}], wire::kUnansweredMs, 3000);
+  EXPECT_TRUE(judge(cluster(), statuses).healthy);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  wire::add_counter(statuses[{1, 2}], wire::kUnansweredMs, 9000);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_FALSE(health.healthy);
+  EXPECT_EQ(
+      health.problems,
+      std::vector<std::string>{"site b: its clients have had no answer to a write for 9 seconds"});
+}
+
+TEST(Health, AServerThatLagsBehindItsSiteIsNoWitnessOfUnansweredClients) {
+  ClusterConfig config = cluster();
+  config.sites[1].protocol = LocalProtocol::kPaxos;  // One server is enough of a witness there.
+  Statuses statuses = all_well(config);
+  for (auto& [id, status] : statuses) status.set_sequence(1000);
+  wire::StatusReply& witness = statuses[{1, 2}];
+  wire::add_counter(witness, wire::kUnansweredMs, 9000);
+  witness.set_sequence(998);  // The replies of a busy site differ by a few batches.
+  EXPECT_FALSE(judge(config, statuses).healthy);
+  witness.set_idle_us(9'000'000);
+  EXPECT_TRUE(judge(config, statuses).healthy);
+  witness.set_idle_us(0);
+  witness.set_sequence(500);
+  EXPECT_TRUE(judge(config, statuses).healthy);
+}
+
+TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
+  Statuses statuses = all_well(cluster());
+  wire::add_counter(statuses[{0, 2}], wire::kTransferStalledMs, 3000);
+  wire::add_counter(statuses[{0, 3}], wire::kTransferStalledMs, 12'000);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  EXPECT_EQ(health.problems,
+            std::vector<std::string>{
+                "server 0.3 fetches the state, and has made no progress for 12 seconds"});
+}
+
+TEST(Health, ALiarCannotHideAStandstillBehindAHighSequence) {
+  Statuses statuses = all_well(cluster());
+  for (ServerIndex server = 0; server < 3; ++server) stand_still(statuses, {0, server});
+  statuses[{1, 0}].set_sequence(1'000'000);
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+}
+
+TEST(Health, OneLiarInEachSiteTakesOutItselfAlone) {
+  const ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  for (SiteId site = 0; site < 3; ++site) {
+    const ServerId liar{site, 0};
+    wire::StatusReply& lies = statuses[liar];
+    lies.set_wide_view(1'000'001);
+    lies.set_local_view(1'000'002);
+    lies.set_sequence(1'000'000);
+    lies.set_standstill_us(~0ULL);
+    for (wire::PeerStatus& peer : *lies.mutable_peers()) {
+      peer.set_hears(false);
+      peer.set_silence_us(~0ULL);
+      peer.set_twin(true);
+      peer.add_differs("epoch");
+    }
+    wire::PeerStatus* nobody = lies.add_peers();
+    nobody->set_site(77);
+    nobody->set_server(1);
+    nobody->add_differs("epoch");
+  }
+  const Health health = judge(config, statuses);
+  EXPECT_TRUE(health.healthy);
+  for (const std::string& problem : health.problems) {
+    EXPECT_EQ(problem.rfind("server ", 0), 0U) << problem;
+    EXPECT_EQ(problem.substr(8, 2), ".0") << problem;
+  }
+  EXPECT_EQ(leader_site(config, statuses).view, 0U);
+}
+
+// --- what was set up wrong
+
+TEST(Health, NamesAKeyThatTwoServersRunWith) {
+  Statuses statuses = all_well(cluster());
+  view(statuses, {0, 0}, {1, 2}).set_twin(true);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  view(statuses, {0, 1}, {1, 2}).set_twin(true);
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0].rfind("two servers run as 1.2, say 0.0 and 0.1: stop", 0), 0U)
+      << health.problems[0];
+}
+
+TEST(Health, NamesTheServerWithAnotherClusterFile) {
+  Statuses statuses = all_well(cluster());
+  for (const auto& [other, status] : all_well(cluster())) {
+    if (other == ServerId{1, 2}) continue;
+    view(statuses, other, {1, 2}).add_differs("epoch");
+    view(statuses, {1, 2}, other).add_differs("epoch");
+  }
+  const Health health = judge(cluster(), statuses);
+  EXPECT_TRUE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(
+      health.problems[0].rfind("server 1.2 runs with another cluster file than 0.0, 0.1, 0.2, "
+                               "0.3 and 7 others: epoch differs; ",
+                               0),
+      0U)
+      << health.problems[0];
+  EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);  // it cannot help the others
+}
+
+}  // namespace
+}  // namespace steward::cli

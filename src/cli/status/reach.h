@@ -1,0 +1,68 @@
+// Who hears whom, by the word of both ends, and how many can therefore agree on something. A server
+// that lies can take itself out, and nobody else.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cli/client/witnesses.h"
+
+namespace steward::cli {
+
+// Of what `quorums` is about, by number.
+using Group = std::set<std::uint32_t>;
+// The largest group of `members` that can agree: all hear each other; where peers only crash, one
+// of them that could lead and all whom it hears. Empty when none is a quorum. `hear_each_other` is
+// symmetric.
+Group largest_group(const Quorums& quorums, const Group& members,
+                    const std::function<bool(std::uint32_t, std::uint32_t)>& hear_each_other);
+
+class Reach {
+ public:
+  // Both outlive it.
+  Reach(const ClusterConfig& config, const Statuses& statuses);
+
+  // Servers of a site that can order its events and sign for it; empty when too few can.
+  const Group& able(SiteId site) const { return able_[site]; }
+  // Sites that can order updates; empty when too few can.
+  const Group& able_sites() const { return able_sites_; }
+
+  // Who does not hear whom, of those that answer, and for how long: a line each, as few as tell
+  // all.
+  std::vector<std::string> problems() const;
+
+  // What the others know of servers that do not answer, as the end of a sentence; it may be
+  // nothing.
+  std::string hearsay(const std::set<ServerId>& absent) const;
+
+ private:
+  struct Deafness {
+    ServerId server;  // does not hear …
+    ServerId other;   // … this one, which answers us
+    Duration silence{0};
+  };
+
+  const wire::PeerStatus* view(ServerId server, ServerId other) const;
+  bool hear_each_other(ServerId one, ServerId other) const;
+  bool sites_hear_each_other(SiteId one, SiteId other) const;
+  bool joins(SiteId one, SiteId other) const;
+  std::vector<Deafness> find_deafness() const;
+  void tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>& problems) const;
+  static void tell_worst(std::vector<Deafness>& deafness, std::vector<std::string>& problems);
+
+  const ClusterConfig& config_;
+  const Statuses& statuses_;
+  std::map<std::pair<ServerId, ServerId>, const wire::PeerStatus*> views_;
+  std::vector<Group> able_;
+  Group able_sites_;
+};
+
+// "12 seconds", "5 minutes"
+std::string words(Duration duration);
+
+// "0.1, 0.2 and 5 others"
+std::string list(const std::set<ServerId>& servers);
+
+}  // namespace steward::cli

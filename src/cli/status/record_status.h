@@ -1,0 +1,18 @@
+// What `steward status` says about the scrubbing and repair of the servers' records.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/witnesses.h"
+
+namespace steward::cli {
+
+// Whole lines: when scrubs last finished, and who has repaired something. Empty for servers of
+// releases without a scrubber.
+std::string describe_scrubs(const Statuses& statuses);
+
+// Servers whose records are damaged now.
+std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses);
+
+}  // namespace steward::cli

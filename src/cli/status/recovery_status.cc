@@ -1,0 +1,92 @@
+#include "cli/status/recovery_status.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "cli/status/reach.h"
+
+namespace steward::cli {
+namespace {
+
+bool speak_for_site(const ClusterConfig& config, const std::set<ServerId>& servers) {
+  return servers.size() >= config.sites[servers.begin()->site].quorums().one_correct();
+}
+
+std::map<SiteId, std::set<ServerId>> stopped_by_site(const Statuses& statuses) {
+  std::map<SiteId, std::set<ServerId>> stopped;
+  for (const auto& [id, status] : statuses) {
+    if (status.fork().stopped()) stopped[id.site].insert(id);
+  }
+  return stopped;
+}
+
+}  // namespace
+
+std::vector<std::string> find_waiting(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> for_site;
+  std::map<ServerId, std::set<ServerId>> for_server;
+  for (const auto& [id, status] : statuses) {
+    for (const SiteId site : status.wait().sites()) for_site[{id.site, site}].insert(id);
+    for (const ServerIndex server : status.wait().servers()) {
+      if (!statuses.contains({id.site, server})) for_server[{id.site, server}].insert(id);
+    }
+  }
+  std::vector<std::string> problems;
+  for (const auto& [sites, servers] : for_site) {
+    if (!speak_for_site(config, servers)) continue;
+    problems.push_back(fmt::format(
+        "site {} waits for site {}: start or reconnect that site; if it has never run or is lost "
+        "for good, run `steward gone --site {}`",
+        config.sites[sites.first].name, config.sites[sites.second].name, sites.second));
+  }
+  for (const auto& [id, servers] : for_server) {
+    // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
+    if (config.sites[id.site].protocol != LocalProtocol::kPaxos) continue;
+    problems.push_back(fmt::format(
+        "server {} is awaited by {}: start it; if it has never run or is lost for good, run "
+        "`steward gone --site {} --server {}`",
+        to_string(id), list(servers), id.site, id.server));
+  }
+  return problems;
+}
+
+std::vector<std::string> find_forks(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> reports;
+  for (const auto& [id, status] : statuses) {
+    for (const SiteId site : status.fork().sites()) {
+      if (site != id.site) reports[{id.site, site}].insert(id);
+    }
+  }
+  std::set<std::pair<SiteId, SiteId>> pairs;
+  for (const auto& [sites, servers] : reports) {
+    if (speak_for_site(config, servers)) pairs.insert(std::minmax(sites.first, sites.second));
+  }
+  std::vector<std::string> problems;
+  problems.reserve(pairs.size());
+  for (const auto& [one, other] : pairs) {
+    problems.push_back(fmt::format(
+        "sites {} and {} hold different states at the same checkpoint. Steward cannot tell which "
+        "is right: see \"Sites hold different states\" in docs/recovery.md",
+        config.sites[one].name, config.sites[other].name));
+  }
+  for (const auto& [site, servers] : stopped_by_site(statuses)) {
+    if (!speak_for_site(config, servers)) continue;
+    problems.push_back(fmt::format(
+        "site {} has stopped answering and keeps its data, which may hold acknowledged writes that "
+        "the others lack",
+        config.sites[site].name));
+  }
+  return problems;
+}
+
+bool has_stopped_site(const ClusterConfig& config, const Statuses& statuses) {
+  return std::ranges::any_of(stopped_by_site(statuses), [&config](const auto& entry) {
+    return speak_for_site(config, entry.second);
+  });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,63 @@
+#include "cli/status/recovery_status.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+namespace steward::cli {
+namespace {
+
+bool says(const std::vector<std::string>& lines, const std::vector<std::string>& parts) {
+  return std::ranges::equal(lines, parts, [](const std::string& line, const std::string& part) {
+    return line.find(part) != std::string::npos;
+  });
+}
+
+ClusterConfig three_sites(LocalProtocol protocol, std::size_t servers) {
+  ClusterConfig config;
+  config.site_faults = 1;
+  for (const char* name : {"a", "b", "c"}) {
+    SiteConfig& site = config.sites.emplace_back();
+    site.name = name;
+    site.protocol = protocol;
+    site.faults = 1;
+    site.servers.resize(servers);
+  }
+  return config;
+}
+
+TEST(RecoveryStatus, AWaitingSiteIsShownWithTheCommandThatEndsTheWait) {
+  const ClusterConfig config = three_sites(LocalProtocol::kPbft, 4);
+  Statuses statuses;
+  statuses[{0, 0}].mutable_wait()->add_sites(2);
+  EXPECT_TRUE(find_waiting(config, statuses).empty()) << "one server may lie";
+  statuses[{0, 1}].mutable_wait()->add_sites(2);
+  EXPECT_TRUE(says(find_waiting(config, statuses), {"`steward gone --site 2`"}));
+}
+
+TEST(RecoveryStatus, OnlyAServerThatDoesNotAnswerCanBeDeclaredGone) {
+  const ClusterConfig config = three_sites(LocalProtocol::kPaxos, 3);
+  Statuses statuses;
+  statuses[{1, 0}].mutable_wait()->add_servers(2);
+  EXPECT_TRUE(says(find_waiting(config, statuses), {"`steward gone --site 1 --server 2`"}));
+  statuses[{1, 2}];
+  EXPECT_TRUE(find_waiting(config, statuses).empty());
+}
+
+TEST(RecoveryStatus, AForkIsReportedOnceForEachPairAndBlamesNeitherSide) {
+  const ClusterConfig config = three_sites(LocalProtocol::kPbft, 4);
+  Statuses statuses;
+  statuses[{0, 0}].mutable_fork()->add_sites(1);
+  statuses[{0, 0}].mutable_fork()->set_stopped(true);
+  EXPECT_TRUE(find_forks(config, statuses).empty()) << "one server may lie";
+  EXPECT_FALSE(has_stopped_site(config, statuses));
+  statuses[{0, 1}] = statuses[{0, 0}];
+  statuses[{1, 0}].mutable_fork()->add_sites(0);
+  statuses[{1, 3}].mutable_fork()->add_sites(0);
+  EXPECT_TRUE(says(find_forks(config, statuses),
+                   {"sites a and b hold different states", "site a has stopped answering"}));
+  EXPECT_TRUE(has_stopped_site(config, statuses));
+}
+
+}  // namespace
+}  // namespace steward::cli

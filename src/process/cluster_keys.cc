@@ -1,0 +1,87 @@
+#include "process/cluster_keys.h"
+
+#include <fmt/core.h>
+
+namespace steward::process {
+
+namespace {
+
+Status check_keys(const ClusterConfig& config, const std::string& directory,
+                  const crypto::ClusterKeys& keys) {
+  const auto& sites = keys.directory.sites;
+  bool same = keys.cluster == config.name && sites.size() == config.sites.size();
+  for (std::size_t i = 0; same && i < sites.size(); ++i) {
+    same = sites[i].servers.size() == config.sites[i].servers.size();
+  }
+  if (!same) {
+    return bad_input("the keys in " + directory +
+                     " were made for another cluster than the cluster file describes");
+  }
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    const SiteConfig& site = config.sites[i];
+    const std::uint32_t needed =
+        site.protocol == LocalProtocol::kPbft ? site.quorums().quorum() : 1;
+    const std::uint32_t threshold = sites[i].site->threshold();
+    if (threshold >= needed) continue;
+    return bad_input(fmt::format(
+        "{} of its servers could sign for site '{}' with the keys in {}, and where servers may lie "
+        "that takes {}: the keys were made for another protocol; make new ones (steward keygen)",
+        threshold, site.name, directory, needed));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<crypto::ClusterKeys> load_keys_of(const ClusterConfig& config,
+                                         const std::string& directory) {
+  auto keys = crypto::load_cluster_keys(crypto::cluster_keys_path(directory));
+  if (!keys) return keys;
+  if (Status fit = check_keys(config, directory, *keys); !fit) return fit.error();
+  return keys;
+}
+
+Result<OwnServer> load_server_of(const ClusterConfig& config, const std::string& directory,
+                                 ServerId id, const crypto::Unlock& unlock) {
+  auto cluster = load_keys_of(config, directory);
+  if (!cluster) return cluster.error();
+  const auto folder = crypto::find_server_folder(directory, id);
+  if (!folder) return folder.error();
+  auto keys = crypto::load_server_keys(*folder, *cluster, unlock);
+  if (!keys) return keys.error();
+  if (keys->id != id) {
+    return bad_input(crypto::server_key_path(*folder) + " is the key of server " +
+                     to_string(keys->id) + ", not of server " + to_string(id));
+  }
+  return OwnServer{std::move(*cluster), std::move(*keys)};
+}
+
+Result<OwnClient> load_client_of(const ClusterConfig& config, const std::string& directory,
+                                 const std::string& name, const crypto::Unlock& unlock) {
+  auto cluster = load_keys_of(config, directory);
+  if (!cluster) return cluster.error();
+  const auto folder = crypto::find_client_folder(directory, name);
+  if (!folder) return folder.error();
+  auto key = crypto::load_client_key(*folder, *cluster, unlock);
+  if (!key) return key.error();
+  if (key->name != name) {
+    return bad_input(crypto::client_key_path(*folder) + " is the key of client '" + key->name +
+                     "', not of '" + name + "': see --client");
+  }
+  return OwnClient{std::move(*cluster), std::move(*key)};
+}
+
+gateway::ClusterBackendOptions backend_of(const ClusterConfig& config, SiteId site, OwnClient own) {
+  gateway::ClusterBackendOptions out;
+  out.config = config;
+  out.site = site;
+  out.seed = Bytes(own.key.signer->copy_secret_seed().view());
+  out.signer = std::move(own.key.signer);
+  out.directory = std::make_shared<crypto::KeyDirectory>(std::move(own.cluster.directory));
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  out.first_session =
+      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count());
+  return out;
+}
+
+}  // namespace steward::process

@@ -1,0 +1,126 @@
+#include "process/command_line.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "process/options.h"
+
+namespace steward::process {
+namespace {
+
+// The number as its digits alone, in `text`. Why it is none, else nothing.
+std::string read_whole_number(std::string& text) {
+  std::string digits = text.substr(std::min(text.size(), text.find_first_not_of(" \t")));
+  if (digits.starts_with('+')) digits.erase(0, 1);
+  if (digits.empty() || digits.find_first_not_of("0123456789") != std::string::npos) {
+    return "'" + text + "' is no whole number in decimal digits";
+  }
+  const std::size_t zeros = std::min(digits.find_first_not_of('0'), digits.size() - 1);
+  digits.erase(0, zeros);
+  // One digit is the same in both ways of reading it.
+  if (zeros > 0 && digits.size() > 1) {
+    return "'" + text + "' could be octal: write " + digits + " without the 0 before it";
+  }
+  if (!whole_number(digits)) return "'" + text + "' is too large";
+  text = digits;
+  return "";
+}
+
+std::string read_fraction(std::string& text) {
+  const bool decimal = text.find_first_not_of("0123456789.eE+- \t") == std::string::npos;
+  return decimal ? "" : "'" + text + "' is no decimal number";
+}
+
+}  // namespace
+
+Option Option::required(bool is) const { return Option(option_->required(is)); }
+
+Option Option::envname(const std::string& name) const { return Option(option_->envname(name)); }
+
+Option Option::show_default() const { return Option(option_->capture_default_str()); }
+
+Option Option::between(int least, int most) const {
+  return Option(option_->check(CLI::Range(least, most)));
+}
+
+Option Option::between(double least, double most) const {
+  return Option(option_->check(CLI::Range(least, most)));
+}
+
+Option Option::one_of(const std::vector<std::string>& values) const {
+  return Option(option_->check(CLI::IsMember(values)));
+}
+
+Option Option::delimiter(char between_values) const {
+  return Option(option_->delimiter(between_values));
+}
+
+Option Option::expected(int values) const { return Option(option_->expected(values)); }
+
+Option Option::excludes(Option other) const { return Option(option_->excludes(other.option_)); }
+
+Option Option::needs(Option other) const { return Option(option_->needs(other.option_)); }
+
+Option Option::not_empty() const {
+  return Option(option_->check(
+      [](const std::string& text) { return text.empty() ? "it is empty" : std::string(); }));
+}
+
+Verb Verb::add_subcommand(const std::string& name, const std::string& help) const {
+  return Verb(*app_->add_subcommand(name, help));
+}
+
+void Verb::require_subcommand() const { app_->require_subcommand(1); }
+
+template <class Value>
+Option Verb::add_option(const std::string& name, Value& value, const std::string& help) const {
+  return Option(app_->add_option(name, value, help));
+}
+
+Option Verb::get_option(const std::string& name) const { return Option(app_->get_option(name)); }
+
+Option Verb::add_flag(const std::string& name, bool& value, const std::string& help) const {
+  return Option(app_->add_flag(name, value, help));
+}
+
+void Verb::callback(std::function<void()> work) const { app_->callback(std::move(work)); }
+
+void read_numbers_as_decimal(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) {
+    const std::string type = option->get_type_name();
+    if (type.starts_with("UINT")) option->transform(CLI::Validator(read_whole_number, ""));
+    if (type.starts_with("FLOAT")) option->transform(CLI::Validator(read_fraction, ""));
+  }
+  const auto all = [](const CLI::App*) { return true; };
+  for (CLI::App* verb : app.get_subcommands(all)) read_numbers_as_decimal(*verb);
+}
+
+bool run(const Program& program, int argc, const char* const* argv) {
+  CLI::App app(program.description, program.name);
+  app.set_version_flag("--version", program.name + " " + STEWARD_VERSION);
+  app.require_subcommand(1);
+  program.add_verbs(Verb(app));
+  read_numbers_as_decimal(app);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0;
+  }
+  return true;
+}
+
+template Option Verb::add_option(const std::string&, std::string&, const std::string&) const;
+template Option Verb::add_option(const std::string&, std::vector<std::string>&,
+                                 const std::string&) const;
+template Option Verb::add_option(const std::string&, double&, const std::string&) const;
+template Option Verb::add_option(const std::string&, std::uint32_t&, const std::string&) const;
+template Option Verb::add_option(const std::string&, std::uint64_t&, const std::string&) const;
+template Option Verb::add_option(const std::string&, std::optional<std::uint16_t>&,
+                                 const std::string&) const;
+template Option Verb::add_option(const std::string&, std::optional<std::uint64_t>&,
+                                 const std::string&) const;
+
+}  // namespace steward::process

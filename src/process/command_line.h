@@ -1,0 +1,73 @@
+// How verbs say what their options are. The parser behind it is known to few files: its headers
+// cost each that includes them seconds to compile.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+class Option;
+}  // namespace CLI
+
+namespace steward::process {
+
+// A copy is the same option.
+class Option {
+ public:
+  explicit Option(CLI::Option* option) : option_(option) {}
+
+  Option required(bool is = true) const;
+  Option envname(const std::string& name) const;
+  Option show_default() const;
+  Option between(int least, int most) const;
+  Option between(double least, double most) const;
+  Option one_of(const std::vector<std::string>& values) const;
+  Option delimiter(char between_values) const;
+  Option expected(int values) const;
+  Option excludes(Option other) const;
+  Option needs(Option other) const;
+  // Refuses what a variable that was never set leaves of "$FILE".
+  Option not_empty() const;
+
+ private:
+  CLI::Option* option_;
+};
+
+// A copy is the same verb. What options are read into outlives the parsing.
+class Verb {
+ public:
+  explicit Verb(CLI::App& app) : app_(&app) {}
+
+  Verb add_subcommand(const std::string& name, const std::string& help) const;
+  void require_subcommand() const;
+
+  // For the types at the end of command_line.cc.
+  template <class Value>
+  Option add_option(const std::string& name, Value& value, const std::string& help) const;
+  Option get_option(const std::string& name) const;
+  Option add_flag(const std::string& name, bool& value, const std::string& help) const;
+
+  // What it does, when all options are read.
+  void callback(std::function<void()> work) const;
+
+ private:
+  CLI::App* app_;
+};
+
+struct Program {
+  std::string name;
+  std::string description;
+  std::function<void(Verb)> add_verbs;
+};
+
+// Does what the arguments ask for: a verb's callback, or help. False, and says why, when they are
+// none of this program's.
+bool run(const Program& program, int argc, const char* const* argv);
+
+// To be called when all options are there. CLI11 by itself reads numbers as C does: 010 as 8, and
+// -1 as a very large one.
+void read_numbers_as_decimal(CLI::App& app);
+
+}  // namespace steward::process

@@ -1,0 +1,34 @@
+#include "process/exit_code.h"
+
+#include "process/output.h"
+
+namespace steward::process {
+namespace {
+
+int code_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kBadInput:
+    case ErrorCode::kNotFound:
+    case ErrorCode::kPermission:
+    case ErrorCode::kTooLarge:
+      return kExitBadInput;
+    case ErrorCode::kUnavailable:
+    case ErrorCode::kUnknown:
+      return kExitNoConnection;
+    case ErrorCode::kUnhealthy:
+      return kExitUnhealthy;
+    case ErrorCode::kCorrupt:
+    case ErrorCode::kIo:
+      return kExitError;
+  }
+  return kExitError;
+}
+
+}  // namespace
+
+int report(const Error& error) {
+  remark("steward: {}\n", error.message);
+  return code_of(error.code);
+}
+
+}  // namespace steward::process
