@@ -3,7 +3,7 @@
 // holds anything. One thread.
 #pragma once
 
-#include "service/kv/paged_map.h"
+#include "service/kv/legacy/paged_map.h"
 #include "steward/records.h"
 
 namespace steward::kv {

@@ -1,4 +1,4 @@
-#include "service/kv/paged_map.h"
+#include "service/kv/legacy/paged_map.h"
 
 #include <gtest/gtest.h>
 
