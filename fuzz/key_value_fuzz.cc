@@ -46,18 +46,18 @@ void load_pages(fuzz::Input& in) {
     const PageKey key = in.u16();
     pages[key] = Bytes(in.framed());
   }
-  kv::PagedMap map(kHashKey);
+  kv::Keyspace map(kHashKey);
   if (!map.load(pages)) return;
   // A page comes out as it went in.
   std::vector<std::pair<Bytes, Bytes>> pairs;
-  for (const auto& [key, content] : pages) {
-    if (key == kv::PagedMap::kLimitPage) continue;
-    for (const auto& [name, value] : map.page(key)) pairs.emplace_back(name, value);
-  }
-  kv::PagedMap filled(kHashKey);
+  map.scan(0, [&](RecordKey key) {
+    pairs.emplace_back(key.name, map.get(key.name).value());
+    return true;
+  });
+  kv::Keyspace filled(kHashKey);
   if (map.memory().limit != 0) filled.set_limit(map.memory().limit);
   for (const auto& [name, value] : pairs) {
-    const kv::PagedMap::Pair pair{name, value};
+    const kv::Keyspace::Pair pair{name, value};
     STEWARD_CHECK(filled.put({&pair, 1}));
   }
   STEWARD_CHECK(filled.size() == map.size());

@@ -6,10 +6,7 @@ namespace {
 
 class HashCollision : public AuditedServiceTest {
  protected:
-  void SetUp() override {
-    const kv::PagedMap map(kv::HashKey{});
-    ASSERT_EQ(map.hash(poisoned_), map.hash(other_));
-  }
+  void SetUp() override { ASSERT_EQ(kv::hash_of({}, poisoned_), kv::hash_of({}, other_)); }
 
   void poison() {
     run(eve_, {"SET", poisoned_, "poison"});

@@ -9,10 +9,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
-#include "service/audit/account.h"
+#include "service/audit/legacy/writer_buckets.h"
 #include "service/audit/touched.h"
 #include "steward/state_machine.h"
 
@@ -20,10 +19,8 @@ namespace steward::audit {
 
 class LastWriters {
  public:
-  static constexpr PageKey kBuckets = 4096;
-  static constexpr PageKey kPages = kBuckets + 1;  // the last: who wrote everything at once
-
-  LastWriters() : buckets_(kBuckets) {}
+  // The last page says who wrote everything at once.
+  static constexpr PageKey kPages = WriterBuckets::kPages + 1;
 
   void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
@@ -49,42 +46,26 @@ class LastWriters {
   void move_to_records(std::uint64_t bytes);
 
  private:
-  struct Written {
-    std::uint64_t record = 0;
-    std::uint64_t by = 0;  // the update; and the highest bit if it deleted it
-
-    Node update() const { return by & ~kDeleted; }
-  };
-  using Bucket = std::vector<Written>;  // ascending
-  static constexpr std::uint64_t kDeleted = std::uint64_t{1} << 63;
-
-  static bool is_over(const Written& one, const Account& account);
   std::optional<Node> writer(const RecordId& record, const Account& account,
                              const NamesRecords* tags) const;
-  static PageKey bucket_of(std::uint64_t record) { return record % kBuckets; }
   void note_one(const RecordId& record, std::uint64_t by, const Account& account,
                 NamesRecords* tags);
-  void note_in_bucket(std::uint64_t record, std::uint64_t by, const Account& account);
   void erase_unnamed(std::uint64_t record);
-  bool load_page(PageKey page, BytesView encoded);
-  Bucket take_bucket(PageKey page);
+  bool load_page(PageKey page, std::optional<BytesView> encoded);
 
-  bool in_records(std::uint64_t record) const {
-    return present_ && buckets_[bucket_of(record)].empty();
-  }
-  std::optional<Written> find(const RecordId& id) const;
-  std::optional<Written> find_record(std::uint64_t record, BytesView name) const;
-  void put_record(const Written& one, BytesView name = {});
+  bool in_records(std::uint64_t record) const { return present_ && !buckets_.is_occupied(record); }
+  std::optional<LastWrite> find(const RecordId& id) const;
+  std::optional<LastWrite> find_record(std::uint64_t record, BytesView name) const;
+  void put_record(const LastWrite& one, BytesView name = {});
   // Looks at so many deletions from this position on.
   void settle_records(std::uint64_t from, std::uint64_t most, const Account& account);
 
-  std::vector<Bucket> buckets_;
-  std::uint64_t in_buckets_ = 0;
+  WriterBuckets buckets_;
   // Apart, so that settling does not read them all.
   std::optional<Records> present_;
   std::optional<Records> deleted_;
   std::optional<Node> of_all_;  // of each record that no bucket has
-  std::set<PageKey> dirty_;
+  bool of_all_changed_ = false;
 };
 
 }  // namespace steward::audit

@@ -91,14 +91,13 @@ Touched footprint_in(const Keyspace& map, BytesView payload, Identify identify) 
 }  // namespace
 
 Footprint KvStore::footprint(BytesView payload) const {
-  return footprint_in<Footprint>(map_, payload,
-                                 [this](BytesView key) { return map_.buckets().hash(key); });
+  return footprint_in<Footprint>(map_, payload, [this](BytesView key) { return map_.hash(key); });
 }
 
 // A long key is named by its digest. The prefix gives the empty key a name too.
 audit::Touched KvStore::named_footprint(BytesView payload) const {
   return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
-    return audit::RecordId{map_.buckets().hash(key), "k" + wire::brief_of(key), Bytes(key)};
+    return audit::RecordId{map_.hash(key), "k" + wire::brief_of(key), Bytes(key)};
   });
 }
 

@@ -164,13 +164,13 @@ std::optional<std::uint64_t> parse_cursor(const std::string& text) {
 constexpr unsigned kCursorShift = 16;
 
 std::uint64_t cursor_at(std::uint64_t position) {
-  return PagedMap::kPages + (position >> kCursorShift);
+  return Keyspace::kBuckets + (position >> kCursorShift);
 }
 
 std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t cursor) {
-  if (cursor < PagedMap::kPages) return cursor << Keyspace::kBucketShift;
+  if (cursor < Keyspace::kBuckets) return cursor << Keyspace::kBucketShift;
   if (!map.uses_records() || cursor > cursor_at(~0ULL)) return std::nullopt;
-  return (cursor - PagedMap::kPages) << kCursorShift;
+  return (cursor - Keyspace::kBuckets) << kCursorShift;
 }
 
 }  // namespace
@@ -245,7 +245,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   };
   if (const auto from = position_of(map, *cursor)) map.scan(*from, visit);
   if (!map.uses_records() && enough())
-    goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % PagedMap::kPages;
+    goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
   next.set_bulk(std::to_string(goes_on_at));
 }
 

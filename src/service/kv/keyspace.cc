@@ -6,6 +6,9 @@
 namespace steward::kv {
 namespace {
 
+// It follows the pages of the buckets, and is absent without a limit.
+constexpr PageKey kLimitPage = Keyspace::kBuckets;
+
 PageKey bucket_at(std::uint64_t position) {
   return static_cast<PageKey>(position >> Keyspace::kBucketShift);
 }
@@ -14,7 +17,7 @@ PageKey bucket_at(std::uint64_t position) {
 
 std::optional<RecordKey> Keyspace::in_records(BytesView key) const {
   if (!records_) return std::nullopt;
-  const std::uint64_t position = std::rotl(buckets_.hash(key), 4);
+  const std::uint64_t position = std::rotl(hash(key), 4);
   if (buckets_.occupied().contains(bucket_at(position))) return std::nullopt;
   return RecordKey{position, key};
 }
@@ -96,9 +99,12 @@ void Keyspace::move_to_records(std::uint64_t bytes) {
 // --- the limit
 
 MemoryFigures Keyspace::memory() const {
-  MemoryFigures figures = buckets_.memory();
-  if (records_) figures.used += records_->bytes();
-  return figures;
+  return {buckets_.used_bytes() + (records_ ? records_->bytes() : 0), limit_};
+}
+
+void Keyspace::set_limit(std::uint64_t bytes) {
+  limit_ = bytes;
+  limit_changed_ = true;
 }
 
 bool Keyspace::has_room(std::uint64_t more) const {
@@ -135,6 +141,43 @@ bool Keyspace::end_transaction(bool keep) {
   if (!fits) records_ = transaction_->records;
   transaction_.reset();
   return fits;
+}
+
+// --- pages
+
+PageChanges Keyspace::collect() {
+  PageChanges changes = buckets_.collect();
+  if (std::exchange(limit_changed_, false)) {
+    std::optional<Bytes>& encoded = changes[kLimitPage];
+    if (limit_ != 0) append_u64(encoded.emplace(), limit_);
+  }
+  return changes;
+}
+
+void Keyspace::mark_all_changed() {
+  buckets_.mark_all_changed();
+  limit_changed_ = true;
+}
+
+bool Keyspace::load(const std::map<PageKey, Bytes>& pages) {
+  limit_ = 0;
+  limit_changed_ = false;
+  if (!buckets_.load(pages) || pages.upper_bound(kLimitPage) != pages.end()) return false;
+  return !pages.contains(kLimitPage) || load_limit(pages.at(kLimitPage));
+}
+
+bool Keyspace::load_changes(const PageChanges& pages) {
+  if (!buckets_.load_changes(pages) || pages.upper_bound(kLimitPage) != pages.end()) return false;
+  const auto limit = pages.find(kLimitPage);
+  if (limit == pages.end()) return true;
+  limit_ = 0;
+  limit_changed_ = false;
+  return !limit->second || load_limit(*limit->second);
+}
+
+bool Keyspace::load_limit(BytesView encoded) {
+  limit_ = encoded.size() == sizeof limit_ ? read_u64(encoded, 0) : 0;
+  return limit_ != 0;
 }
 
 }  // namespace steward::kv

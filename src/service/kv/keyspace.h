@@ -14,7 +14,11 @@ class Keyspace {
   // The position of a key begins with the number of its bucket, so the order outlasts the move.
   static constexpr unsigned kBucketShift = 52;
 
-  explicit Keyspace(const HashKey& hash_key) : buckets_(hash_key) {}
+  static constexpr PageKey kBuckets = PagedMap::kPages;
+
+  explicit Keyspace(const HashKey& hash_key) : hash_key_(hash_key), buckets_(hash_key) {}
+
+  std::uint64_t hash(BytesView key) const { return hash_of(hash_key_, key); }
 
   std::optional<Bytes> get(BytesView key) const;
   std::optional<std::size_t> length(BytesView key) const;
@@ -34,6 +38,7 @@ class Keyspace {
 
   // Bytes of keys and values. Writers ask before they write; what adds nothing always has room.
   MemoryFigures memory() const;
+  void set_limit(std::uint64_t bytes);  // 0 removes it
   bool has_room(std::uint64_t more) const;
   bool has_room(std::span<const Pair> pairs) const;
 
@@ -48,10 +53,10 @@ class Keyspace {
   std::vector<Records*> records_of_state() { return {&*records_}; }
   void move_to_records(std::uint64_t bytes);
   std::uint64_t unmoved_bytes() const { return buckets_.encoded_bytes(); }
-
-  // Its pages, which hold the limit, too.
-  PagedMap& buckets() { return buckets_; }
-  const PagedMap& buckets() const { return buckets_; }
+  PageChanges collect();
+  void mark_all_changed();
+  bool load(const std::map<PageKey, Bytes>& pages);
+  bool load_changes(const PageChanges& pages);
 
  private:
   struct Before {
@@ -60,8 +65,12 @@ class Keyspace {
   };
 
   std::optional<RecordKey> in_records(BytesView key) const;
+  bool load_limit(BytesView encoded);
 
+  HashKey hash_key_;
   PagedMap buckets_;
+  std::uint64_t limit_ = 0;
+  bool limit_changed_ = false;
   std::optional<Records> records_;
   std::optional<Before> transaction_;
 };

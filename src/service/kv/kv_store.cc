@@ -62,7 +62,7 @@ std::uint64_t KvStore::spent_by(BytesView client) const {
 
 void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply) {
   if (!author.is_operator) return set_error(reply, "NOPERM only operators set maxmemory");
-  map_.buckets().set_limit(bytes);
+  map_.set_limit(bytes);
   order_ = "set maxmemory to " + (bytes == 0 ? "none" : std::to_string(bytes) + " bytes");
   set_ok(reply);
 }

@@ -26,11 +26,9 @@ class KvStore final : public TraceableService, public audit::NamesRecords, publi
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
-  PageChanges collect() override { return map_.buckets().collect(); }
-  bool load(const std::map<PageKey, Bytes>& pages) override { return map_.buckets().load(pages); }
-  bool load_changes(const PageChanges& pages) override {
-    return map_.buckets().load_changes(pages);
-  }
+  PageChanges collect() override { return map_.collect(); }
+  bool load(const std::map<PageKey, Bytes>& pages) override { return map_.load(pages); }
+  bool load_changes(const PageChanges& pages) override { return map_.load_changes(pages); }
   std::uint64_t size() const override { return map_.size(); }
   MemoryFigures memory() const override { return map_.memory(); }
   std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
@@ -51,12 +49,12 @@ class KvStore final : public TraceableService, public audit::NamesRecords, publi
   bool is_divisible(BytesView payload) const override;
   BytesView first_piece(BytesView payload, std::size_t bytes) const override;
   std::optional<AcceptedPart> accepted(BytesView payload, BytesView result) const override;
-  void set_memory_limit(std::uint64_t bytes) override { map_.buckets().set_limit(bytes); }
+  void set_memory_limit(std::uint64_t bytes) override { map_.set_limit(bytes); }
   Bytes describe(BytesView payload) const override;
   std::unique_ptr<TraceableService> clone() const override {
     return std::make_unique<KvStore>(*this);
   }
-  void mark_all_changed() override { map_.buckets().mark_all_changed(); }
+  void mark_all_changed() override { map_.mark_all_changed(); }
 
  private:
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);

@@ -1,7 +1,5 @@
 #include "service/kv/legacy/paged_map.h"
 
-#include <sodium.h>
-
 #include <algorithm>
 #include <cstring>
 #include <optional>
@@ -29,17 +27,8 @@ std::optional<BytesView> take_framed(BytesView& in, std::size_t max) {
 
 }  // namespace
 
-std::uint64_t PagedMap::hash(BytesView key) const {
-  std::array<unsigned char, crypto_shorthash_BYTES> hash{};
-  static_assert(crypto_shorthash_KEYBYTES == std::tuple_size_v<HashKey>);
-  crypto_shorthash(hash.data(), reinterpret_cast<const unsigned char*>(key.data()), key.size(),
-                   hash_key_.data());
-  // Bytes, not a native integer: the same on every machine.
-  return read_u64({reinterpret_cast<const char*>(hash.data()), hash.size()}, 0);
-}
-
 PageKey PagedMap::page_of(BytesView key) const {
-  return static_cast<PageKey>(hash(key) >> 48) % kPages;
+  return static_cast<PageKey>(hash_of(hash_key_, key) >> 48) % kPages;
 }
 
 const Bytes* PagedMap::find(BytesView key) const {
@@ -161,11 +150,6 @@ void PagedMap::clear() {
   }
 }
 
-void PagedMap::set_limit(std::uint64_t bytes) {
-  limit_ = bytes;
-  dirty_.insert(kLimitPage);
-}
-
 std::uint64_t PagedMap::encoded_bytes() const { return used_ + size_ * entry_bytes(0, 0); }
 
 PagedMap::Page PagedMap::take_first() {
@@ -181,15 +165,11 @@ void PagedMap::end_transaction(bool keep) {
 }
 
 void PagedMap::mark_all_changed() {
-  for (PageKey page = 0; page <= kLimitPage; ++page) dirty_.insert(dirty_.end(), page);
+  for (PageKey page = 0; page < kPages; ++page) dirty_.insert(dirty_.end(), page);
 }
 
 PageChanges PagedMap::collect() {
   PageChanges changes;
-  if (dirty_.erase(kLimitPage) != 0) {
-    std::optional<Bytes>& encoded = changes[kLimitPage];
-    if (limit_ != 0) append_u64(encoded.emplace(), limit_);
-  }
   for (const PageKey page : dirty_) {
     const Bucket& bucket = pages_[page];
     std::optional<Bytes>& encoded = changes[page];
@@ -207,19 +187,15 @@ PageChanges PagedMap::collect() {
 bool PagedMap::load(const std::map<PageKey, Bytes>& pages) {
   *this = PagedMap(hash_key_);
   for (const auto& [page, encoded] : pages) {
-    if (page > kLimitPage || !load_page(page, encoded)) return false;
+    if (page < kPages && !load_page(page, encoded)) return false;
   }
   return true;
 }
 
 bool PagedMap::load_changes(const PageChanges& pages) {
   for (const auto& [page, encoded] : pages) {
-    if (page > kLimitPage) return false;
-    if (page == kLimitPage) {
-      limit_ = 0;
-    } else {
-      exchange_bucket(page, {});
-    }
+    if (page >= kPages) break;
+    exchange_bucket(page, {});
     dirty_.erase(page);
     if (encoded && !load_page(page, *encoded)) return false;
   }
@@ -228,10 +204,6 @@ bool PagedMap::load_changes(const PageChanges& pages) {
 
 // Accepts only what collect() writes: strictly ascending keys of this page, within the limits.
 bool PagedMap::load_page(PageKey page, BytesView encoded) {
-  if (page == kLimitPage) {
-    limit_ = encoded.size() == sizeof limit_ ? read_u64(encoded, 0) : 0;
-    return limit_ != 0;
-  }
   if (encoded.empty() || encoded.size() > kMaxPageBytes) return false;
   Bucket bucket;
   bucket.bytes = encoded.size();

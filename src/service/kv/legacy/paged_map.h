@@ -2,7 +2,6 @@
 // the replicated state, held sorted, so that equal contents give equal bytes. One thread.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,22 +12,19 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "service/kv/key_hash.h"
 #include "steward/state_machine.h"
 
 namespace steward::kv {
-
-using HashKey = std::array<std::uint8_t, 16>;
 
 class PagedMap {
  public:
   using Page = std::map<Bytes, Bytes, std::less<>>;
   using Pair = std::pair<BytesView, BytesView>;
   static constexpr PageKey kPages = 4096;
-  static constexpr PageKey kLimitPage = kPages;  // absent without a limit
   // A page must fit into one message of a state transfer, and its keys into one reply of SCAN.
   static constexpr std::size_t kMaxPageBytes = 7 << 20;
 
-  // The hash key is the same on all servers of a cluster; clients should not know it.
   explicit PagedMap(const HashKey& hash_key) : hash_key_(hash_key), pages_(kPages) {}
 
   const Bytes* find(BytesView key) const;
@@ -41,21 +37,17 @@ class PagedMap {
 
   Page take_first();  // of the occupied ones
 
-  MemoryFigures memory() const { return {used_, limit_}; }  // bytes of keys and values
-  void set_limit(std::uint64_t bytes);                      // kept here, held to by Keyspace
+  std::uint64_t used_bytes() const { return used_; }  // of keys and values
   std::uint64_t encoded_bytes() const;
 
   void begin_transaction() { transaction_ = Transaction(); }
   void end_transaction(bool keep);
 
-  // A name for `key` that hardly any other has.
-  std::uint64_t hash(BytesView key) const;
-
   const Page& page(PageKey key) const { return pages_[key].entries; }
   const std::set<PageKey>& occupied() const { return occupied_; }  // pages that are not empty
   std::uint64_t size() const { return size_; }
 
-  // As in steward::StateMachine.
+  // As in steward::StateMachine. Loading ignores the pages from kPages on.
   PageChanges collect();
   void mark_all_changed();
   bool load(const std::map<PageKey, Bytes>& pages);
@@ -83,7 +75,6 @@ class PagedMap {
   std::set<PageKey> occupied_;
   std::uint64_t size_ = 0;
   std::uint64_t used_ = 0;
-  std::uint64_t limit_ = 0;
   std::optional<Transaction> transaction_;
 };
 
