@@ -1,5 +1,5 @@
 steward_library(accountability SOURCES catalogue.cc classification.cc durable_graph.cc explanation.cc
-  graph.cc image.cc impact.cc regeneration.cc risk.cc segment.cc verdicts.cc
+  graph.cc image.cc impact.cc risk.cc segment.cc verdicts.cc
   DEPS steward_common fmt::fmt JOINED)
 # Files and names, which servers have no use for.
 steward_library(accountability_files SOURCES alias.cc cyclonedx_xml.cc debian_paragraph.cc
@@ -8,7 +8,7 @@ steward_library(accountability_files SOURCES alias.cc cyclonedx_xml.cc debian_pa
   sbom_spdx3.cc version.cc
   DEPS steward_accountability nlohmann_json::nlohmann_json EXPAT::EXPAT JOINED)
 steward_test(accountability SOURCES catalogue_test.cc classification_test.cc durable_graph_test.cc
-  explanation_test.cc graph_test.cc import_test.cc regeneration_test.cc risk_test.cc
+  explanation_test.cc graph_test.cc import_test.cc risk_test.cc
   second_degree_test.cc version_test.cc testing/durable_property.cc testing/naive.cc
   DEPS steward_accountability_files JOINED)
 # Its names are also those of others.

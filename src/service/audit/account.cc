@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "accountability/regeneration.h"
 #include "common/check.h"
 #include "wire/limits.h"
 
@@ -52,11 +51,9 @@ Error no_sense() { return bad_input("the entry makes no sense"); }
 
 bool is_excluded(audit::View view, Label label) {
   if (view == VIEW_LIVE) return false;
-  using Kept = accountability::View;
-  return accountability::is_excluded(view == VIEW_CLEAN               ? Kept::kClean
-                                     : view == VIEW_CLEAN_AND_EXPOSED ? Kept::kCleanAndExposed
-                                                                      : Kept::kCleanAndSuspect,
-                                     label);
+  if (view == VIEW_CLEAN) return accountability::is_affected(label);
+  if (view == VIEW_CLEAN_AND_EXPOSED) return accountability::is_tainted(label);
+  return label == Label::kCorrupt;
 }
 
 bool is_user_name(BytesView name) {
