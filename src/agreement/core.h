@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/metrics.h"
 #include "common/quorum.h"
 #include "common/time.h"
 #include "crypto/sha256.h"
@@ -250,7 +251,7 @@ class Core {
   virtual std::size_t bytes_since_checkpoint() const = 0;
 
   // Why inputs were dropped, by reason code.
-  virtual const std::map<std::string, std::uint64_t>& rejections() const = 0;
+  virtual const metrics::Counters& rejections() const = 0;
 
   // Aborts if an invariant of docs/protocols/invariants.md does not hold.
   virtual void check_invariants() const = 0;

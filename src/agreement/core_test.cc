@@ -49,8 +49,8 @@ TEST_P(CoreTest, CommonCase) {
   ASSERT_TRUE(cluster.run_to_target(10s));
   for (PeerId peer = 0; peer < GetParam().peers; ++peer) {
     EXPECT_GE(cluster.core(peer).progress().committed, 200U);
-    EXPECT_TRUE(cluster.core(peer).rejections().empty() ||
-                cluster.core(peer).rejections().begin()->first == "stale");
+    for (const auto& [key, count] : cluster.core(peer).rejections().by_status_key())
+      EXPECT_EQ(key, "stale");
   }
 }
 
@@ -201,7 +201,7 @@ TEST_P(CoreTest, HostedWithoutTimers) {
     ASSERT_TRUE(cluster.run_to_target(120s));
     for (PeerId peer = 0; peer < setup.peers; ++peer) {
       const auto& rejections = cluster.core(peer).rejections();
-      if (rejections.contains("beyond the window")) ++beyond_the_window;
+      if (rejections.value("beyond the window") > 0) ++beyond_the_window;
     }
     if (HasFailure()) return;
   }
@@ -304,9 +304,9 @@ TEST_P(CoreTest, HostileMessagesAreCountedAndHarmless) {
       }
     }
   }
-  EXPECT_GT(core.rejections().at("malformed"), 0U);
-  EXPECT_GT(core.rejections().at("not a peer"), 0U);
-  EXPECT_GT(core.rejections().at("unexpected message"), 0U);
+  EXPECT_GT(core.rejections().value("malformed"), 0U);
+  EXPECT_GT(core.rejections().value("not a peer"), 0U);
+  EXPECT_GT(core.rejections().value("unexpected message"), 0U);
   EXPECT_LE(core.progress().slots, 1U);
   EXPECT_EQ(core.progress().committed, 0U);
 }

@@ -85,7 +85,7 @@ void LeaderCore::step(Event event, Actions& actions) {
 }
 
 void LeaderCore::receive(const Message& message, Actions& actions) {
-  if (message.from >= options_.quorums.peers) return reject("not a peer");
+  if (message.from >= options_.quorums.peers) return reject(counters::kNotAPeer);
   if (message.body.has_status()) return on_status(message, actions);
   if (message.body.has_committed()) return on_committed(message, actions);
   if (message.body.has_stable_checkpoint()) return on_stable_checkpoint(message, actions);
@@ -125,45 +125,46 @@ void LeaderCore::propose(wire::BatchPtr batch, Actions& actions) {
 bool LeaderCore::admit_window(Sequence n, PeerId from) {
   if (log_.in_window(n)) return true;
   if (n > log_.high()) missed_.insert(from);
-  reject(n > log_.high() ? "beyond the window" : "stale");
+  reject(n > log_.high() ? counters::kBeyondWindow : counters::kStale);
   return false;
 }
 
 bool LeaderCore::admit(const Ballot& ballot, PeerId from, Actions& actions) {
   if (ballot.view != view_ || !installed_) {
     ask_view(from, ballot.view, actions);
-    return reject("other view"), false;
+    return reject(counters::kOtherView), false;
   }
   if (!admit_window(ballot.sequence, from)) return false;
   const Slot* slot = log_.find(ballot.sequence);
-  if (ballot.sequence <= log_.committed() || (slot && slot->chosen)) return reject("stale"), false;
+  if (ballot.sequence <= log_.committed() || (slot && slot->chosen))
+    return reject(counters::kStale), false;
   return true;
 }
 
 bool LeaderCore::add_vote(Votes& votes, const Ballot& ballot, const Message& message) {
   const auto [known, added] =
       votes.emplace(message.from, Vote{ballot.view, ballot.digest, message.header});
-  if (!added && known->second.digest != ballot.digest) reject("contradicts itself");
+  if (!added && known->second.digest != ballot.digest) reject(counters::kContradiction);
   return added;
 }
 
 void LeaderCore::on_proposal(const Ballot& ballot, const Message& message, Actions& actions) {
-  if (message.from != leader()) return reject("not the leader");
-  if (!message.batch || message.batch->digest != ballot.digest) return reject("malformed");
+  if (message.from != leader()) return reject(counters::kNotLeader);
+  if (!message.batch || message.batch->digest != ballot.digest) return reject(counters::kMalformed);
   if (!admit(ballot, message.from, actions)) return;
   const Sequence n = ballot.sequence;
-  if (!voting_) return reject("no vote: not readmitted");
-  if (!plan_.allows(n, ballot.digest)) return reject("not what the new view binds");
+  if (!voting_) return reject(counters::kNotVoting);
+  if (!plan_.allows(n, ballot.digest)) return reject(counters::kNotBound);
   Slot* slot = log_.find(n);
   if (slot && slot->proposal && slot->proposal->view == view_) {
     Proposal& held = *slot->proposal;
-    if (held.batch->digest != ballot.digest) return reject("contradicts itself");
+    if (held.batch->digest != ballot.digest) return reject(counters::kContradiction);
     if (held.delivered) return;
     held.header = message.header;
     held.delivered = true;
   } else {
     // Under this core's name, but not from its records: it speaks for no such batch.
-    if (message.from == options_.self) return reject("not proposed here");
+    if (message.from == options_.self) return reject(counters::kForeignProposal);
     log_.propose(n, Proposal{view_, message.batch, message.header, true}, actions);
     send_all(echo_body(ballot), actions);
     slot = log_.find(n);
@@ -173,7 +174,7 @@ void LeaderCore::on_proposal(const Ballot& ballot, const Message& message, Actio
 }
 
 void LeaderCore::on_echo(const Ballot& ballot, const Message& message, Actions& actions) {
-  if (message.from == leader()) return reject("the leader's vote is its proposal");
+  if (message.from == leader()) return reject(counters::kLeaderVote);
   if (!admit(ballot, message.from, actions)) return;
   Slot& slot = log_.at(ballot.sequence);
   if (!add_vote(slot.echoes, ballot, message) || !voting_) return;
@@ -194,11 +195,11 @@ void LeaderCore::send_all(wire::AgreementMessage body, Actions& actions) const {
 void LeaderCore::on_checkpoint_taken(const CheckpointTaken& taken, Actions& actions) {
   const Sequence n = taken.sequence;
   if (n <= log_.stable()) return;
-  if (n > log_.high()) return reject("own checkpoint beyond the window");
+  if (n > log_.high()) return reject(counters::kEarlyCheckpoint);
   log_.take_checkpoint(n, taken.digest, actions);
   on_checkpoint(n, actions);
   if (ahead_ && ahead_->certificate.sequence() == n && log_.stable() < n) {
-    if (ahead_->certificate.digest() != taken.digest.view()) return reject("own state differs");
+    if (ahead_->certificate.digest() != taken.digest.view()) return reject(counters::kStateDiffers);
     make_stable(wire::StableCheckpoint(ahead_->certificate), actions);
   }
 }
@@ -298,7 +299,7 @@ void LeaderCore::on_status(const Message& message, Actions& actions) {
   const wire::Status& status = message.body.status();
   exchange_.heard(message.from, status.committed());
   hear_patience(message.from, status);
-  if (!exchange_.may_answer(message.from)) return reject("too many statuses");
+  if (!exchange_.may_answer(message.from)) return reject(counters::kExcessStatus);
   const bool more = message.answerable && answer(message, actions);
   show_view(message.from, status, message.answerable, actions);
   // More to give, or to get: says so, which brings the peer's next status at once.
@@ -369,13 +370,16 @@ void LeaderCore::on_committed(const Message& message, Actions& actions) {
   const wire::Committed& committed = message.body.committed();
   const auto ballot = ballot_of(committed);
   if (!ballot) return;
-  if (!message.batch || message.batch->digest != ballot->digest) return reject("malformed");
+  if (!message.batch || message.batch->digest != ballot->digest)
+    return reject(counters::kMalformed);
   if (!admit_window(ballot->sequence, message.from)) return;
   const Slot* slot = log_.find(ballot->sequence);
-  if (ballot->sequence <= log_.committed() || (slot && slot->chosen)) return reject("stale");
+  if (ballot->sequence <= log_.committed() || (slot && slot->chosen))
+    return reject(counters::kStale);
   // Only where more lie than are tolerated. Records of both could not be opened again.
   const bool prepared = slot && slot->prepared && slot->prepared->view == ballot->view;
-  if (prepared && slot->prepared->digest != ballot->digest) return reject("two certificates");
+  if (prepared && slot->prepared->digest != ballot->digest)
+    return reject(counters::kTwoCertificates);
   const bool passed_over =
       slot != nullptr && slot->proposal && slot->proposal->batch->digest != ballot->digest;
   if (passed_over) actions.released.push_back(slot->proposal->batch);
@@ -389,9 +393,9 @@ void LeaderCore::on_stable_checkpoint(const Message& message, Actions& actions) 
   const wire::StableCheckpoint& certificate = message.body.stable_checkpoint();
   const Sequence n = certificate.sequence();
   if (!crypto::Digest::from(certificate.digest()) || !log_.is_checkpoint(n)) {
-    return reject("malformed");
+    return reject(counters::kMalformed);
   }
-  if (n <= log_.stable()) return reject("stale");
+  if (n <= log_.stable()) return reject(counters::kStale);
   learn_checkpoint(certificate, message.from, actions);
 }
 
@@ -400,7 +404,7 @@ void LeaderCore::learn_checkpoint(const wire::StableCheckpoint& certificate, Pee
   const Sequence n = certificate.sequence();
   const auto own = log_.taken().find(n);
   if (own != log_.taken().end()) {
-    if (own->second.view() != certificate.digest()) return reject("own state differs");
+    if (own->second.view() != certificate.digest()) return reject(counters::kStateDiffers);
     return make_stable(certificate, actions);
   }
   if (ahead_ && ahead_->certificate.sequence() > n) return;

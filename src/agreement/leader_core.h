@@ -24,6 +24,7 @@
 #include <set>
 #include <string>
 
+#include "agreement/counters.h"
 #include "agreement/ordered_log.h"
 #include "agreement/progress_watch.h"
 #include "agreement/status_exchange.h"
@@ -41,7 +42,7 @@ class LeaderCore : public Core {
   bool can_propose() const final;
   Progress progress() const final;
   std::size_t bytes_since_checkpoint() const final;
-  const std::map<std::string, std::uint64_t>& rejections() const final { return rejections_; }
+  const metrics::Counters& rejections() const final { return rejections_; }
   void check_invariants() const override;
   Bytes save() const final;
   bool restore(BytesView saved) final;
@@ -87,7 +88,7 @@ class LeaderCore : public Core {
   template <class Body>
   std::optional<Ballot> ballot_of(const Body& body) {
     const auto digest = crypto::Digest::from(body.digest());
-    if (!digest) return reject("malformed"), std::nullopt;
+    if (!digest) return reject(counters::kMalformed), std::nullopt;
     return Ballot{body.view(), body.sequence(), *digest};
   }
   // Is the ballot for this view, inside the window and still open? Counts why not.
@@ -98,7 +99,7 @@ class LeaderCore : public Core {
 
   void make_stable(const wire::StableCheckpoint& certificate, Actions& actions);
   void send_all(wire::AgreementMessage body, Actions& actions) const;
-  void reject(const char* reason) { ++rejections_[reason]; }
+  void reject(const metrics::Counter& reason) { rejections_.increment(reason); }
 
   PeerId leader_of(View view) const { return static_cast<PeerId>(view % options_.quorums.peers); }
   PeerId leader() const { return leader_of(view_); }
@@ -223,7 +224,7 @@ class LeaderCore : public Core {
   std::map<PeerId, std::uint64_t> given_;  // bytes of bodies, since the last tick
   std::optional<Ahead> ahead_;
   std::set<PeerId> missed_;  // their messages beyond the window were dropped
-  std::map<std::string, std::uint64_t> rejections_;
+  metrics::Counters rejections_;
 };
 
 }  // namespace steward::agreement

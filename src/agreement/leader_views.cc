@@ -123,8 +123,8 @@ void LeaderCore::receive_about_views(const Message& message, Actions& actions) {
   const wire::AgreementMessage& body = message.body;
   const bool known = body.has_view_change() || body.has_new_view() || body.has_fetch_batch() ||
                      body.has_batch_shown();
-  if (!known) return reject("unexpected message");
-  if (!changes_views()) return reject("views do not change here");
+  if (!known) return reject(counters::kUnexpected);
+  if (!changes_views()) return reject(counters::kFixedView);
   if (body.has_view_change()) return on_view_change(message, actions);
   if (body.has_new_view()) return on_new_view(message, actions);
   if (body.has_fetch_batch()) return on_fetch_batch(message, actions);
@@ -133,7 +133,7 @@ void LeaderCore::receive_about_views(const Message& message, Actions& actions) {
 
 void LeaderCore::change_view(View view, Actions& actions) {
   STEWARD_CHECK(view > view_);
-  reject("view given up");
+  reject(counters::kViewGivenUp);
   view_ = view;
   installed_ = false;
   plan_ = {};
@@ -154,7 +154,7 @@ void LeaderCore::change_view(View view, Actions& actions) {
 }
 
 void LeaderCore::on_view_change(const Message& message, Actions& actions) {
-  if (!well_formed(message.body.view_change(), options_)) return reject("malformed");
+  if (!well_formed(message.body.view_change(), options_)) return reject(counters::kMalformed);
   const HeldViewChangePtr held = hold(message.from, message.body.view_change(), message.header);
   const View view = held->body.view();
   hear_births(message.births);
@@ -163,8 +163,8 @@ void LeaderCore::on_view_change(const Message& message, Actions& actions) {
       bear(static_cast<PeerId>(peer), {held->body.known(peer), 0});
     }
   }
-  if (forgotten(message.from, held->body)) return reject("forgotten by its sender");
-  if (view < view_ || (view == view_ && installed_)) return reject("stale");
+  if (forgotten(message.from, held->body)) return reject(counters::kForgotten);
+  if (view < view_ || (view == view_ && installed_)) return reject(counters::kStale);
   for (auto& [leader, new_view] : announced_) {
     if (new_view.view != view) continue;
     const auto named = new_view.named.find(held->peer);
@@ -182,13 +182,13 @@ void LeaderCore::keep_view_change(const HeldViewChangePtr& held) {
     const auto& own = log_.view_change_record();
     const bool known = own && own->own().view() == held->body.view() &&
                        hold(held->peer, own->own(), {})->digest == held->digest;
-    if (!known) return reject("not sent here");
+    if (!known) return reject(counters::kForeignViewChange);
   }
   HeldViewChangePtr& kept = view_changes_[held->peer];
   if (!kept || kept->body.view() < held->body.view()) {
     kept = held;
   } else if (kept->body.view() == held->body.view() && kept->digest != held->digest) {
-    reject("contradicts itself");
+    reject(counters::kContradiction);
   }
 }
 
@@ -253,25 +253,25 @@ void LeaderCore::on_new_view(const Message& message, Actions& actions) {
     if (new_view_.header.empty()) new_view_.header = message.header;
     return;
   }
-  if (in.view() < view_ || (in.view() == view_ && installed_)) return reject("stale");
+  if (in.view() < view_ || (in.view() == view_ && installed_)) return reject(counters::kStale);
   // Only this peer itself can have installed the view that it leads, and then it remembers; or it
   // has lost its memory, and learns of it.
-  if (voting_ && leader_of(in.view()) == options_.self) return reject("not sent here");
+  if (voting_ && leader_of(in.view()) == options_.self) return reject(counters::kForeignViewChange);
   if (!options_.quorums.byzantine) {
     return install({in.view(), leader_of(in.view()), {}, {}, {}}, actions);
   }
-  if (message.from != leader_of(in.view())) return reject("not the leader");
+  if (message.from != leader_of(in.view())) return reject(counters::kNotLeader);
   HeldNewView new_view{in.view(), message.from, message.header, {}, {}};
   for (const wire::ViewChangeRef& ref : in.view_changes()) {
     const auto digest = crypto::Digest::from(ref.digest());
-    if (!digest || ref.peer() >= options_.quorums.peers) return reject("malformed");
+    if (!digest || ref.peer() >= options_.quorums.peers) return reject(counters::kMalformed);
     new_view.named[ref.peer()] = *digest;
   }
   const bool exact = new_view.named.size() == options_.quorums.quorum() &&
                      in.view_changes_size() == static_cast<int>(new_view.named.size());
-  if (!exact) return reject("malformed");
+  if (!exact) return reject(counters::kMalformed);
   const auto known = announced_.find(message.from);
-  if (known != announced_.end() && known->second.view >= in.view()) return reject("stale");
+  if (known != announced_.end() && known->second.view >= in.view()) return reject(counters::kStale);
   for (const auto& [peer, held] : view_changes_) {
     const auto named = new_view.named.find(peer);
     const bool meant = named != new_view.named.end() && named->second == held->digest &&
@@ -374,19 +374,20 @@ void LeaderCore::on_fetch_batch(const Message& message, Actions& actions) {
   if (message.from == options_.self) return;
   const Sequence n = message.body.fetch_batch().sequence();
   const auto digest = crypto::Digest::from(message.body.fetch_batch().digest());
-  if (!digest) return reject("malformed");
+  if (!digest) return reject(counters::kMalformed);
   wire::BatchPtr batch = find_batch(n, *digest);
-  if (!batch) return reject("batch not here");
+  if (!batch) return reject(counters::kMissingBatch);
   std::uint64_t& given = given_[message.from];
-  if (given > kBodyBytesPerTick) return reject("too many batches asked for");
+  if (given > kBodyBytesPerTick) return reject(counters::kExcessBatchRequest);
   given += batch->encoded.size();
   actions.sends.push_back({message.from, body_message(true, n, *digest), std::move(batch), false});
 }
 
 void LeaderCore::on_batch_shown(const Message& message) {
   const auto digest = crypto::Digest::from(message.body.batch_shown().digest());
-  if (!digest || !message.batch || message.batch->digest != *digest) return reject("malformed");
-  if (wanted_.erase(*digest) == 0) return reject("stale");
+  if (!digest || !message.batch || message.batch->digest != *digest)
+    return reject(counters::kMalformed);
+  if (wanted_.erase(*digest) == 0) return reject(counters::kStale);
   fetched_[*digest] = message.batch;
 }
 

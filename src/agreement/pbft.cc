@@ -104,7 +104,7 @@ void Pbft::on_checkpoint(Sequence n, Actions& actions) {
 void Pbft::on_checkpoint_vote(const Message& message, Actions& actions) {
   const Sequence n = message.body.checkpoint().sequence();
   const auto digest = crypto::Digest::from(message.body.checkpoint().digest());
-  if (!digest || !log_.is_checkpoint(n)) return reject("malformed");
+  if (!digest || !log_.is_checkpoint(n)) return reject(counters::kMalformed);
   if (!admit_window(n, message.from)) return;
   if (add_vote(checkpoint_votes_[n], Ballot{0, n, *digest}, message)) try_stable(n, actions);
 }

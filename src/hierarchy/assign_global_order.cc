@@ -30,16 +30,16 @@ void AssignGlobalOrder::on_proposal(ServerId from, const SiteWordPtr& word) {
   const proto::Proposal& said = word->body.proposal();
   const Sequence n = said.sequence();
   if (word->site != context_.leader_of(said.global_view())) {
-    return context_.reject("proposal: not of the leader site");
+    return context_.reject(counters::kProposalNotOfLeader);
   }
   context_.follow_word(said.global_view(), word);
   context_.proposed_in = std::max(context_.proposed_in, said.global_view());
   context_.brought = std::max(context_.brought, n);
   if (context_.history.ordered(n)) return answer_again(from, n);
-  if (n > context_.window_end()) return context_.reject("proposal: beyond the window");
+  if (n > context_.window_end()) return context_.reject(counters::kProposalBeyondWindow);
   const crypto::Digest digest = digest_of(*word);
   if (word->batch) context_.history.keep_batch(n, word->batch, context_.out->appends);
-  if (!context_.history.batch(n, digest)) return context_.reject("proposal: without its batch");
+  if (!context_.history.batch(n, digest)) return context_.reject(counters::kProposalWithoutBatch);
   if (!context_.history.propose(n, word, context_.out->appends)) return answer_again(from, n);
   carry(from, word);
   // One of a view that this server has left may still be ordered, but not with its vote.
@@ -79,11 +79,11 @@ void AssignGlobalOrder::on_accept(ServerId from, const SiteWordPtr& word) {
   const proto::Accept& said = word->body.accept();
   const Sequence n = said.sequence();
   if (word->site == context_.leader_of(said.global_view())) {
-    return context_.reject("accept: of the leader site");
+    return context_.reject(counters::kAcceptOfLeader);
   }
   context_.follow_word(said.global_view(), word);
   if (context_.history.ordered(n)) return;
-  if (n > context_.window_end()) return context_.reject("accept: beyond the window");
+  if (n > context_.window_end()) return context_.reject(counters::kAcceptBeyondWindow);
   if (!context_.history.accept(n, word)) return;
   carry(from, word);
   order(n);

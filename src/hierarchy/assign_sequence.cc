@@ -69,7 +69,7 @@ bool AssignSequence::busy() const {
 void AssignSequence::propose(const wire::BatchPtr& batch) {
   follow_views();
   const auto n = can_propose() ? next_free() : std::nullopt;
-  if (!n) return context_.reject("propose: not now");
+  if (!n) return context_.reject(counters::kCannotPropose);
   pre_prepare(*n, batch);
 }
 
@@ -105,16 +105,16 @@ void AssignSequence::advance() {
 
 bool AssignSequence::admissible(const proto::PrePrepare& said) const {
   const Sequence n = said.sequence();
-  const auto reject = [&](const char* reason) {
+  const auto reject = [&](const metrics::Counter& reason) {
     context_.reject(reason);
     return false;
   };
-  if (context_.history.ordered(n)) return reject("pre-prepare: ordered");
-  if (n > context_.window_end()) return reject("pre-prepare: beyond the window");
+  if (context_.history.ordered(n)) return reject(counters::kPrePrepareOrdered);
+  if (n > context_.window_end()) return reject(counters::kPrePrepareBeyondWindow);
   const auto bound = context_.bound(n);
-  if (bound && bound->view() != said.digest()) return reject("pre-prepare: another is bound");
+  if (bound && bound->view() != said.digest()) return reject(counters::kPrePrepareNotBound);
   if (voted(n) && context_.history.find(n)->vote->digest.view() != said.digest()) {
-    return reject("pre-prepare: voted for another");
+    return reject(counters::kPrePrepareConflict);
   }
   return true;
 }
@@ -124,7 +124,7 @@ void AssignSequence::on_pre_prepare(const Message& message) {
   const proto::PrePrepare& said = message.body.pre_prepare();
   const bool due = context_.leads() && context_.constrained() &&
                    context_.from_representative(message.from.server, view_of(said));
-  if (!due) return context_.reject("pre-prepare: not of these views");
+  if (!due) return context_.reject(counters::kPrePrepareOtherView);
   if (!admissible(said)) return;
   const Sequence n = said.sequence();
   Round& round = rounds_[n];
@@ -150,10 +150,10 @@ void AssignSequence::on_prepare(const Message& message) {
   const proto::Prepare& said = message.body.prepare();
   const bool due = context_.leads() && context_.constrained() && view_of(said) == view_ &&
                    message.from.server != context_.representative();
-  if (!due) return context_.reject("prepare: not of these views");
+  if (!due) return context_.reject(counters::kPrepareOtherView);
   const Sequence n = said.sequence();
   if (context_.history.ordered(n) || n > context_.window_end()) {
-    return context_.reject("prepare: outside the window");
+    return context_.reject(counters::kPrepareOutsideWindow);
   }
   Round& round = rounds_[n];
   round.prepares.try_emplace(message.from.server, said.digest(), message.header);

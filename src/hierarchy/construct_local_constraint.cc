@@ -64,10 +64,10 @@ void ConstructLocalConstraint::on_state(ServerIndex from, const Message& message
   follow_views();
   const proto::LocalState& said = message.body.local_state();
   if (!due() || !context_.is_representative() || view_of(said) != view_) {
-    return context_.reject("local state: not asked for");
+    return context_.reject(counters::kLocalStateUnasked);
   }
   auto evidence = decode_all(said.evidence());
-  if (!evidence) return context_.reject("local state: malformed");
+  if (!evidence) return context_.reject(counters::kLocalStateMalformed);
   states_[from] = {said.aru(), std::move(*evidence), message.header};
 }
 
@@ -100,7 +100,7 @@ void ConstructLocalConstraint::on_request(ServerIndex from,
                                           const proto::RequestLocalState& request) {
   follow_views();
   if (!due() || !context_.from_representative(from, view_of(request))) {
-    return context_.reject("request of local state: not of these views");
+    return context_.reject(counters::kLocalRequestOtherView);
   }
   asked_base_ = request.base();
   report();
@@ -126,18 +126,18 @@ void ConstructLocalConstraint::on_new_local_view(const std::shared_ptr<const Mes
   follow_views();
   const proto::NewLocalView& view = message->body.new_local_view();
   if (!due() || !context_.from_representative(message->from.server, view_of(view))) {
-    return context_.reject("new local view: not of these views");
+    return context_.reject(counters::kNewViewOtherView);
   }
   for (const ServerWord& report : message->servers) {
     if (!report.body.has_local_state() || view_of(report.body.local_state()) != view_) {
-      return context_.reject("new local view: states of other views");
+      return context_.reject(counters::kNewViewMixedStates);
     }
   }
   const auto states = unite(message->servers, context_.site().quorum());
   const auto constraints = unite_constraints(context_, message->sites);
-  if (!states || !constraints) return context_.reject("new local view: no quorum");
+  if (!states || !constraints) return context_.reject(counters::kNewViewNoQuorum);
   if (view.base() < states->aru || view.base() < constraints->aru) {
-    return context_.reject("new local view: its base is too low");
+    return context_.reject(counters::kNewViewLowBase);
   }
   offered_ = message;
   adopt();

@@ -87,9 +87,10 @@ void Context::promise_site(proto::ServerMessage body, wire::BatchPtr batch) {
 void Context::give(ServerId to, Sequence n, proto::ServerMessage body,
                    const wire::BatchPtr& batch) {
   std::size_t& bytes = given[to];
-  if (bytes >= kGivenBytes) return reject("given much already");
+  if (bytes >= kGivenBytes) return reject(counters::kExcessBytesAsked);
   const bool outside = to.site != options.self.site;
-  if (outside && !given_outside.take(to, n, batch->digest)) return reject("given already");
+  if (outside && !given_outside.take(to, n, batch->digest))
+    return reject(counters::kBatchAlreadyGiven);
   bytes += batch->encoded.size();
   send({to}, std::move(body), batch);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "hierarchy/core.h"
+#include "hierarchy/counters.h"
 #include "hierarchy/given_outside.h"
 #include "hierarchy/history.h"
 
@@ -56,7 +57,7 @@ class Context {
   Sequence brought = 0;  // of the last Proposal that came from there, and not as an answer
   std::map<ServerId, std::size_t> given;  // bytes of batches, since the last tick
   GivenOutside given_outside;
-  std::map<std::string, std::uint64_t> rejections;
+  metrics::Counters rejections;
   Actions* out = nullptr;  // of the step under way
 
   // --- who
@@ -104,7 +105,7 @@ class Context {
   void sign(Sequence sequence, proto::SiteMessage body, wire::BatchPtr batch, bool at_once);
   void persist(std::uint8_t kind, const google::protobuf::MessageLite& record);
   void persist_views();
-  void reject(const std::string& reason) { ++rejections[reason]; }
+  void reject(const metrics::Counter& reason) { rejections.increment(reason); }
 
   std::vector<ServerId> servers() const;  // of the site
   std::vector<ServerId> others() const;

@@ -47,9 +47,7 @@ class StewardCore : public Core {
   Position last_possible_vote() const override {
     return hierarchy::last_possible_vote(context_.history, context_.views.now.global);
   }
-  const std::map<std::string, std::uint64_t>& rejections() const override {
-    return context_.rejections;
-  }
+  const metrics::Counters& rejections() const override { return context_.rejections; }
   void check_invariants() const override;
 
  private:
@@ -208,7 +206,7 @@ void StewardCore::receive(const std::shared_ptr<const Message>& message) {
     return reconciliation_.on_fetch(message->from, body.fetch_payload());
   if (body.has_payload()) return reconciliation_.on_payload(*message);
   if (message->from.site != context_.options.self.site) {
-    return context_.reject("a site's inner message from outside");
+    return context_.reject(counters::kLocalMessageFromOutside);
   }
   receive_from_site(message);
 }
@@ -246,7 +244,7 @@ bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
   Early& early = early_[message->from.server];
   const std::size_t bytes = message->batch ? message->batch->encoded.size() : 0;
   if (early.messages.size() == kEarlyMessages || early.bytes + bytes > kEarlyBytes) {
-    context_.reject("too many messages for views to come");
+    context_.reject(counters::kExcessEarlyMessages);
     return true;
   }
   early.messages.push_back(message);
@@ -271,7 +269,7 @@ void StewardCore::hear(ServerId from, const SiteWordPtr& word) {
   if (body.has_aru_message()) return global_view_change_.on_aru_message(from, word);
   if (body.has_global_constraint()) return global_view_change_.on_constraint(from, word);
   if (body.has_site_checkpoint()) return reconciliation_.on_site_checkpoint(from, word);
-  if (!body.has_local_view_proof()) return context_.reject("an unknown word");
+  if (!body.has_local_view_proof()) return context_.reject(counters::kUnknownSiteMessage);
   const ServerId before = context_.representative_of(word->site);
   local_view_change_.on_proof(from, word);
   const ServerId after = context_.representative_of(word->site);

@@ -166,7 +166,7 @@ class Core {
   virtual Progress progress() const = 0;
   virtual const LastVotes& last_votes() const = 0;
   virtual Position last_possible_vote() const = 0;  // of this server
-  virtual const std::map<std::string, std::uint64_t>& rejections() const = 0;
+  virtual const metrics::Counters& rejections() const = 0;
   virtual void check_invariants() const = 0;
 };
 

@@ -96,7 +96,7 @@ void GlobalViewChange::on_aru_request(ServerIndex from, const proto::AruRequest&
   follow_views();
   const bool due =
       context_.leads() && view_.global > 0 && context_.from_representative(from, view_of(request));
-  if (!due) return context_.reject("aru request: not of these views");
+  if (!due) return context_.reject(counters::kAruRequestOtherView);
   aru_asked_ = request.aru();
   sign_aru();
 }
@@ -106,7 +106,8 @@ void GlobalViewChange::sign_aru() {
   const Sequence own = context_.history.aru();
   if (!aru_asked_ || own < *aru_asked_) return;
   const Sequence aru = *std::exchange(aru_asked_, std::nullopt);
-  if (own > aru + context_.options.global_window) return context_.reject("aru request: too low");
+  if (own > aru + context_.options.global_window)
+    return context_.reject(counters::kAruRequestTooLow);
   proto::SiteMessage body;
   set_view(view_, *body.mutable_aru_message());
   body.mutable_aru_message()->set_aru(aru);
@@ -116,10 +117,9 @@ void GlobalViewChange::sign_aru() {
 void GlobalViewChange::on_aru_message(ServerId from, const SiteWordPtr& word) {
   const proto::AruMessage& said = word->body.aru_message();
   if (said.global_view() == 0 || word->site != context_.leader_of(said.global_view())) {
-    return context_.reject("aru message: not of the leader site");
+    return context_.reject(counters::kAruNotOfLeader);
   }
-  if (said.global_view() < context_.views.now.global)
-    return context_.reject("aru message: old view");
+  if (said.global_view() < context_.views.now.global) return context_.reject(counters::kAruOldView);
   context_.follow_word(said.global_view(), word);
   follow_views();
   const bool again = aru_message_ != nullptr;
@@ -151,12 +151,12 @@ void GlobalViewChange::on_request(ServerIndex from, const Message& message) {
   follow_views();
   const proto::RequestGlobalState& request = message.body.request_global_state();
   if (!context_.from_representative(from, view_of(request)) || message.sites.size() != 1) {
-    return context_.reject("request of global state: not of these views");
+    return context_.reject(counters::kGlobalRequestOtherView);
   }
   const SiteWordPtr& aru = message.sites.front();
   const bool fits = aru->body.has_aru_message() && aru->site == context_.leader_site() &&
                     aru->body.aru_message().global_view() == view_.global;
-  if (!fits) return context_.reject("request of global state: no such aru");
+  if (!fits) return context_.reject(counters::kGlobalRequestWrongAru);
   if (!aru_message_) aru_message_ = aru;
   state_due_ = true;
   report();
@@ -174,10 +174,10 @@ void GlobalViewChange::on_state(ServerIndex from, const Message& message) {
   follow_views();
   const proto::GlobalState& said = message.body.global_state();
   if (!context_.is_representative() || view_of(said) != view_) {
-    return context_.reject("global state: not asked for");
+    return context_.reject(counters::kGlobalStateUnasked);
   }
   auto evidence = decode_all(said.evidence());
-  if (!evidence) return context_.reject("global state: malformed");
+  if (!evidence) return context_.reject(counters::kGlobalStateMalformed);
   states_[from] = {said.aru(), std::move(*evidence), message.header};
   bundle();
 }
@@ -203,15 +203,15 @@ void GlobalViewChange::bundle() {
 void GlobalViewChange::on_states(ServerIndex from, const std::shared_ptr<const Message>& message) {
   follow_views();
   if (!context_.from_representative(from, view_of(message->body.global_states()))) {
-    return context_.reject("global states: not of these views");
+    return context_.reject(counters::kGlobalStatesOtherView);
   }
   for (const ServerWord& report : message->servers) {
     if (!report.body.has_global_state() || view_of(report.body.global_state()) != view_) {
-      return context_.reject("global states: of other views");
+      return context_.reject(counters::kGlobalStatesMixed);
     }
   }
   if (!unite(message->servers, context_.site().quorum())) {
-    return context_.reject("global states: no quorum");
+    return context_.reject(counters::kGlobalStatesNoQuorum);
   }
   bundle_ = message;
   sign_constraint();
@@ -237,8 +237,8 @@ void GlobalViewChange::sign_constraint() {
 void GlobalViewChange::on_constraint(ServerId from, const SiteWordPtr& word) {
   const proto::GlobalConstraint& said = word->body.global_constraint();
   if (said.global_view() < context_.views.now.global)
-    return context_.reject("global constraint: old view");
-  if (!decode_all(said.evidence())) return context_.reject("global constraint: malformed");
+    return context_.reject(counters::kConstraintOldView);
+  if (!decode_all(said.evidence())) return context_.reject(counters::kConstraintMalformed);
   context_.follow_word(said.global_view(), word);
   follow_views();
   const SiteId self = context_.options.self.site;

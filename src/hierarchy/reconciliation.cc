@@ -121,7 +121,7 @@ bool Reconciliation::answers(ServerId to, const proto::Standing& standing) const
 void Reconciliation::on_standing(ServerId from, const proto::Standing& standing) {
   if (from == context_.options.self) return;
   if (!answers(from, standing)) return;
-  if (answered_[from]++ >= kAnswers) return context_.reject("standing: too often");
+  if (answered_[from]++ >= kAnswers) return context_.reject(counters::kExcessStanding);
   give_views(from, standing);
   give_ordered(from, standing);
 }
@@ -205,7 +205,7 @@ void Reconciliation::on_ordered(const Message& message) {
   if (context_.history.ordered(n) && context_.history.batch(n, digest_of(*proposal))) {
     return ask_for_more(message.from);  // another server of the site was quicker
   }
-  if (n > context_.window_end()) return context_.reject("ordered: beyond the window");
+  if (n > context_.window_end()) return context_.reject(counters::kOrderedBeyondWindow);
   context_.history.keep_batch(n, message.batch, context_.out->appends);
   if (!context_.history.ordered(n)) {
     context_.history.order(n, proposal, {message.sites.begin() + 1, message.sites.end()},
@@ -240,9 +240,9 @@ void Reconciliation::fetch_payload(Sequence n, const crypto::Digest& digest) {
 
 void Reconciliation::on_fetch(ServerId from, const proto::FetchPayload& fetch) {
   const auto digest = crypto::Digest::from(fetch.digest());
-  if (from == context_.options.self || !digest) return context_.reject("fetch: malformed");
+  if (from == context_.options.self || !digest) return context_.reject(counters::kFetchMalformed);
   const bool asked = from.site == context_.options.self.site || context_.is_counterpart_of(from);
-  if (!asked) return context_.reject("fetch: of another index");
+  if (!asked) return context_.reject(counters::kFetchWrongServer);
   const wire::BatchPtr batch = context_.history.batch(fetch.sequence(), *digest);
   if (!batch) return;
   proto::ServerMessage message;
@@ -254,7 +254,7 @@ void Reconciliation::on_fetch(ServerId from, const proto::FetchPayload& fetch) {
 void Reconciliation::on_payload(const Message& message) {
   const Sequence n = message.body.payload().sequence();
   if (!context_.missing.contains({n, message.batch->digest})) {
-    return context_.reject("payload: not asked for");
+    return context_.reject(counters::kPayloadUnasked);
   }
   context_.history.keep_batch(n, message.batch, context_.out->appends);
 }
@@ -308,7 +308,7 @@ void Reconciliation::on_site_checkpoint(ServerId from, const SiteWordPtr& word) 
 
 void Reconciliation::on_snapshot(const SiteWordPtr& word) {
   const Sequence sequence = sequence_of(word);
-  if (sequence <= context_.history.aru()) return context_.reject("snapshot: old");
+  if (sequence <= context_.history.aru()) return context_.reject(counters::kOldSnapshot);
   context_.history.skip_to(sequence);
   stable_ = word;
   context_.out->appends.push_back({{0, kStableRecord, word->certificate}, false});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "ordering/counters.h"
 #include "wire/batch.h"
 
 namespace steward::ordering {
@@ -46,7 +47,7 @@ void Transit::drop_copies(step::Outgoing& outgoing) {
       crypto::sha256_parts({outgoing.body, batch ? batch->digest.view() : BytesView()});
   std::erase_if(outgoing.to, [&](ServerId to) {
     if (departs(to, what, bytes)) return false;
-    box_.reject("bulk: under way already");
+    box_.count(counters::kCopyInFlight);
     return true;
   });
 }

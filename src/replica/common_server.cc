@@ -269,7 +269,7 @@ void CommonServer::on_gone(step::ConnectionId connection, const verify::Declared
   const wire::GoneRequest& request = in.request;
   const bool is_near = request.site() == self_.site;
   if (std::ranges::count(request.runs(), nonce_) == 0 || request.has_server() != is_near) {
-    reject("statement: not for this run of this server");
+    count(ordering::counters::kStaleStatement);
   } else {
     probe<"operator declares a peer gone">();
     const std::string peer = is_near ? "server " + to_string(in_site(request.server()))
@@ -300,7 +300,7 @@ void CommonServer::on_space_timer(std::uint64_t number) {
     (void)execution_.digest();
   }
   if (snapshots_.forest().restore_deleted_files() > 0) {
-    reject("records: files were deleted while in use, and have been written again");
+    count(state::counters::kFilesRestored);
   }
   idle_compaction_.on_look_timer(stable(), repair_.repaired_bytes());
 }
@@ -411,15 +411,14 @@ void CommonServer::add_common_status(wire::StatusReply& reply) {
   reply.set_site(self_.site);
   reply.set_server(self_.server);
   if (loaded_) execution_.add_status(reply);
-  step::add_counters("server.", rejections_, reply);
-  step::add_counters("bytes.", {{"log", log_bytes_}, {"under_way", window_.shared_bytes()}}, reply);
+  wire::add_counters(reply, "server.", counters());
+  wire::add_counter(reply, ordering::counters::kLog, log_bytes_);
+  wire::add_counter(reply, ordering::counters::kInFlight, window_.shared_bytes());
   const records::Forest::Figures records = snapshots_.forest().figures();
-  step::add_counters("bytes.records_",
-                     {{"on_disk", records.on_tape},
-                      {"cached", records.cached},
-                      {"written", records.written},
-                      {"compacted", records.compacted}},
-                     reply);
+  wire::add_counter(reply, state::counters::kRecordsCached, records.cached);
+  wire::add_counter(reply, state::counters::kRecordsCompacted, records.compacted);
+  wire::add_counter(reply, state::counters::kRecordsOnDisk, records.on_tape);
+  wire::add_counter(reply, state::counters::kRecordsWritten, records.written);
   wire::RecordHealth health;
   scrubber_.add_to(health);
   repair_.add_to(health);

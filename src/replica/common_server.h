@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "ordering/awaited.h"
+#include "ordering/counters.h"
 #include "ordering/evidence_keeper.h"
 #include "ordering/leader_term.h"
 #include "ordering/readmission.h"
@@ -17,6 +18,7 @@
 #include "site/threshold_sign.h"
 #include "site/update_window.h"
 #include "state/client_answers.h"
+#include "state/counters.h"
 #include "state/execution.h"
 #include "state/fork_watch.h"
 #include "state/idle_compaction.h"
@@ -24,6 +26,7 @@
 #include "state/scrubber.h"
 #include "state/snapshots.h"
 #include "step/outbox.h"
+#include "wire/status_counters.h"
 
 namespace steward::replica {
 

@@ -58,7 +58,7 @@ class ComposedServer final : public CommonServer {
   void on(ServerId from, const verify::Introduced& in);
   template <class Other>
   void on(ServerId /*from*/, const Other& /*in*/) {
-    reject("a message of another composition");
+    count(ordering::counters::kOtherComposition);
   }
 
   void on(step::ConnectionId connection, const verify::CheckedUpdate& in);

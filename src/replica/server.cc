@@ -191,9 +191,9 @@ wire::StatusReply ComposedServer::status() {
     out->set_next_in(link.next_in());
     out->set_failures(link.failures());
   }
-  step::add_counters("local.", core_->rejections(), reply);
-  step::add_counters("machine.", machine_.rejections(), reply);
-  step::add_counters("wide.", machine_.wide_core().rejections(), reply);
+  wire::add_counters(reply, "local.", core_->rejections());
+  wire::add_counters(reply, "machine.", machine_.rejections());
+  wire::add_counters(reply, "wide.", machine_.wide_core().rejections());
   add_key_status(reply);
   return reply;
 }

@@ -31,19 +31,19 @@ void ComposedServer::on(step::ConnectionId connection, const verify::CheckedUpda
 // the next one has it.
 void ComposedServer::accept_update(const verify::CheckedUpdate& update, bool pass_on) {
   const site::UpdateKey key = key_of(update);
-  if (execution_.settled(key)) return reject("update: executed before");
+  if (execution_.settled(key)) return count(ordering::counters::kUpdateExecuted);
   transit_.saw(update.encoded.size());
   if (machine_.leader_site() != self_.site) return forward(update);
-  if (machine_.knows(key)) return reject("update: being ordered");
-  if (has_too_much_under_way(update)) return reject("update: too much of its client under way");
-  if (!queue_.add_update(key, update.encoded)) reject("update: waiting already, or queue full");
+  if (machine_.knows(key)) return count(ordering::counters::kUpdateBeingOrdered);
+  if (has_too_much_under_way(update)) return count(ordering::counters::kClientWindowFull);
+  if (!queue_.add_update(key, update.encoded)) count(ordering::counters::kUpdateNotQueued);
   if (!queue_.knows(key)) return;  // a flood goes no further
   if (pass_on && core_->progress().leader != self_.server) forward(update);
 }
 
 // Another server of the site holds that its leader, which we are, passes over these.
 void ComposedServer::hurry(const std::vector<verify::CheckedUpdate>& updates) {
-  if (updates.size() > site::EventQueue::kOldest) return reject("forward: too many are overdue");
+  if (updates.size() > site::EventQueue::kOldest) return count(ordering::counters::kTooManyOverdue);
   for (auto update = updates.rbegin(); update != updates.rend(); ++update) {
     const site::UpdateKey key = key_of(*update);
     if (machine_.knows(key) || execution_.settled(key)) continue;
@@ -57,7 +57,7 @@ void ComposedServer::on(ServerId from, const verify::ForwardedUpdates& in) {
   if (machine_.leader_site() != self_.site) {
     // An update crosses the wide area once: only the leader site takes what others forward. Who
     // does so within a site holds that the leader site is late.
-    if (from.site != self_.site) return reject("forward: not the leader site");
+    if (from.site != self_.site) return count(ordering::counters::kNotLeaderSite);
     for (const verify::CheckedUpdate& update : in.updates) order_here(update);
     return;
   }
@@ -92,7 +92,7 @@ bool ComposedServer::updates_wait() const {
 // --- reads
 
 void ComposedServer::on(step::ConnectionId connection, const wire::Query& in) {
-  if (!may_read() && !wire::is_probe(in)) return reject("read: the site may have forgotten");
+  if (!may_read() && !wire::is_probe(in)) return count(ordering::counters::kReadRefused);
   answers_.read(connection, in);
 }
 

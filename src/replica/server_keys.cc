@@ -81,7 +81,7 @@ void ComposedServer::on_refresh_timer() {
 bool ComposedServer::queue_renewal(const Bytes& event) {
   const auto slot = machine_.renewal_slot(event);
   if (!slot) {
-    reject("refresh: of no use now");
+    count(ordering::counters::kUselessRenewal);
     return false;
   }
   queue_.add_renewal(*slot, event, execution_.rules().has(Feature::kWatchedRenewals));
@@ -93,7 +93,7 @@ bool ComposedServer::queue_renewal(const Bytes& event) {
 void ComposedServer::on(ServerId from, const verify::RefreshReceived& in) {
   const bool costly = site::is_costly_to_judge(in.event);
   if (costly && checks_in_vain_[from.server] >= kMaxChecksInVain) {
-    return reject("refresh: too many of no use");
+    return count(ordering::counters::kExcessRenewals);
   }
   if (queue_renewal(in.event) || !costly) return;
   ++checks_in_vain_[from.server];
@@ -102,7 +102,7 @@ void ComposedServer::on(ServerId from, const verify::RefreshReceived& in) {
 
 void ComposedServer::on(step::ConnectionId connection, const verify::RefreshOrdered& in) {
   if (!machine_.key_refresh().possible()) {
-    reject("refresh order: shares of this scheme cannot be renewed");
+    count(ordering::counters::kNotRenewable);
   } else {
     queue_renewal(in.event);
   }

@@ -46,7 +46,7 @@ bool ComposedServer::heard_in_time(ServerId from, const verify::LocalAgreement& 
   ordering::Readmission::Actions actions;
   const bool current = readmission_->heard(from.server, *in.life, actions);
   apply(std::move(actions));
-  if (!current) reject("local protocol: of an earlier life");
+  if (!current) count(ordering::counters::kOldIncarnationVote);
   return current;
 }
 
@@ -62,7 +62,7 @@ void ComposedServer::look_for_own_birth(
 void ComposedServer::apply(ordering::Readmission::Actions actions) {
   for (const auto& [peer, birth] : actions.reborn) step_core(agreement::PeerReborn{peer, birth});
   if (actions.memory_lost) {
-    reject("readmission: this server has forgotten what it promised");
+    count(ordering::counters::kStateLost);
     held_back_.clear();
     step_core(agreement::MemoryLost{readmission_->life().since()});
   }

@@ -88,7 +88,7 @@ void ComposedServer::apply(agreement::Actions actions) {
 
 void ComposedServer::send_agreement(agreement::Send send) {
   if (send.body.has_committed() && transit_.is_on_its_way(*send.batch, self_.site)) {
-    return reject("bulk: under way from the leader");
+    return count(ordering::counters::kBatchInFlight);
   }
   step::Outgoing outgoing;
   if (send.to) {
@@ -249,7 +249,7 @@ void ComposedServer::say_expired(const wire::TimerExpired& expired) {
 
 void ComposedServer::on(ServerId from, const verify::ExpiredTimer& in) {
   // Only the newest word of each server on each timer counts, and only on timers that exist.
-  if (!machine_.has_timer(in.timer)) return reject("timer proof: no such timer");
+  if (!machine_.has_timer(in.timer)) return count(ordering::counters::kUnknownTimer);
   auto& expiries = expiries_[in.timer];
   Expiry& expiry = expiries[from.server];
   if (in.generation > expiry.generation) expiry = {in.generation, 0, {}};
@@ -340,12 +340,12 @@ void ComposedServer::apply(site::blink::ForwarderActions actions) {
 void ComposedServer::on(ServerId from, const verify::SiteDataReceived& in) {
   // The peer of a virtual link spreads what it receives in its site.
   if (from.site != self_.site) send(others(), wire::KIND_SITE_DATA, *in.data);
-  if (!hear_greeting(from, *in.data)) return reject("site data: before this site has started");
+  if (!hear_greeting(from, *in.data)) return count(ordering::counters::kSiteNotStarted);
   const SiteId site = in.data->site();
   const site::blink::Link& link = machine_.links().at(site);
   const auto [first, last] = site::link_range(*in.data);
   if (last != 0 && last < link.next_in()) {
-    reject("site data: repeated");
+    count(ordering::counters::kRepeatedSiteData);
     if (from.site == site) repeat_ack(from);
     return;
   }

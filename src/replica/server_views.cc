@@ -114,7 +114,7 @@ void ComposedServer::watch_queues() {
   share_queues(to_share);
   if (!starved || now.changing || now.leader == self_.server || lags()) return;
   probe<"local leader suspected of censoring">();
-  reject("leader: passes over a client or a link");
+  count(ordering::counters::kLeaderCensors);
   watched_.clear();
   step_core(agreement::SuspectLeader{now.view});
 }

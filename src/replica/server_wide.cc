@@ -44,14 +44,14 @@ void ComposedServer::forward(const verify::CheckedUpdate& update) {
     const auto known = forwarded_.find(key_of(update));
     const bool again = known != forwarded_.end();
     if (again && known->second.age < transit_.times().across(update.encoded.size())) {
-      return reject("forward: may be under way");
+      return count(ordering::counters::kForwardInFlight);
     }
     if (again) {
       avoid_receiver_of(known->second);
       known->second.shift = shift_of(update.client);
       known->second.sent = known->second.age;
     }
-    if (!again && !remember_forwarded(update)) return reject("forward: too many of one client");
+    if (!again && !remember_forwarded(update)) return count(ordering::counters::kTooManyForwarded);
   }
   to_forward_.push_back(update.encoded);
   if (!forward_timer_) flush_forward();
@@ -148,7 +148,7 @@ void ComposedServer::watch_forwarded() {
   const ServerIndex leader = core_->progress().leader;
   for (const verify::CheckedUpdate* update : late) {
     probe<"late update ordered in its own site">();
-    reject("forward: the leader site is late");
+    count(ordering::counters::kLateUpdate);
     order_here(*update);
     if (leader != self_.server) send_updates({in_site(leader)}, {update->encoded});
   }
@@ -159,9 +159,9 @@ void ComposedServer::watch_forwarded() {
 
 void ComposedServer::order_here(const verify::CheckedUpdate& update) {
   const site::UpdateKey key = key_of(update);
-  if (machine_.knows(key)) return reject("update: being ordered");
-  if (execution_.settled(key)) return reject("update: executed before");
-  if (!queue_.add_update(key, update.encoded)) reject("update: waiting already, or queue full");
+  if (machine_.knows(key)) return count(ordering::counters::kUpdateBeingOrdered);
+  if (execution_.settled(key)) return count(ordering::counters::kUpdateExecuted);
+  if (!queue_.add_update(key, update.encoded)) count(ordering::counters::kUpdateNotQueued);
 }
 
 // A new leader site gets what was passed to the former one.

@@ -58,13 +58,13 @@ bool StewardServer::heard_in_time(ServerId from, const std::optional<wire::Life>
   ordering::Readmission::Actions actions;
   const bool current = readmission_->heard(from.server, *life, actions);
   apply(std::move(actions));
-  if (!current) reject("promise of an earlier life");
+  if (!current) count(ordering::counters::kOldIncarnationPromise);
   return current;
 }
 
 void StewardServer::apply(ordering::Readmission::Actions actions) {
   if (actions.memory_lost) {
-    reject("readmission: this server has forgotten what it promised");
+    count(ordering::counters::kStateLost);
     forget_held_promises();
     for (const auto& [id, group] : std::exchange(groups_, {})) signing_.release(id);
     statements_.clear();
@@ -124,7 +124,7 @@ void StewardServer::follow_start_wait() {
 
 void StewardServer::on(step::ConnectionId connection, const wire::Query& in) {
   if (start_wait_.is_outdated(execution_.executed()) && !wire::is_probe(in)) {
-    return reject("read: the site may have forgotten");
+    return count(ordering::counters::kReadRefused);
   }
   answers_.read(connection, in);
 }

@@ -325,7 +325,7 @@ wire::StatusReply StewardServer::status() {
   reply.set_queued_events(pending_.size() + proposed_.size());
   const auto due = [this](const site::UpdateKey& key) { return execution_.due(key); };
   reply.set_updates_wait(pending_.has_update(due));
-  step::add_counters("hierarchy.", core_->rejections(), reply);
+  wire::add_counters(reply, "hierarchy.", core_->rejections());
   const crypto::SitePublicKeyPtr& key = keys_->sites[self_.site].site;
   reply.set_site_key_scheme(key->scheme());
   reply.set_share_epoch(key->epoch());

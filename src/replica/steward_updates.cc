@@ -45,11 +45,11 @@ void StewardServer::on(ServerId from, const verify::ForwardedUpdates& in) {
 // Kept until it is executed, wherever it is known: the next representative may need it.
 void StewardServer::take(const verify::CheckedUpdate& update, SiteId from, bool pass_on) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
-  if (execution_.settled(key)) return reject("update: executed before");
-  if (proposed_.contains(key)) return reject("update: being ordered");
+  if (execution_.settled(key)) return count(ordering::counters::kUpdateExecuted);
+  if (proposed_.contains(key)) return count(ordering::counters::kUpdateBeingOrdered);
   transit_.saw(update.encoded.size());
   if (pending_.add(key, update.encoded, from, false) == site::PendingUpdates::Added::kFull) {
-    return reject("update: too many waiting");
+    return count(ordering::counters::kTooManyWaiting);
   }
   notices_.add(key, from != self_.site);
   if (pass_on && core_->progress().leader != self_) forward(update.encoded);
@@ -59,7 +59,7 @@ void StewardServer::hurry(const verify::CheckedUpdate& update, ServerIndex by) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (execution_.settled(key)) return;
   transit_.saw(update.encoded.size());
-  if (!pending_.hurry(key, update.encoded, by)) reject("forward: too many are overdue");
+  if (!pending_.hurry(key, update.encoded, by)) count(ordering::counters::kTooManyOverdue);
 }
 
 void StewardServer::forget(const wire::Batch& batch) {
@@ -182,7 +182,7 @@ void StewardServer::watch_updates() {
   send_updates({now.leader}, waited.overdue, true);
   if (!waited.starved) return;
   probe<"representative suspected of censoring">();
-  reject("representative: passes over a client");
+  count(ordering::counters::kRepresentativeCensors);
   step_core(hierarchy::SuspectRepresentative{});
 }
 
@@ -223,7 +223,7 @@ void StewardServer::on(step::ConnectionId connection, const wire::StatusRequest&
 
 // There is no order of events in the site that a renewal could go by.
 void StewardServer::on(step::ConnectionId connection, const verify::RefreshOrdered& in) {
-  reject("refresh order: not in this composition");
+  count(ordering::counters::kNoRenewal);
   step::ToClient answer{connection, {}, {}};
   wire::RefreshReply* reply = answer.message.mutable_refresh_reply();
   reply->set_id(in.id);

@@ -1,5 +1,8 @@
 #include "runtime/latency.h"
 
+#include "runtime/counters.h"
+#include "wire/status_counters.h"
+
 namespace steward::runtime {
 namespace {
 
@@ -29,8 +32,7 @@ void Latency::on_mark(const step::Mark& mark) {
 
 void Latency::on_disk_write(Clock::duration took) {
   const std::lock_guard lock(mutex_);
-  ++disk_.count;
-  disk_.microseconds += to_us(took);
+  disk_.observe(to_us(took));
 }
 
 void Latency::start(Started& started, std::uint64_t number) {
@@ -38,27 +40,18 @@ void Latency::start(Started& started, std::uint64_t number) {
   if (started.size() > kMaxStarted) started.erase(started.begin());
 }
 
-void Latency::finish(Started& started, std::uint64_t number, Sum& sum) {
+void Latency::finish(Started& started, std::uint64_t number, metrics::Distribution& durations) {
   const auto begun = started.find(number);
   if (begun == started.end()) return;
-  ++sum.count;
-  sum.microseconds += to_us(Clock::now() - begun->second);
+  durations.observe(to_us(Clock::now() - begun->second));
   started.erase(begun);
 }
 
 void Latency::fill(wire::StatusReply& reply) const {
   const std::lock_guard lock(mutex_);
-  const auto add = [&](const std::string& name, std::uint64_t value) {
-    wire::Counter* counter = reply.add_counters();
-    counter->set_name(name);
-    counter->set_value(value);
-  };
-  add("local_ordering_count", ordering_.count);
-  add("local_ordering_us", ordering_.microseconds);
-  add("signing_count", signing_.count);
-  add("signing_us", signing_.microseconds);
-  add("disk_write_count", disk_.count);
-  add("disk_write_us", disk_.microseconds);
+  wire::add_histogram(reply, counters::kLocalOrdering, ordering_);
+  wire::add_histogram(reply, counters::kSigning, signing_);
+  wire::add_histogram(reply, counters::kDiskWrite, disk_);
 }
 
 }  // namespace steward::runtime

@@ -9,7 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "replica/server.h"
+#include "common/metrics.h"
+#include "step/output.h"
 
 namespace steward::runtime {
 
@@ -24,21 +25,17 @@ class Latency {
   void fill(wire::StatusReply& reply) const;
 
  private:
-  struct Sum {
-    std::uint64_t count = 0;
-    std::uint64_t microseconds = 0;
-  };
   using Started = std::map<std::uint64_t, Clock::time_point>;
 
   static void start(Started& started, std::uint64_t number);
-  static void finish(Started& started, std::uint64_t number, Sum& sum);
+  static void finish(Started& started, std::uint64_t number, metrics::Distribution& durations);
 
   mutable std::mutex mutex_;
   Started ordering_started_;
   Started signing_started_;
-  Sum ordering_;
-  Sum signing_;
-  Sum disk_;
+  metrics::Distribution ordering_;
+  metrics::Distribution signing_;
+  metrics::Distribution disk_;
 };
 
 }  // namespace steward::runtime

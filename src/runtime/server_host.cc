@@ -12,8 +12,10 @@
 #include "common/log.h"
 #include "crypto/secret.h"
 #include "runtime/agreed_settings.h"
+#include "runtime/counters.h"
 #include "state/order_trace.h"
 #include "wire/schema.h"
+#include "wire/status_counters.h"
 
 namespace steward::runtime {
 namespace {
@@ -176,7 +178,8 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   Inbox& inbox = of_clients ? from_clients_ : from_servers_;
   auto ticket = inbox.admit(source, frame.size());
   if (!ticket)
-    return reject(of_clients ? "forwarded frame" : "server frame", "too many bytes waiting");
+    return reject(of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
+                  "too many bytes waiting");
   if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
       !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
     return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
@@ -184,7 +187,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   auto task = [=, this, frame = std::move(frame)] {
     verify::Work work;
     auto message = verifier_.from_server(from, frame, work);
-    if (!message) return reject("server frame", message.error().message);
+    if (!message) return reject(counters::kRejectedServerFrame, message.error().message);
     auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
       step(replica::FromServer{from, std::move(message)});
     };
@@ -198,7 +201,7 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
                                  Bytes frame) {
   if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
-  if (!ticket) return reject("client frame", "too many bytes waiting");
+  if (!ticket) return reject(counters::kRejectedClientFrame, "too many bytes waiting");
   const auto lane = replica::Admission::lane_of(key, frame);
   if (is_plain_query(frame)) {
     auto hear = [this, connection, key, ticket, frame = std::move(frame)] {
@@ -224,7 +227,7 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
   verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (!message) {
-    reject("client frame", message.error().message);
+    reject(counters::kRejectedClientFrame, message.error().message);
     return links_->close_client(connection);
   }
   if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
@@ -244,7 +247,7 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
     const std::string what = ours.has_cut_request()     ? "a cut"
                              : ours.has_ready_request() ? "an order about rules"
                                                         : "a question about the graph";
-    return reject("client frame", what + " by somebody who is no operator");
+    return reject(counters::kRejectedClientFrame, what + " by somebody who is no operator");
   }
   if (ours.has_ready_request()) return answer(make_ready(connection, ours.ready_request()));
   if (ours.has_passages_request()) {
@@ -256,7 +259,9 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
   }
   const auto& sites = ours.cut_request().sites();
   const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
-  if (!status) return reject("client frame", "a cut of a site that is not in the cluster file");
+  if (!status)
+    return reject(counters::kRejectedClientFrame,
+                  "a cut of a site that is not in the cluster file");
   log::warning("order of {}: {} the links to sites {}",
                state::with_names(to_hex(key), *options_.directory),
                ours.cut_request().cut() ? "cut" : "heal",
@@ -284,14 +289,14 @@ void ServerHost::hear_vote(ServerId from, BytesView frame) {
   auto message = verifier_.from_server(from, frame, work, is_spare);
   if (message) return step(replica::FromServer{from, std::move(*message)});
   sent_bad_vote_.at(from.server) = true;
-  reject("server frame", message.error().message);
+  reject(counters::kRejectedServerFrame, message.error().message);
 }
 
 void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {
   verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (message) return step(replica::FromClient{connection, std::move(*message)});
-  reject("client frame", message.error().message);
+  reject(counters::kRejectedClientFrame, message.error().message);
   links_->close_client(connection);
 }
 
@@ -447,7 +452,7 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
     if (!outgoing.to_self) continue;
     auto message = verifier_.from_self(*frame);
     if (!message) {
-      reject("own frame", message.error().message);
+      reject(counters::kRejectedOwnFrame, message.error().message);
       continue;
     }
     loop_.post([this, message = std::move(*message)]() mutable {
@@ -490,28 +495,25 @@ void ServerHost::add_runtime_status(wire::StatusReply& reply) {
   standstill_.look(reply, std::chrono::steady_clock::now());
   standstill_.fill(reply);
   scrub_clock_.look(reply, std::chrono::steady_clock::now());
-  const auto add_counter = [&reply](const std::string& name, std::uint64_t value) {
-    wire::Counter* counter = reply.add_counters();
-    counter->set_name(name);
-    counter->set_value(value);
-  };
   const net::LinksStats links = links_->stats();
   add_peers(links, reply);
   std::uint64_t dropped = 0;
   for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
   reply.set_resident_bytes(resident_bytes());
   latency_.fill(reply);
-  add_counter("bytes.from_servers", from_servers_.bytes());
-  add_counter("bytes.from_clients", from_clients_.bytes());
-  add_counter("bytes.clients_connections", links.client_bytes_held);
-  add_counter("clients.rests", heavy_keys_.pauses());
-  add_counter("net.clients", links.clients);
-  add_counter("net.refused_connections", links.refused_connections);
-  add_counter("net.dropped_frames", dropped);
-  add_counter("net.servers_found_twice", links.twins);
-  add_counter("net.told_to_run_twice", links.twin_notices);
+  wire::add_counter(reply, counters::kFromServers, from_servers_.bytes());
+  wire::add_counter(reply, counters::kFromClients, from_clients_.bytes());
+  wire::add_counter(reply, counters::kClientBuffers, links.client_bytes_held);
+  wire::add_counter(reply, counters::kThrottles, heavy_keys_.pauses());
+  wire::add_counter(reply, counters::kClients, links.clients);
+  wire::add_counter(reply, counters::kRefusedConnections, links.refused_connections);
+  wire::add_counter(reply, counters::kDroppedFrames, dropped);
+  wire::add_counter(reply, counters::kTwinsFound, links.twins);
+  wire::add_counter(reply, counters::kTwinNotices, links.twin_notices);
   const std::lock_guard lock(mutex_);
-  for (const auto& [name, value] : rejections_) add_counter(name, value);
+  for (const auto& [key, value] : rejections_) {
+    wire::add_counter(reply, fmt::format("rejected.{}: {}", key.first, key.second), value);
+  }
 }
 
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.
@@ -522,13 +524,14 @@ void ServerHost::fail(const Error& error) {
   if (options_.on_fatal) options_.on_fatal(error);
 }
 
-void ServerHost::reject(const char* where, const std::string& reason) {
+void ServerHost::reject(const metrics::Counter& where, const std::string& reason) {
   bool first = false;
   {
     const std::lock_guard lock(mutex_);
-    first = ++rejections_[std::string("rejected.") + where + ": " + reason] == 1;
+    first = ++rejections_[{where.status_key, reason}] == 1;
   }
-  if (first) log::warning("refused a {}: {} (further ones are only counted)", where, reason);
+  if (first)
+    log::warning("refused a {}: {} (further ones are only counted)", where.status_key, reason);
 }
 
 }  // namespace steward::runtime

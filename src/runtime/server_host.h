@@ -104,7 +104,7 @@ class ServerHost {
   void add_runtime_status(wire::StatusReply& reply);  // protocol thread
   void add_peers(const net::LinksStats& links, wire::StatusReply& reply) const;
   void fail(const Error& error);
-  void reject(const char* where, const std::string& reason);
+  void reject(const metrics::Counter& where, const std::string& reason);
 
   ServerHostOptions options_;
   bool share_kept_ = true;  // the file holds the last `new_share`
@@ -131,7 +131,7 @@ class ServerHost {
   mutable std::mutex mutex_;                                        // guards what follows
   std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
   std::map<net::ClientConnectionId, Bytes> client_keys_;
-  std::map<std::string, std::uint64_t> rejections_;
+  std::map<std::pair<std::string_view, std::string>, std::uint64_t> rejections_;
 
   // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
   std::unique_ptr<net::Links> links_;

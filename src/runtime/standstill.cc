@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::runtime {
 namespace {
@@ -29,11 +29,11 @@ void Standstill::look(const wire::StatusReply& status, Clock::time_point now) {
 }
 
 void Standstill::look_at_clients(const wire::StatusReply& status) {
-  const std::uint64_t asked = wire::counter_of(status, wire::kUpdatesAsked);
-  const std::uint64_t ended = wire::counter_of(status, wire::kWaitsEnded);
+  const std::uint64_t asked = wire::counter_of(status, wire::counters::kUpdatesAsked);
+  const std::uint64_t ended = wire::counter_of(status, wire::counters::kWaitsEnded);
   if (std::exchange(clients_.asked, asked) != asked) clients_.asked_at = now_;
   const bool answered = std::exchange(clients_.waits_ended, ended) != ended;
-  if (wire::counter_of(status, wire::kClientsWaiting) == 0 ||
+  if (wire::counter_of(status, wire::counters::kClientsWaiting) == 0 ||
       now_ - clients_.asked_at > kClientsGoneAfter) {
     clients_.unanswered_since.reset();
   } else if (answered || !clients_.unanswered_since) {
@@ -64,9 +64,9 @@ void Standstill::fill(wire::StatusReply& status) const {
   status.set_idle_us(since(executed_at_));
   status.set_standstill_us(waits_ ? since(waits_since_) : 0);
   const auto ms_since = [&since](Clock::time_point then) { return since(then) / 1000; };
-  wire::add_counter(status, wire::kUnansweredMs,
+  wire::add_counter(status, wire::counters::kUnansweredMs,
                     ms_since(clients_.unanswered_since.value_or(now_)));
-  wire::add_counter(status, wire::kTransferStalledMs,
+  wire::add_counter(status, wire::counters::kTransferStalledMs,
                     ms_since(transfer_ ? transfer_->moved_at : now_));
 }
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::runtime {
 namespace {
@@ -20,7 +20,7 @@ class StandstillTest : public ::testing::Test {
     idle_ = status.idle_us() / 1'000'000;
   }
 
-  std::uint64_t seconds_in(std::string_view counter, int second, wire::StatusReply status) {
+  std::uint64_t seconds_in(const metrics::Metric& counter, int second, wire::StatusReply status) {
     watch_.look(status, start_ + std::chrono::seconds(second));
     watch_.fill(status);
     return wire::counter_of(status, counter) / 1000;
@@ -30,10 +30,10 @@ class StandstillTest : public ::testing::Test {
   std::uint64_t unanswered(int second, std::uint64_t asked, std::uint64_t ended, bool waiting) {
     wire::StatusReply status;
     status.set_updates_executed(static_cast<std::uint64_t>(second));
-    wire::add_counter(status, wire::kUpdatesAsked, asked);
-    wire::add_counter(status, wire::kWaitsEnded, ended);
-    wire::add_counter(status, wire::kClientsWaiting, waiting ? 1 : 0);
-    return seconds_in(wire::kUnansweredMs, second, status);
+    wire::add_counter(status, wire::counters::kUpdatesAsked, asked);
+    wire::add_counter(status, wire::counters::kWaitsEnded, ended);
+    wire::add_counter(status, wire::counters::kClientsWaiting, waiting ? 1 : 0);
+    return seconds_in(wire::counters::kUnansweredMs, second, status);
   }
 
   // The snapshot differs in 100 pages.
@@ -45,7 +45,7 @@ class StandstillTest : public ::testing::Test {
     status.mutable_transfer()->set_pages(100);
     status.mutable_transfer()->set_missing(missing);
     status.mutable_transfer()->set_fetched_bytes(bytes);
-    return seconds_in(wire::kTransferStalledMs, second, status);
+    return seconds_in(wire::counters::kTransferStalledMs, second, status);
   }
 
   const Standstill::Clock::time_point start_ = Standstill::Clock::now();

@@ -49,16 +49,16 @@ bool KeyRefresh::judged(crypto::ShareEpoch epoch, ServerIndex dealer, ServerInde
 
 // --- events
 
-const char* KeyRefresh::refuse_order(std::uint64_t share_epoch) const {
-  if (!possible()) return "refresh order: shares of this scheme cannot be renewed";
+Refusal KeyRefresh::refuse_order(std::uint64_t share_epoch) const {
+  if (!possible()) return &counters::kNotRenewable;
   if (share_epoch > key_->epoch() || renewed_since(share_epoch)) {
-    return "refresh order: for another epoch";
+    return &counters::kRenewalOtherEpoch;
   }
-  return phase_ == Phase::kIdle ? nullptr : "refresh order: under way already";
+  return phase_ == Phase::kIdle ? nullptr : &counters::kRenewalRunning;
 }
 
-const char* KeyRefresh::on_order(std::uint64_t share_epoch) {
-  const char* const refusal = refuse_order(share_epoch);
+Refusal KeyRefresh::on_order(std::uint64_t share_epoch) {
+  const Refusal refusal = refuse_order(share_epoch);
   if (refusal != nullptr) return refusal;
   lagging_.waive_before(oldest_safe_epoch());
   return on_interval();
@@ -97,28 +97,29 @@ crypto::ShareEpoch KeyRefresh::renewed_epoch(ServerIndex server) const {
   return spares_.empty() ? renewed_epoch() : spare_of(server).since;
 }
 
-const char* KeyRefresh::on_interval() {
-  if (!possible() || phase_ != Phase::kIdle) return "refresh order: under way already";
+Refusal KeyRefresh::on_interval() {
+  if (!possible() || phase_ != Phase::kIdle) return &counters::kRenewalRunning;
   if (paused()) {
     timer_change_ = true;
-    return "refresh: paused for a server without a share";
+    return &counters::kRenewalPaused;
   }
   begin(rules_.has(Feature::kFreshDealKeys) ? Phase::kOffering : Phase::kDealing);
   return nullptr;
 }
 
-const char* KeyRefresh::refuse(ServerIndex from, const wire::RefreshMessage& message) const {
-  if (!possible() || from >= site_.peers) return "refresh: not possible";
+Refusal KeyRefresh::refuse(ServerIndex from, const wire::RefreshMessage& message) const {
+  if (!possible() || from >= site_.peers) return &counters::kRenewalImpossible;
   if (message.has_deal()) return refuse_deal(from, message.deal());
   if (message.has_complaint()) return refuse_complaint(from, message.complaint());
   if (message.has_done()) return refuse_done(from, message.done());
   if (message.has_offer()) return refuse_offer(from, message.offer());
   if (message.has_note()) return refuse_note(from, message.note());
-  return message.has_recovery() ? refuse_recovery(from, message.recovery()) : "refresh: empty";
+  return message.has_recovery() ? refuse_recovery(from, message.recovery())
+                                : &counters::kEmptyRenewal;
 }
 
-const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage& message) {
-  if (const char* refusal = refuse(from, message)) return refusal;
+Refusal KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage& message) {
+  if (Refusal refusal = refuse(from, message)) return refusal;
   if (message.has_complaint()) return on_complaint(from, message.complaint());
   if (message.has_deal()) {
     on_deal(from, message.deal());
@@ -128,19 +129,19 @@ const char* KeyRefresh::on_message(ServerIndex from, const wire::RefreshMessage&
     on_offer(from, message.offer());
   } else if (message.has_note()) {
     return rules_.has(Feature::kShareEpochRecovery) ? on_note(from, message.note())
-                                                    : "refresh: empty";
+                                                    : &counters::kEmptyRenewal;
   } else {
-    if (!rules_.has(Feature::kShareRecovery)) return "refresh: empty";
+    if (!rules_.has(Feature::kShareRecovery)) return &counters::kEmptyRenewal;
     on_recovery(from, message.recovery());
   }
   return nullptr;
 }
 
-const char* KeyRefresh::refuse_recovery(ServerIndex from, const Bytes& encoded) const {
+Refusal KeyRefresh::refuse_recovery(ServerIndex from, const Bytes& encoded) const {
   const auto message = wire::read<wire::RecoveryMessage>(encoded, "recovery message");
-  if (!message) return "recovery: malformed";
+  if (!message) return &counters::kBadShareRecovery;
   // A request replaces a spare key, to which deals are being encrypted now.
-  if (message->has_request() && phase_ == Phase::kDealing) return "recovery: request while dealing";
+  if (message->has_request() && phase_ == Phase::kDealing) return &counters::kRequestWhileDealing;
   return recovery_.refuse(from, *message);
 }
 
@@ -157,13 +158,13 @@ void KeyRefresh::on_recovery(ServerIndex from, const Bytes& encoded) {
 
 // A correct server has a note only of an epoch that was ordered. So it comes too late, unless the
 // site has lost that order.
-const char* KeyRefresh::refuse_note(ServerIndex from, const Bytes& note) const {
+Refusal KeyRefresh::refuse_note(ServerIndex from, const Bytes& note) const {
   wire::RefreshPage page;
-  if (!page.ParseFromString(note)) return "refresh: malformed note";
-  return has_noted(from, page.confirmed_epoch()) ? "refresh: late note" : nullptr;
+  if (!page.ParseFromString(note)) return &counters::kBadNote;
+  return has_noted(from, page.confirmed_epoch()) ? &counters::kLateNote : nullptr;
 }
 
-const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
+Refusal KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
   wire::RefreshPage page;
   STEWARD_CHECK(page.ParseFromString(note));
   const std::uint32_t count = rules_.has(Feature::kShareRecovery) ? notes_by(from) + 1 : 0;
@@ -172,7 +173,7 @@ const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
   for (const auto& [server, one] : notes_) alike += one.digest == latest.digest ? 1U : 0U;
   if (alike < key_->threshold()) return nullptr;
   crypto::SitePublicKeyPtr key = renewable_->decode_epoch(page.key());
-  if (!key || key->epoch() != page.confirmed_epoch()) return "refresh: malformed note";
+  if (!key || key->epoch() != page.confirmed_epoch()) return &counters::kBadNote;
   set_key(std::move(key));
   (void)load_offers(page);  // a correct server has made it
   notes_.clear();
@@ -184,13 +185,13 @@ const char* KeyRefresh::on_note(ServerIndex from, const Bytes& note) {
   return nullptr;
 }
 
-const char* KeyRefresh::refuse_offer(ServerIndex from, const Bytes& offer) const {
+Refusal KeyRefresh::refuse_offer(ServerIndex from, const Bytes& offer) const {
   wire::RefreshOffer in;
-  if (!in.ParseFromString(offer)) return "refresh: malformed offer";
-  if (phase_ != Phase::kOffering || in.round() != round()) return "refresh: late offer";
-  if (has_offered(from)) return "refresh: second offer";
+  if (!in.ParseFromString(offer)) return &counters::kBadOffer;
+  if (phase_ != Phase::kOffering || in.round() != round()) return &counters::kLateOffer;
+  if (has_offered(from)) return &counters::kSecondOffer;
   const bool sound = renewable_->is_recipient(in.key()) && renewable_->is_recipient(in.spare());
-  return sound ? nullptr : "refresh: malformed offer";
+  return sound ? nullptr : &counters::kBadOffer;
 }
 
 void KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
@@ -200,12 +201,12 @@ void KeyRefresh::on_offer(ServerIndex from, const Bytes& offer) {
   if (offers_.size() == site_.peers) begin(Phase::kDealing);
 }
 
-const char* KeyRefresh::refuse_deal(ServerIndex from, const wire::RefreshDeal& in) const {
-  if (phase_ != Phase::kDealing || in.share_epoch() != next_epoch()) return "refresh: late deal";
-  if (deals_.contains(from) || is_retracted(next_epoch(), from)) return "refresh: second deal";
+Refusal KeyRefresh::refuse_deal(ServerIndex from, const wire::RefreshDeal& in) const {
+  if (phase_ != Phase::kDealing || in.share_epoch() != next_epoch()) return &counters::kLateDeal;
+  if (deals_.contains(from) || is_retracted(next_epoch(), from)) return &counters::kSecondDeal;
   crypto::Deal deal = blank_deal(from);
   deal.deal = in.deal();
-  return renewable_->well_formed(deal) ? nullptr : "refresh: malformed deal";
+  return renewable_->well_formed(deal) ? nullptr : &counters::kBadDeal;
 }
 
 void KeyRefresh::on_deal(ServerIndex from, const wire::RefreshDeal& in) {
@@ -215,12 +216,12 @@ void KeyRefresh::on_deal(ServerIndex from, const wire::RefreshDeal& in) {
   if (deals_.size() == site_.peers) begin(Phase::kChecking);
 }
 
-const char* KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshComplaint& in) {
+Refusal KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshComplaint& in) {
   const crypto::ShareEpoch epoch = in.share_epoch();
   const crypto::Deal* deal = find(epoch, in.dealer());
   const bool upheld = renewable_->proves_wrong(*deal, from, in.complaint());
   complained_[{epoch, in.dealer(), from}] = upheld;
-  if (!upheld) return "refresh: false complaint";
+  if (!upheld) return &counters::kFalseComplaint;
   if (epoch == next_epoch()) {
     deals_.erase(in.dealer());
     if (phase_ == Phase::kChecking) update_next_key();
@@ -231,24 +232,24 @@ const char* KeyRefresh::on_complaint(ServerIndex from, const wire::RefreshCompla
   return nullptr;
 }
 
-const char* KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshComplaint& in) const {
+Refusal KeyRefresh::refuse_complaint(ServerIndex from, const wire::RefreshComplaint& in) const {
   const crypto::Deal* deal = find(in.share_epoch(), in.dealer());
-  if (deal == nullptr) return "refresh: complaint about no deal";
+  if (deal == nullptr) return &counters::kComplaintWithoutDeal;
   if (rules_.has(Feature::kCheckedComplaints)) {
     if (in.deal_digest() != crypto::sha256(deal->deal).view()) {
-      return "refresh: complaint about another deal";
+      return &counters::kComplaintOtherDeal;
     }
-    if (in.share_epoch() <= confirmed_) return "refresh: complaint after all were done";
+    if (in.share_epoch() <= confirmed_) return &counters::kLateComplaint;
     const bool late = in.share_epoch() != next_epoch();
-    if (late && from == in.dealer()) return "refresh: late complaint about itself";
+    if (late && from == in.dealer()) return &counters::kLateSelfComplaint;
   }
-  return judged(in.share_epoch(), in.dealer(), from) ? "refresh: repeated complaint" : nullptr;
+  return judged(in.share_epoch(), in.dealer(), from) ? &counters::kRepeatedComplaint : nullptr;
 }
 
-const char* KeyRefresh::refuse_done(ServerIndex from, const wire::RefreshDone& in) const {
+Refusal KeyRefresh::refuse_done(ServerIndex from, const wire::RefreshDone& in) const {
   if (awaits_confirmation(from, in)) return nullptr;
-  if (phase_ != Phase::kChecking || in.share_epoch() != next_epoch()) return "refresh: late done";
-  return in.key_digest() == next_digest_ ? nullptr : "refresh: done with another key";
+  if (phase_ != Phase::kChecking || in.share_epoch() != next_epoch()) return &counters::kLateDone;
+  return in.key_digest() == next_digest_ ? nullptr : &counters::kDoneWithOtherKey;
 }
 
 bool KeyRefresh::awaits_confirmation(ServerIndex from, const wire::RefreshDone& done) const {
@@ -280,8 +281,8 @@ void KeyRefresh::change_epoch() {
   rest();
 }
 
-const char* KeyRefresh::on_phase_timer() {
-  if (phase_ == Phase::kIdle) return "refresh: idle";
+Refusal KeyRefresh::on_phase_timer() {
+  if (phase_ == Phase::kIdle) return &counters::kIdlePhaseTimeout;
   timer_change_ = true;
   if (phase_ == Phase::kOffering && offers_.size() >= site_.peers - site_.faults) {
     begin(Phase::kDealing);
@@ -303,7 +304,7 @@ const char* KeyRefresh::on_phase_timer() {
   if (++waits_ < kMaxWaits) return nullptr;
   ++abandoned_;
   rest();
-  return "refresh: abandoned";
+  return &counters::kRenewalAbandoned;
 }
 
 // --- phases

@@ -77,13 +77,13 @@ class KeyRefresh {
   void set_rules(Rules rules) { rules_ = rules; }
 
   // Events. Those that do not fit the state are no-ops; the reason is returned, null when it fits.
-  const char* on_order(std::uint64_t share_epoch);
-  const char* on_message(ServerIndex from, const wire::RefreshMessage& message);
-  const char* on_interval();
-  const char* on_phase_timer();
+  Refusal on_order(std::uint64_t share_epoch);
+  Refusal on_message(ServerIndex from, const wire::RefreshMessage& message);
+  Refusal on_interval();
+  Refusal on_phase_timer();
   // Why one of these does not fit the state, or null.
-  const char* refuse_order(std::uint64_t share_epoch) const;
-  const char* refuse(ServerIndex from, const wire::RefreshMessage& message) const;
+  Refusal refuse_order(std::uint64_t share_epoch) const;
+  Refusal refuse(ServerIndex from, const wire::RefreshMessage& message) const;
   bool has_note_of(ServerIndex server) const { return has_noted(server, next_epoch()); }
   std::uint32_t notes_by(ServerIndex server) const;  // that were ordered; 0 below version 7
 
@@ -155,17 +155,17 @@ class KeyRefresh {
     std::uint32_t count = 0;  // of the server's notes so far
   };
 
-  const char* refuse_note(ServerIndex from, const Bytes& note) const;
-  const char* refuse_offer(ServerIndex from, const Bytes& offer) const;
-  const char* refuse_deal(ServerIndex from, const wire::RefreshDeal& deal) const;
-  const char* refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint) const;
-  const char* refuse_done(ServerIndex from, const wire::RefreshDone& done) const;
-  const char* refuse_recovery(ServerIndex from, const Bytes& encoded) const;
+  Refusal refuse_note(ServerIndex from, const Bytes& note) const;
+  Refusal refuse_offer(ServerIndex from, const Bytes& offer) const;
+  Refusal refuse_deal(ServerIndex from, const wire::RefreshDeal& deal) const;
+  Refusal refuse_complaint(ServerIndex from, const wire::RefreshComplaint& complaint) const;
+  Refusal refuse_done(ServerIndex from, const wire::RefreshDone& done) const;
+  Refusal refuse_recovery(ServerIndex from, const Bytes& encoded) const;
   void on_recovery(ServerIndex from, const Bytes& encoded);
-  const char* on_note(ServerIndex from, const Bytes& note);
+  Refusal on_note(ServerIndex from, const Bytes& note);
   void on_offer(ServerIndex from, const Bytes& offer);
   void on_deal(ServerIndex from, const wire::RefreshDeal& deal);
-  const char* on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
+  Refusal on_complaint(ServerIndex from, const wire::RefreshComplaint& complaint);
   void on_done(ServerIndex from, const wire::RefreshDone& done);
 
   crypto::ShareEpoch next_epoch() const { return key_->epoch() + 1; }

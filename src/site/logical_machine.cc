@@ -95,7 +95,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
   for (const Bytes& item : batch.items) {
     wire::LmEvent event;
     if (!event.ParseFromString(item)) {
-      reject("event: malformed");
+      reject(counters::kBadEvent);
       continue;
     }
     if (event.has_client_update()) on_client_update(event.client_update(), out);
@@ -120,7 +120,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
 
 void LogicalMachine::on_client_update(const Bytes& signed_update, LmOutputs& out) {
   const auto key = update_key(signed_update);
-  if (!key) return reject("update: malformed");
+  if (!key) return reject(counters::kBadUpdate);
   const bool known = pending_.knows(*key) || application_.settled(*key);
   (known ? out.repeated : out.updates).push_back(*key);
   // Where another site leads, an update is ordered only when that one is late with it.
@@ -129,14 +129,14 @@ void LogicalMachine::on_client_update(const Bytes& signed_update, LmOutputs& out
 
 void LogicalMachine::add_pending(const UpdateKey& key, const Bytes& update, SiteId from,
                                  bool late) {
-  if (application_.settled(key)) return reject("update: executed before");
+  if (application_.settled(key)) return reject(counters::kUpdateExecuted);
   const auto added = pending_.add(key, update, from, late);
-  if (added == PendingUpdates::Added::kFull) return reject("update: too many pending");
-  if (added == PendingUpdates::Added::kKnown) return reject("update: already known");
+  if (added == PendingUpdates::Added::kFull) return reject(counters::kTooManyPending);
+  if (added == PendingUpdates::Added::kKnown) return reject(counters::kUpdateKnown);
 }
 
 void LogicalMachine::on_site_data(const wire::SiteData& data, LmOutputs& out) {
-  if (!links_.contains(data.site())) return reject("site data: unknown site");
+  if (!links_.contains(data.site())) return reject(counters::kUnknownSite);
   out.heard_from.insert(data.site());
   for (const wire::Leaf& leaf : data.leaves()) {
     if (leaf.type() == wire::LEAF_ACK) {
@@ -150,39 +150,39 @@ void LogicalMachine::on_site_data(const wire::SiteData& data, LmOutputs& out) {
 void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const wire::Leaf& leaf,
                                 LmOutputs& out) {
   blink::Link& link = links_.at(from);
-  if (leaf.destination() != self_) return reject("site data: for another site");
-  if (leaf.link_sequence() < link.next_in()) return reject("site data: duplicate");
+  if (leaf.destination() != self_) return reject(counters::kOtherDestination);
+  if (leaf.link_sequence() < link.next_in()) return reject(counters::kLinkDuplicate);
   if (!listens_to(from)) {
     out.not_taken.insert(from);
-    return reject("site data: before this site was answered");
+    return reject(counters::kLinkClosed);
   }
   const bool skip = leaf.type() == wire::LEAF_SKIP;
-  if (leaf.link_sequence() > link.next_in() && !skip) return reject("site data: gap");
+  if (leaf.link_sequence() > link.next_in() && !skip) return reject(counters::kLinkGap);
   link.received(leaf.link_sequence());
   out.taken.emplace_back(from, leaf.link_sequence());
   if (!std::exchange(ack_changed_, true)) arm(kAckTimer, config_.timeouts.acknowledge, out);
   if (skip) {
-    reject("site data: skipped by the sender");
+    reject(counters::kLinkSkipped);
     return link_lost(from, out);
   }
   if (leaf.type() == wire::LEAF_LIFE) return on_life(data, leaf, out);
   if (leaf.type() == wire::LEAF_UPDATE) {
     const auto key = update_key(leaf.body());
-    return key ? add_pending(*key, leaf.body(), from, true) : reject("update: malformed");
+    return key ? add_pending(*key, leaf.body(), from, true) : reject(counters::kBadUpdate);
   }
 
   auto message = std::make_shared<agreement::Message>();
   message->from = from;
-  if (!message->body.ParseFromString(leaf.body())) return reject("wide message: malformed");
+  if (!message->body.ParseFromString(leaf.body())) return reject(counters::kBadWideMessage);
   if (carries_batch(message->body)) {
     auto batch = wire::decode_batch(leaf.attachment());
-    if (!batch) return reject("wide message: bad batch");
+    if (!batch) return reject(counters::kBadWideBatch);
     message->batch = std::move(*batch);
   }
   if (config_.wide == WideProtocol::kPbft) {
     message->header = leaf_header(data, leaf);
-    if (!follow_evidence(*message)) return reject("wide evidence: malformed");
-    if (!keep_word(from, *message)) return reject("wide certificate: too large to show again");
+    if (!follow_evidence(*message)) return reject(counters::kBadWideEvidence);
+    if (!keep_word(from, *message)) return reject(counters::kLargeCertificate);
     for (const Bytes& said : message->body.view_change().births()) {
       const auto shown = read_birth(said);
       if (shown && memory_.starts() > 0) message->births[shown->data.site()] = shown->birth;
@@ -200,10 +200,10 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
 void LogicalMachine::on_acknowledgement(SiteId from, const wire::Leaf& leaf, LmOutputs& out) {
   blink::Link& link = links_.at(from);
   wire::AckVector vector;
-  if (!vector.ParseFromString(leaf.body())) return reject("acknowledgement: malformed");
+  if (!vector.ParseFromString(leaf.body())) return reject(counters::kBadAck);
   const blink::Acknowledgement ours = blink::acknowledgement_for(self_, vector);
   const std::uint64_t number = memory_.starts() > 0 ? ours.number : vector.number();
-  if (number <= link.last_ack_number()) return reject("acknowledgement: old");
+  if (number <= link.last_ack_number()) return reject(counters::kOldAck);
   link.saw_ack_number(number);
   compare_memory(from, ours.link, out);
   for (const wire::LinkAck& ack : vector.links()) {
@@ -223,14 +223,14 @@ void LogicalMachine::on_acknowledgement(SiteId from, const wire::Leaf& leaf, LmO
 
 void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) {
   out.timeouts.emplace_back(timeout.timer(), timeout.generation());
-  if (!armed(timeout.timer(), timeout.generation())) return reject("timeout: not armed");
+  if (!armed(timeout.timer(), timeout.generation())) return reject(counters::kTimerNotArmed);
   const bool forwarder = lacks_forwarder(timeout);
   const LmTimerId kind = timeout.timer() >> 32 << 32;
   const auto number = static_cast<std::uint32_t>(timeout.timer());
   const std::uint32_t quorum = config_.sites[self_].quorums().quorum();
   const bool too_few = signers(timeout).size() < quorum;
-  if (forwarder && too_few) return reject("timeout: too few for a link");
-  if (kind == kStateTimer && too_few) return reject("timeout: too few for a state");
+  if (forwarder && too_few) return reject(counters::kFewForLink);
+  if (kind == kStateTimer && too_few) return reject(counters::kFewForState);
   // A site that asks promises nothing, and cannot blame a leader site that it does not listen to.
   if (memory_.asks() && (kind == kWideTimer || kind == kPendingTimer)) {
     return arm(timeout.timer(), timers_.at(timeout.timer()).after, out);
@@ -263,24 +263,24 @@ void LogicalMachine::on_refresh(const Bytes& signed_header, LmOutputs& out) {
   wire::RefreshMessage message;
   const bool parsed = header.ParseFromString(signed_header) && header.site() == self_ &&
                       message.ParseFromString(header.body());
-  if (!parsed) return reject("refresh: malformed");
+  if (!parsed) return reject(counters::kBadRenewal);
   follow_refresh(refresh_.on_message(header.server(), message), out);
 }
 
 void LogicalMachine::on_refresh_order(const Bytes& encoded, LmOutputs& out) {
   wire::RefreshOrder order;
   if (!order.ParseFromString(encoded) || order.site() != self_) {
-    return reject("refresh order: malformed");
+    return reject(counters::kBadRenewalCommand);
   }
-  const char* const rejected = refresh_.on_order(order.share_epoch());
+  const Refusal rejected = refresh_.on_order(order.share_epoch());
   if (rejected == nullptr) out.renewals.emplace_back(order.client(), order.share_epoch());
   follow_refresh(rejected, out);
 }
 
 // The phase timer runs while a renewal is under way, the interval timer (if one is asked for)
 // while none is.
-void LogicalMachine::follow_refresh(const char* rejected, LmOutputs& out) {
-  if (rejected != nullptr) reject(rejected);
+void LogicalMachine::follow_refresh(Refusal rejected, LmOutputs& out) {
+  if (rejected != nullptr) reject(*rejected);
   if (!refresh_.take_timer_change()) return;
   const bool idle = refresh_.phase() == KeyRefresh::Phase::kIdle;
   disarm(idle ? kRefreshPhaseTimer : kRefreshIntervalTimer, out);
@@ -360,7 +360,7 @@ void LogicalMachine::prune_link(SiteId site, blink::Link& link) {
   if (full) probe<"link pruned">();
   if (anew) link.renumber();
   outputs_.push_back({site, wire::LEAF_SKIP, link.drop_all(), {}, nullptr});
-  reject(anew ? "link: numbered anew" : "link: pruned");
+  reject(anew ? counters::kLinkRenumbered : counters::kLinkPruned);
 }
 
 // It was silent, and is heard again.

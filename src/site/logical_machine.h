@@ -30,6 +30,7 @@
 #include "agreement/core.h"
 #include "site/application.h"
 #include "site/blink/link.h"
+#include "site/counters.h"
 #include "site/jobs.h"
 #include "site/key_refresh.h"
 #include "site/pending_updates.h"
@@ -116,7 +117,7 @@ class LogicalMachine {
   bool installs(const wire::Batch& batch) const;
   bool knows(const UpdateKey& key) const { return pending_.knows(key); }
   const PendingUpdates& pending_updates() const { return pending_; }
-  const std::map<std::string, std::uint64_t>& rejections() const { return rejections_; }
+  const metrics::Counters& rejections() const { return rejections_; }
   void check_invariants() const;
 
   // Can the wide core use all of this now? Not what is for a view that is not installed here yet,
@@ -159,7 +160,7 @@ class LogicalMachine {
   void replace_virtual_link(SiteId site, bool forwarder, LmOutputs& out);
   void on_refresh(const Bytes& signed_header, LmOutputs& out);
   void on_refresh_order(const Bytes& encoded, LmOutputs& out);
-  void follow_refresh(const char* rejected, LmOutputs& out);
+  void follow_refresh(Refusal rejected, LmOutputs& out);
 
   // --- the wide protocol (logical_machine_wide.cc)
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
@@ -200,7 +201,7 @@ class LogicalMachine {
   void arm(LmTimerId timer, Duration after, LmOutputs& out);
   void disarm(LmTimerId timer, LmOutputs& out);
   void keep_armed(LmTimerId timer, bool wanted, Duration after, LmOutputs& out);
-  void reject(const char* reason) { ++rejections_[reason]; }
+  void reject(const metrics::Counter& reason) { rejections_.increment(reason); }
 
   const ClusterConfig& config_;
   const wire::Domain domain_;
@@ -228,7 +229,7 @@ class LogicalMachine {
   std::map<SiteId, std::uint32_t> answers_;  // messages to one site alone, in that batch
   std::set<SiteId> to_renumber_;             // links, at the end of that batch
   bool ack_due_ = false;                     // its timer ran out in the batch being executed
-  std::map<std::string, std::uint64_t> rejections_;
+  metrics::Counters rejections_;
 };
 
 }  // namespace steward::site

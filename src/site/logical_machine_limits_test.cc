@@ -8,8 +8,7 @@ namespace steward::site {
 namespace {
 
 std::uint64_t too_many(const LogicalMachine& machine) {
-  const auto found = machine.rejections().find("update: too many pending");
-  return found == machine.rejections().end() ? 0 : found->second;
+  return machine.rejections().value("update: too many pending");
 }
 
 // Clients that offer more than the wide links carry: what waits is bounded in bytes too, and stays
@@ -71,7 +70,7 @@ TEST(LogicalMachineLimits, AFloodOfStatusesHasNoAnswersMadeInVain) {
     sites.execute(1, {empty_statuses(sites, 200)});
     EXPECT_EQ(machine.links().at(3).next_out() - before, 64U);
     // The rest of the answer that reached the limit.
-    EXPECT_LT(machine.rejections().at("wide answer: too many"), floods * kBatches);
+    EXPECT_LT(machine.rejections().value("wide answer: too many"), floods * kBatches);
   }
 }
 
@@ -95,7 +94,7 @@ TEST(LogicalMachineLimits, AByzantineSiteCannotHaveLateUpdatesRepeatedToOthers) 
     data.mutable_leaves(0)->set_body(vector.SerializeAsString());
     sites.execute(1, {testing::event(data)});
   }
-  EXPECT_EQ(sites.machine(1).rejections().at("link: numbered anew"), 10U);
+  EXPECT_EQ(sites.machine(1).rejections().value("link: numbered anew"), 10U);
   EXPECT_EQ(links.at(2).next_out(), before);
 }
 
@@ -113,7 +112,7 @@ TEST(LogicalMachineLimits, ACertificateThatIsTooLargeToShowAgainIsNotAdopted) {
   leaf.set_link_sequence(1);
   leaf.set_body(body.SerializeAsString());
   sites.execute(1, {testing::event(data)});
-  EXPECT_EQ(sites.machine(1).rejections().at("wide certificate: too large to show again"), 1U);
+  EXPECT_EQ(sites.machine(1).rejections().value("wide certificate: too large to show again"), 1U);
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ void LogicalMachine::compare_memory(SiteId from, const wire::LinkAck& ack, LmOut
   const wire::LinkMemory& theirs = ack.memory();
   if (std::max({ack.cumulative(), theirs.acknowledged(), theirs.heard()}) >
       limits::kMaxClaimedNumber) {
-    return reject("acknowledgement: impossible numbers");
+    return reject(counters::kImpossibleAck);
   }
   if (memory_.hear_question(from, theirs, ack_number_)) {
     ack_changed_ = ack_due_ = true;
@@ -59,7 +59,7 @@ void LogicalMachine::compare_memory(SiteId from, const wire::LinkAck& ack, LmOut
 }
 
 void LogicalMachine::lose_memory(LmOutputs& out) {
-  reject("readmission: this site has forgotten what it promised");
+  reject(counters::kSiteStateLost);
   memory_.forget();
   step_wide(agreement::MemoryLost{}, out);
   for (const auto& [site, link] : links_) {
@@ -78,7 +78,7 @@ void LogicalMachine::link_lost(SiteId site, LmOutputs& out) {
 void LogicalMachine::on_life(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out) {
   wire::SiteLife life;
   if (memory_.starts() == 0 || !life.ParseFromString(leaf.body())) {
-    return reject("readmission: malformed, or too early");
+    return reject(counters::kBadSiteRecovery);
   }
   auto birth = memory_.hear(data.site(), life, wide_->progress());
   if (!birth) return;
@@ -88,7 +88,7 @@ void LogicalMachine::on_life(const wire::SiteData& data, const wire::Leaf& leaf,
 
 void LogicalMachine::on_memory_timer(LmTimerId timer, LmOutputs& out) {
   if (timer == kPatienceTimer) {
-    reject("readmission: silent sites are taken for gone");
+    reject(counters::kSilentSitesGone);
     memory_.stop_asking();
   } else if (timer == kRemindTimer) {
     for (const auto& [site, link] : links_) {
@@ -107,7 +107,7 @@ void LogicalMachine::settle_memory(LmOutputs& out) {
   if (memory_.starts() == 0) return;
   const auto birth = memory_.advance(wide_->progress());
   if (birth) {
-    reject("readmission: this site votes again");
+    reject(counters::kSiteRecovered);
     step_wide(agreement::PeerReborn{self_, *birth}, out);
     step_wide(agreement::StartVoting{}, out);
   }

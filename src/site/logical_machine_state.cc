@@ -12,7 +12,7 @@ namespace steward::site {
 // One at a time, until it is installed, or nobody gives it, or batches have brought the site there.
 void LogicalMachine::want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out) {
   if (wanted_state_ || fetch.certificate.sequence() <= wide_->progress().committed) return;
-  reject("wide state: behind what others keep");
+  reject(counters::kStateWanted);
   wanted_state_ = WantedState{fetch.certificate, static_cast<SiteId>(fetch.from)};
   arm(kStateTimer, Duration(0), out);
   arm(kStateGoneTimer, Duration(0), out);
@@ -32,11 +32,11 @@ void LogicalMachine::on_state_timer(LmTimerId timer, LmOutputs& out) {
   const Sequence n = certificate.sequence();
   if (n <= wide_->progress().committed) return;
   if (timer == kStateGoneTimer) {
-    reject("wide state: nobody gives it");
+    reject(counters::kStateGone);
     return step_wide(agreement::SnapshotGone{n}, out);
   }
   probe<"site installs the state of other sites">();
-  reject("wide state: installed");
+  reject(counters::kStateInstalled);
   application_.install(n);
   pending_.forget_if([this](const UpdateKey& key) { return application_.settled(key); });
   out.installed = true;

@@ -103,7 +103,7 @@ TEST(SiteAway, ItsLinkFallsSilentUntilTheSkipHasCome) {
   ClusterConfig config = testing::cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kPaxos);
   config.ordering.link_queue_bytes = 20'000;
   testing::Sites sites(3, WideProtocol::kPaxos, config);
-  const auto pruned = [&] { return sites.machine(0).rejections().contains("link: pruned"); };
+  const auto pruned = [&] { return sites.machine(0).rejections().value("link: pruned") > 0; };
   std::uint64_t session = 0;
   for (int step = 0; step < 60; ++step) {  // site 2 hears nothing
     std::vector<Bytes> items = sites.events_from_to(1, 0);
@@ -122,7 +122,7 @@ TEST(SiteAway, ItsLinkFallsSilentUntilTheSkipHasCome) {
   sites.renew(0);
   sites.execute(2, sites.events_from_to(0, 2));
   EXPECT_EQ(sites.machine(2).links().at(0).next_in(), all);
-  EXPECT_FALSE(sites.machine(2).rejections().contains("site data: gap"));
+  EXPECT_FALSE(sites.machine(2).rejections().value("site data: gap") > 0);
   sites.expire(2, kAckTimer);
   sites.execute(0, sites.events_from_to(2, 0));
   EXPECT_EQ(sites.machine(0).links().at(2).acknowledged(), all - 1);

@@ -21,8 +21,7 @@ constexpr LmTimerId kAckTimer = 2ULL << 32;
 constexpr LmTimerId kLinkTimer = 3ULL << 32;
 
 std::uint64_t rejected(const LogicalMachine& machine, const std::string& reason) {
-  const auto found = machine.rejections().find(reason);
-  return found == machine.rejections().end() ? 0 : found->second;
+  return machine.rejections().value(reason);
 }
 
 class BothProtocols : public ::testing::TestWithParam<WideProtocol> {

@@ -173,7 +173,7 @@ void LogicalMachine::on_pending_timer(LmOutputs& out) {
     outputs_.push_back({wide.leader, wire::LEAF_UPDATE, 0, update, nullptr});
   }
   if (!passed.starved) return;
-  reject("leader site: passes over an update");
+  reject(counters::kLeaderSiteCensors);
   step_wide(agreement::SuspectLeader{wide.view}, out);
 }
 
@@ -256,14 +256,14 @@ bool LogicalMachine::answerable(SiteId site) const {
 }
 
 void LogicalMachine::send_wide(agreement::Send send, std::deque<agreement::Event>& loopback) {
-  if (!make_transferable(send.body)) return reject("wide certificate: not provable to others");
-  if (send.to && ++answers_[*send.to] > kMaxAnswers) return reject("wide answer: too many");
+  if (!make_transferable(send.body)) return reject(counters::kUnprovable);
+  if (send.to && ++answers_[*send.to] > kMaxAnswers) return reject(counters::kExcessAnswers);
   const Bytes body = send.body.SerializeAsString();
   // It would stand in the way of everything behind it (config/rules.cc).
   const bool is_passed_on =
       send.body.has_view_change() && application_.rules().has(Feature::kBoundedSiteOutput);
   const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;
-  if (body.size() > most) return reject("wide message: too large");
+  if (body.size() > most) return reject(counters::kLargeWideMessage);
   const bool has_batch =
       send.body.has_proposal() || send.body.has_pre_prepare() ||
       (send.body.has_committed() && application_.rules().has(Feature::kBoundedSiteOutput));

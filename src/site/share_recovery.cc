@@ -80,15 +80,15 @@ bool ShareRecovery::awaits(ServerIndex from, const wire::RecoveryMessage& messag
          message.basis() == help_basis(request);
 }
 
-const char* ShareRecovery::refuse(ServerIndex from, const wire::RecoveryMessage& message) const {
-  if (!awaits(from, message)) return "recovery: not awaited";
+Refusal ShareRecovery::refuse(ServerIndex from, const wire::RecoveryMessage& message) const {
+  if (!awaits(from, message)) return &counters::kUnawaitedRecovery;
   bool sound =
       std::max(message.part().size(), message.complaint().proof().size()) <= kMaxPartOrProofBytes;
   if (message.has_request()) sound = key_->is_recipient(message.request());
   if (message.has_deal()) {
     sound = key_->well_formed(filled_deal(requests_.at(message.asker()), from, message.deal()));
   }
-  return sound ? nullptr : "recovery: malformed";
+  return sound ? nullptr : &counters::kBadShareRecovery;
 }
 
 void ShareRecovery::on_request(const wire::RecoveryMessage& message, std::vector<Bytes> spares) {

@@ -11,10 +11,14 @@
 #include "common/features.h"
 #include "common/quorum.h"
 #include "crypto/share_renewal.h"
+#include "site/counters.h"
 #include "steward/state_machine.h"
 #include "wire/site.pb.h"
 
 namespace steward::site {
+
+// Why an event does not fit the state, or null if it fits.
+using Refusal = const metrics::Counter*;
 
 class ShareRecovery {
  public:
@@ -34,7 +38,7 @@ class ShareRecovery {
   // Is there still a place for this message? Does no arithmetic on curves.
   bool awaits(ServerIndex from, const wire::RecoveryMessage& message) const;
   // Why the message cannot be taken, or null.
-  const char* refuse(ServerIndex from, const wire::RecoveryMessage& message) const;
+  Refusal refuse(ServerIndex from, const wire::RecoveryMessage& message) const;
   // These take a message that is not refused. `spares` has a key for each server. A request that
   // changes a spare key restarts the open requests of other servers.
   void on_request(const wire::RecoveryMessage& message, std::vector<Bytes> spares);

@@ -333,7 +333,7 @@ TEST(ShareRecovery, ARestartedRequestTakesNoEarlierDeal) {
   step.set_asker(3);
   step.set_basis(ShareRecovery::help_basis(after));
   step.set_deal(old.deal);
-  EXPECT_STREQ(site.refresh().refuse(old.dealer, wrapped(step)), "recovery: malformed");
+  EXPECT_EQ(site.refresh().refuse(old.dealer, wrapped(step)), &counters::kBadShareRecovery);
 }
 
 // The helpers would not deal a second time for the same keys.

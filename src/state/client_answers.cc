@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "state/counters.h"
 #include "wire/sessions.h"
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::state {
 namespace {
@@ -66,9 +67,9 @@ void ClientAnswers::add_status(wire::StatusReply& status) const {
            std::ranges::any_of(entry.second.timestamps, due);
   };
   const auto waiting = static_cast<std::uint64_t>(std::ranges::count_if(unanswered_, waits));
-  wire::add_counter(status, wire::kUpdatesAsked, updates_asked_);
-  wire::add_counter(status, wire::kWaitsEnded, waits_ended_);
-  wire::add_counter(status, wire::kClientsWaiting, waiting);
+  wire::add_counter(status, wire::counters::kUpdatesAsked, updates_asked_);
+  wire::add_counter(status, wire::counters::kWaitsEnded, waits_ended_);
+  wire::add_counter(status, wire::counters::kClientsWaiting, waiting);
 }
 
 // --- reads
@@ -90,7 +91,7 @@ void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query
     most.bytes -= room;
     parked_bytes_ -= room;
     most.queries.pop_front();
-    box_.reject("query: too many waiting");
+    box_.count(counters::kTooManyReads);
   }
 }
 

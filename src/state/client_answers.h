@@ -22,7 +22,7 @@ class ClientAnswers {
   void asked(const site::UpdateKey& key, bool kept);
   void read(step::ConnectionId connection, const wire::Query& query);
   void tell_status(step::ConnectionId connection, std::uint64_t id, wire::StatusReply status);
-  // Adds the counters of wire/stall_report.h.
+  // Adds the counters of wire/status_counters.h.
   void add_status(wire::StatusReply& status) const;
 
   // After something was executed.

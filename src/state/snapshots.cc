@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "state/counters.h"
 #include "state/execution.h"
 
 namespace steward::state {
@@ -99,7 +100,7 @@ std::optional<std::pair<Sequence, crypto::Digest>> Snapshots::newest() const {
 // --- given
 
 void Snapshots::on(ServerId from, const wire::StateRequest& in) {
-  if (!transfer(in.wide()).knows(from)) return box_.reject("transfer: not of this site");
+  if (!transfer(in.wide()).knows(from)) return box_.count(counters::kTransferForeignPeer);
   transfer(in.wide()).on(from, in);
 }
 
@@ -151,7 +152,7 @@ void Snapshots::fetch(const wire::StableCheckpoint& certificate, ServerIndex fro
 
 Snapshots::Outcome Snapshots::on(ServerId from, const wire::StateAnswer& in) {
   if (!transfer(in.wide()).knows(from)) {
-    box_.reject("transfer: not of this site");
+    box_.count(counters::kTransferForeignPeer);
     return {};
   }
   return follow(in.wide(), transfer(in.wide()).on(from, in, pages_.pages()));

@@ -182,7 +182,7 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
                      answer.sequence() == target_->sequence();
   if (!asked) {
     answered_late_ |= !answer.lacking();  // It may be for an earlier target.
-    actions.rejections.emplace_back("transfer: not asked for");
+    actions.rejections.emplace_back(&counters::kAnswerUnasked);
     return;
   }
   Source& source = sources_[from];
@@ -195,10 +195,10 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
   if (answer.lacking()) {
     source.lacks = true;
     source.lacked_for = 0;
-    actions.rejections.emplace_back("transfer: a source lacks the snapshot");
+    actions.rejections.emplace_back(&counters::kSourceLacks);
   } else if (!take(part, answer, own, actions)) {
     source.lies = true;
-    actions.rejections.emplace_back("transfer: a source lies");
+    actions.rejections.emplace_back(&counters::kSourceLies);
   } else {
     ticks_in_vain_ = 0;
   }

@@ -36,6 +36,7 @@
 #include "common/quorum.h"
 #include "common/time.h"
 #include "records/range_fetch.h"
+#include "state/counters.h"
 #include "state/page_set.h"
 #include "wire/agreement.pb.h"
 #include "wire/state.pb.h"
@@ -46,8 +47,8 @@ class StateFetch {
  public:
   struct Actions {
     std::vector<std::pair<ServerIndex, wire::StateRequest>> requests;
-    PageMap fetched;                      // checked, to be staged
-    std::vector<std::string> rejections;  // to be counted
+    PageMap fetched;                                  // checked, to be staged
+    std::vector<const metrics::Counter*> rejections;  // to be counted
     Sequence gone = 0;  // nobody gives any snapshot up to this one: inactive. 0: that is not so
   };
 

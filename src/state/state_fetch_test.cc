@@ -94,7 +94,7 @@ class Fetching : public ::testing::Test {
   }
   std::size_t counted(const std::string& reason) const {
     return static_cast<std::size_t>(
-        std::count(actions_.rejections.begin(), actions_.rejections.end(), reason));
+        std::ranges::count(actions_.rejections, reason, &metrics::Counter::status_key));
   }
   std::size_t lies() const { return counted("transfer: a source lies"); }
   void expect_complete(Sequence sequence = kSequence) {

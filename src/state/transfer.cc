@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "state/counters.h"
 
 namespace steward::state {
 
@@ -41,7 +42,7 @@ void Transfer::on_donor_timer() {
 
 void Transfer::answer(StateDonor::Answers answers) {
   for (auto& [to, answer] : answers) {
-    if (answer.lacking()) box_.reject("transfer: no such snapshot");
+    if (answer.lacking()) box_.count(counters::kSnapshotUnknown);
     answer.set_wide(wide_);
     box_.send({peers_[to]}, wire::KIND_STATE, answer);
   }
@@ -73,12 +74,12 @@ Transfer::Outcome Transfer::on_fetch_timer() {
 }
 
 Transfer::Outcome Transfer::perform(StateFetch::Actions actions) {
-  for (const std::string& reason : actions.rejections) box_.reject(reason);
+  for (const metrics::Counter* reason : actions.rejections) box_.count(*reason);
   for (auto& [to, request] : actions.requests) {
     request.set_wide(wide_);
     box_.send({peers_[to]}, wire::KIND_STATE_REQUEST, request);
   }
-  if (actions.gone > 0) box_.reject("transfer: nobody has the snapshot");
+  if (actions.gone > 0) box_.count(counters::kSnapshotGone);
   Outcome outcome{std::move(actions.fetched), actions.gone, fetch_.take_complete()};
   if (!fetch_timer_ && fetch_.active()) {
     fetch_timer_ = true;

@@ -2,11 +2,10 @@
 // they address the others of its site. Not thread-safe.
 #pragma once
 
-#include <map>
-#include <string>
 #include <utility>
 #include <vector>
 
+#include "common/metrics.h"
 #include "step/output.h"
 
 namespace steward::step {
@@ -58,26 +57,17 @@ class Outbox {
   std::vector<ServerId> others() const;  // the other servers of the site
   ServerId in_site(ServerIndex server) const { return {self_.site, server}; }
   void set_timer(TimerId timer, Duration after) { out_.timers.push_back({timer, after}); }
-  void reject(const std::string& reason) { ++rejections_[reason]; }
+  void count(const metrics::Counter& counter) { counters_.increment(counter); }
+  const metrics::Counters& counters() const { return counters_; }
 
  protected:
   const ServerId self_;
   Output out_;
-  std::map<std::string, std::uint64_t> rejections_;
 
  private:
   const std::size_t servers_;
+  metrics::Counters counters_;
 };
-
-inline void add_counters(const std::string& prefix,
-                         const std::map<std::string, std::uint64_t>& counters,
-                         wire::StatusReply& reply) {
-  for (const auto& [name, value] : counters) {
-    wire::Counter* counter = reply.add_counters();
-    counter->set_name(prefix + name);
-    counter->set_value(value);
-  }
-}
 
 template <class Message>
 void Outbox::send(std::vector<ServerId> to, wire::Kind kind, const Message& message) {

@@ -80,8 +80,7 @@ class Sites {
   Sequence stable(SiteId site) const { return machines_[site]->wide().stable; }
   std::uint64_t held_back(SiteId site) const {
     const auto& counters = machines_[site]->rejections();
-    const auto found = counters.find("wide certificate: not provable to others");
-    return found == counters.end() ? 0 : found->second;
+    return counters.value("wide certificate: not provable to others");
   }
 
   const ClusterConfig config = test::cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft);

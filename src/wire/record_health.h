@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "wire/client.pb.h"
+#include "wire/counters.h"
 
 namespace steward::wire {
 
@@ -37,19 +38,20 @@ struct RecordHealth {
         if (other.name() == name) counter = &other;
       }
       if (counter == nullptr) counter = status.add_counters();
-      counter->set_name(name);
+      counter->set_name(std::string(name));
       counter->set_value(this->*member);
     }
   }
 
  private:
-  static constexpr std::array<std::pair<const char*, std::uint64_t RecordHealth::*>, 6> members() {
-    return {{{"scrub.passes", &RecordHealth::scrubs},
-             {"scrub.percent", &RecordHealth::scrub_percent},
-             {"scrub.age_s", &RecordHealth::scrub_age_s},
-             {"repair.damaged_ranges", &RecordHealth::damaged},
-             {"repair.bytes", &RecordHealth::repaired_bytes},
-             {"repair.without_source", &RecordHealth::without_source}}};
+  static constexpr std::array<std::pair<std::string_view, std::uint64_t RecordHealth::*>, 6>
+  members() {
+    return {{{counters::kScrubPasses.status_key, &RecordHealth::scrubs},
+             {counters::kScrubPercent.status_key, &RecordHealth::scrub_percent},
+             {counters::kScrubAge.status_key, &RecordHealth::scrub_age_s},
+             {counters::kDamagedRanges.status_key, &RecordHealth::damaged},
+             {counters::kRepaired.status_key, &RecordHealth::repaired_bytes},
+             {counters::kRepairWithoutSource.status_key, &RecordHealth::without_source}}};
   }
 };
 

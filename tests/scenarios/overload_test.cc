@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/testing/world_case.h"
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::sim {
 namespace {
@@ -83,7 +83,7 @@ class Overload : public WorldCase {
         std::make_shared<const Bytes>(message.SerializeAsString()));
   }
 
-  std::uint64_t counter(ServerId id, std::string_view name) {
+  std::uint64_t counter(ServerId id, const metrics::Metric& name) {
     return wire::counter_of(status(id), name);
   }
 
@@ -161,7 +161,7 @@ TEST_F(Overload, UpdatesThatSkipATimestampCostNoRepresentativeItsOffice) {
   EXPECT_GT(status({1, 1}).sequence(), 100U);
   for (const auto& [id, machine] : world_->machines()) {
     EXPECT_EQ(status(id).local_view() + status(id).wide_view(), 0U) << to_string(id);
-    EXPECT_EQ(counter(id, wire::kClientsWaiting), 0U) << to_string(id);
+    EXPECT_EQ(counter(id, wire::counters::kClientsWaiting), 0U) << to_string(id);
   }
 }
 
@@ -172,14 +172,14 @@ TEST_F(Overload, ServersReportThatTheirOwnClientsWait) {
     world_->network().cut_site(2, true);
     world_->run_for(4s);
     for (ServerIndex server = 0; server < 4; ++server) {
-      EXPECT_EQ(counter({2, server}, wire::kClientsWaiting), 1U);
+      EXPECT_EQ(counter({2, server}, wire::counters::kClientsWaiting), 1U);
     }
-    const std::uint64_t ended = counter({2, 3}, wire::kWaitsEnded);
+    const std::uint64_t ended = counter({2, 3}, wire::counters::kWaitsEnded);
     world_->stop_clients();
     world_->heal();
     EXPECT_TRUE(world_->settle(60s));
-    EXPECT_EQ(counter({2, 3}, wire::kClientsWaiting), 0U);
-    EXPECT_EQ(counter({2, 3}, wire::kWaitsEnded), ended + 1);
+    EXPECT_EQ(counter({2, 3}, wire::counters::kClientsWaiting), 0U);
+    EXPECT_EQ(counter({2, 3}, wire::counters::kWaitsEnded), ended + 1);
   }
 }
 
@@ -212,7 +212,7 @@ TEST_F(Overload, AClientWhoseUpdateWasDroppedForItsQuotaDoesNotCountAsWaiting) {
     send({1, 1}, {.payload = large});
     world_->run_for(5s);
     EXPECT_EQ(updates(), 0U);
-    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+    EXPECT_EQ(counter({1, 1}, wire::counters::kClientsWaiting), 0U);
   }
 }
 
@@ -225,10 +225,10 @@ TEST_F(Overload, AfterAnAnswerToAnotherClientAClientCountsOnlyIfItAsksAgain) {
   for (std::uint64_t session = 0; session < 2; ++session) {
     send({1, 1}, lost);
     world_->run_for(500ms);
-    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 1U);
+    EXPECT_EQ(counter({1, 1}, wire::counters::kClientsWaiting), 1U);
     send({1, 1}, {.key = 1, .session = session});
     world_->run_for(500ms);
-    EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+    EXPECT_EQ(counter({1, 1}, wire::counters::kClientsWaiting), 0U);
   }
 }
 
@@ -243,8 +243,8 @@ TEST_F(Overload, AnAbandonedUpdateDoesNotCountOnceItsKeyIsAnsweredAndAsksAgain) 
   world_->run_for(500ms);
   send({1, 1}, {.session = 2});
   world_->run_for(500ms);
-  EXPECT_EQ(counter({1, 1}, wire::kWaitsEnded), 2U);
-  EXPECT_EQ(counter({1, 1}, wire::kClientsWaiting), 0U);
+  EXPECT_EQ(counter({1, 1}, wire::counters::kWaitsEnded), 2U);
+  EXPECT_EQ(counter({1, 1}, wire::counters::kClientsWaiting), 0U);
 }
 
 TEST_F(Overload, OnlyASessionThatAskedAtTheServerEndsAWait) {
@@ -255,9 +255,9 @@ TEST_F(Overload, OnlyASessionThatAskedAtTheServerEndsAWait) {
   for (const std::uint64_t session : {2U, 3U}) send({0, 1}, {.session = session});
   world_->run_for(1s);
   EXPECT_EQ(status({2, 1}).updates_executed(), 2U);
-  EXPECT_EQ(counter({2, 1}, wire::kClientsWaiting), 1U);
-  EXPECT_EQ(counter({2, 1}, wire::kWaitsEnded), 0U);
-  EXPECT_EQ(counter({0, 1}, wire::kWaitsEnded), 2U);
+  EXPECT_EQ(counter({2, 1}, wire::counters::kClientsWaiting), 1U);
+  EXPECT_EQ(counter({2, 1}, wire::counters::kWaitsEnded), 0U);
+  EXPECT_EQ(counter({0, 1}, wire::counters::kWaitsEnded), 2U);
 }
 
 TEST_F(Overload, AForwardedUpdateThatWasOrderedInVainDoesNotWait) {

@@ -51,8 +51,7 @@ class Driver {
 
   Core& core() { return *core_; }
   std::uint64_t rejected(const std::string& reason) const {
-    const auto found = core_->rejections().find(reason);
-    return found == core_->rejections().end() ? 0 : found->second;
+    return core_->rejections().value(reason);
   }
   std::optional<Record> record(Sequence n, std::uint8_t kind) const {
     const auto found = disk_.find({n, kind});

@@ -13,7 +13,7 @@
 #include "cli/status/recovery_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::cli {
 namespace {
@@ -245,7 +245,7 @@ Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses
   return found;
 }
 
-Duration duration_of(const wire::StatusReply& status, std::string_view counter) {
+Duration duration_of(const wire::StatusReply& status, const metrics::Metric& counter) {
   return std::chrono::milliseconds(
       std::min<std::uint64_t>(wire::counter_of(status, counter), 1ULL << 40));
 }
@@ -268,7 +268,7 @@ std::vector<std::string> find_unanswered(const ClusterConfig& config, const Stat
     std::vector<Duration> waits;
     for (const auto& [id, status] : statuses) {
       if (id.site != site || lags_behind(config, status, of_site)) continue;
-      waits.push_back(duration_of(status, wire::kUnansweredMs));
+      waits.push_back(duration_of(status, wire::counters::kUnansweredMs));
     }
     const std::size_t witnesses = config.sites[site].quorums().one_correct();
     if (reach.able(site).empty() || waits.size() < witnesses) continue;
@@ -285,7 +285,7 @@ std::vector<std::string> find_stalled_transfers(const Statuses& statuses) {
   constexpr Duration kStalledAfter = 10s;
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
-    const Duration stalled = duration_of(status, wire::kTransferStalledMs);
+    const Duration stalled = duration_of(status, wire::counters::kTransferStalledMs);
     if (stalled < kStalledAfter) continue;
     problems.push_back(fmt::format("server {} fetches the state, and has made no progress for {}",
                                    to_string(id), words(stalled)));

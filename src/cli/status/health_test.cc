@@ -5,7 +5,7 @@
 #include <functional>
 #include <stdexcept>
 
-#include "wire/stall_report.h"
+#include "wire/status_counters.h"
 
 namespace steward::cli {
 namespace {
@@ -344,12 +344,12 @@ TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
 TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
   Statuses statuses = all_well(cluster());
   for (SiteId site = 0; site < 3; ++site) {  // one server of each site may be Byzantine
-    wire::add_counter(statuses[{site, 0}], wire::kUnansweredMs, ~0ULL);
+    wire::add_counter(statuses[{site, 0}], wire::counters::kUnansweredMs, ~0ULL);
   }
-  wire::add_counter(statuses[{1, 1}], wire::kUnansweredMs, 3000);
+  wire::add_counter(statuses[{1, 1}], wire::counters::kUnansweredMs, 3000);
   EXPECT_TRUE(judge(cluster(), statuses).healthy);
   EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
-  wire::add_counter(statuses[{1, 2}], wire::kUnansweredMs, 9000);
+  wire::add_counter(statuses[{1, 2}], wire::counters::kUnansweredMs, 9000);
   const Health health = judge(cluster(), statuses);
   EXPECT_FALSE(health.healthy);
   EXPECT_EQ(
@@ -363,7 +363,7 @@ TEST(Health, AServerThatLagsBehindItsSiteIsNoWitnessOfUnansweredClients) {
   Statuses statuses = all_well(config);
   for (auto& [id, status] : statuses) status.set_sequence(1000);
   wire::StatusReply& witness = statuses[{1, 2}];
-  wire::add_counter(witness, wire::kUnansweredMs, 9000);
+  wire::add_counter(witness, wire::counters::kUnansweredMs, 9000);
   witness.set_sequence(998);  // The replies of a busy site differ by a few batches.
   EXPECT_FALSE(judge(config, statuses).healthy);
   witness.set_idle_us(9'000'000);
@@ -375,8 +375,8 @@ TEST(Health, AServerThatLagsBehindItsSiteIsNoWitnessOfUnansweredClients) {
 
 TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
   Statuses statuses = all_well(cluster());
-  wire::add_counter(statuses[{0, 2}], wire::kTransferStalledMs, 3000);
-  wire::add_counter(statuses[{0, 3}], wire::kTransferStalledMs, 12'000);
+  wire::add_counter(statuses[{0, 2}], wire::counters::kTransferStalledMs, 3000);
+  wire::add_counter(statuses[{0, 3}], wire::counters::kTransferStalledMs, 12'000);
   const Health health = judge(cluster(), statuses);
   EXPECT_TRUE(health.healthy);
   EXPECT_EQ(health.problems,

@@ -516,8 +516,8 @@ std::string Sites::standings() {
         << (at.waits_for_local ? " waits for the next local" : "")
         << (at.constrained ? " constrained" : "") << " aru " << at.aru << " executed "
         << one.executed << " stable " << at.stable;
-    for (const auto& [reason, times] : one.core->rejections()) {
-      out << " [" << reason << ": " << times << "]";
+    for (const auto& [reason, times] : one.core->rejections().by_status_key()) {
+      out << " [" << reason << ": " << times.value << "]";
     }
   }
   return out.str();

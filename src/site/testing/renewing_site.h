@@ -29,7 +29,7 @@ class Site {
     log_.emplace_back([epoch](KeyRefresh& refresh) { return refresh.on_order(epoch); });
   }
   void set_rules(std::uint32_t rules) {
-    log_.emplace_back([rules](KeyRefresh& refresh) -> const char* {
+    log_.emplace_back([rules](KeyRefresh& refresh) -> Refusal {
       refresh.set_rules(Rules(rules));
       return nullptr;
     });
@@ -72,8 +72,8 @@ class Site {
     if (servers_[self]->executed == log_.size()) return false;
     while (servers_[self]->executed < log_.size()) {
       Server& server = *servers_[self];
-      const char* rejected = log_[server.executed++](server.refresh);
-      if (rejected != nullptr && self == 0) rejections.emplace_back(rejected);
+      Refusal rejected = log_[server.executed++](server.refresh);
+      if (rejected != nullptr && self == 0) rejections.emplace_back(rejected->status_key);
       server.refresh.check_invariants();
       follow(self);
       // Not for ever: a restarted server deals anew, which is one more thing to execute.
@@ -195,7 +195,7 @@ class Site {
   const wire::Domain domain_{"cluster", 0};
   const crypto::BlsKeyDeal deal_;
   std::vector<std::unique_ptr<Server>> servers_;
-  std::vector<std::function<const char*(KeyRefresh&)>> log_;
+  std::vector<std::function<Refusal(KeyRefresh&)>> log_;
   std::uint64_t jobs_ = 0;
   std::size_t executions_ = 0;
 };
