@@ -24,8 +24,8 @@ void EvidenceKeeper::load(std::vector<wire::Evidence> evidence) {
   }
 }
 
-void EvidenceKeeper::start() {
-  if (!evidence_.empty()) on_timer();
+void EvidenceKeeper::show_stored() {
+  if (!std::exchange(has_started_, true) && !evidence_.empty()) on_timer();
 }
 
 void EvidenceKeeper::perform(site::SigningActions& actions) {

@@ -22,7 +22,7 @@ class EvidenceKeeper {
       : signing_(signing), keys_(std::move(keys)), domain_(std::move(domain)), box_(box) {}
 
   void load(std::vector<wire::Evidence> evidence);  // from the store
-  void start();
+  void show_stored();                               // Later calls do nothing.
 
   // Jobs, shares, questions and offences; what has been signed is the caller's.
   void perform(site::SigningActions& actions);
@@ -51,7 +51,8 @@ class EvidenceKeeper {
   step::Outbox& box_;
   std::map<Accused, wire::Evidence> evidence_;
   std::set<ServerIndex> judging_;  // accusers whose accusation is being judged
-  Duration show_after_{0};         // evidence again
+  bool has_started_ = false;
+  Duration show_after_{0};  // evidence again
 };
 
 }  // namespace steward::ordering

@@ -1,223 +1,396 @@
 #include "replica/server.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/check.h"
-#include "replica/composed_server.h"
-#include "replica/steward_server.h"
-#include "wire/limits.h"
-#include "wire/signing.h"
+#include "common/overloaded.h"
+#include "common/probe.h"
+#include "ordering/counters.h"
+#include "ordering/ordering.h"
+#include "state/checkpoint_store.h"
+#include "state/client_answers.h"
+#include "state/record_maintenance.h"
+#include "state/state_transfer.h"
+#include "wire/sessions.h"
+#include "wire/status_counters.h"
 
 namespace steward::replica {
 namespace {
 
-// Empty batches come at least as often, in parts of the time-out after which a leader is replaced:
-// well before one of them would be late.
-constexpr int kSlowestEmptyPart = 16;
+constexpr Duration kAskForCertificateAgain = 500ms;
 
-agreement::Options local_options(const ClusterConfig& config, ServerId self,
-                                 const ordering::Readmission& readmission) {
-  agreement::Options options;
-  options.self = self.server;
-  options.quorums = config.sites[self.site].quorums();
-  options.window = config.ordering.local_window;
-  options.checkpoint_interval = config.ordering.checkpoint_interval;
-  options.status_interval = config.timeouts.status_interval;
-  options.idle_status_interval = config.timeouts.idle_status_interval;
-  options.view_change_timeout = config.timeouts.view_change;
-  options.view_change_cap = config.timeouts.view_change_cap;
-  options.adapts_lateness = true;
-  options.voting = readmission.voting();
-  options.since = readmission.life().since();
-  options.born = readmission.births();
-  return options;
+Error snapshot_mismatch() {
+  return {ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
 }
 
-// Each site stores and forwards a whole batch. If a batch takes long on a link, the clients that it
-// answers form the next one, and the link stands idle while the sites verify it. A batch therefore
-// holds about as many small updates as a link carries in 50 ms.
-std::size_t local_batch_items(const ClusterConfig& config) {
-  constexpr std::uint64_t kBitsPerSecondForEachItem = 80'000;
-  constexpr std::uint64_t kLeastItems = 128;
-  if (!config.ordering.optimised) return 1;
-  const std::uint64_t rate = config.topology.wide.rate_bits_per_s;
-  if (config.sites.size() == 1 || rate == 0) return config.ordering.max_batch_items;
-  return std::min<std::uint64_t>(config.ordering.max_batch_items,
-                                 std::max(rate / kBitsPerSecondForEachItem, kLeastItems));
+// Connects the state to the ordering. The state's parts last as long as the server, whereas an
+// ordering belongs to one configuration epoch.
+class WiredServer final : public Server {
+ public:
+  explicit WiredServer(Options& options);
+  Status open(ordering::Ordering::Options options, const storage::Store& store);
+
+  step::Output start() override;
+  step::Output step(Input input) override;
+  Status replay_only() override;
+  crypto::Digest state_digest() override { return execution_.digest(); }
+  Sequence executed() const override { return is_loaded_ ? execution_.executed() : 0; }
+  wire::StatusReply status() override;
+  bool is_spare(const wire::AgreementMessage& body) const override {
+    return ordering_->is_spare(body);
+  }
+  bool voting() const override { return ordering_->voting(); }
+  bool waits_for_repair() const override { return !has_started_; }
+  void expect_rules(Rules rules) override { ordering_->expect_rules(rules); }
+  void check_invariants() const override;
+
+ private:
+  bool load_snapshot();
+  void replay();
+  void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
+  void ask_for_newer_snapshot();
+  void fetch_newer_snapshot(const FromServer& input);
+
+  void on_server_message(const FromServer& input);
+  void on_client_message(const FromClient& input);
+  void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
+  void on_gone(step::ConnectionId connection, const verify::DeclaredGone& in);
+  void on_timer(step::TimerName timer);
+  void on_fetched(const step::Fetched& fetched);
+  void step_while_stopped(const Input& input);
+
+  step::Output finish_step();
+  step::Output abandon_step(const records::Unreadable& failure);
+
+  const ordering::EpochConfig epoch_;
+  step::Outbox box_;
+  state::Snapshots snapshots_;
+  state::RecordMaintenance maintenance_;
+  state::Execution execution_;
+  state::ClientAnswers answers_;
+  state::ForkWatch forks_;
+  state::CheckpointStore checkpoints_;
+  state::StateTransfer transfer_;
+  std::unique_ptr<ordering::Ordering> ordering_;
+  bool is_loaded_ = false;    // the service holds the snapshot
+  bool has_started_ = false;  // the log has been replayed, and the ordering runs
+};
+
+ordering::EpochConfig epoch_of(Server::Options& options) {
+  wire::Domain domain{options.keys->cluster_id().str(), options.config.epoch};
+  return {std::move(options.config), options.self, std::move(options.keys), std::move(domain),
+          options.nonce};
 }
 
-site::EventQueue::Limits queue_limits(const ClusterConfig& config) {
-  site::EventQueue::Limits limits;
-  limits.batch_items = local_batch_items(config);
-  limits.batch_bytes = config.ordering.max_batch_bytes;
-  limits.link_entries = 2 * config.ordering.link_window;
-  limits.link_bytes = 16 << 20;
-  limits.total_bytes += (config.sites.size() - 1) * limits.link_bytes;
-  return limits;
+WiredServer::WiredServer(Options& options)
+    : epoch_(epoch_of(options)),
+      box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
+      snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
+      maintenance_(epoch_.cluster, epoch_.nonce, options.records, snapshots_, box_),
+      execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table),
+      answers_(execution_, box_),
+      forks_(epoch_.cluster, box_),
+      checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
+      transfer_(execution_, snapshots_, forks_) {}
+
+// --- opening and starting
+
+Status WiredServer::open(ordering::Ordering::Options options, const storage::Store& store) try {
+  if (Status opened = snapshots_.forest().open(store); !opened) return opened;
+  auto stored = step::layout::load(store);
+  if (!stored) return stored.error();
+  if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  const step::ReplicatedState state{execution_, execution_, answers_, checkpoints_, transfer_};
+  auto ordering = ordering::Ordering::open(epoch_, std::move(options), *stored, state, box_);
+  if (!ordering) return ordering.error();
+  ordering_ = std::move(*ordering);
+  try {
+    is_loaded_ = stored->snapshot == 0;
+    if (!load_snapshot()) return snapshot_mismatch();
+  } catch (const records::Unreadable& failure) {
+    if (failure.error.code != ErrorCode::kCorrupt) throw;
+    snapshots_.forest().note_failure(failure.range, box_.output().write);
+  }
+  maintenance_.open();
+  forks_.open(stored->fork, stored->digests);
+  return {};
+} catch (const records::Unreadable& failure) {
+  return failure.error;
+}
+
+bool WiredServer::load_snapshot() {
+  if (!is_loaded_) is_loaded_ = ordering_->load(transfer_.ordering_pages()) && execution_.load();
+  return is_loaded_;
+}
+
+void WiredServer::replay() {
+  execution_.make_replies(false);
+  ordering_->replay();
+  execution_.make_replies(true);
+}
+
+Status WiredServer::replay_only() try {
+  if (!load_snapshot()) return snapshot_mismatch();
+  replay();
+  (void)execution_.take_executed();
+  box_.output() = {};
+  return {};
+} catch (const records::Unreadable& failure) {
+  return failure.error;
+}
+
+step::Output WiredServer::start() try {
+  snapshots_.start();
+  maintenance_.start();
+  if (maintenance_.delays_start()) ask_for_newer_snapshot();
+  return finish_step();
+} catch (const records::Unreadable& failure) {
+  return abandon_step(failure);
+}
+
+// `installed` certifies a snapshot that has just replaced the stored one.
+void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& installed) {
+  // The pages match their digest, so a failure to load them is this server's own bug.
+  const bool loaded = load_snapshot();
+  STEWARD_CHECK(loaded);
+  has_started_ = true;
+  (void)execution_.take_orders();  // An earlier run has logged those of the snapshot.
+  replay();
+  std::vector<std::string>& lines = box_.output().orders;
+  for (std::string& line : execution_.take_orders()) lines.push_back(std::move(line));
+  for (std::string& line : lines) line += " (replayed at the start)";
+  if (!installed && transfer_.is_fetching()) transfer_.discard();
+  ordering_->start(installed);
+  forks_.start();
+  checkpoints_.start();
+}
+
+// While damage delays the start, a newer snapshot can take the place of a repair.
+void WiredServer::ask_for_newer_snapshot() {
+  if (has_started_) return;
+  if (maintenance_.needs_newer_snapshot()) ordering_->ask_for_certificate();
+  box_.set_timer(step::timer_id(step::TimerClass::kRepair, 1), kAskForCertificateAgain);
+}
+
+void WiredServer::fetch_newer_snapshot(const FromServer& input) {
+  if (!maintenance_.needs_newer_snapshot()) return;
+  const auto certificate = ordering_->certificate_in(*input.message);
+  if (!certificate || certificate->sequence() <= checkpoints_.stored().sequence) return;
+  const bool is_near = input.from.site == epoch_.self.site;
+  transfer_.fetch(*certificate, is_near ? input.from.server : epoch_.self.server);
+}
+
+// --- inputs
+
+step::Output WiredServer::step(Input input) try {
+  if (forks_.has_stopped()) {
+    step_while_stopped(input);
+    return std::exchange(box_.output(), {});
+  }
+  const Overloaded take{[&](FromServer& in) { on_server_message(in); },
+                        [&](FromClient& in) { on_client_message(in); },
+                        [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
+                        [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
+                        [&](Resting& in) { ordering_->throttle(std::move(in.clients)); }};
+  std::visit(take, input);
+  return finish_step();
+} catch (const records::Unreadable& failure) {
+  return abandon_step(failure);
+}
+
+// After a fork, the other sites and the operator can still find out what has happened.
+void WiredServer::step_while_stopped(const Input& input) {
+  if (const auto* server = std::get_if<FromServer>(&input)) {
+    const auto* in = std::get_if<verify::Introduced>(&*server->message);
+    if (in != nullptr && in->body.has_digest_question()) {
+      forks_.on_question(server->from, in->body.digest_question());
+    }
+  } else if (const auto* client = std::get_if<FromClient>(&input)) {
+    const auto* request = std::get_if<wire::StatusRequest>(&*client->message);
+    if (request != nullptr) on_status_request(client->connection, *request);
+  }
+}
+
+// Before its start, a server only gives and takes snapshots.
+void WiredServer::on_server_message(const FromServer& input) {
+  const ServerId from = input.from;
+  if (const auto* answer = std::get_if<wire::StateAnswer>(&*input.message)) {
+    if (!maintenance_.on_answer(from, *answer)) on_fetched(transfer_.on_answer(from, *answer));
+    return;
+  }
+  if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
+    if (request->wide()) checkpoints_.on_wide_request();
+    return snapshots_.on(from, *request);
+  }
+  if (!has_started_) return fetch_newer_snapshot(input);
+  if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
+    const wire::Introduction& body = in->body;
+    if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
+    if (body.has_digest_answer()) return forks_.on_answer(from, body.digest_answer());
+  }
+  ordering_->receive(from, *input.message);
+}
+
+void WiredServer::on_client_message(const FromClient& input) {
+  const step::ConnectionId connection = input.connection;
+  if (!has_started_ && !std::holds_alternative<wire::StatusRequest>(*input.message)) return;
+  const Overloaded take{
+      [&](const verify::CheckedUpdate& in) {
+        const site::UpdateKey key{in.client, in.session, in.timestamp};
+        if (answers_.answer_executed(connection, key, in.origin)) return;
+        answers_.asked(key, ordering_->submit(in));
+      },
+      [&](const wire::Query& in) {
+        if (ordering_->may_read() || wire::is_probe(in)) return answers_.read(connection, in);
+        box_.count(ordering::counters::kReadRefused);
+      },
+      [&](const verify::RefreshOrdered& in) {
+        step::ToClient answer{connection, {}, {}};
+        answer.message.mutable_refresh_reply()->set_id(in.id);
+        answer.message.mutable_refresh_reply()->set_share_epoch(ordering_->renew_keys(in.event));
+        box_.output().to_clients.push_back(std::move(answer));
+      },
+      [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+      [&](const verify::DeclaredGone& in) { on_gone(connection, in); }};
+  std::visit(take, *input.message);
+}
+
+void WiredServer::on_status_request(step::ConnectionId connection,
+                                    const wire::StatusRequest& request) {
+  wire::StatusReply reply = status();
+  if (is_loaded_) reply.set_state_digest(execution_.digest().str());
+  answers_.tell_status(connection, request.id(), std::move(reply));
+}
+
+void WiredServer::on_gone(step::ConnectionId connection, const verify::DeclaredGone& in) {
+  const wire::GoneRequest& request = in.request;
+  const bool is_near = request.site() == epoch_.self.site;
+  if (std::ranges::count(request.runs(), epoch_.nonce) == 0 || request.has_server() != is_near) {
+    box_.count(ordering::counters::kStaleStatement);
+  } else {
+    probe<"operator declares a peer gone">();
+    const std::string peer = is_near ? "server " + to_string(box_.in_site(request.server()))
+                                     : "site " + std::to_string(request.site());
+    box_.output().orders.push_back("statement of " + to_hex(in.client) + ": " + peer + " is gone");
+    ordering_->declare_gone(request);
+  }
+  answers_.tell_status(connection, request.id(), status());
+}
+
+void WiredServer::on_timer(step::TimerName timer) {
+  using Class = step::TimerClass;
+  const auto [type, number] = timer;
+  if (type == Class::kFetch) return on_fetched(transfer_.on_timer(number != 0));
+  if (type == Class::kDonor) return snapshots_.on_donor_timer(number != 0);
+  if (type == Class::kMovePages) return snapshots_.on_move_timer();
+  if (type == Class::kReads) return answers_.on_timer(number);
+  if (type == Class::kForkWatch) return forks_.on_timer();
+  if (type == Class::kScrub) return maintenance_.on_scrub_timer(has_started_);
+  if (type == Class::kRepair && number == 0) return maintenance_.on_repair_timer();
+  if (type == Class::kRepair) return ask_for_newer_snapshot();
+  if (type == Class::kSpace) {
+    const auto [own, wide] = ordering_->stable();
+    return checkpoints_.on_timer(number, {own, wide}, maintenance_.repaired_bytes());
+  }
+  ordering_->on_timer(timer);
+}
+
+void WiredServer::on_fetched(const step::Fetched& fetched) {
+  if (has_started_) {
+    ordering_->on_fetched(fetched);
+    return transfer_.release_replaced();
+  }
+  if (!fetched.certificate) return;
+  transfer_.replace_stored();
+  is_loaded_ = false;
+  start_ordering(fetched.certificate);
+}
+
+// --- the end of a step
+
+step::Output WiredServer::finish_step() {
+  step::Output& out = box_.output();
+  // 1. The step may have repaired the last damage that delayed the start.
+  if (!has_started_ && !maintenance_.delays_start()) start_ordering(std::nullopt);
+  if (!has_started_) {
+    maintenance_.finish_step();
+    return std::exchange(out, {});
+  }
+
+  // 2. The ordering may still execute batches.
+  ordering_->finish_step();
+  for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
+  out.executed = execution_.take_executed();
+
+  // 3. The ordering may have begun a transfer, and execution may have written records.
+  forks_.on_transfer(snapshots_.transferring());
+  maintenance_.finish_step();
+
+  // 4. A server that has found a fork in this step only writes that down.
+  if (forks_.has_stopped()) {
+    out.sends.clear();
+    out.to_clients.clear();
+    out.jobs.clear();
+  }
+
+  // 5. Sealing counts the step as durable if anything above has asked for a sync.
+  ordering_->seal_output();
+  return std::exchange(out, {});
+}
+
+// To the others this is a crash. The note makes the next run repair the range before it starts.
+step::Output WiredServer::abandon_step(const records::Unreadable& failure) {
+  probe<"step abandoned for damaged records">();
+  step::Output output;
+  if (failure.error.code == ErrorCode::kCorrupt) {
+    snapshots_.forest().note_failure(failure.range, output.write);
+  }
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
+}
+
+// --- questions
+
+wire::StatusReply WiredServer::status() {
+  wire::StatusReply reply;
+  reply.set_site(epoch_.self.site);
+  reply.set_server(epoch_.self.server);
+  if (is_loaded_) {
+    execution_.add_status(reply);
+    reply.set_unmoved_bytes(execution_.unmoved_bytes());
+  }
+  wire::add_counters(reply, "server.", box_.counters());
+  ordering_->add_status(reply);
+  maintenance_.add_status(reply);
+  answers_.add_status(reply);
+  snapshots_.add_status(reply);
+  forks_.add_status(reply);
+  ordering_->add_core_counters(reply);
+  if (forks_.has_stopped() || !has_started_) {
+    reply.clear_wait();
+    reply.set_silent(forks_.has_stopped()
+                         ? "has stopped, because a quorum of sites holds another state"
+                         : "repairs its damaged records");
+  }
+  if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
+  return reply;
+}
+
+void WiredServer::check_invariants() const {
+  if (!has_started_) return;
+  transfer_.check_invariants();
+  ordering_->check_invariants();
 }
 
 }  // namespace
 
-ComposedServer::ComposedServer(Options options)
-    : CommonServer(options, {false,
-                             {ordering::Readmission::kIntervals *
-                                  options.config.ordering.checkpoint_interval,
-                              options.config.timeouts.view_change / kSlowestEmptyPart}}),
-      signs_(site_.protocol == LocalProtocol::kPbft),
-      machine_(config_, domain_, self_.site, keys_->sites[self_.site].site, execution_),
-      proposals_(false, site_.servers.size(), evidence_, *this),
-      site_proposals_(true, config_.sites.size(), evidence_, *this),
-      queue_(queue_limits(config_), self_.site),
-      keeper_(self_.server, std::move(options.share), execution_.rules()),
-      forwarder_(config_, self_) {
-  queue_.hold_back_unless([this](const wire::SiteData& data) { return is_ready(data); });
-}
-
-Status ComposedServer::open_core(const std::vector<agreement::Record>& records) {
-  const auto protocol = site_.protocol == LocalProtocol::kPbft ? agreement::Protocol::kPbft
-                                                               : agreement::Protocol::kPaxos;
-  agreement::Options options = local_options(config_, self_, *readmission_);
-  options.has_terms = term_.is_enabled();
-  auto core = agreement::open_core(protocol, options, records);
-  if (!core) return core.error();
-  core_ = std::move(*core);
-  return {};
-}
-
-void ComposedServer::replay() {
-  agreement::Actions actions;
-  core_->start(actions);
-  apply(std::move(actions));
-  report_checkpoints();
-}
-
-void ComposedServer::resume() {
-  const auto newest = snapshots_.newest();
-  const bool certified = newest && newest->first % config_.ordering.checkpoint_interval == 0;
-  if (certified && newest->first > core_->progress().stable) {
-    step_core(agreement::CheckpointTaken{newest->first, newest->second});
-  }
-  resume_from_state();
-  others_lagged_ = execution_.executed();
-  start_.doubted_at_once = doubts();
-}
-
-void ComposedServer::hear(FromServer input) {
-  std::visit([&](const auto& message) { on(input.from, message); }, *input.message);
-}
-
-void ComposedServer::hear(FromClient input) {
-  std::visit([&](const auto& message) { on(input.connection, message); }, *input.message);
-}
-
-void ComposedServer::signing_done(const site::SigningResult& result) {
-  CommonServer::signing_done(result);
-  site::KeeperActions renewal;
-  keeper_.on_result(machine_.key_refresh(), result, renewal);
-  apply(std::move(renewal));
-}
-
-void ComposedServer::fired(step::TimerClass timer_class, std::uint64_t number) {
-  const auto site = static_cast<SiteId>(number);
-  if (timer_class == step::TimerClass::kCore) {
-    step_core(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
-  } else if (timer_class == step::TimerClass::kLogicalMachine) {
-    on_lm_timer(number);
-  } else if (timer_class == step::TimerClass::kRetransmit) {
-    site::blink::ForwarderActions actions;
-    forwarder_.on_retransmit_timer(site, machine_, signing_, actions);
-    apply(std::move(actions));
-  } else if (timer_class == step::TimerClass::kAckRepeat) {
-    forwarder_.on_ack_timer({static_cast<SiteId>(number >> 32), static_cast<ServerIndex>(number)});
-  } else if (timer_class == step::TimerClass::kRefresh) {
-    on_refresh_timer();
-  } else if (timer_class == step::TimerClass::kForward) {
-    forward_timer_ = false;
-    flush_forward();
-  } else if (timer_class == step::TimerClass::kLate) {
-    late_timer_ = false;
-    watch_forwarded();
-  } else if (timer_class == step::TimerClass::kDoubt) {
-    start_.timer = false;
-  } else if (timer_class == step::TimerClass::kGreeting) {
-    on_greeting_timer();
-  } else {
-    STEWARD_CHECK(timer_class == step::TimerClass::kWatch);  // else a timer nobody set
-    watch_timer_ = false;
-    watch_queues();
-  }
-}
-
-void ComposedServer::settle() {
-  ordering::Readmission::Actions readmission;
-  readmission_->observe(standing(), readmission);
-  apply(std::move(readmission));
-  follow_start();
-  follow_greetings();
-  follow_start_wait();
-  follow_term();
-  follow_view();
-  follow_leader_site();
-  ask_for_checkpoints();
-  follow_awaited();
-  follow_wanted_state();
-  answer_clients();
-  propose();
-  expect_work();
-  ask_for_shares();
-}
-
-wire::StatusReply ComposedServer::status() {
-  wire::StatusReply reply;
-  add_common_status(reply);
-  const agreement::Progress local = core_->progress();
-  reply.set_local_view(local.view);
-  reply.set_local_leader(local.leader);
-  reply.set_local_changing(local.changing);
-  reply.set_local_committed(local.committed);
-  reply.set_local_stable(local.stable);
-  reply.set_wide_view(machine_.wide().view);
-  reply.set_wide_changing(machine_.wide().changing);
-  reply.set_leader_site(machine_.leader_site());
-  reply.set_site_silence(site_silence());
-  reply.set_queued_events(queue_.size() + machine_.pending_updates().size());
-  reply.set_updates_wait(updates_wait());
-  for (const auto& [site, link] : machine_.links()) {
-    wire::LinkStatus* out = reply.add_links();
-    const site::blink::VirtualLink current = forwarder_.current(site, link);
-    out->set_site(site);
-    out->set_forwarder(current.forwarder);
-    out->set_peer(current.peer);
-    out->set_next_out(link.next_out());
-    out->set_acked(link.acknowledged());
-    out->set_next_in(link.next_in());
-    out->set_failures(link.failures());
-  }
-  wire::add_counters(reply, "local.", core_->rejections());
-  wire::add_counters(reply, "machine.", machine_.rejections());
-  wire::add_counters(reply, "wide.", machine_.wide_core().rejections());
-  add_key_status(reply);
-  return reply;
-}
-
-void ComposedServer::check_invariants() const {
-  if (waits_for_repair()) return;
-  core_->check_invariants();
-  machine_.check_invariants();
-  STEWARD_CHECK(machine_.executed() >= core_->progress().stable);
-  STEWARD_CHECK(machine_.executed() <= core_->progress().committed || snapshots_.fetching());
-}
-
-// --- the public face
-
 Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Store& store) {
-  const auto opened = [&store](auto server) -> Result<std::unique_ptr<Server>> {
-    const Status status = server->open(store);
-    if (!status) return status.error();
-    return std::unique_ptr<Server>(std::move(server));
-  };
-  if (options.config.wide == WideProtocol::kSteward) {
-    return opened(std::make_unique<StewardServer>(std::move(options)));
-  }
-  return opened(std::make_unique<ComposedServer>(std::move(options)));
+  auto server = std::make_unique<WiredServer>(options);
+  const Status status = server->open({std::move(options.share), options.restored}, store);
+  if (!status) return status.error();
+  return std::unique_ptr<Server>(std::move(server));
 }
 
 }  // namespace steward::replica

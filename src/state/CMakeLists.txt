@@ -1,10 +1,12 @@
 steward_library(state
-  SOURCES client_answers.cc client_table.cc execution.cc fork_watch.cc idle_compaction.cc
-    order_trace.cc page_set.cc page_staging.cc record_repair.cc scrubber.cc snapshots.cc
-    state_donor.cc state_fetch.cc stored_checkpoint.cc stored_records.cc transfer.cc wishes.cc
+  SOURCES checkpoint_store.cc client_answers.cc client_table.cc execution.cc fork_watch.cc
+    idle_compaction.cc order_trace.cc page_set.cc page_staging.cc record_maintenance.cc
+    record_repair.cc scrubber.cc snapshots.cc state_donor.cc state_fetch.cc state_transfer.cc
+    stored_checkpoint.cc stored_records.cc transfer.cc wishes.cc
   DEPS steward_step steward_records HEADERS wire JOINED)
 steward_test(state
-  SOURCES client_table_test.cc execution_test.cc fork_watch_test.cc idle_compaction_test.cc
-    order_trace_test.cc page_set_test.cc page_staging_test.cc state_donor_test.cc
-    state_fetch_test.cc state_fetch_trickle_test.cc wishes_test.cc
+  SOURCES checkpoint_store_test.cc client_table_test.cc execution_test.cc fork_watch_test.cc
+    idle_compaction_test.cc order_trace_test.cc page_set_test.cc page_staging_test.cc
+    record_maintenance_test.cc state_donor_test.cc state_fetch_test.cc state_fetch_trickle_test.cc
+    state_transfer_test.cc wishes_test.cc
   DEPS steward_state HEADERS wire JOINED)

@@ -49,6 +49,16 @@ void ClientAnswers::asked(const site::UpdateKey& key, bool kept) {
   ++updates_asked_;
 }
 
+std::vector<site::UpdateKey> ClientAnswers::send_replies() {
+  std::vector<site::UpdateKey> answered;
+  for (wire::Reply& reply : execution_.take_replies()) {
+    answered.push_back({reply.client(), reply.session(), reply.timestamp()});
+    tell(std::move(reply));
+  }
+  schedule_waiting();
+  return answered;
+}
+
 void ClientAnswers::tell(wire::Reply reply) {
   const auto own = unanswered_.find(reply.client());
   if (own != unanswered_.end()) waits_ended_ += own->second.timestamps.erase(reply.session());

@@ -10,10 +10,10 @@
 
 namespace steward::state {
 
-class ClientAnswers {
+class ClientAnswers final : public step::Replies {
  public:
   // Both outlive it.
-  ClientAnswers(const Execution& execution, step::Outbox& box) : execution_(execution), box_(box) {}
+  ClientAnswers(Execution& execution, step::Outbox& box) : execution_(execution), box_(box) {}
 
   // False: it has to be ordered.
   bool answer_executed(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin);
@@ -25,7 +25,8 @@ class ClientAnswers {
   // Adds the counters of wire/status_counters.h.
   void add_status(wire::StatusReply& status) const;
 
-  // After something was executed.
+  std::vector<site::UpdateKey> send_replies() override;
+  // Its two halves:
   void tell(wire::Reply reply);
   // Sets a timer for each waiting read that can now be answered.
   void schedule_waiting();
@@ -49,7 +50,7 @@ class ClientAnswers {
     std::uint64_t asked_at = 0;                         // `waits_ended_` at the key's last attempt
   };
 
-  const Execution& execution_;
+  Execution& execution_;
   step::Outbox& box_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;

@@ -13,12 +13,14 @@
 #include "state/client_table.h"
 #include "state/order_trace.h"
 #include "state/page_set.h"
+#include "step/output.h"
+#include "step/replicated_state.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
 
 namespace steward::state {
 
-class Execution : public site::Application {
+class Execution : public site::Application, public step::OrderState {
  public:
   // `pages` receives the state's pages, under kTablePages and kServicePages; it outlives this.
   // `keys` say with which rules the cluster began, and who may raise them. Without keys
@@ -31,9 +33,11 @@ class Execution : public site::Application {
   crypto::Digest checkpoint() override;
   void install(Sequence sequence) override;
   bool settled(const site::UpdateKey& key) const override;
-  // Is this the next update of its session?
-  bool due(const site::UpdateKey& key) const {
+  bool due(const site::UpdateKey& key) const override {
     return table_.judge(key) == ClientTable::Verdict::kExecute;
+  }
+  bool has_reply(const site::UpdateKey& key, BytesView origin) const override {
+    return reply(key, origin).has_value();
   }
 
   // Nobody waits for the replies while a server replays its log.
@@ -56,8 +60,8 @@ class Execution : public site::Application {
     return std::exchange(digests_, {});
   }
 
-  Sequence executed() const { return executed_; }
-  std::uint64_t updates() const { return updates_; }
+  Sequence executed() const override { return executed_; }
+  std::uint64_t updates() const override { return updates_; }
   Rules rules() const override { return rules_; }
   const ClientTable& table() const { return table_; }
   std::uint64_t records() const { return service_->size(); }
@@ -78,11 +82,7 @@ class Execution : public site::Application {
   bool load(const Pages* before = nullptr);
 
   // What was executed and answered since the last call.
-  struct Done {
-    Sequence sequence;
-    wire::BatchPtr batch;
-  };
-  std::vector<Done> take_executed() { return std::exchange(done_, {}); }
+  std::vector<step::Executed> take_executed() { return std::exchange(done_, {}); }
   std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
   std::vector<std::string> take_orders() { return orders_.take_lines(); }
 
@@ -107,7 +107,7 @@ class Execution : public site::Application {
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
   std::vector<std::pair<Sequence, crypto::Digest>> digests_;
   std::optional<std::pair<Sequence, Pages>> held_;
-  std::vector<Done> done_;
+  std::vector<step::Executed> done_;
   bool makes_replies_ = true;
   std::vector<wire::Reply> replies_;
 };

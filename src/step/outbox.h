@@ -60,11 +60,9 @@ class Outbox {
   void count(const metrics::Counter& counter) { counters_.increment(counter); }
   const metrics::Counters& counters() const { return counters_; }
 
- protected:
+ private:
   const ServerId self_;
   Output out_;
-
- private:
   const std::size_t servers_;
   metrics::Counters counters_;
 };

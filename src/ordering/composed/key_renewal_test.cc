@@ -1,0 +1,46 @@
+#include "ordering/composed/key_renewal.h"
+
+#include "ordering/counters.h"
+#include "ordering/testing/composed_part_test.h"
+
+namespace steward::ordering {
+namespace {
+
+class KeyRenewalTest : public ComposedPartTest {
+ protected:
+  // No renewal is running, so a deal is of no use.
+  static verify::RefreshReceived late_deal() {
+    wire::RefreshMessage message;
+    message.mutable_deal()->set_share_epoch(1);
+    wire::SignedHeader header;
+    header.set_body(message.SerializeAsString());
+    wire::LmEvent event;
+    event.set_refresh(header.SerializeAsString());
+    return {event.SerializeAsString()};
+  }
+
+  KeyRenewal renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
+};
+
+TEST_F(KeyRenewalTest, GivesTheSignerItsKeys) {
+  EXPECT_EQ(signing_.keys(), nullptr);
+  renewal_.follow_machine();
+  ASSERT_NE(signing_.keys(), nullptr);
+  EXPECT_NE(signing_.keys()->share, nullptr);
+  renewal_.check_invariants();
+}
+
+TEST_F(KeyRenewalTest, ChecksFewUselessDealsOfOnePeerInEachPeriod) {
+  for (int i = 0; i < 10; ++i) renewal_.on_message({0, 2}, late_deal());
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain);
+  renewal_.on_message({0, 3}, late_deal());
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain + 1);
+  ASSERT_TRUE(timer(step::TimerClass::kRefresh).has_value());
+  renewal_.on_timer();
+  renewal_.on_message({0, 2}, late_deal());
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain + 2);
+  EXPECT_TRUE(queue_.empty());
+}
+
+}  // namespace
+}  // namespace steward::ordering

@@ -1,0 +1,71 @@
+#include "ordering/composed/site_catch_up.h"
+
+#include <utility>
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "site/machine_timers.h"
+
+namespace steward::ordering {
+
+bool SiteCatchUp::admit(const agreement::Commit& commit) {
+  if (stalled_.empty() && !lacks_state(*commit.batch)) return true;
+  probe<"execution waits for the state of other sites">();
+  stalled_.push_back(commit);
+  return false;
+}
+
+std::optional<agreement::Commit> SiteCatchUp::take_ready() {
+  while (!stalled_.empty() && stalled_.front().sequence <= machine_.executed()) {
+    stalled_.pop_front();
+  }
+  if (stalled_.empty() || lacks_state(*stalled_.front().batch)) return std::nullopt;
+  agreement::Commit next = std::move(stalled_.front());
+  stalled_.pop_front();
+  return next;
+}
+
+bool SiteCatchUp::lacks_state(const wire::Batch& batch) const {
+  return machine_.installs(batch) &&
+         !transfers_.holds_wide(machine_.wanted_state()->certificate.sequence());
+}
+
+void SiteCatchUp::finish_step() {
+  const auto& wanted = machine_.wanted_state();
+  const Sequence n = wanted ? wanted->certificate.sequence() : 0;
+  if (n != std::exchange(wanted_, n)) {
+    transfers_.stop_wide();
+    if (n == 0) transfers_.drop_wide();
+    if (n > 0 && !transfers_.holds_wide(n)) fetch_wanted_state();
+  }
+  if (n == 0 || !transfers_.holds_wide(n) || transfers_.is_disputed()) return;
+  const auto generation = votes_.generation_of(site::kStateTimer);
+  if (!generation || *generation == std::exchange(voted_generation_, *generation)) return;
+  box_.output().sync = true;
+  votes_.on_timer(site::kStateTimer);
+}
+
+// The first source is in the site that showed the certificate, and differs from server to server.
+void SiteCatchUp::fetch_wanted_state() {
+  const auto& [certificate, site] = *machine_.wanted_state();
+  transfers_.fetch_wide(certificate, {site, epoch_.self.server % epoch_.servers_of(site)});
+}
+
+void SiteCatchUp::on_state_gone() {
+  if (!machine_.wanted_state()) return;
+  votes_.on_timer(site::kStateGoneTimer);
+  if (!stalled_.empty()) {
+    // Once the site has its next checkpoint, this server can fetch that instead.
+    const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+    wire::Introduction request;
+    request.mutable_awaited()->set_sequence((stalled_.front().sequence / interval + 1) * interval);
+    box_.send(box_.others(), wire::KIND_INTRODUCTION, request);
+  }
+  fetch_wanted_state();  // Other servers of this site may have it by now.
+}
+
+void SiteCatchUp::check_invariants() const {
+  STEWARD_CHECK(stalled_.empty() || stalled_.front().sequence > machine_.executed());
+}
+
+}  // namespace steward::ordering

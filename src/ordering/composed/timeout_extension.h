@@ -1,0 +1,17 @@
+// How much longer a timer of the composable architecture runs while large messages are in flight
+// (docs/protocols/large-messages.md) or links are slow (docs/protocols/overload.md).
+#pragma once
+
+#include "ordering/composed/site_sender.h"
+#include "ordering/composed/timeout_votes.h"
+#include "ordering/transit.h"
+
+namespace steward::ordering {
+
+Duration extension_of(step::TimerName timer, const ClusterConfig& config, const Transit& transit,
+                      const SiteSender& sender, const TimeoutVotes& votes);
+
+// Whether this server must not vote for the expiry of this timer yet.
+bool waits_for_links(site::LmTimerId timer, const SiteSender& sender);
+
+}  // namespace steward::ordering

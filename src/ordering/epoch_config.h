@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "crypto/key_directory.h"
+#include "steward/cluster_config.h"
+#include "wire/signing.h"
+
+namespace steward::ordering {
+
+// What stays the same for as long as an ordering exists. It outlives the ordering and its parts.
+struct EpochConfig {
+  ClusterConfig cluster;
+  ServerId self;
+  std::shared_ptr<const crypto::KeyDirectory> keys;
+  wire::Domain domain;
+  std::uint64_t nonce = 0;  // drawn for this incarnation
+
+  const SiteConfig& site() const { return cluster.sites[self.site]; }
+  const crypto::SitePublicKeyPtr& site_key() const { return keys->sites[self.site].site; }
+  ServerIndex servers_of(SiteId site) const {
+    return static_cast<ServerIndex>(cluster.sites[site].servers.size());
+  }
+};
+
+}  // namespace steward::ordering

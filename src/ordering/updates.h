@@ -1,0 +1,24 @@
+// What both architectures do with clients' updates in the same way.
+#pragma once
+
+#include <vector>
+
+#include "site/application.h"
+#include "step/outbox.h"
+#include "verify/inbound.h"
+
+namespace steward::ordering {
+
+// While one message with updates is on its way, further updates are gathered for this long.
+inline constexpr Duration kGatherUpdatesFor = 2ms;
+
+inline site::UpdateKey key_of(const verify::CheckedUpdate& update) {
+  return {update.client, update.session, update.timestamp};
+}
+
+// Sends encoded updates in as few messages as the limits allow. `overdue` tells a leader that it
+// seems to pass over them.
+void send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates,
+                  step::Outbox& box, bool overdue = false);
+
+}  // namespace steward::ordering

@@ -1,0 +1,43 @@
+// Keeps the records on disk sound. It scrubs and repairs them, saves the Merkle node store, and
+// delays the start of a server that has met damage (docs/protocols/repair.md).
+// Not thread-safe.
+#pragma once
+
+#include "state/record_repair.h"
+#include "state/scrubber.h"
+
+namespace steward::state {
+
+class RecordMaintenance {
+ public:
+  // `snapshots` and `box` outlive this object. `nonce` is drawn for this incarnation.
+  RecordMaintenance(const ClusterConfig& config, std::uint64_t nonce, const RecordOptions& options,
+                    Snapshots& snapshots, step::Outbox& box);
+
+  // Follows the opening of the snapshots.
+  void open() { repair_.review(); }
+  void start() { scrubber_.start(); }
+  bool delays_start() const;
+  // Whether repair may fail, so that only a newer snapshot is sure to help.
+  bool needs_newer_snapshot() const { return repair_.needs_newer_checkpoint(); }
+
+  // Returns false if this is not an answer to a repair.
+  bool on_answer(ServerId from, const wire::StateAnswer& answer) {
+    return repair_.on(from, answer);
+  }
+  // TimerClass::kScrub. A server that has not started has nothing else to do, and scrubs at once.
+  void on_scrub_timer(bool has_started) { scrubber_.on_timer(!has_started); }
+  void on_repair_timer() { repair_.on_timer(); }  // TimerClass::kRepair with the number 0
+  void finish_step();
+
+  std::uint64_t repaired_bytes() const { return repair_.repaired_bytes(); }
+  void add_status(wire::StatusReply& reply) const;
+
+ private:
+  records::Forest& forest_;
+  step::Outbox& box_;
+  Scrubber scrubber_;
+  RecordRepair repair_;
+};
+
+}  // namespace steward::state

@@ -1,0 +1,61 @@
+#include "state/state_transfer.h"
+
+#include <utility>
+
+#include "common/check.h"
+
+namespace steward::state {
+
+step::Fetched StateTransfer::on_answer(ServerId from, const wire::StateAnswer& answer) {
+  return take(snapshots_.on(from, answer));
+}
+
+step::Fetched StateTransfer::on_timer(bool wide) { return take(snapshots_.on_fetch_timer(wide)); }
+
+step::Fetched StateTransfer::take(Snapshots::Outcome outcome) {
+  step::Fetched fetched{outcome.wide, outcome.gone};
+  if (!outcome.snapshot) return fetched;
+  fetched.certificate = outcome.snapshot->certificate;
+  fetched.next = outcome.snapshot->next;
+  if (outcome.wide) {
+    const Sequence sequence = fetched.certificate->sequence();
+    snapshots_.keep_wide(sequence, outcome.snapshot->pages);
+    execution_.hold(sequence, std::move(outcome.snapshot->pages));
+  } else {
+    fetched_ = std::move(outcome.snapshot);
+  }
+  return fetched;
+}
+
+// The pages are first brought up to date, so that the service loads only what differs.
+step::OrderingPages StateTransfer::install(const PageChanges& changed) {
+  StateFetch::Snapshot snapshot = std::exchange(fetched_, std::nullopt).value();
+  snapshots_.pages().apply(changed, 0);
+  execution_.flush();
+  replaced_ = snapshots_.replace(std::move(snapshot.pages));
+  // A quorum has certified it, so a failure to load it is this server's own bug.
+  const bool loaded = execution_.load(&replaced_);
+  const auto digest = crypto::Digest::from(snapshot.certificate.digest());
+  STEWARD_CHECK(loaded && digest.has_value());
+  snapshots_.installed(snapshot.certificate.sequence(), *digest);
+  return ordering_pages();
+}
+
+void StateTransfer::replace_stored() {
+  StateFetch::Snapshot snapshot = std::exchange(fetched_, std::nullopt).value();
+  snapshots_.replace(std::move(snapshot.pages));
+  snapshots_.installed(snapshot.certificate.sequence(), snapshots_.pages().root());
+}
+
+void StateTransfer::discard() {
+  fetched_.reset();
+  snapshots_.forget_fetched();
+}
+
+step::OrderingPages StateTransfer::ordering_pages() const {
+  return snapshots_.pages().range(0, kExecutionPage);
+}
+
+void StateTransfer::check_invariants() const { STEWARD_CHECK(!fetched_ && replaced_.empty()); }
+
+}  // namespace steward::state

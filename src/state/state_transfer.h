@@ -1,0 +1,54 @@
+// Fetches the snapshots that the ordering asks for, and holds a complete one until the ordering
+// installs it (docs/protocols/state-transfer.md). Not thread-safe.
+#pragma once
+
+#include <optional>
+
+#include "state/execution.h"
+#include "state/fork_watch.h"
+#include "state/snapshots.h"
+#include "step/replicated_state.h"
+
+namespace steward::state {
+
+class StateTransfer final : public step::Transfers {
+ public:
+  // All references outlive this object.
+  StateTransfer(Execution& execution, Snapshots& snapshots, const ForkWatch& forks)
+      : execution_(execution), snapshots_(snapshots), forks_(forks) {}
+
+  void fetch(const wire::StableCheckpoint& certificate, ServerIndex first_source) override {
+    snapshots_.fetch(certificate, first_source);
+  }
+  bool is_fetching() const override { return snapshots_.fetching(); }
+  step::OrderingPages install(const PageChanges& changed) override;
+  void discard() override;
+  void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override {
+    snapshots_.fetch_wide(certificate, first_source);
+  }
+  void stop_wide() override { snapshots_.stop_wide(); }
+  bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }
+  void drop_wide() override { execution_.forget_held(); }
+  bool is_disputed() const override { return forks_.is_disputed(); }
+
+  [[nodiscard]] step::Fetched on_answer(ServerId from, const wire::StateAnswer& answer);
+  [[nodiscard]] step::Fetched on_timer(bool wide);  // TimerClass::kFetch
+  // The records of a replaced state stay pinned until the ordering has resumed.
+  void release_replaced() { replaced_.clear(); }
+  // Stores the fetched snapshot without loading it, for a server that has not started.
+  void replace_stored();
+  // The ordering's pages, as of the last checkpoint or installed snapshot.
+  step::OrderingPages ordering_pages() const;
+  void check_invariants() const;
+
+ private:
+  step::Fetched take(Snapshots::Outcome outcome);
+
+  Execution& execution_;
+  Snapshots& snapshots_;
+  const ForkWatch& forks_;
+  std::optional<StateFetch::Snapshot> fetched_;
+  Pages replaced_;
+};
+
+}  // namespace steward::state
