@@ -1,11 +1,6 @@
 #include "runtime/server_host.h"
 
-#include <fmt/ranges.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdio>
-#include <ctime>
 #include <utility>
 
 #include "common/features.h"
@@ -15,7 +10,6 @@
 #include "runtime/counters.h"
 #include "state/order_trace.h"
 #include "wire/schema.h"
-#include "wire/status_counters.h"
 
 namespace steward::runtime {
 namespace {
@@ -35,18 +29,6 @@ constexpr step::TimerId kClientsTimer = 3;
 constexpr Duration kLongestUnwritten = 10ms;
 // A server that has more waiting is in the pool's way, and not in that of the protocol.
 constexpr std::size_t kBytesOfFewVotes = 4 << 10;
-
-constexpr std::chrono::seconds kLookInterval{1};  // at what is worth a line in the log
-
-std::uint64_t resident_bytes() {
-  std::FILE* file = std::fopen("/proc/self/statm", "r");
-  if (file == nullptr) return 0;
-  unsigned long total = 0;
-  unsigned long resident = 0;
-  const int fields = std::fscanf(file, "%lu %lu", &total, &resident);
-  std::fclose(file);
-  return fields == 2 ? resident * static_cast<unsigned long>(sysconf(_SC_PAGESIZE)) : 0;
-}
 
 // What others are to have in their cluster file, too. The name changes nothing, but two clusters
 // that are mixed up differ in it; so do two ceremonies in their keys.
@@ -68,8 +50,6 @@ bool is_plain_query(BytesView frame) {
          wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame);
 }
 
-std::uint64_t unix_second() { return static_cast<std::uint64_t>(std::time(nullptr)); }
-
 std::uint64_t draw_nonce() {
   const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
   return read_u64(drawn.view(), 0);
@@ -81,7 +61,9 @@ ServerHost::ServerHost(ServerHostOptions options)
     : options_(std::move(options)),
       domain_{options_.directory->cluster_id().str(), options_.config.epoch},
       verifier_(options_.config, options_.directory, options_.self),
-      chronicle_(options_.config),
+      telemetry_(options_.config, Telemetry::Clock::now()),
+      operators_(options_.config, *options_.directory, *options_.store, *options_.state_machine,
+                 options_.folder),
       heavy_keys_(options_.config),
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
@@ -106,7 +88,6 @@ Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options)
 }
 
 Status ServerHost::open() {
-  service_ = options_.state_machine.get();
   replica::Server::Options server_options{options_.config,
                                           options_.self,
                                           options_.directory,
@@ -119,7 +100,6 @@ Status ServerHost::open() {
   auto server = replica::Server::open(std::move(server_options), *options_.store);
   if (!server) return server.error();
   server_ = std::move(*server);
-  ready_ = options_.store->required_rules();
   keep_older_programs_out(server_->status().rules());
 
   net::LinksOptions links_options;
@@ -158,7 +138,7 @@ Status ServerHost::open() {
 
 ServerHost::~ServerHost() {
   loop_.stop();
-  note_passage();
+  if (!failed_) operators_.note_updates();
   write(false, {});
   signing_.stop();
   writer_.stop();
@@ -178,8 +158,9 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   Inbox& inbox = of_clients ? from_clients_ : from_servers_;
   auto ticket = inbox.admit(source, frame.size());
   if (!ticket)
-    return reject(of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
-                  "too many bytes waiting");
+    return telemetry_.reject(
+        of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
+        "too many bytes waiting");
   if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
       !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
     return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
@@ -187,7 +168,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   auto task = [=, this, frame = std::move(frame)] {
     verify::Work work;
     auto message = verifier_.from_server(from, frame, work);
-    if (!message) return reject(counters::kRejectedServerFrame, message.error().message);
+    if (!message) return telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
     auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
       step(replica::FromServer{from, std::move(message)});
     };
@@ -201,7 +182,7 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
                                  Bytes frame) {
   if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
-  if (!ticket) return reject(counters::kRejectedClientFrame, "too many bytes waiting");
+  if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
   const auto lane = replica::Admission::lane_of(key, frame);
   if (is_plain_query(frame)) {
     auto hear = [this, connection, key, ticket, frame = std::move(frame)] {
@@ -219,15 +200,13 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
 void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                      Bytes frame, Inbox::Ticket ticket) {
   wire::ClientMessage ours;
-  const bool parsed = ours.ParseFromString(frame);
-  const bool cuts = options_.config.topology.shape && ours.has_cut_request();
-  if (parsed && (cuts || ours.has_ready_request() || ours.has_passages_request())) {
+  if (ours.ParseFromString(frame) && operators_.handles(ours)) {
     return serve_operator(connection, key, ours, std::move(ticket));
   }
   verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (!message) {
-    reject(counters::kRejectedClientFrame, message.error().message);
+    telemetry_.reject(counters::kRejectedClientFrame, message.error().message);
     return links_->close_client(connection);
   }
   if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
@@ -240,35 +219,26 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
       });
 }
 
-// What is for the host, and not for the server.
 void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes& key,
                                 const wire::ClientMessage& ours, Inbox::Ticket ticket) {
-  if (!options_.directory->is_operator(key)) {
-    const std::string what = ours.has_cut_request()     ? "a cut"
-                             : ours.has_ready_request() ? "an order about rules"
-                                                        : "a question about the graph";
-    return reject(counters::kRejectedClientFrame, what + " by somebody who is no operator");
+  if (const Status allowed = operators_.check_sender(key, ours); !allowed) {
+    return telemetry_.reject(counters::kRejectedClientFrame, allowed.error().message);
   }
-  if (ours.has_ready_request()) return answer(make_ready(connection, ours.ready_request()));
+  if (ours.has_ready_request()) {
+    const wire::ReadyRequest& request = ours.ready_request();
+    if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
+    return answer({connection, {}, operators_.ready_reply(request)});
+  }
   if (ours.has_passages_request()) {
-    return from_clients_.post(
-        Stage::kStep, {key},
-        [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
-          tell_passages(connection, asked);
-        });
+    auto tell = [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
+      if (!failed_) operators_.note_updates();
+      answer({connection, {}, operators_.index_reply(asked)});
+    };
+    return from_clients_.post(Stage::kStep, {key}, std::move(tell));
   }
-  const auto& sites = ours.cut_request().sites();
-  const Status status = links_->set_cut({sites.begin(), sites.end()}, ours.cut_request().cut());
-  if (!status)
-    return reject(counters::kRejectedClientFrame,
-                  "a cut of a site that is not in the cluster file");
-  log::warning("order of {}: {} the links to sites {}",
-               state::with_names(to_hex(key), *options_.directory),
-               ours.cut_request().cut() ? "cut" : "heal",
-               fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
-  step::ToClient done{connection, {}, {}};
-  done.message.mutable_cut_reply()->set_id(ours.cut_request().id());
-  answer(std::move(done));
+  auto done = operators_.cut(key, ours.cut_request(), *links_);
+  if (!done) return telemetry_.reject(counters::kRejectedClientFrame, done.error().message);
+  answer({connection, {}, std::move(*done)});
 }
 
 void ServerHost::on_client_closed(net::ClientConnectionId connection) {
@@ -289,20 +259,20 @@ void ServerHost::hear_vote(ServerId from, BytesView frame) {
   auto message = verifier_.from_server(from, frame, work, is_spare);
   if (message) return step(replica::FromServer{from, std::move(*message)});
   sent_bad_vote_.at(from.server) = true;
-  reject(counters::kRejectedServerFrame, message.error().message);
+  telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
 }
 
 void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {
   verify::Work work;
   auto message = verifier_.from_client(key, frame, work);
   if (message) return step(replica::FromClient{connection, std::move(*message)});
-  reject(counters::kRejectedClientFrame, message.error().message);
+  telemetry_.reject(counters::kRejectedClientFrame, message.error().message);
   links_->close_client(connection);
 }
 
 void ServerHost::step(replica::Input input) {
   if (failed_) return;
-  if (passages_ && second_ != unix_second()) note_passage();
+  operators_.before_step();
   heavy_keys_.before_step(input, steady_time());
   step::Output output = server_->step(std::move(input));
   heavy_keys_.after_step(output, steady_time());
@@ -314,25 +284,7 @@ void ServerHost::step(replica::Input input) {
 }
 
 void ServerHost::open_passages() {
-  if (failed_ || second_ != 0 || server_->waits_for_repair()) return;
-  second_ = unix_second();
-  if (const auto account = service_->account(); account && !options_.folder.empty()) {
-    passages_.emplace(options_.folder + "/" + Passages::kFileName, second_, account->next_number);
-  }
-}
-
-void ServerHost::note_passage() {
-  if (!passages_ || failed_) return;
-  passages_->note(std::exchange(second_, unix_second()), service_->account()->next_number);
-}
-
-void ServerHost::tell_passages(net::ClientConnectionId connection,
-                               const wire::PassagesRequest& request) {
-  note_passage();
-  step::ToClient told{connection, {}, {}};
-  *told.message.mutable_passages_reply() =
-      passages_ ? passages_->answer(request) : wire::PassagesReply();
-  answer(std::move(told));
+  if (!failed_ && !server_->waits_for_repair()) operators_.open_index();
 }
 
 void ServerHost::throttle() {
@@ -344,34 +296,17 @@ void ServerHost::throttle() {
 
 // A server has something to do at least as often as it compares notes with its peers.
 void ServerHost::tell_changes() {
-  const auto now = std::chrono::steady_clock::now();
-  if (now - last_look_ < kLookInterval) return;
-  last_look_ = now;
+  const auto now = Telemetry::Clock::now();
+  if (!telemetry_.is_look_due(now)) return;
   wire::StatusReply status = server_->status();
-  scrub_clock_.look(status, now);
   keep_older_programs_out(status.rules());
-  server_->expect_rules(Rules(ready_));
-  standstill_.look(status, now);
-  for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+  server_->expect_rules(Rules(operators_.marked_rules()));
+  telemetry_.look(std::move(status), now);
 }
 
 // A program that does not know what the state follows would part from the others.
 void ServerHost::keep_older_programs_out(std::uint32_t rules) {
-  if (Rules(ready_).includes(Rules(rules))) return;
-  if (const Status status = options_.store->require_rules(rules); !status)
-    return fail(status.error());
-  ready_ = rules;
-}
-
-step::ToClient ServerHost::make_ready(net::ClientConnectionId connection,
-                                      const wire::ReadyRequest& request) {
-  if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
-  step::ToClient done{connection, {}, {}};
-  wire::ReadyReply& reply = *done.message.mutable_ready_reply();
-  reply.set_id(request.id());
-  reply.set_newest(kNewestRules);
-  reply.set_ready(ready_);
-  return done;
+  if (const Status status = operators_.mark_store(rules); !status) fail(status.error());
 }
 
 void ServerHost::perform(step::Output output) {
@@ -393,7 +328,7 @@ void ServerHost::perform(step::Output output) {
   }
   if (!share_kept_)
     std::erase_if(output.sends, [](const auto& one) { return one.needs_share_file; });
-  for (const step::Mark& mark : output.marks) latency_.on_mark(mark);
+  for (const step::Mark& mark : output.marks) telemetry_.on_mark(mark);
   for (const step::TimerChange& change : output.timers) {
     if (change.reader.empty()) {
       loop_.set_timer(change.timer, change.after);
@@ -426,10 +361,10 @@ void ServerHost::perform(step::Output output) {
 
 void ServerHost::write(bool sync, std::vector<step::Outgoing> promises) {
   loop_.set_timer(kWriteTimer, std::nullopt);
-  auto done = [this, sync, begun = Latency::Clock::now(),
+  auto done = [this, sync, begun = Telemetry::Clock::now(),
                promises = std::move(promises)](const Status& status) mutable {
     if (!status) return fail(status.error());
-    if (sync) latency_.on_disk_write(Latency::Clock::now() - begun);
+    if (sync) telemetry_.on_disk_write(Telemetry::Clock::now() - begun);
     transmit(std::move(promises));
   };
   writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
@@ -452,7 +387,7 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
     if (!outgoing.to_self) continue;
     auto message = verifier_.from_self(*frame);
     if (!message) {
-      reject(counters::kRejectedOwnFrame, message.error().message);
+      telemetry_.reject(counters::kRejectedOwnFrame, message.error().message);
       continue;
     }
     loop_.post([this, message = std::move(*message)]() mutable {
@@ -462,7 +397,11 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
 }
 
 void ServerHost::answer(step::ToClient answer, bool executed) {
-  if (answer.message.has_status_reply()) add_runtime_status(*answer.message.mutable_status_reply());
+  if (answer.message.has_status_reply()) {
+    const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
+    telemetry_.add_status(*answer.message.mutable_status_reply(), links_->stats(), load,
+                          Telemetry::Clock::now());
+  }
   const Bytes frame = answer.message.SerializeAsString();
   if (answer.message.has_reply()) {
     const wire::Reply& reply = answer.message.reply();
@@ -475,63 +414,12 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
   for (const auto connection : connections->second) links_->send_client(connection, frame);
 }
 
-void ServerHost::add_peers(const net::LinksStats& links, wire::StatusReply& reply) const {
-  for (const net::PeerStats& stats : links.peers) {
-    wire::PeerStatus* peer = reply.add_peers();
-    peer->set_site(stats.id.site);
-    peer->set_server(stats.id.server);
-    peer->set_connected(stats.connected && !stats.cut);
-    peer->set_bytes_in(stats.bytes_in);
-    peer->set_bytes_out(stats.bytes_out);
-    peer->set_queue_bytes(stats.queued_bytes);
-    peer->set_hears(stats.hears);
-    peer->set_silence_us(static_cast<std::uint64_t>(stats.silence.count()));
-    peer->set_twin(stats.twin);
-    for (const std::string& name : stats.differs) peer->add_differs(name);
-  }
-}
-
-void ServerHost::add_runtime_status(wire::StatusReply& reply) {
-  standstill_.look(reply, std::chrono::steady_clock::now());
-  standstill_.fill(reply);
-  scrub_clock_.look(reply, std::chrono::steady_clock::now());
-  const net::LinksStats links = links_->stats();
-  add_peers(links, reply);
-  std::uint64_t dropped = 0;
-  for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
-  reply.set_resident_bytes(resident_bytes());
-  latency_.fill(reply);
-  wire::add_counter(reply, counters::kFromServers, from_servers_.bytes());
-  wire::add_counter(reply, counters::kFromClients, from_clients_.bytes());
-  wire::add_counter(reply, counters::kClientBuffers, links.client_bytes_held);
-  wire::add_counter(reply, counters::kThrottles, heavy_keys_.pauses());
-  wire::add_counter(reply, counters::kClients, links.clients);
-  wire::add_counter(reply, counters::kRefusedConnections, links.refused_connections);
-  wire::add_counter(reply, counters::kDroppedFrames, dropped);
-  wire::add_counter(reply, counters::kTwinsFound, links.twins);
-  wire::add_counter(reply, counters::kTwinNotices, links.twin_notices);
-  const std::lock_guard lock(mutex_);
-  for (const auto& [key, value] : rejections_) {
-    wire::add_counter(reply, fmt::format("rejected.{}: {}", key.first, key.second), value);
-  }
-}
-
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.
 void ServerHost::fail(const Error& error) {
   if (failed_.exchange(true)) return;
   const bool damage = error.code == ErrorCode::kCorrupt;
   log::error("{}: {}", damage ? "a step is abandoned" : "the disk failed, stopping", error.message);
   if (options_.on_fatal) options_.on_fatal(error);
-}
-
-void ServerHost::reject(const metrics::Counter& where, const std::string& reason) {
-  bool first = false;
-  {
-    const std::lock_guard lock(mutex_);
-    first = ++rejections_[{where.status_key, reason}] == 1;
-  }
-  if (first)
-    log::warning("refused a {}: {} (further ones are only counted)", where.status_key, reason);
 }
 
 }  // namespace steward::runtime

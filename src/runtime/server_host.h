@@ -23,13 +23,10 @@
 #include "net/links.h"
 #include "replica/heavy_keys.h"
 #include "replica/server.h"
-#include "runtime/chronicle.h"
 #include "runtime/inbox.h"
-#include "runtime/latency.h"
-#include "runtime/passages.h"
+#include "runtime/operator_requests.h"
 #include "runtime/protocol_loop.h"
-#include "runtime/scrub_clock.h"
-#include "runtime/standstill.h"
+#include "runtime/telemetry.h"
 #include "runtime/worker_pool.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -88,42 +85,28 @@ class ServerHost {
                   BytesView frame);                             // likewise
   void write(bool sync, std::vector<step::Outgoing> promises);  // likewise
 
-  void step(replica::Input input);    // protocol thread
-  void perform(step::Output output);  // protocol thread
-  void open_passages();               // protocol thread
-  void note_passage();                // protocol thread
-  void tell_passages(net::ClientConnectionId connection,
-                     const wire::PassagesRequest& request);  // likewise
-  void throttle();                                           // protocol thread
-  void tell_changes();                                       // protocol thread
-  void keep_older_programs_out(std::uint32_t rules);         // any thread
-  step::ToClient make_ready(net::ClientConnectionId connection, const wire::ReadyRequest& request);
-  void transmit(std::vector<step::Outgoing> sends);  // any thread
+  void step(replica::Input input);                    // protocol thread
+  void perform(step::Output output);                  // protocol thread
+  void open_passages();                               // protocol thread
+  void throttle();                                    // protocol thread
+  void tell_changes();                                // protocol thread
+  void keep_older_programs_out(std::uint32_t rules);  // any thread
+  void transmit(std::vector<step::Outgoing> sends);   // any thread
   void run_job(site::SigningJob job);
   void answer(step::ToClient answer, bool executed = false);
-  void add_runtime_status(wire::StatusReply& reply);  // protocol thread
-  void add_peers(const net::LinksStats& links, wire::StatusReply& reply) const;
   void fail(const Error& error);
-  void reject(const metrics::Counter& where, const std::string& reason);
 
   ServerHostOptions options_;
   bool share_kept_ = true;  // the file holds the last `new_share`
   const wire::Domain domain_;
   const verify::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;
-  const StateMachine* service_ = nullptr;  // the server's
-  std::optional<Passages> passages_;       // where there is accountability
-  std::uint64_t second_ = 0;               // of the last step
-  Latency latency_;
-  Chronicle chronicle_;
-  ScrubClock scrub_clock_;
-  std::chrono::steady_clock::time_point last_look_;
-  Standstill standstill_{std::chrono::steady_clock::now()};
+  Telemetry telemetry_;
+  OperatorRequests operators_;
   replica::HeavyKeys heavy_keys_;
   storage::WriteBatch unwritten_;  // that nothing waits for
   Inbox from_servers_;
   Inbox from_clients_;
-  std::atomic<std::uint32_t> ready_ = 0;  // for these rules: so much the store requires
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
   std::atomic<bool> open_ = false;  // frames that come before links_ is there are dropped
@@ -131,7 +114,6 @@ class ServerHost {
   mutable std::mutex mutex_;                                        // guards what follows
   std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
   std::map<net::ClientConnectionId, Bytes> client_keys_;
-  std::map<std::pair<std::string_view, std::string>, std::uint64_t> rejections_;
 
   // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
   std::unique_ptr<net::Links> links_;

@@ -1,0 +1,91 @@
+#include "runtime/telemetry.h"
+
+#include <unistd.h>
+
+#include <cstdio>
+
+#include "common/log.h"
+#include "runtime/counters.h"
+#include "wire/status_counters.h"
+
+namespace steward::runtime {
+namespace {
+
+constexpr std::chrono::seconds kLookInterval{1};
+
+std::uint64_t resident_bytes() {
+  std::FILE* file = std::fopen("/proc/self/statm", "r");
+  if (file == nullptr) return 0;
+  unsigned long total = 0;
+  unsigned long resident = 0;
+  const int fields = std::fscanf(file, "%lu %lu", &total, &resident);
+  std::fclose(file);
+  return fields == 2 ? resident * static_cast<unsigned long>(sysconf(_SC_PAGESIZE)) : 0;
+}
+
+void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
+  for (const net::PeerStats& stats : links.peers) {
+    wire::PeerStatus* peer = reply.add_peers();
+    peer->set_site(stats.id.site);
+    peer->set_server(stats.id.server);
+    peer->set_connected(stats.connected && !stats.cut);
+    peer->set_bytes_in(stats.bytes_in);
+    peer->set_bytes_out(stats.bytes_out);
+    peer->set_queue_bytes(stats.queued_bytes);
+    peer->set_hears(stats.hears);
+    peer->set_silence_us(static_cast<std::uint64_t>(stats.silence.count()));
+    peer->set_twin(stats.twin);
+    for (const std::string& name : stats.differs) peer->add_differs(name);
+  }
+}
+
+}  // namespace
+
+void Telemetry::reject(const metrics::Counter& frames, const std::string& reason) {
+  bool is_first = false;
+  {
+    const std::lock_guard lock(mutex_);
+    is_first = ++rejections_[{frames.status_key, reason}] == 1;
+  }
+  if (is_first) {
+    log::warning("refused a {}: {} (further ones are only counted)", frames.status_key, reason);
+  }
+}
+
+bool Telemetry::is_look_due(Clock::time_point now) const {
+  return now - last_look_ >= kLookInterval;
+}
+
+void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
+  last_look_ = now;
+  scrub_clock_.look(status, now);
+  standstill_.look(status, now);
+  for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+}
+
+void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
+                           Clock::time_point now) {
+  standstill_.look(reply, now);
+  standstill_.fill(reply);
+  scrub_clock_.look(reply, now);
+  add_peers(links, reply);
+  reply.set_resident_bytes(resident_bytes());
+  latency_.fill(reply);
+  std::uint64_t dropped = 0;
+  for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
+  wire::add_counter(reply, counters::kFromServers, load.bytes_from_servers);
+  wire::add_counter(reply, counters::kFromClients, load.bytes_from_clients);
+  wire::add_counter(reply, counters::kClientBuffers, links.client_bytes_held);
+  wire::add_counter(reply, counters::kThrottles, load.throttles);
+  wire::add_counter(reply, counters::kClients, links.clients);
+  wire::add_counter(reply, counters::kRefusedConnections, links.refused_connections);
+  wire::add_counter(reply, counters::kDroppedFrames, dropped);
+  wire::add_counter(reply, counters::kTwinsFound, links.twins);
+  wire::add_counter(reply, counters::kTwinNotices, links.twin_notices);
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, value] : rejections_) {
+    wire::add_counter(reply, fmt::format("rejected.{}: {}", key.first, key.second), value);
+  }
+}
+
+}  // namespace steward::runtime
