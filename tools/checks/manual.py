@@ -1,4 +1,4 @@
-"""Checks the manual: links and anchors resolve, and no page is too long."""
+"""Checks the manual: links, anchors and the names of source files resolve, and no page is too long."""
 
 import functools
 import os
@@ -13,6 +13,8 @@ MAX_WORDS = 3500
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s+(\S+)")
 # How comments, messages and help texts name a page.
 PAGE_NAMED = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md(?:#[\w-]+)?")
+# How a page names a source file.
+SOURCE_NAMED = re.compile(r"`([a-z_]+/[a-z_/*]+\.(?:\*|h|cc))`")
 
 
 def prose(path: Path) -> Iterator[tuple[int, str]]:
@@ -56,6 +58,9 @@ def check_page(page: Path, problems: Problems) -> None:
             link = inline or defined
             if not re.match(r"[a-z]+:", link) and (why := why_broken(link, page)):
                 problems.add(page, number, why)
+        for name in SOURCE_NAMED.findall(line):
+            if not any(any((ROOT / folder).glob(name)) for folder in ("src", "include", ".")):
+                problems.add(page, number, f"names the file {name}, which does not exist")
     words = sum(len(line.split()) for line in lines_of(page))
     if words > MAX_WORDS:
         problems.add(page, 1, f"has {words} words, and a page may have {MAX_WORDS}: split it")
