@@ -106,9 +106,12 @@ void KeyRenewal::perform(site::KeeperActions actions) {
   step::Output& out = box_.output();
   for (site::SigningJob& job : actions.jobs) out.jobs.push_back(std::move(job));
   for (const wire::RefreshMessage& message : actions.messages) {
-    box_.send_signed(wire::KIND_REFRESH, message, box_.others());
-    out.sends.back().to_self = true;
-    out.sends.back().needs_share_file = message.has_offer() || is_request(message);
+    step::Outgoing& sent = out.sends.emplace_back();
+    sent.to = box_.others();  // A site of one server has none, and still orders the message.
+    sent.to_self = sent.sign = true;
+    sent.kind = wire::KIND_REFRESH;
+    sent.body = message.SerializeAsString();
+    sent.needs_share_file = message.has_offer() || is_request(message);
   }
   if (actions.new_share) out.new_share = std::move(actions.new_share);
   if (actions.keys) signer_.set_keys(*actions.keys);

@@ -42,5 +42,27 @@ TEST_F(KeyRenewalTest, ChecksFewUselessDealsOfOnePeerInEachPeriod) {
   EXPECT_TRUE(queue_.empty());
 }
 
+class RenewalOfOneServer : public ComposedPartTest {
+ protected:
+  RenewalOfOneServer()
+      : ComposedPartTest(
+            {0, 0}, site::testing::cluster(3, 1, LocalProtocol::kPbft, WideProtocol::kPaxos)) {}
+
+  KeyRenewal renewal_{share_of(0), machine_, state_, queue_, signer_, evidence_, box_};
+};
+
+TEST_F(RenewalOfOneServer, SendsItsOfferToItself) {
+  wire::RefreshOrder command;
+  wire::LmEvent event;
+  event.set_refresh_order(command.SerializeAsString());
+  execute({event.SerializeAsString()});
+  renewal_.follow_machine();
+  for (const site::SigningJob& job : std::exchange(box_.output().jobs, {})) {
+    renewal_.on_result(site::run_signing_job(job, Bytes(32, 'e')));
+  }
+  const step::Outgoing offer = take_sent(wire::KIND_REFRESH).at(0);
+  EXPECT_TRUE(offer.to.empty() && offer.to_self && offer.sign && offer.needs_share_file);
+}
+
 }  // namespace
 }  // namespace steward::ordering
