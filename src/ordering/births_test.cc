@@ -25,8 +25,8 @@ TEST(Births, AreShownWithWhatWasSigned) {
   one.receive(3, {hello_of(5, 5), "signed"}, {}, actions);
   ASSERT_TRUE(actions.reborn.contains(3));
   EXPECT_EQ(actions.reborn.at(3).said, "signed");
-  disk.peers = one.take_dirty();
-  disk.said = one.said();
+  disk.peers = one.peers().take_dirty();
+  disk.said = one.peers().said();
   const Readmission again(options, disk);
   ASSERT_TRUE(again.births().contains(3));
   EXPECT_EQ(again.births().at(3).said, "signed") << "also after a restart";

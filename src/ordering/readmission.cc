@@ -14,37 +14,37 @@ constexpr Duration kTellAgain = 1s;
 // Higher incarnations are not believed of so few that all may lie: ours could not exceed them.
 constexpr std::uint64_t kHighest = std::uint64_t{1} << 48;
 
-bool same_run(const wire::Life& a, const wire::Life& b) {
-  return a.incarnation() == b.incarnation() && a.nonce() == b.nonce();
-}
-
 agreement::Birth birth_in(const wire::Life& life) { return {life.since(), life.view_bound()}; }
 
-Readmission::Reach reach_in(const wire::Life& life) {
-  return {life.view_reach(), life.sequence_reach()};
+// What is on record of runs up to now is held against what the disk knows now, however often it is
+// started.
+void begin_line(std::uint64_t nonce, wire::OwnLife& own) {
+  wire::Life& life = *own.mutable_life();
+  wire::Life& before = *own.mutable_before();
+  before.Clear();
+  before.set_incarnation(life.incarnation());
+  before.set_count(life.count());
+  before.set_line(line_of(life));
+  life.set_line(nonce);
+  own.set_settled(false);
 }
 
-void set_reach(const Readmission::Reach& reach, wire::Life& life) {
-  life.set_view_reach(reach.view);
-  life.set_sequence_reach(reach.sequence);
+// So many others that one of them would know if this server had forgotten anything.
+// Of a new server all that have answered it have its life on record, and as many have to answer
+// again.
+std::uint32_t knowers(const Quorums& quorums, const wire::OwnLife& own) {
+  if (own.fresh()) return Quorums{quorums.peers, quorums.faults, true}.quorum() - 1;
+  return quorums.knowers();
 }
 
-// How far a peer may have promised is not known here, or not any more.
-constexpr Readmission::Reach kUnknown{~0ULL, ~0ULL};
-
-Readmission::Reach farthest(const Readmission::Reach& a, const Readmission::Reach& b) {
-  return {std::max(a.view, b.view), std::max(a.sequence, b.sequence)};
-}
-
-// Of the runs that this one belongs to (readmission.h). An older program told none.
-std::uint64_t line_of(const wire::Life& life) {
-  return life.line() != 0 ? life.line() : life.nonce();
-}
-
-// Does `life` say more about where a memory begins than `known`?
-bool bears(const wire::Life& life, const wire::Life& known) {
-  if (life.since() != known.since()) return life.since() > known.since();
-  return life.view_bound() > known.view_bound();
+// So many tell of a run that this server has forgotten. Once it is recognised that one matters only
+// if it was heard to vote: before that, those that recognised it would have had it on record.
+std::size_t knowing_better(const std::map<ServerIndex, wire::Life>& refused,
+                           const wire::OwnLife& own) {
+  return static_cast<std::size_t>(
+      std::count_if(refused.begin(), refused.end(), [&own](const auto& entry) {
+        return !own.settled() || entry.second.count() > own.before().count();
+      }));
 }
 
 }  // namespace
@@ -62,11 +62,13 @@ const char* to_string(Readmission::State state) {
 }
 
 Readmission::Readmission(const Options& options, Stored stored)
-    : options_(options), peers_(std::move(stored.peers)), said_(std::move(stored.said)) {
+    : options_(options),
+      peers_({options.quorums.byzantine, options.by_reach}, std::move(stored.peers),
+             std::move(stored.said)) {
   own_.set_fresh(stored.blank);
   if (stored.own) own_ = std::move(*stored.own);
   wire::Life& life = *own_.mutable_life();
-  if (own_.settled() || life.line() == 0) begin_line();
+  if (own_.settled() || life.line() == 0) begin_line(options_.nonce, own_);
   life.set_incarnation(life.incarnation() + 1);
   life.set_nonce(options_.nonce);
   asked_since_ = life.since();
@@ -76,47 +78,10 @@ Readmission::Readmission(const Options& options, Stored stored)
   own_.set_fresh(false);
 }
 
-// What is on record of runs up to now is held against what the disk knows now, however often it is
-// started.
-void Readmission::begin_line() {
-  wire::Life& life = *own_.mutable_life();
-  wire::Life& before = *own_.mutable_before();
-  before.Clear();
-  before.set_incarnation(life.incarnation());
-  before.set_count(life.count());
-  before.set_line(line_of(life));
-  life.set_line(options_.nonce);
-  own_.set_settled(false);
-}
-
-agreement::Birth Readmission::birth_of(ServerIndex peer, const wire::Life& life) const {
-  const auto said = said_.find(peer);
-  return {life.since(), life.view_bound(), said == said_.end() ? Bytes() : said->second};
-}
-
 std::map<ServerIndex, agreement::Birth> Readmission::births() const {
-  std::map<ServerIndex, agreement::Birth> births;
-  for (const auto& [peer, life] : peers_) {
-    if (life.since() > 0) births[peer] = birth_of(peer, life);
-  }
+  PeerRecords::Births births = peers_.births();
   if (!own_.amnesiac() && own_.life().since() > 0) births[options_.self] = birth_in(own_.life());
   return births;
-}
-
-std::uint32_t Readmission::witnesses() const { return options_.quorums.witnesses(); }
-
-// Of a new server all that have answered it have its life on record, and as many have to answer
-// again.
-std::uint32_t Readmission::knowers() const {
-  const Quorums& quorums = options_.quorums;
-  if (own_.fresh()) return Quorums{quorums.peers, quorums.faults, true}.quorum() - 1;
-  return quorums.knowers();
-}
-
-std::map<ServerIndex, wire::Life> Readmission::take_dirty() {
-  std::map<ServerIndex, wire::Life> records;
-  for (const ServerIndex peer : std::exchange(dirty_, {})) records[peer] = peers_.at(peer);
-  return records;
 }
 
 // --- asking
@@ -192,12 +157,12 @@ void Readmission::on_answer(ServerIndex from, const wire::HelloAnswer& answer,
   const Reach known = reach_in(answer.known());
   if (answer.learns()) {
     forgetful_.insert(from);
-  } else if (!known.covers(kUnknown)) {
+  } else if (!known.covers(kUnknownReach)) {
     knowing_.insert(from);
   }
   if (known.covers(asked())) granters_.insert(from);
   if (granters_.size() + 1 >= options_.quorums.quorum()) granted_ = asked();
-  if (knowing_.size() >= knowers() && !own_.settled()) {
+  if (knowing_.size() >= knowers(options_.quorums, own_) && !own_.settled()) {
     own_.set_settled(true);
     actions.durable = true;
   }
@@ -211,7 +176,7 @@ void Readmission::learn_from(ServerIndex from, const wire::HelloAnswer& answer,
   // Given before the new memory was on record there, it promises nothing about the old one.
   if (answer.known().since() < asked_since_) return;
   const Reach reach = reach_in(answer.known());
-  if (options_.by_reach && reach.covers(kUnknown)) return;  // it has forgotten that, too
+  if (options_.by_reach && reach.covers(kUnknownReach)) return;  // it has forgotten that, too
   answers_.emplace(from, options_.by_reach ? Answer{reach.view, reach.sequence}
                                            : Answer{answer.view(), answer.stable()});
   observe(standing, actions);
@@ -219,7 +184,7 @@ void Readmission::learn_from(ServerIndex from, const wire::HelloAnswer& answer,
 
 // Would one of those that have answered know it if this server had forgotten anything?
 bool Readmission::recognised() const {
-  if (knowing_.size() >= knowers()) return true;
+  if (knowing_.size() >= knowers(options_.quorums, own_)) return true;
   if (confirmed_.size() + 1 < options_.quorums.quorum()) return false;
   // As many have forgotten as may at once, so this server has not.
   if (forgetful_.size() >= std::max(options_.quorums.faults, 1U)) return true;
@@ -260,19 +225,10 @@ void Readmission::on_refusal(ServerIndex from, const wire::HelloAnswer& answer,
   // It was asked under an earlier number of this run, and that came late.
   if (answer.known().nonce() == own_.life().nonce()) return;
   refused_[from] = answer.known();
-  if (knowing_better() >= options_.quorums.one_correct()) return lose_memory(actions);
+  if (knowing_better(refused_, own_) >= options_.quorums.one_correct()) return lose_memory(actions);
   // One alone knows of a later life, or lies: it costs a number, once each time that we ask.
   if (heeded_.contains(from)) return;
   if (outgrow(known, standing, actions) || exceed(known, actions)) heeded_.insert(from);
-}
-
-// So many tell of a run that this server has forgotten. Once it is recognised that one matters only
-// if it was heard to vote: before that, those that recognised it would have had it on record.
-std::size_t Readmission::knowing_better() const {
-  return static_cast<std::size_t>(
-      std::count_if(refused_.begin(), refused_.end(), [this](const auto& entry) {
-        return !own_.settled() || entry.second.count() > own_.before().count();
-      }));
 }
 
 // The disk lacks a run that never voted. Who has that on record hears the votes of later ones only.
@@ -294,7 +250,7 @@ bool Readmission::outgrow(std::uint64_t known, const Standing& standing, Actions
   wire::Life& life = *own_.mutable_life();
   // Not before this run is known to be of no old copy: that one has to lose its bounds, too.
   const bool unbounded = state_ == State::kLearning && !own_.bounded();
-  if (!unbounded && !voting() && answers_.size() < witnesses()) return false;
+  if (!unbounded && !voting() && answers_.size() < options_.quorums.witnesses()) return false;
   if (life.since() == 0 || known < life.since() || known >= kHighest) return false;
   life.set_incarnation(std::max(known, life.incarnation()) + 1);
   life.set_since(life.incarnation());
@@ -311,39 +267,19 @@ bool Readmission::outgrow(std::uint64_t known, const Standing& standing, Actions
 
 // --- answering
 
-// Does the asker's disk remember the run that is on record, and all that was heard of it?
-bool Readmission::fits(const wire::Hello& hello, const wire::Life& known) {
-  const wire::Life& now = hello.life();
-  const wire::Life& before = hello.before();
-  if (same_run(now, known)) return true;
-  if (now.incarnation() <= known.incarnation()) return false;
-  // A memory that begins after all that is known here has nothing to show for before.
-  if (now.since() > known.incarnation()) return true;
-  if (now.since() < known.since()) return false;
-  if (line_of(known) == line_of(now)) return known.count() <= now.count();
-  const bool remembered =
-      line_of(known) == line_of(before) || known.incarnation() < before.incarnation();
-  return remembered && known.count() <= before.count();
-}
-
 void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const Standing& standing,
                            Actions& actions) {
   const wire::Hello& hello = in.body.hello();
-  const auto known = peers_.find(from);
-  const bool refused = known != peers_.end() && !fits(hello, known->second);
-  const wire::Life before = known == peers_.end() ? wire::Life() : known->second;
-  const bool anew = hello.life().since() > before.since();
+  const bool refused = !peers_.fits(from, hello);
+  const bool anew = hello.life().since() > peers_.of(from).since();
   // The view change that this server has sent does not show it. It will be asked again.
   if (!refused && anew && options_.quorums.byzantine && standing.changing) return;
-  if (!refused) {
-    if (bears(hello.life(), before) && !in.header.empty()) said_[from] = in.header;
-    put_on_record(from, hello.life(), actions);
-  }
+  if (!refused) peers_.on_hello(from, hello.life(), in.header, own_.life().since() > 0, actions);
   wire::Introduction out;
   wire::HelloAnswer& answer = *out.mutable_answer();
   answer.set_nonce(hello.life().nonce());
   answer.set_refused(refused);
-  *answer.mutable_known() = peers_.at(from);
+  *answer.mutable_known() = peers_.of(from);
   *answer.mutable_own() = own_.life();
   // Under lies only an installed view can be shown to be one.
   answer.set_view(options_.quorums.byzantine ? standing.installed : standing.view);
@@ -355,62 +291,9 @@ void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const
   if (!refused && hello.recovering() && state_ != State::kLearning) ask(from, actions);
 }
 
-void Readmission::put_on_record(ServerIndex from, const wire::Life& life, Actions& actions) {
-  const auto [record, first] = peers_.try_emplace(from);
-  wire::Life& known = record->second;
-  if (first && own_.life().since() > 0) set_reach(kUnknown, known);
-  const bool farther = !reach_in(known).covers(reach_in(life));
-  const Reach reach = farthest(reach_in(known), reach_in(life));
-  const bool born = bears(life, known);
-  if (born) actions.reborn[from] = birth_of(from, life);
-  if (same_run(known, life)) {
-    if (known.count() >= life.count() && !born && !farther) return;
-    known.set_count(std::max(known.count(), life.count()));
-    if (born) {
-      known.set_since(life.since());
-      known.set_view_bound(life.view_bound());
-    }
-  } else {
-    known = life;
-  }
-  set_reach(reach, known);
-  dirty_.insert(from);
-  actions.durable = true;
-}
-
 bool Readmission::heard(ServerIndex from, const wire::Life& life, Actions& actions) {
   if (from == options_.self || from >= options_.quorums.peers) return true;
-  const bool current = note(from, life, actions);
-  // Who votes has forgotten nothing, or stands beyond it, and says how far it is going to.
-  const auto record = peers_.find(from);
-  const bool tells = current && (life.sequence_reach() > 0 || !options_.by_reach) &&
-                     record != peers_.end() && same_run(record->second, life) &&
-                     reach_in(record->second).covers(kUnknown);
-  if (tells) {
-    set_reach(reach_in(life), record->second);
-    dirty_.insert(from);
-  }
-  return current;
-}
-
-bool Readmission::note(ServerIndex from, const wire::Life& life, Actions& actions) {
-  const auto record = peers_.find(from);
-  const wire::Life known = record == peers_.end() ? wire::Life() : record->second;
-  const bool same = record != peers_.end() && same_run(known, life);
-  if (!same && life.incarnation() <= known.incarnation()) return false;
-  // Heeded once it says so in a Hello, which others can be shown.
-  if (options_.quorums.byzantine && life.since() > known.since()) return true;
-  if (same && !bears(life, known)) {
-    if (life.count() > known.count()) {
-      record->second.set_count(life.count());
-      dirty_.insert(from);
-    }
-    return true;
-  }
-  const bool durable = actions.durable;
-  put_on_record(from, life, actions);
-  actions.durable = durable;  // with the next durable step: nothing was promised
-  return true;
+  return peers_.on_vote(from, life, own_.life().since() > 0, actions);
 }
 
 // --- having forgotten
@@ -436,11 +319,7 @@ void Readmission::lose_memory(Actions& actions) {
   life.set_line(life.nonce());
   own_.clear_before();
   own_.set_settled(false);
-  // What is on record here may be older than what this server was told since.
-  for (auto& [peer, known] : peers_) {
-    set_reach(kUnknown, known);
-    dirty_.insert(peer);
-  }
+  peers_.forget_reaches();
   granters_.clear();
   granted_ = {};
   asked_since_ = life.since();
@@ -469,7 +348,7 @@ void Readmission::set_bounds(const Standing& standing, Actions& actions) {
     view = std::max(view, answer.view);
     stable = std::max(stable, answer.stable);
   }
-  if (complete < witnesses()) return;
+  if (complete < options_.quorums.witnesses()) return;
   own_.set_bounded(true);
   own_.mutable_life()->set_view_bound(view);
   own_.set_stable_bound(stable + kIntervals * options_.checkpoint_interval);
@@ -482,11 +361,11 @@ void Readmission::set_bounds(const Standing& standing, Actions& actions) {
 std::optional<Sequence> Readmission::awaited() const {
   if (state_ != State::kLearning) return std::nullopt;
   if (!options_.by_reach) return own_.bounded() ? std::optional(own_.stable_bound()) : std::nullopt;
-  if (answers_.size() < witnesses()) return std::nullopt;
+  if (answers_.size() < options_.quorums.witnesses()) return std::nullopt;
   std::vector<Sequence> told;
   for (const auto& [peer, answer] : answers_) told.push_back(answer.stable);
   std::sort(told.begin(), told.end());
-  return told[witnesses() - 1];
+  return told[options_.quorums.witnesses() - 1];
 }
 
 bool Readmission::stands_beyond(const Standing& standing, Actions& actions) {
@@ -495,10 +374,10 @@ bool Readmission::stands_beyond(const Standing& standing, Actions& actions) {
     const auto complete = std::count_if(answers_.begin(), answers_.end(), [&](const auto& entry) {
       return now.covers({entry.second.view, entry.second.stable});
     });
-    return static_cast<std::uint32_t>(complete) >= witnesses();
+    return static_cast<std::uint32_t>(complete) >= options_.quorums.witnesses();
   }
   if (!own_.bounded()) set_bounds(standing, actions);
-  return own_.bounded() && answers_.size() >= witnesses() && !standing.changing &&
+  return own_.bounded() && answers_.size() >= options_.quorums.witnesses() && !standing.changing &&
          standing.stable >= own_.stable_bound() && standing.installed >= own_.life().view_bound();
 }
 

@@ -48,6 +48,7 @@
 #include "common/ids.h"
 #include "common/quorum.h"
 #include "common/time.h"
+#include "ordering/peer_records.h"
 #include "verify/inbound.h"
 #include "wire/envelope.pb.h"
 
@@ -72,14 +73,7 @@ class Readmission {
     bool insists = false;  // silent peers have to be declared gone as well
   };
 
-  // Nothing was promised in a view above, nor for a sequence above.
-  struct Reach {
-    View view = 0;
-    Sequence sequence = 0;
-    bool covers(const Reach& other) const {
-      return other.view <= view && other.sequence <= sequence;
-    }
-  };
+  using Reach = ordering::Reach;
 
   // From the store. `blank`: it holds nothing at all, as that of a new server.
   struct Stored {
@@ -97,13 +91,12 @@ class Readmission {
     Sequence stable = 0;
   };
 
-  struct Actions {
-    bool durable = false;  // own_record() and dirty records come before the sends, on disk
+  // `durable` covers own_record(), and `reborn` may name this server.
+  struct Actions : PeerRecords::Changes {
     std::vector<std::pair<ServerIndex, wire::Introduction>> sends;
     std::optional<Duration> timer;
-    bool memory_lost = false;                        // promise nothing until `admitted`
-    bool admitted = false;                           // vote from now on
-    std::map<ServerIndex, agreement::Birth> reborn;  // whose memory begins anew; maybe this one's
+    bool memory_lost = false;  // promise nothing until `admitted`
+    bool admitted = false;     // vote from now on
   };
 
   Readmission(const Options& options, Stored stored);
@@ -140,16 +133,7 @@ class Readmission {
     if (voting()) own_.mutable_life()->set_count(own_.life().count() + 1);
   }
   const wire::OwnLife& own_record() const { return own_; }
-  // Records that changed since the last call.
-  std::map<ServerIndex, wire::Life> take_dirty();
-  // With what others said when their memory began; goes with their records.
-  const std::map<ServerIndex, Bytes>& said() const { return said_; }
-
-  // So many others that one of them is correct and shared any quorum with a server that is now
-  // faulty.
-  std::uint32_t witnesses() const;
-  // So many others that one of them would know if this server had forgotten anything.
-  std::uint32_t knowers() const;
+  PeerRecords& peers() { return peers_; }  // to be written with own_record()
 
  private:
   struct Answer {
@@ -167,14 +151,8 @@ class Readmission {
   void admit_if_recognised(Actions& actions);
   void on_refusal(ServerIndex from, const wire::HelloAnswer& answer, const Standing& standing,
                   Actions& actions);
-  std::size_t knowing_better() const;
   bool outgrow(std::uint64_t known, const Standing& standing, Actions& actions);
   bool exceed(std::uint64_t known, Actions& actions);
-  static bool fits(const wire::Hello& hello, const wire::Life& known);
-  void begin_line();
-  agreement::Birth birth_of(ServerIndex peer, const wire::Life& life) const;
-  bool note(ServerIndex from, const wire::Life& life, Actions& actions);
-  void put_on_record(ServerIndex from, const wire::Life& life, Actions& actions);
   void lose_memory(Actions& actions);
   void set_bounds(const Standing& standing, Actions& actions);
   bool stands_beyond(const Standing& standing, Actions& actions);
@@ -188,9 +166,7 @@ class Readmission {
   State state_ = State::kAsking;
   wire::OwnLife own_;
   std::uint64_t asked_since_ = 0;  // answers about an earlier memory do not count
-  std::map<ServerIndex, wire::Life> peers_;
-  std::map<ServerIndex, Bytes> said_;
-  std::set<ServerIndex> dirty_;
+  PeerRecords peers_;
   std::set<ServerIndex> confirmed_;  // have this life on record
   std::set<ServerIndex> knowing_;    // of these, who would know if it had forgotten anything
   std::set<ServerIndex> forgetful_;  // who have forgotten themselves, and learn

@@ -135,10 +135,11 @@ void VotingGate::seal_output(bool may_promise) {
   if (out.sync) {
     readmission_.count_step();
     step::layout::put_own_life(readmission_.own_record(), out.write);
-    for (const auto& [peer, life] : readmission_.take_dirty()) {
+    for (const auto& [peer, life] : readmission_.peers().take_dirty()) {
       step::layout::put_life(peer, life, out.write);
-      const auto said = readmission_.said().find(peer);
-      if (said != readmission_.said().end()) step::layout::put_said(peer, said->second, out.write);
+      const auto said = readmission_.peers().said().find(peer);
+      if (said != readmission_.peers().said().end())
+        step::layout::put_said(peer, said->second, out.write);
     }
   }
   for (step::Outgoing& message : out.sends) {

@@ -167,8 +167,8 @@ class Site {
     one.run->count_step();
     one.disk.own = one.run->own_record();
     one.disk.blank = false;
-    for (const auto& [peer, life] : one.run->take_dirty()) one.disk.peers[peer] = life;
-    one.disk.said = one.run->said();
+    for (const auto& [peer, life] : one.run->peers().take_dirty()) one.disk.peers[peer] = life;
+    one.disk.said = one.run->peers().said();
   }
   void perform(ServerIndex server, const Readmission::Actions& actions) {
     if (actions.durable) save(server);
