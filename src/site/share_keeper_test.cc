@@ -113,6 +113,19 @@ TEST(ShareKeeper, OffersAndDealsOfAnEarlierRoundCountForNothing) {
   EXPECT_TRUE(site.refresh().cheats().empty());
 }
 
+TEST(ShareKeeper, AReplayedOfferDoesNotTakeThePlaceOfANewOne) {
+  Site site(4, 1);
+  const auto said = round_in_vain(site);
+  const auto offer = std::ranges::find_if(said, &wire::RefreshMessage::has_offer);
+  ASSERT_NE(offer, said.end());
+  site.away = {1};
+  site.order(0);
+  site.say(1, *offer);
+  site.run();
+  EXPECT_EQ(site.refresh().phase(), Phase::kOffering);
+  EXPECT_FALSE(site.refresh().has_offered(1));
+}
+
 TEST(ShareKeeper, ALogThatIsExecutedAgainCostsNoSecret) {
   Site site(4, 1);
   site.renew();

@@ -113,6 +113,15 @@ TEST_F(FetchingFromAfar, WhatOnlyLiarsMayHaveIsLeftForWhatIsNewer) {
   EXPECT_EQ(snapshot->certificate.sequence(), 900U);
 }
 
+// The third site may still have the old one, but would discard the new one while it is waited for.
+TEST_F(FetchingFromAfar, ANewerSnapshotReplacesOneThatAnotherSiteHasDiscarded) {
+  silent_ = [](ServerIndex to) { return to >= 8; };
+  begin(100);
+  answer_all(900);
+  begin(900);
+  EXPECT_EQ(fetch_->progress().sequence, 900U);
+}
+
 // Nobody has heard it for long. Then its site does; others give nothing to it alone.
 TEST_F(FetchingFromAfar, WhoIsHeardAgainIsGivenItByItsSite) {
   silent_ = [](ServerIndex) { return true; };
