@@ -1,6 +1,7 @@
 """Writes an experiment's results as CSV, and has gnuplot draw them as SVG."""
 
 import csv
+import math
 import subprocess
 from pathlib import Path
 
@@ -54,6 +55,22 @@ def mark_style(colour: str, is_peak: bool) -> str:
     return f"with {'lines dt 3 lw 2' if is_peak else 'points pt 12 ps 1.5 lw 1.5'} lc rgb '{colour}'"
 
 
+def ticks_of(places: list[float], logarithmic: bool) -> list[str]:
+    """A tick gets no label if that would run into the label to its right."""
+    def position(x: float) -> float:
+        return math.log(x) if logarithmic else x
+
+    least = (position(places[-1]) - position(places[0])) / 40
+    ticks = []
+    right = math.inf
+    for x in reversed(places):
+        label = f"{x:g}"
+        fits = right - position(x) >= least * (len(label) + 1)
+        ticks.append(f"'{label if fits else ''}' {x}")
+        right = position(x) if fits else right
+    return ticks
+
+
 def axes_of(panel: Panel, highest: float) -> list[str]:
     lines = ["unset logscale xy", "set autoscale xy", "set ytics auto", f"set title {quoted(panel.title)}",
              f"set xlabel {quoted(panel.x_label)} offset 0,{-0.8 if panel.categories else 0}",
@@ -63,7 +80,7 @@ def axes_of(panel: Panel, highest: float) -> list[str]:
         ticks = [f'"{name}" {x}'.replace("\n", "\\n") for x, name in enumerate(panel.categories)]
         lines.append(f"set xrange [-0.6:{len(ticks) - 0.4}]")
     else:
-        ticks = [f"'{x:g}' {x}" for x in places]
+        ticks = ticks_of(places, "x" in panel.logarithmic)
         low, high = places[0], places[-1]
         margin = (high - low) / 25 or 1
         lines.append(f"set xrange [{low / 1.2}:{high * 1.2}]" if "x" in panel.logarithmic

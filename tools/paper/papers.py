@@ -107,7 +107,7 @@ def red_team(quick: bool) -> Experiment:
     reported = {1: 3.72, 2: 10.18, 3: 17.03}
     steward, flat = list(RIVALS.values())[:2]
     cases = {"2.5 Mbit/s": (2.5, ""), "10 Mbit/s": (10, ""),
-             "2.5 Mbit/s, five crashed servers in each Steward site": (2.5, "crashed")}
+             "2.5 Mbit/s, five crashed in each site": (2.5, "crashed")}
     panels = []
     for costs in costs_of(quick):
         curves = []
@@ -141,15 +141,16 @@ def compositions(quick: bool) -> Experiment:
              "optimised": [Mark(3, 4 * 84, label=PEAK), Mark(4, 3 * 84, label=PEAK)]}
     panels = []
     for costs in costs_of(quick):
-        for latency in [50, 100] if costs == "papers" and not quick else [50]:
+        for latency in [50] if quick else [50, 100]:
             for form in peaks:
                 curves = [curve(colour, label, replace(system, form=form, costs=costs,
                                                        latency_ms=latency, duration_s=0.5))
                           for colour, (label, system) in enumerate(COMPOSITIONS.items())]
                 title = f"{form.capitalize()}, {latency} ms, {COSTS[costs]}"
                 marks = peaks[form] if (costs, latency) == ("papers", 50) else []
-                panels += [Panel(title, "clients", RATE, curves, marks, "x"),
-                           Panel(title, "clients", LATENCY, curves, [], "x")]
+                logarithmic = "x" if form == "unoptimised" else ""
+                panels += [Panel(title, "clients", RATE, curves, marks, logarithmic),
+                           Panel(title, "clients", LATENCY, curves, [], logarithmic)]
     return Experiment("E6. The compositions", 4, panels)
 
 
