@@ -84,8 +84,8 @@ void PeerRecords::put_on_record(ServerIndex from, const wire::Life& life, bool h
 bool PeerRecords::on_vote(ServerIndex from, const wire::Life& life, bool has_lost_state,
                           Changes& changes) {
   const bool current = note(from, life, has_lost_state, changes);
-  // A peer that votes has lost nothing or has recovered, so the reach that it names is its true
-  // one.
+  // A correct peer that votes has lost nothing or has recovered, so it names its true reach. A
+  // faulty peer can misstate only its own reach.
   const auto record = peers_.find(from);
   const bool tells = current && (life.sequence_reach() > 0 || !options_.by_reach) &&
                      record != peers_.end() && same_run(record->second, life) &&

@@ -8,10 +8,10 @@
 // is durable here before the server says anything, and durable at a quorum (itself included) before
 // its first vote. With each vote travel life and count, and whoever hears them keeps the highest.
 //
-// Lines. Runs up to one that `knowers()` others have on record are of one *line*. A server says
-// which run came before its line, and how far the count was then. So it can be told whether its
-// disk remembers the run that is on record, and all that was heard of it, however often that disk
-// was started meanwhile.
+// Lines. Runs up to one that enough others have on record (`Quorums::knowers`, or for a new server
+// the rest of a Byzantine quorum) are of one *line*. A server says which run came before its line,
+// and how far the count was then. So it can be told whether its disk remembers the run that is on
+// record, and all that was heard of it, however often that disk was started meanwhile.
 //
 // Asking. A server that starts asks all others. Each has the asker's life put on record, durably,
 // and says so, or refuses it, since what stands on record was forgotten. It votes once so many know
@@ -22,11 +22,11 @@
 // Learning. An amnesiac server takes a new life whose memory begins now (`since`). Every peer that
 // answers it has this on record durably, counts no older view change of it any more, and says which
 // view it has installed and which checkpoint is stable there; the answers of those that vote count.
-// An answer is *complete* once the
-// server itself has got that far, so that liars cannot make it wait. With `witnesses()` complete
-// answers the bounds are: views from the highest, sequences above the highest checkpoint + 4
-// intervals. It votes when its own stable checkpoint and installed view have reached them; until
-// then it tells the others what it waits for, and they bring the site there (awaited.h).
+// An answer is *complete* once the server itself has got that far, so that liars cannot make it
+// wait. With `Quorums::witnesses` complete answers the bounds are: views from the highest,
+// sequences above the highest checkpoint + 4 intervals. It votes when its own stable checkpoint and
+// installed view have reached them; until then it tells the others what it waits for, and they
+// bring the site there (awaited.h).
 //
 // Reach. How far a server may have voted follows there from what its site certifies. In the
 // integrated protocol it does not, so a server says beforehand how far it is going to, and promises
