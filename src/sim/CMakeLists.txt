@@ -12,4 +12,5 @@ steward_test(sim
   SOURCES ambush_test.cc checker_test.cc costs_test.cc cpu_test.cc disk_test.cc durability_test.cc
     event_queue_test.cc fault_plan_test.cc flat_test.cc measurement_test.cc network_test.cc
     run_test.cc shorten_test.cc site_checker_test.cc testbed_test.cc world_test.cc
-  DEPS steward_sim HEADERS wire JOINED CI AmbushedRuns.AreTheSameAgain)
+  DEPS steward_sim HEADERS wire JOINED
+  CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

@@ -154,5 +154,32 @@ TEST_F(WorldFaults, DamagedMessagesAreRefusedAndCounted) {
   EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
 }
 
+// No peer can restore the share of such a server, so its own disk has to suffice at every moment.
+TEST(World, ASiteOfOneServerRenewsItsKeyAcrossCrashes) {
+  for (const std::size_t sites : {1U, 3U}) {
+    ClusterConfig config = test_cluster(sites, 1);
+    config.crypto.scheme = "bls12-381";
+    config.crypto.refresh_interval = 1s;
+    WorldOptions options;
+    options.workload.users = 1;
+    const std::unique_ptr<World> world = *World::make(config, options);
+    world->start_clients();
+    const auto status = [&] { return world->machine({0, 0}).server().status(); };
+    for (Duration delay{0}; delay < 40ms; delay += 1ms) {
+      const std::uint64_t before = status().share_epoch();
+      for (int i = 0; i < 10'000 && status().refresh_phase() == "idle"; ++i) world->run_for(1ms);
+      world->run_for(delay);
+      world->inject(Crash{{0, 0}});
+      world->run_for(50ms);
+      world->inject(Restart{{0, 0}});
+      for (int i = 0; i < 100 && status().own_renewed_epoch() <= before; ++i) world->run_for(100ms);
+      ASSERT_GT(status().own_renewed_epoch(), before) << sites << " sites, " << delay.count();
+    }
+    world->stop_clients();
+    EXPECT_TRUE(world->settle(60s));
+    EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+  }
+}
+
 }  // namespace
 }  // namespace steward::sim
