@@ -10,12 +10,14 @@ steward_library(ordering
     integrated/promise_guard.cc integrated/site_messages.cc integrated/update_pool.cc
   DEPS steward_verify HEADERS wire JOINED)
 steward_test(ordering
-  SOURCES awaited_test.cc births_test.cc empty_batches_test.cc flow_control_test.cc
-    leader_term_test.cc ordering_test.cc peer_records_test.cc readmission_backup_test.cc
-    readmission_reach_test.cc readmission_swarm_test.cc readmission_test.cc site_signer_test.cc
-    start_wait_test.cc transit_test.cc updates_test.cc voting_gate_test.cc
+  SOURCES awaited_test.cc births_test.cc empty_batches_test.cc evidence_keeper_test.cc
+    flow_control_test.cc leader_term_test.cc ordering_test.cc peer_records_test.cc
+    readmission_backup_test.cc readmission_reach_test.cc readmission_swarm_test.cc
+    readmission_test.cc site_signer_test.cc start_wait_test.cc transit_test.cc updates_test.cc
+    voting_gate_test.cc
     composed/early_votes_test.cc composed/event_executor_test.cc composed/key_renewal_test.cc
-    composed/leader_monitor_test.cc composed/proposer_test.cc composed/site_agreement_test.cc
+    composed/leader_monitor_test.cc composed/proposal_watch_test.cc composed/proposer_test.cc
+    composed/site_agreement_test.cc
     composed/site_catch_up_test.cc composed/site_recovery_test.cc composed/site_sender_test.cc
     composed/timeout_extension_test.cc composed/timeout_votes_test.cc
     composed/update_forwarder_test.cc composed/update_router_test.cc
