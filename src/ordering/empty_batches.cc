@@ -1,5 +1,7 @@
 #include "ordering/empty_batches.h"
 
+#include "common/check.h"
+
 namespace steward::ordering {
 
 void EmptyBatches::finish_step(const Position& now) {
@@ -26,6 +28,11 @@ void EmptyBatches::on_timer(const Position& now) {
   reminder.mutable_awaited()->set_heard(options_.reminds_only_leader);
   box_.send(options_.reminds_only_leader ? std::vector{now.leader} : box_.others(),
             wire::KIND_INTRODUCTION, reminder);
+}
+
+void EmptyBatches::check_invariants() const {
+  if (!is_due_ && !has_reminded_) return;
+  STEWARD_CHECK(timer_.is_running() && awaited_.highest(idle_at_).has_value());
 }
 
 }  // namespace steward::ordering

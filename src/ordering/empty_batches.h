@@ -41,6 +41,7 @@ class EmptyBatches {
 
   bool is_due() const { return is_due_; }
   void on_proposed() { is_due_ = false; }
+  void check_invariants() const;
 
  private:
   const Options options_;

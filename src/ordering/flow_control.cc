@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "ordering/counters.h"
 #include "wire/bulk.h"
 #include "wire/status_counters.h"
@@ -39,6 +40,10 @@ void FlowControl::on_waited(Duration time) {
 void FlowControl::add_status(wire::StatusReply& reply) const {
   wire::add_counter(reply, counters::kLog, log_bytes_);
   wire::add_counter(reply, counters::kInFlight, window_.shared_bytes());
+}
+
+void FlowControl::check_invariants() const {
+  STEWARD_CHECK(window_.is_shared_closed() == is_log_full());
 }
 
 }  // namespace steward::ordering

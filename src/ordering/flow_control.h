@@ -30,6 +30,7 @@ class FlowControl {
   bool is_log_full() const { return log_bytes_ >= kMaxLogBytes; }
   Duration waited_since_batch() const { return waited_; }
   void add_status(wire::StatusReply& reply) const;
+  void check_invariants() const;
 
  private:
   const Sequence checkpoint_interval_;

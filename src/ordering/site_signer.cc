@@ -86,4 +86,8 @@ void SiteSigner::perform(site::SigningActions& actions) {
   }
 }
 
+void SiteSigner::check_invariants() const {
+  STEWARD_CHECK(!signing_.needs_retry() || retry_timer_.is_running());
+}
+
 }  // namespace steward::ordering

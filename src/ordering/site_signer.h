@@ -34,6 +34,7 @@ class SiteSigner {
   std::vector<site::StatementId> on_result(const site::SigningResult& result);
   void on_timer();  // TimerClass::kSigning
   void finish_step();
+  void check_invariants() const;
 
  private:
   void perform(site::SigningActions& actions);

@@ -38,6 +38,7 @@ class UpdateWindow {
   bool rests(const Bytes& client) const { return resting_.contains(client); }
   void close_shared(bool closed) { closed_ = closed; }
 
+  bool is_shared_closed() const { return closed_; }
   bool holds_back() const { return !held_since_.empty(); }
   std::size_t shared_bytes() const { return shared_; }
 

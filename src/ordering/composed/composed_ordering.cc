@@ -388,15 +388,20 @@ void ComposedOrdering::add_core_counters(wire::StatusReply& reply) const {
 }
 
 void ComposedOrdering::check_invariants() const {
+  signer_.check_invariants();
   gate_.check_invariants();
+  flow_.check_invariants();
+  empty_batches_.check_invariants();
   machine_.check_invariants();
   agreement_.check_invariants();
   votes_.check_invariants();
+  sender_.check_invariants();
   renewal_.check_invariants();
   recovery_.check_invariants();
   catch_up_.check_invariants();
   executor_.check_invariants();
   router_.check_invariants();
+  early_votes_.check_invariants();
   monitor_.check_invariants();
 }
 

@@ -1,5 +1,7 @@
 #include "ordering/composed/early_votes.h"
 
+#include "common/check.h"
+
 namespace steward::ordering {
 
 using Readiness = site::LogicalMachine::Readiness;
@@ -38,6 +40,10 @@ void EarlyVotes::on_waited(Duration time) {
   queue_.let_through([this](const wire::SiteData& data) {
     return machine_.readiness(data) == Readiness::kOtherView;
   });
+}
+
+void EarlyVotes::check_invariants() const {
+  STEWARD_CHECK(waited_ == Duration(0) || waited_ < longest_wait_);
 }
 
 }  // namespace steward::ordering

@@ -19,6 +19,7 @@ class EarlyVotes {
 
   // The owner calls this periodically while the queue holds anything.
   void on_waited(Duration time);
+  void check_invariants() const;
 
  private:
   bool is_ready(const wire::SiteData& data) const;

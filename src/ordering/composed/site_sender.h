@@ -31,6 +31,7 @@ class SiteSender {
   // Whether every link waits for an acknowledgement that is overdue or behind a large message.
   bool are_all_links_busy() const;
   void add_status(wire::StatusReply& reply) const;
+  void check_invariants() const { forwarder_.check_invariants(); }
 
  private:
   void perform(const site::blink::ForwarderActions& actions);

@@ -318,7 +318,11 @@ void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {
 }
 
 void IntegratedOrdering::check_invariants() const {
+  signer_.check_invariants();
   gate_.check_invariants();
+  flow_.check_invariants();
+  empty_batches_.check_invariants();
+  guard_.check_invariants();
   messages_.check_invariants();
   pool_.check_invariants();
   executor_.check_invariants();

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/check.h"
 #include "hierarchy/context.h"
 
 namespace steward::ordering {
@@ -100,6 +101,10 @@ void PromiseGuard::add_status(wire::StatusReply& reply) const {
       reply.mutable_wait()->add_sites(site);
     }
   }
+}
+
+void PromiseGuard::check_invariants() const {
+  STEWARD_CHECK(told_in_round_ <= start_wait_.rounds());
 }
 
 }  // namespace steward::ordering

@@ -38,6 +38,7 @@ class PromiseGuard {
 
   bool may_read() const { return !start_wait_.is_outdated(order_.executed()); }
   void add_status(wire::StatusReply& reply) const;
+  void check_invariants() const;
 
  private:
   Readmission::Reach reach(const hierarchy::Progress& now) const;

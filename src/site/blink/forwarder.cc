@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "common/check.h"
 #include "common/probe.h"
 
 namespace steward::site::blink {
@@ -193,6 +194,14 @@ wire::SiteData Forwarder::data_for(const OutMessage& message, const Bytes& signa
   data.set_root(message.root.str());
   data.set_signature(signature);
   return data;
+}
+
+void Forwarder::check_invariants() const {
+  for (const auto& [site, state] : outgoing_) {
+    STEWARD_CHECK(state.window_bytes <= kMaxWindowBytes);
+    STEWARD_CHECK(!state.active || state.window_bytes >= kMinWindowBytes);
+    STEWARD_CHECK(!state.timer || state.timer_at == state.acknowledged);
+  }
 }
 
 }  // namespace steward::site::blink

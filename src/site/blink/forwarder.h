@@ -63,6 +63,7 @@ class Forwarder {
   Duration extra_delay() const;
   // Whether this link has waited a whole `retransmit` period for an acknowledgement.
   bool is_overdue(SiteId site) const;
+  void check_invariants() const;
 
  private:
   static constexpr std::uint32_t kLongestPause = 16;  // in periods of `retransmit`
