@@ -379,7 +379,9 @@ wire::StatusReply WiredServer::status() {
 }
 
 void WiredServer::check_invariants() const {
+  maintenance_.check_invariants();
   if (!has_started_) return;
+  checkpoints_.check_invariants();
   transfer_.check_invariants();
   ordering_->check_invariants();
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "state/counters.h"
 
 namespace steward::state {
@@ -80,6 +81,12 @@ void CheckpointStore::on_timer(std::uint64_t number, IdleCompaction::Stable stab
   if (compaction_.is_idle() && execution_.rules().has(Feature::kRecords)) (void)execution_.digest();
   if (snapshots_.forest().restore_deleted_files() > 0) box_.count(counters::kFilesRestored);
   compaction_.on_look_timer(stable, repaired_bytes);
+}
+
+// These hold only after the start, because the service may not have loaded its snapshot before.
+void CheckpointStore::check_invariants() const {
+  STEWARD_CHECK(snapshots_.stored().executed <= execution_.executed());
+  STEWARD_CHECK(others_lagged_at_ <= execution_.executed());
 }
 
 }  // namespace steward::state

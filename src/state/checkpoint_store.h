@@ -33,6 +33,7 @@ class CheckpointStore final : public step::Checkpoints {
   void on_wide_request() { others_lagged_at_ = execution_.executed(); }
   // TimerClass::kSpace. `repaired_bytes` counts what repairs have fetched so far.
   void on_timer(std::uint64_t number, IdleCompaction::Stable stable, std::uint64_t repaired_bytes);
+  void check_invariants() const;
 
  private:
   crypto::Digest collect_pages(const PageChanges& changed);

@@ -50,4 +50,9 @@ void RecordMaintenance::add_status(wire::StatusReply& reply) const {
   health.put_into(reply);
 }
 
+void RecordMaintenance::check_invariants() const {
+  scrubber_.check_invariants();
+  repair_.check_invariants();
+}
+
 }  // namespace steward::state

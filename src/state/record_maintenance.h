@@ -32,6 +32,7 @@ class RecordMaintenance {
 
   std::uint64_t repaired_bytes() const { return repair_.repaired_bytes(); }
   void add_status(wire::StatusReply& reply) const;
+  void check_invariants() const;
 
  private:
   records::Forest& forest_;

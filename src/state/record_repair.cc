@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "common/probe.h"
 #include "records/damage.h"
 #include "wire/limits.h"
@@ -153,6 +154,14 @@ void RecordRepair::add_to(wire::RecordHealth& health) const {
   health.damaged = snapshots_.forest().suspects().size();
   health.repaired_bytes = repaired_bytes_;
   health.without_source = health.damaged > 0 && failed_sources() == sources_.size() ? 1 : 0;
+}
+
+void RecordRepair::check_invariants() const {
+  STEWARD_CHECK(patience_ >= kLeastRepairPatience && patience_ <= kMostRepairPatience);
+  STEWARD_CHECK(saved_bytes_ <= repaired_bytes_);
+  if (!attempt_) return;
+  STEWARD_CHECK(!paused_ && source_ < sources_.size());
+  STEWARD_CHECK(attempt_->in_vain < kWaysToAsk * sources_.size());
 }
 
 }  // namespace steward::state

@@ -35,6 +35,7 @@ class RecordRepair {
   bool needs_newer_checkpoint() const { return failed_sources() + faults_ >= sources_.size(); }
   std::uint64_t repaired_bytes() const { return repaired_bytes_; }
   void add_to(wire::RecordHealth& health) const;
+  void check_invariants() const;
 
  private:
   struct Source {

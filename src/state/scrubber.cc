@@ -2,6 +2,8 @@
 
 #include <cmath>
 
+#include "common/check.h"
+
 namespace steward::state {
 namespace {
 
@@ -50,6 +52,10 @@ void Scrubber::add_to(wire::RecordHealth& health) const {
   health.scrubs = passes_;
   health.scrub_percent =
       scrub_ || passes_ == 0 ? static_cast<std::uint64_t>(100 * read / all) : 100;
+}
+
+void Scrubber::check_invariants() const {
+  STEWARD_CHECK(scrub_ ? tree_ >= kRecordsPages : tree_ == kRecordsPages);
 }
 
 }  // namespace steward::state

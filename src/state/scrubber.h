@@ -24,6 +24,7 @@ class Scrubber {
 
   bool has_finished() const { return passes_ > 0; }  // a pass, in this run
   void add_to(wire::RecordHealth& health) const;
+  void check_invariants() const;
 
  private:
   Snapshots& snapshots_;
