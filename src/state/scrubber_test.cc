@@ -1,0 +1,63 @@
+#include "state/scrubber.h"
+
+#include <gtest/gtest.h>
+
+#include "state/testing/stored_tree.h"
+
+namespace steward::state {
+namespace {
+
+struct ScrubbedServer : testing::StoredTree {
+  explicit ScrubbedServer(storage::testing::MemoryStore disk) : StoredTree(0, std::move(disk)) {}
+
+  wire::RecordHealth health() const {
+    wire::RecordHealth health;
+    scrubber.add_to(health);
+    return health;
+  }
+  // Returns how often the timer had to fire.
+  int finish_pass(bool hurry) {
+    int steps = 0;
+    for (const std::uint64_t before = health().scrubs; health().scrubs == before; ++steps) {
+      STEWARD_CHECK(steps < 1000);
+      scrubber.on_timer(hurry);
+      scrubber.check_invariants();
+    }
+    return steps;
+  }
+
+  Scrubber scrubber{snapshots, 60s, box};
+};
+
+TEST(Scrubber, ReadsInStepsAndWaitsForTheIntervalAfterAPass) {
+  ScrubbedServer server(testing::StoredTree::disk_with(4000));
+  server.scrubber.start();
+  EXPECT_LT(server.timer(step::TimerClass::kScrub).value(), 1s);
+  server.scrubber.on_timer(false);
+  EXPECT_FALSE(server.scrubber.has_finished());
+  EXPECT_GT(server.health().scrub_percent, 0U);
+  EXPECT_LT(server.health().scrub_percent, 50U);
+  server.finish_pass(false);
+  EXPECT_TRUE(server.scrubber.has_finished());
+  EXPECT_EQ(server.health().scrub_percent, 100U);
+  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 60s);
+  EXPECT_TRUE(server.snapshots.forest().suspects().empty());
+}
+
+TEST(Scrubber, TakesFewerStepsInAHurry) {
+  ScrubbedServer server(testing::StoredTree::disk_with(4000));
+  const int hurried = server.finish_pass(true);
+  EXPECT_LT(hurried, server.finish_pass(false));
+}
+
+TEST(Scrubber, EachPassMakesDamageSuspect) {
+  ScrubbedServer server(testing::StoredTree::damaged_disk_with(100));
+  for (int pass = 0; pass < 2; ++pass) {
+    server.snapshots.forest().suspects().clear();
+    server.finish_pass(false);
+    EXPECT_EQ(server.snapshots.forest().suspects().size(), 1U) << pass;
+  }
+}
+
+}  // namespace
+}  // namespace steward::state
