@@ -1,7 +1,7 @@
 # What `cmake --install` puts in place. Each component is one package of tools/package.
 include(CMakePackageConfigHelpers)
 
-install(TARGETS steward DESTINATION bin COMPONENT steward)
+install(TARGETS steward steward-trusted DESTINATION bin COMPONENT steward)
 install(DIRECTORY packaging/systemd/ DESTINATION lib/systemd/system COMPONENT steward)
 install(FILES packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME steward.conf
   COMPONENT steward)

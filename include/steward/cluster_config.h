@@ -13,7 +13,9 @@
 
 namespace steward {
 
-enum class LocalProtocol { kSingle, kPaxos, kPbft };  // orders the events of one site
+// Orders the events of one site. kTrusted is Paxos among trusted nodes, and executors run the
+// service.
+enum class LocalProtocol { kSingle, kPaxos, kPbft, kTrusted };
 // Runs among the sites. kSteward: the integrated protocol, which is that within them, too.
 enum class WideProtocol { kPaxos, kPbft, kSteward };
 
@@ -30,10 +32,34 @@ struct SiteConfig {
   std::string scheme;  // of its site key; empty: as CryptoConfig says. Sites of pbft only
   std::string gateway_host = "127.0.0.1";
   std::uint16_t gateway_port = 0;
+  // Only with kTrusted. `servers` and `faults` then describe the trusted nodes, and the executors
+  // are numbered after them.
+  std::vector<ServerConfig> executors = {};
+  std::uint32_t executor_faults = 0;  // executors that may be Byzantine
 
   // Among its servers.
   Quorums quorums() const {
     return {static_cast<std::uint32_t>(servers.size()), faults, protocol == LocalProtocol::kPbft};
+  }
+
+  // The members of a site are its servers and its executors.
+  ServerIndex members() const {
+    return static_cast<ServerIndex>(servers.size() + executors.size());
+  }
+  const ServerConfig& member(ServerIndex index) const {
+    return is_executor(index) ? executors.at(index - servers.size()) : servers.at(index);
+  }
+  bool has_executors() const { return !executors.empty(); }
+  bool is_executor(ServerIndex index) const { return index >= servers.size() && index < members(); }
+  bool is_trusted_node(ServerIndex index) const { return index < first_holder(); }
+
+  // The holders of the state run the service and answer clients. They are the executors if there
+  // are any, and otherwise the servers.
+  ServerIndex first_holder() const { return has_executors() ? quorums().peers : 0; }
+  bool holds_state(ServerIndex index) const { return index >= first_holder() && index < members(); }
+  Quorums holders() const {
+    if (!has_executors()) return quorums();
+    return {static_cast<std::uint32_t>(executors.size()), executor_faults, true};
   }
 };
 
@@ -130,6 +156,12 @@ struct ClusterConfig {
     return {static_cast<std::uint32_t>(sites.size()), site_faults, wide == WideProtocol::kPbft};
   }
 };
+
+// Whether two members may talk to each other. An executor talks only to its own site.
+inline bool are_linked(const ClusterConfig& config, ServerId one, ServerId other) {
+  return one.site == other.site || (!config.sites[one.site].is_executor(one.server) &&
+                                    !config.sites[other.site].is_executor(other.server));
+}
 
 // The most updates that one proposal among the sites holds.
 inline std::uint32_t updates_per_proposal(const OrderingConfig& ordering) {

@@ -250,6 +250,11 @@ class Core {
   // Of the batches that were committed since the last sequence at which a checkpoint was due.
   virtual std::size_t bytes_since_checkpoint() const = 0;
 
+  // The batch that was committed at this sequence, or null if the core does not hold it.
+  virtual wire::BatchPtr committed_batch(Sequence sequence) const = 0;
+  // The host's last checkpoint, or the stable one if that is newer. It has no proofs.
+  virtual wire::StableCheckpoint newest_checkpoint() const = 0;
+
   // Why inputs were dropped, by reason code.
   virtual const metrics::Counters& rejections() const = 0;
 

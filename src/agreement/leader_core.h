@@ -42,6 +42,10 @@ class LeaderCore : public Core {
   bool can_propose() const final;
   Progress progress() const final;
   std::size_t bytes_since_checkpoint() const final;
+  wire::BatchPtr committed_batch(Sequence sequence) const final {
+    return log_.committed_batch(sequence);
+  }
+  wire::StableCheckpoint newest_checkpoint() const final { return log_.newest_checkpoint(); }
   const metrics::Counters& rejections() const final { return rejections_; }
   void check_invariants() const override;
   Bytes save() const final;

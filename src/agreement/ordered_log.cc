@@ -195,6 +195,19 @@ Slot* OrderedLog::find(Sequence n) {
   return found == slots_.end() ? nullptr : &found->second;
 }
 
+wire::BatchPtr OrderedLog::committed_batch(Sequence n) const {
+  const auto found = slots_.find(n);
+  const bool is_held = n <= committed_ && found != slots_.end() && found->second.chosen;
+  return is_held ? found->second.chosen->batch : nullptr;
+}
+
+wire::StableCheckpoint OrderedLog::newest_checkpoint() const {
+  wire::StableCheckpoint newest;
+  newest.set_sequence(taken_.empty() ? stable() : taken_.rbegin()->first);
+  newest.set_digest(taken_.empty() ? stable_.digest() : taken_.rbegin()->second.str());
+  return newest;
+}
+
 Slot& OrderedLog::at(Sequence n) {
   STEWARD_CHECK(in_window(n));
   return slots_[n];

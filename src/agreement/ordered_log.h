@@ -49,6 +49,9 @@ class OrderedLog {
   // A stable checkpoint above `stable` that a peer who has committed so much has taken, too, where
   // one is kept: by that alone its window moves on. nullptr: none.
   const wire::StableCheckpoint* former_certificate(Sequence stable, Sequence committed) const;
+  // As in Core.
+  wire::BatchPtr committed_batch(Sequence n) const;
+  wire::StableCheckpoint newest_checkpoint() const;
   const std::map<Sequence, Slot>& slots() const { return slots_; }
   const std::map<Sequence, crypto::Digest>& taken() const { return taken_; }
   const std::optional<wire::ViewRecord>& view_record() const { return view_record_; }

@@ -23,9 +23,17 @@ target_link_libraries(steward PRIVATE steward_verbs steward_sim)
 steward_headers(steward net)
 steward_cold(steward)
 
+add_executable(steward-trusted trusted_main.cc)
+target_link_libraries(steward-trusted PRIVATE steward_options steward_trusted
+  steward_process_without_service)
+steward_headers(steward-trusted wire)
+steward_cold(steward-trusted)
+add_dependencies(steward steward-trusted)
+
 # What ./demo waits for: the same without the simulator, a sixth of the work.
 add_executable(steward_without_sim simulator/without_sim.cc)
 target_link_libraries(steward_without_sim PRIVATE steward_verbs)
+add_dependencies(steward_without_sim steward-trusted)
 
 steward_test(cli
   SOURCES client/presentable.cc client/presentable_test.cc client/witnesses.cc graph/advisory.cc

@@ -1,4 +1,5 @@
-steward_library(client SOURCES answers.cc client.cc cluster_options.cc servers.cc sign_update.cc
+steward_library(client SOURCES answers.cc client.cc client_probes.cc cluster_options.cc receipts.cc servers.cc
+    sign_update.cc
   trust.cc
   DEPS steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(client SOURCES answers_test.cc client_test.cc few_readers_test.cc read_floor_test.cc

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "client/timers.h"
 #include "common/probe.h"
 #include "wire/sessions.h"
 
@@ -21,15 +22,6 @@ constexpr std::size_t kLightBytes = 4 << 10;
 constexpr std::size_t kLightLoadBytes = 64 << 10;
 constexpr std::size_t kBytesInT0 = 512 << 10;  // that a slow cluster is thought to order
 
-// Two timers a request; their ids carry the request's.
-enum class TimerKind : std::uint64_t { kRetry = 0, kDeadline = 1 };
-constexpr TimerId timer_of(RequestId request, TimerKind kind) {
-  return request * 2 + static_cast<std::uint64_t>(kind);
-}
-// No request has the id 0.
-constexpr TimerId kProbeTimer = 0;
-constexpr TimerId kIdleTimer = 1;
-constexpr TimerId kForgiveTimer = ~TimerId{0};
 // A client avoids its own site for 2·T0 at first, and for twice as long each time up to 128·T0.
 constexpr std::uint32_t kMaxAvoidanceDoublings = 7;
 
@@ -53,6 +45,7 @@ Client::Client(Options options)
       servers_(options_.trust),
       delay_(kMaxPatience),
       floor_(options_.trust, !options_.origin.empty()),
+      receipts_(options_.trust, options_.read_receipt),
       next_session_(options_.first_session),
       lies_(options_.trust.servers(), 0),
       probed_(options_.trust.servers(), 0),
@@ -165,7 +158,7 @@ void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out)
 }
 
 void Client::send_update(RequestId id, Request& request, Output& out) {
-  ServerList to = reachable();
+  ServerList to = servers_.all_connected();
   const bool heavy = request.patience > 0;
   const bool to_one = !request.refuser && (request.attempts == 0 || heavy);
   request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
@@ -176,13 +169,18 @@ void Client::send_update(RequestId id, Request& request, Output& out) {
     avoidances_ = std::min(avoidances_ + 1, kMaxAvoidanceDoublings);
     out.timers.push_back({kForgiveTimer, options_.retry * (1 << avoidances_)});
   }
-  request.sent_to.insert(to.begin(), to.end());
+  for (const ServerIndex one : to) note_sent(request, one);
   request.was_sent |= !to.empty();
   request.waits = 0;
   request.looked = servers_.now();
   const auto doublings = heavy ? 0 : std::min(request.attempts, kMaxDoublings);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry * (1 << doublings)});
   if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
+}
+
+// An executor passes nothing on, so an update that only executors have is not under way.
+void Client::note_sent(Request& request, ServerIndex to) const {
+  if (options_.trust.takes_updates(to)) request.sent_to.insert(to);
 }
 
 void Client::not_sent(RequestId update, ServerIndex to) {
@@ -346,7 +344,9 @@ void Client::received(ServerIndex from, const wire::ClientMessage& message, Outp
   if (from >= options_.trust.servers()) return;
   servers_.heard(from);
   if (message.has_reply()) reply_received(from, message.reply(), out);
-  if (message.has_query_reply()) query_reply_received(from, message.query_reply(), out);
+  if (message.has_query_reply() && options_.trust.answers(from)) {
+    query_reply_received(from, message.query_reply(), out);
+  }
 }
 
 void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& out) {
@@ -428,7 +428,7 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   if (found == requests_.end() || !found->second.is_query || !floor_.sequence()) return;
   const RequestId id = found->first;
   Request& request = found->second;
-  if (reply.id() != query_id(id, request.attempts)) return;
+  if (reply.id() != query_id(id, request.attempts) || !receipts_.covers(from, reply)) return;
   const bool again = request.answers.contains(from);  // which must not put the timer off
   if (reply.in_brief() && (!request.giver || reply.result().size() > sizeof(crypto::Digest)))
     return;
@@ -495,12 +495,13 @@ void Client::connected(ServerIndex server, Output& out) {
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
-      if (!reads_wait) out.sends.push_back({{server}, query_message(id, request)});
+      if (!reads_wait && options_.trust.answers(server))
+        out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
     } else if (request.signed_message && (needed || request.patience == 0)) {
       // It may have executed it already, and had nobody to tell.
-      request.sent_to.insert(server);
+      note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});
     }
   }
@@ -518,80 +519,6 @@ void Client::disconnected(ServerIndex server, Output& out) {
       send_update(id, request, out);
     }
   }
-}
-
-// --- where the servers stand
-
-wire::ClientMessage Client::probe_message() const {
-  wire::ClientMessage message;
-  message.mutable_query()->set_id(wire::kProbeIds + probes_);
-  return message;
-}
-
-// One for all requests that are late at about the same time.
-void Client::probe(Output& out) {
-  if (std::exchange(just_probed_, true)) return;
-  out.timers.push_back({kProbeTimer, options_.query_timeout / 2});
-  ++probes_;
-  const auto& all = servers_.connected();
-  for (const ServerIndex server : all) servers_.await(server);
-  if (!all.empty()) out.sends.push_back({{all.begin(), all.end()}, probe_message()});
-}
-
-void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out) {
-  const std::uint64_t number = reply.id() - wire::kProbeIds;
-  if (number > probes_) return;
-  probed_[from] = std::max(probed_[from], number);
-  said_rules_[from] = reply.rules();
-  believed_rules_ = Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.trust)));
-  if (!floor_.sequence()) {
-    floor_.hear(from, reply.sequence());
-    if (floor_.sequence()) begin_waiting_reads(out);
-  }
-  if (uninformed_.empty()) return;
-  const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
-  standings_[from] = said;
-  const ServerList alike =
-      servers_where(standings_, [&](const Standing& one) { return one == said; });
-  if (options_.trust.include_correct(alike) || options_.trust.are_quorum(servers_in(standings_))) {
-    begin(out);
-  }
-}
-
-void Client::await_standings(RequestId id, Output& out) {
-  if (uninformed_.empty()) {
-    standings_.clear();
-    just_probed_ = false;
-  }
-  uninformed_.insert(id);
-  probe(out);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
-}
-
-void Client::begin(Output& out) {
-  const auto believed = [this](std::uint64_t Standing::*field) {
-    return believe_field(standings_, field, options_.trust);
-  };
-  const std::uint64_t next = believed(&Standing::next_session);
-  const bool first = !std::exchange(begun_, true);
-  const Rules rules(static_cast<std::uint32_t>(believed(&Standing::rules)));
-  if (first && next > 0 && rules.has(Feature::kSessionOwners)) next_session_ = 0;
-  skip_to(next);
-  seen_ = std::max(seen_, believed(&Standing::sequence));
-  informed_ = true;
-  idle_from_ = next_request_;
-  out.timers.push_back({kIdleTimer, options_.retry});
-  for (const RequestId id : std::exchange(uninformed_, {})) {
-    out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
-    order(id, requests_.at(id), out);
-  }
-}
-
-// Sessions may expire while they are not used. Only who knows a recent sequence can tell that this
-// was before its update.
-void Client::look_if_idle(Output& out) {
-  informed_ = std::exchange(idle_from_, next_request_) != next_request_ || !requests_.empty();
-  if (informed_) out.timers.push_back({kIdleTimer, options_.retry});
 }
 
 }  // namespace steward::client

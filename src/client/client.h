@@ -19,6 +19,7 @@
 
 #include "client/answers.h"
 #include "client/read_floor.h"
+#include "client/receipts.h"
 #include "client/servers.h"
 #include "common/backoff.h"
 #include "common/bytes.h"
@@ -52,6 +53,7 @@ struct Options {
   // Left out after ids that others with this key have used. Each process draws its own.
   std::uint64_t sessions_apart = 0;
   std::size_t max_outstanding = 1024;
+  ReadReceipt read_receipt = {};  // needed where a site has executors
 };
 
 struct Send {
@@ -176,6 +178,7 @@ class Client {
   std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
   void send_update(RequestId id, Request& request, Output& out);
+  void note_sent(Request& request, ServerIndex to) const;
   void weigh(Request& request) const;
   void update_is_late(RequestId id, Request& request, Output& out);
   bool is_under_way(const Request& request, Output& out);
@@ -210,6 +213,7 @@ class Client {
   Servers servers_;
   ObservedDelay delay_;  // of the answers to updates, in T0
   ReadFloor floor_;      // reads wait until it is known
+  Receipts receipts_;
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive

@@ -1,5 +1,10 @@
 #include "client/cluster_options.h"
 
+#include <utility>
+
+#include "wire/agreement.pb.h"
+#include "wire/receipt.h"
+
 namespace steward::client {
 namespace {
 
@@ -18,13 +23,21 @@ Thresholds thresholds_of(const Quorums& quorums) {
   return {quorums.one_correct(), quorums.byzantine ? quorums.quorum() : 1};
 }
 
+// Receipts take the place of a quorum of executors.
+SiteTrust trust_in(const SiteConfig& site) {
+  const Quorums holders = site.holders();
+  if (!site.has_executors()) return {holders.peers, thresholds_of(holders)};
+  return {holders.peers, {holders.one_correct(), holders.one_correct()}, site.quorums().peers};
+}
+
 }  // namespace
 
 std::vector<ServerId> servers_for(const ClusterConfig& config, SiteId site) {
   std::vector<ServerId> servers;
   for (const SiteId each : sites_for(config, site)) {
-    for (ServerIndex index = 0; index < config.sites[each].servers.size(); ++index) {
-      servers.push_back({each, index});
+    const SiteConfig& one = config.sites[each];
+    for (ServerIndex index = 0; index < one.members(); ++index) {
+      servers.push_back({each, (one.first_holder() + index) % one.members()});
     }
   }
   return servers;
@@ -33,8 +46,7 @@ std::vector<ServerId> servers_for(const ClusterConfig& config, SiteId site) {
 Options options_for(const ClusterConfig& config, SiteId site) {
   std::vector<SiteTrust> sites;
   for (const SiteId each : sites_for(config, site)) {
-    const Quorums quorums = config.sites.at(each).quorums();
-    sites.push_back({quorums.peers, thresholds_of(quorums)});
+    sites.push_back(trust_in(config.sites.at(each)));
   }
   const bool is_wide = sites.size() > 1;
   // A read may take two round trips, because it can wait at a site that is one batch behind.
@@ -45,6 +57,25 @@ Options options_for(const ClusterConfig& config, SiteId site) {
   options.query_timeout += travel;
   options.few_timeout = kFewTimeout + travel;
   return options;
+}
+
+ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
+                           std::shared_ptr<const crypto::KeyDirectory> keys) {
+  wire::Domain domain{keys->cluster_id().str(), config.epoch};
+  return [servers = servers_for(config, site), keys = std::move(keys), domain = std::move(domain)](
+             ServerIndex executor, const Bytes& receipt) -> std::optional<Sequence> {
+    const SiteId own = servers.at(executor).site;
+    const std::vector<Bytes>& nodes = keys->sites[own].servers;
+    wire::SignedHeader header;
+    wire::Delivery delivery;
+    if (!header.ParseFromString(receipt) || header.server() >= nodes.size()) return std::nullopt;
+    const Bytes statement =
+        wire::server_statement(domain, wire::KIND_DELIVERY, {own, header.server()}, header.body());
+    const bool holds =
+        keys->signatures->verify(nodes[header.server()], statement, header.signature());
+    if (!holds || !delivery.ParseFromString(header.body())) return std::nullopt;
+    return wire::ordered_up_to(delivery);
+  };
 }
 
 }  // namespace steward::client

@@ -1,9 +1,11 @@
 // What a cluster file means for the clients of one site.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "client/client.h"
+#include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 
 namespace steward::client {
@@ -13,5 +15,9 @@ std::vector<ServerId> servers_for(const ClusterConfig& config, SiteId site);
 
 // Its thresholds and timeouts. The caller adds the key and what else is particular to the process.
 Options options_for(const ClusterConfig& config, SiteId site);
+
+// The `read_receipt` of its options.
+ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
+                           std::shared_ptr<const crypto::KeyDirectory> keys);
 
 }  // namespace steward::client

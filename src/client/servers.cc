@@ -5,6 +5,22 @@
 
 namespace steward::client {
 
+Servers::Servers(Trust trust) : trust_(std::move(trust)), servers_(trust_.servers()) {
+  for (ServerIndex server = 0; server < servers_.size(); ++server) {
+    if (trust_.takes_updates(server)) ++entries_;
+  }
+}
+
+bool Servers::connect(ServerIndex server) {
+  if (trust_.answers(server)) answering_.insert(server);
+  return connected_.insert(server).second;
+}
+
+bool Servers::disconnect(ServerIndex server) {
+  answering_.erase(server);
+  return connected_.erase(server) != 0;
+}
+
 void Servers::heard(ServerIndex server) {
   servers_[server].heard = ++now_;
   servers_[server].silent = false;
@@ -15,7 +31,7 @@ void Servers::failed(ServerIndex server) {
   await(server);
   std::erase(avoided_, server);
   avoided_.push_back(server);
-  if (avoided_.size() > servers_.size() / 2) avoided_.erase(avoided_.begin());
+  if (avoided_.size() > entries_ / 2) avoided_.erase(avoided_.begin());
 }
 
 void Servers::forgive_own_site() {
@@ -39,7 +55,7 @@ std::optional<ServerIndex> Servers::best(std::uint64_t turn,
   std::optional<ServerIndex> found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     const auto one = static_cast<ServerIndex>((turn + i) % servers_.size());
-    if (!connected_.contains(one) || but.contains(one)) continue;
+    if (!connected_.contains(one) || but.contains(one) || !trust_.takes_updates(one)) continue;
     if (!found || rank(one) < rank(*found)) found = one;
   }
   return found;

@@ -17,12 +17,14 @@ class Servers {
  public:
   using Moment = std::uint64_t;  // counts events here
 
-  explicit Servers(Trust trust) : trust_(std::move(trust)), servers_(trust_.servers()) {}
+  explicit Servers(Trust trust);
 
   // False: that is no news.
-  bool connect(ServerIndex server) { return connected_.insert(server).second; }
-  bool disconnect(ServerIndex server) { return connected_.erase(server) != 0; }
-  const std::set<ServerIndex>& connected() const { return connected_; }
+  bool connect(ServerIndex server);
+  bool disconnect(ServerIndex server);
+  // Those that answer requests, and the same with the trusted nodes.
+  const std::set<ServerIndex>& connected() const { return answering_; }
+  ServerList all_connected() const { return {connected_.begin(), connected_.end()}; }
 
   Moment now() const { return now_; }
   void heard(ServerIndex server);
@@ -36,7 +38,7 @@ class Servers {
   void failed(ServerIndex server);
   void forgive_own_site();
 
-  // The best connected one outside `but`; `turn` spreads requests over those that are as good.
+  // The best one for an update outside `but`; `turn` spreads requests over those that are as good.
   std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
 
   // Whom the next read goes to first: the quickest of the last that went to all. None: to all, as
@@ -53,7 +55,9 @@ class Servers {
 
   Trust trust_;
   std::vector<Server> servers_;
+  std::size_t entries_ = 0;  // servers that take updates
   std::set<ServerIndex> connected_;
+  std::set<ServerIndex> answering_;  // of these
   Moment now_ = 0;
   // The last to have failed; also over a new connection, which costs a liar nothing.
   std::vector<ServerIndex> avoided_;

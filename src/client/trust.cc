@@ -8,7 +8,9 @@ namespace steward::client {
 Trust::Trust(std::vector<SiteTrust> sites, Thresholds among_sites)
     : sites_(std::move(sites)), among_sites_(among_sites) {
   for (std::size_t site = 0; site < sites_.size(); ++site) {
-    site_of_.insert(site_of_.end(), sites_[site].servers, site);
+    answers_.insert(answers_.end(), sites_[site].servers, true);
+    answers_.insert(answers_.end(), sites_[site].trusted_nodes, false);
+    site_of_.resize(answers_.size(), site);
   }
 }
 
@@ -22,7 +24,7 @@ std::uint32_t Trust::sites_with(const ServerList& servers, Needed needed) const 
       return one >= first && one < first + site.servers;
     };
     if (std::ranges::count_if(servers, is_member) >= needed(site)) ++sites;
-    first += site.servers;
+    first += site.servers + site.trusted_nodes;
   }
   return sites;
 }

@@ -19,6 +19,9 @@ struct Thresholds {
 struct SiteTrust {
   std::uint32_t servers = 1;
   Thresholds thresholds;
+  // They are numbered after the site's `servers`, which are then its executors. They take updates,
+  // and nothing that they say counts.
+  std::uint32_t trusted_nodes = 0;
 };
 
 using ServerList = std::vector<ServerIndex>;  // in any order, and none twice
@@ -30,6 +33,10 @@ class Trust {
   std::uint32_t servers() const { return static_cast<std::uint32_t>(site_of_.size()); }
   const std::vector<SiteTrust>& sites() const { return sites_; }
   std::size_t site_of(ServerIndex server) const { return site_of_[server]; }  // 0: its own
+  bool answers(ServerIndex server) const { return answers_[server]; }
+  bool takes_updates(ServerIndex server) const {
+    return !answers(server) || sites_[site_of(server)].trusted_nodes == 0;
+  }
 
   // Whether they include a correct server of a correct site.
   bool include_correct(const ServerList& servers) const;
@@ -48,6 +55,7 @@ class Trust {
   std::vector<SiteTrust> sites_;
   Thresholds among_sites_;
   std::vector<std::size_t> site_of_;
+  std::vector<bool> answers_;
 };
 
 }  // namespace steward::client

@@ -22,15 +22,22 @@ std::string link_toml(const std::string& prefix, const LinkConfig& link) {
                      format_duration(link.latency), format_rate(link.rate_bits_per_s), link.loss);
 }
 
+std::string list_toml(const std::string& key, const std::vector<ServerConfig>& servers) {
+  std::string out = key + " = [\n";
+  for (const ServerConfig& server : servers) out += fmt::format("  \"{}\",\n", endpoint(server));
+  return out + "]\n";
+}
+
 std::string site_toml(const SiteConfig& site) {
-  std::string servers;
-  for (const ServerConfig& server : site.servers) {
-    servers += fmt::format("  \"{}\",\n", endpoint(server));
+  std::string members = list_toml("servers", site.servers);
+  if (site.has_executors()) {
+    members += fmt::format("executor_faults = {}\n", site.executor_faults);
+    members += list_toml("executors", site.executors);
   }
   return fmt::format(
-      "\n[[site]]\nname = \"{}\"\nprotocol = \"{}\"\nfaults = {}\nservers = [\n{}]\n"
+      "\n[[site]]\nname = \"{}\"\nprotocol = \"{}\"\nfaults = {}\n{}"
       "gateway_host = \"{}\"\ngateway_port = {}\n{}",
-      site.name, to_string(site.protocol), site.faults, servers, site.gateway_host,
+      site.name, to_string(site.protocol), site.faults, members, site.gateway_host,
       site.gateway_port, site.scheme.empty() ? "" : fmt::format("scheme = \"{}\"\n", site.scheme));
 }
 
@@ -107,6 +114,8 @@ const char* to_string(LocalProtocol protocol) {
       return "paxos";
     case LocalProtocol::kPbft:
       return "pbft";
+    case LocalProtocol::kTrusted:
+      return "trusted";
   }
   return "unknown";
 }

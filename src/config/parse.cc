@@ -122,14 +122,15 @@ std::optional<ServerConfig> parse_endpoint(const std::string& text) {
   return ServerConfig{host, static_cast<std::uint16_t>(port)};
 }
 
-void read_server_list(TableReader& reader, const toml::array& list, SiteConfig& site) {
+void read_server_list(TableReader& reader, const char* key, const toml::array& list,
+                      std::vector<ServerConfig>& servers) {
   for (const toml::node& node : list) {
     const auto* text = node.as_string();
     const auto server = text == nullptr ? std::nullopt : parse_endpoint(text->get());
     if (!server) {
-      return reader.fail("servers", "each entry must be a text such as \"10.0.0.1:7000\"");
+      return reader.fail(key, "each entry must be a text such as \"10.0.0.1:7000\"");
     }
-    site.servers.push_back(*server);
+    servers.push_back(*server);
   }
 }
 
@@ -145,7 +146,7 @@ void read_servers(TableReader& reader, SiteConfig& site) {
     if (reader.has("host") || reader.has("base_port")) {
       return reader.fail("servers", "a list of addresses goes without host and base_port");
     }
-    return read_server_list(reader, *list, site);
+    return read_server_list(reader, "servers", *list, site.servers);
   }
   std::uint16_t count = 0;
   reader.integer("servers", count);
@@ -165,6 +166,26 @@ void read_servers(TableReader& reader, SiteConfig& site) {
   }
 }
 
+// Either a list of addresses, or a number of executors on the ports after the trusted nodes.
+void read_executors(TableReader& reader, SiteConfig& site) {
+  const toml::node* node = reader.any("executors");
+  if (node != nullptr && node->is_array()) {
+    read_server_list(reader, "executors", *node->as_array(), site.executors);
+  } else if (node != nullptr && !site.servers.empty()) {
+    std::uint8_t count = 0;
+    reader.integer("executors", count);
+    ServerConfig next = site.servers.back();
+    if (!reader.has("base_port") || next.port + count > 65535) {
+      return reader.fail("executors",
+                         "a number needs base_port, with room for them after the servers; or "
+                         "write a list of addresses");
+    }
+    while (site.executors.size() < count) site.executors.push_back({next.host, ++next.port});
+  }
+  if (site.has_executors()) site.executor_faults = (site.holders().peers - 1) / 2;
+  reader.integer("executor_faults", site.executor_faults);
+}
+
 SiteConfig read_site(TableReader& reader) {
   SiteConfig site;
   reader.text("name", site.name);
@@ -178,11 +199,14 @@ SiteConfig read_site(TableReader& reader) {
     site.protocol = LocalProtocol::kPaxos;
   } else if (protocol == "pbft") {
     site.protocol = LocalProtocol::kPbft;
+  } else if (protocol == "trusted") {
+    site.protocol = LocalProtocol::kTrusted;
   } else {
-    reader.fail("protocol", "must be \"single\", \"paxos\" or \"pbft\"");
+    reader.fail("protocol", "must be \"single\", \"paxos\", \"pbft\" or \"trusted\"");
   }
   reader.integer("faults", site.faults);
   read_servers(reader, site);
+  read_executors(reader, site);
   // Where the servers are, unless it is said otherwise.
   if (!site.servers.empty()) site.gateway_host = site.servers.front().host;
   reader.text("gateway_host", site.gateway_host);

@@ -96,6 +96,36 @@ Check check_site_size(const SiteConfig& site, const std::string& path) {
                   lies ? "that lie" : "that crash", to_string(site.protocol), lies ? 3 : 2, need)};
 }
 
+Check check_executors(const ClusterConfig& config, const SiteConfig& site,
+                      const std::string& path) {
+  if (site.protocol != LocalProtocol::kTrusted) {
+    if (!site.has_executors() && site.executor_faults == 0) return std::nullopt;
+    return Violation{path + (site.has_executors() ? ".executors" : ".executor_faults"),
+                     "only a site with protocol = \"trusted\" has executors"};
+  }
+  if (config.wide == WideProtocol::kSteward) {
+    return Violation{path + ".protocol",
+                     "the Steward protocol has Byzantine agreement in every site built in, so it "
+                     "cannot use trusted nodes: choose wide = \"paxos\" or \"pbft\""};
+  }
+  const std::size_t need = 2 * std::size_t{site.executor_faults} + 1;
+  if (site.executors.size() < need) {
+    return Violation{path + ".executors",
+                     fmt::format("{} executors cannot tolerate {} that lie: a trusted site needs "
+                                 "at least 2f+1 = {}",
+                                 site.executors.size(), site.executor_faults, need)};
+  }
+  if (site.members() > limits::kMaxServersPerSite) {
+    return Violation{path + ".executors",
+                     fmt::format("a site has at most {} trusted nodes and executors together",
+                                 limits::kMaxServersPerSite)};
+  }
+  if (site.faults > 0 || config.site_faults > 0) return std::nullopt;
+  return Violation{path + ".faults",
+                   "the loss of one trusted node would end the cluster: give the site three with "
+                   "faults = 1, or add sites and set site_faults"};
+}
+
 Check check_sites(const ClusterConfig& config) {
   const std::size_t count = config.sites.size();
   if (auto bad = check_range<std::size_t>("site", count, 1, limits::kMaxSites)) return bad;
@@ -108,6 +138,7 @@ Check check_sites(const ClusterConfig& config) {
       return Violation{path + ".name", fmt::format("'{}' names another site already", site.name)};
     }
     if (auto bad = check_site_size(site, path)) return bad;
+    if (auto bad = check_executors(config, site, path)) return bad;
     if (site.scheme.empty()) continue;
     if (auto bad = check_scheme(path + ".scheme", site.scheme)) return bad;
     if (site.protocol != LocalProtocol::kPbft) {
@@ -143,12 +174,13 @@ Check check_endpoints(const ClusterConfig& config) {
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
     const std::string path = fmt::format("site[{}]", i);
-    for (std::size_t s = 0; s < site.servers.size(); ++s) {
-      const ServerConfig& server = site.servers[s];
+    for (ServerIndex s = 0; s < site.members(); ++s) {
+      const ServerConfig& server = site.member(s);
       const std::string who = fmt::format("server {} of site '{}'", s, site.name);
-      if (auto bad = claim(fmt::format("{}.servers[{}]", path, s), server.host, server.port, who)) {
-        return bad;
-      }
+      const std::string key = site.is_executor(s)
+                                  ? fmt::format("{}.executors[{}]", path, s - site.first_holder())
+                                  : fmt::format("{}.servers[{}]", path, s);
+      if (auto bad = claim(key, server.host, server.port, who)) return bad;
     }
     const std::string who = fmt::format("the gateway of site '{}'", site.name);
     if (auto bad = claim(path + ".gateway_port", site.gateway_host, site.gateway_port, who)) {

@@ -43,8 +43,9 @@ std::string fingerprint_sheet(const ClusterKeys& cluster) {
     const SiteKeys& site = directory.sites[id];
     out += "\n" + line("site " + std::to_string(id), describe(*site.site, site.servers.size()));
     out += line("  site key", fingerprint(*site.site));
-    for (ServerIndex server = 0; server < site.servers.size(); ++server) {
-      out += line("  server " + to_string(ServerId{id, server}), fingerprint(site.servers[server]));
+    for (ServerIndex server = 0; server < site.members(); ++server) {
+      const std::string role = server < site.servers.size() ? "  server " : "  executor ";
+      out += line(role + to_string(ServerId{id, server}), fingerprint(site.member(server)));
     }
   }
   if (!directory.clients.empty()) out += "\n";

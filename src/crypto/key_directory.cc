@@ -61,15 +61,23 @@ Digest KeyDirectory::cluster_id() const {
   if (!covered_name) return sha256_parts({"steward/cluster-id-1", keys});
   append_framed(keys, *covered_name);
   for (const SiteKeys& site : sites) append_framed(keys, site.first_digest());
-  return sha256_parts({"steward/cluster-id-2", keys});
+  if (!has_executors()) return sha256_parts({"steward/cluster-id-2", keys});
+  for (const SiteKeys& site : sites) {
+    append_u32(keys, static_cast<std::uint32_t>(site.executors.size()));
+    for (const Bytes& executor : site.executors) append_framed(keys, executor);
+  }
+  return sha256_parts({"steward/cluster-id-3", keys});
+}
+
+bool KeyDirectory::has_executors() const {
+  return std::ranges::any_of(sites, [](const SiteKeys& site) { return !site.executors.empty(); });
 }
 
 std::optional<ServerId> KeyDirectory::find_server(BytesView public_key) const {
-  for (std::size_t site = 0; site < sites.size(); ++site) {
-    const std::vector<Bytes>& servers = sites[site].servers;
-    const auto found = std::find(servers.begin(), servers.end(), public_key);
-    if (found == servers.end()) continue;
-    return ServerId{static_cast<SiteId>(site), static_cast<ServerIndex>(found - servers.begin())};
+  for (SiteId site = 0; site < sites.size(); ++site) {
+    for (ServerIndex server = 0; server < sites[site].members(); ++server) {
+      if (sites[site].member(server) == public_key) return ServerId{site, server};
+    }
   }
   return std::nullopt;
 }
@@ -80,6 +88,17 @@ bool KeyDirectory::is_client(BytesView public_key) const {
 
 bool KeyDirectory::is_operator(BytesView public_key) const {
   return std::find(operators.begin(), operators.end(), public_key) != operators.end();
+}
+
+std::string KeyDirectory::with_names(std::string line) const {
+  for (std::size_t i = 0; i < std::min(clients.size(), client_names.size()); ++i) {
+    const std::string key = to_hex(clients[i]);
+    const std::string& name = client_names[i];
+    for (auto at = line.find(key); at != std::string::npos; at = line.find(key, at + name.size())) {
+      line.replace(at, key.size(), name);
+    }
+  }
+  return line;
 }
 
 }  // namespace steward::crypto

@@ -20,7 +20,15 @@ struct SiteKeys {
   // ceremony made it, and the site's signature on `site`, which vouches for what has changed.
   Bytes first_key = {};
   Bytes endorsement = {};
+  // Ed25519 public keys, numbered after the servers. An executor has no share of the site's key.
+  std::vector<Bytes> executors = {};
 
+  ServerIndex members() const {
+    return static_cast<ServerIndex>(servers.size() + executors.size());
+  }
+  const Bytes& member(ServerIndex index) const {
+    return index < servers.size() ? servers[index] : executors.at(index - servers.size());
+  }
   Bytes first_digest() const;
   bool is_endorsed() const;
 };
@@ -42,9 +50,12 @@ struct KeyDirectory {
   // Takes the site's key with its shares dealt anew, which are given by server. The id stays.
   Status redealt(SiteId site, SitePublicKeyPtr key, std::span<const SiteKeySharePtr> shares);
 
-  std::optional<ServerId> find_server(BytesView public_key) const;
+  bool has_executors() const;
+  std::optional<ServerId> find_server(BytesView public_key) const;  // or executor
   bool is_client(BytesView public_key) const;
   bool is_operator(BytesView public_key) const;
+  // Replaces the hexadecimal key of each client that has a name by that name.
+  std::string with_names(std::string line) const;
 };
 
 }  // namespace steward::crypto

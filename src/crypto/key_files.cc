@@ -13,13 +13,26 @@ namespace {
 
 using nlohmann::json;
 
-// The first without, the second with "rules", the third with an id that covers all of it: an older
-// program is to refuse what it does not know.
+// The first without, the second with "rules", the third with an id that covers all of it, the
+// fourth with executors: an older program is to refuse what it does not know.
 constexpr char kClusterFormat[] = "steward cluster keys 2";
 constexpr char kClusterFormatWithRules[] = "steward cluster keys 3";
 constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
+constexpr char kClusterFormatWithExecutors[] = "steward cluster keys 5";
 constexpr char kServerFormat[] = "steward server key 2";
 constexpr char kClientFormat[] = "steward client key 2";
+
+Status read_public_keys(const json& list, std::vector<Bytes>& keys) {
+  for (const json& server : list) {
+    const std::string* text = server.get_ptr<const std::string*>();
+    const std::optional<Bytes> public_key = text != nullptr ? from_hex(*text) : std::nullopt;
+    if (!public_key || public_key->size() != kEd25519PublicKeyBytes) {
+      return bad_input("a server's key must be 64 hexadecimal digits");
+    }
+    keys.push_back(*public_key);
+  }
+  return {};
+}
 
 Result<SiteKeys> read_site(const json& entry) {
   const std::string* scheme = text_at(entry, "scheme");
@@ -31,14 +44,7 @@ Result<SiteKeys> read_site(const json& entry) {
   Result<SitePublicKeyPtr> key = decode_site_key(*scheme, *encoded);
   if (!key) return key.error();
   SiteKeys site{{}, *key};
-  for (const json& server : *servers) {
-    const std::string* text = server.get_ptr<const std::string*>();
-    const std::optional<Bytes> public_key = text != nullptr ? from_hex(*text) : std::nullopt;
-    if (!public_key || public_key->size() != kEd25519PublicKeyBytes) {
-      return bad_input("a server's key must be 64 hexadecimal digits");
-    }
-    site.servers.push_back(*public_key);
-  }
+  if (Status status = read_public_keys(*servers, site.servers); !status) return status.error();
   const std::uint32_t holders = (*key)->servers();
   if (holders != 0 && holders != site.servers.size()) {
     return bad_input("a site's key is dealt to another number of servers than it lists");
@@ -52,6 +58,9 @@ Status read_covered(const json& entry, SiteKeys& site) {
       number_at(entry, "epoch") != site.site->epoch()) {
     return bad_input("a site's \"threshold\" or \"epoch\" is not that of its key");
   }
+  if (const json* executors = list_at(entry, "executors")) {
+    if (Status status = read_public_keys(*executors, site.executors); !status) return status;
+  }
   site.first_key = hex_at(entry, "first_key").value_or(Bytes());
   site.endorsement = hex_at(entry, "endorsement").value_or(Bytes());
   if (site.first_key.empty() || site.is_endorsed()) return {};
@@ -61,6 +70,7 @@ Status read_covered(const json& entry, SiteKeys& site) {
 bool covers_rules(std::uint32_t number) { return Rules(number).has(Feature::kRulesInClusterId); }
 
 const char* format_of(const KeyDirectory& directory) {
+  if (directory.has_executors()) return kClusterFormatWithExecutors;
   if (directory.covered_name) return kClusterFormatCovered;
   return covers_rules(directory.rules) ? kClusterFormatWithRules : kClusterFormat;
 }
@@ -170,7 +180,8 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   const Result<SecretBytes> content = read_public_file(path);
   if (!content) return content.error();
   Result<std::unique_ptr<KeyDocument>> document =
-      KeyDocument::parse(path, content->view(), kClusterFormatCovered);
+      KeyDocument::parse(path, content->view(), kClusterFormatWithExecutors);
+  if (!document) document = KeyDocument::parse(path, content->view(), kClusterFormatCovered);
   const bool covered = document.ok();
   if (!covered) document = KeyDocument::parse(path, content->view(), kClusterFormatWithRules);
   const bool has_rules = document.ok();
@@ -224,13 +235,16 @@ Result<ServerKeys> load_server_keys(const std::string& folder, const ClusterKeys
   const std::optional<std::uint32_t> site = number_at(value, "site");
   const std::optional<std::uint32_t> server = number_at(value, "server");
   const std::vector<SiteKeys>& sites = cluster.directory.sites;
-  if (!site || !server || *site >= sites.size() || *server >= sites[*site].servers.size()) {
+  if (!site || !server || *site >= sites.size() || *server >= sites[*site].members()) {
     return malformed(path, "it names a server that the cluster does not have");
   }
   const ServerId id{*site, *server};
   Result<std::unique_ptr<Ed25519Signer>> signer =
-      read_signer(**document, path, sites[*site].servers[*server]);
+      read_signer(**document, path, sites[*site].member(*server));
   if (!signer) return signer.error();
+  if (id.server >= sites[id.site].servers.size()) {
+    return ServerKeys{id, std::move(*signer), nullptr, nullptr};
+  }
   auto share_file = ShareFile::open(share_path(folder), cluster, unlock);
   if (!share_file) return share_file.error();
   if ((*share_file)->server() != id) {
@@ -271,6 +285,7 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
                      {"epoch", site.site->epoch()},
                      {"servers", servers},
                      {"key", to_hex(site.site->encoded())}});
+    for (const Bytes& key : site.executors) sites.back()["executors"].push_back(to_hex(key));
     if (site.first_key.empty()) continue;
     sites.back()["first_key"] = to_hex(site.first_key);
     sites.back()["endorsement"] = to_hex(site.endorsement);

@@ -24,6 +24,7 @@ struct ClusterKeys {
 struct ServerKeys {
   ServerId id;
   std::unique_ptr<Ed25519Signer> signer;
+  // Both are null for an executor.
   SiteKeySharePtr site_share;  // of the epoch of cluster.pub; or later, when shares were renewed
   std::shared_ptr<const ShareFile> share_file;
 };

@@ -12,7 +12,7 @@ namespace {
 
 struct SiteSecrets {
   SiteKeyDeal deal;
-  std::vector<std::unique_ptr<Ed25519Signer>> servers;
+  std::vector<std::unique_ptr<Ed25519Signer>> servers;  // and then the executors
 };
 
 // All keys of the cluster while they are made.
@@ -27,6 +27,11 @@ Status check_spec(const ClusterKeySpec& spec) {
   if (spec.sites.empty()) return bad_input("a cluster needs at least one site");
   for (const SiteKeySpec& site : spec.sites) {
     if (Status status = check_site_key_spec(site); !status) return status;
+    if (site.executors > 0 && !Rules(spec.rules).has(Feature::kSessionOwners)) {
+      return bad_input("a cluster with trusted nodes begins at cluster version " +
+                       std::to_string(Rules::first_with(Feature::kSessionOwners).number()) +
+                       " or a later one");
+    }
   }
   std::set<std::string> names;
   for (const auto* list : {&spec.clients, &spec.operators}) {
@@ -62,7 +67,7 @@ Result<SiteSecrets> make_site(SiteId id, const SiteKeySpec& spec, const KeygenPr
   Result<SiteKeyDeal> deal = deal_site_key(spec, report);
   if (!deal) return deal.error();
   SiteSecrets site{std::move(*deal), {}};
-  for (ServerIndex server = 0; server < spec.servers; ++server) {
+  for (ServerIndex server = 0; server < spec.servers + spec.executors; ++server) {
     site.servers.push_back(Ed25519Signer::generate());
   }
   return site;
@@ -84,7 +89,10 @@ Result<Secrets> make_all(const ClusterKeySpec& spec, const KeygenProgress& progr
     Result<SiteSecrets> site = make_site(id, spec.sites[id], progress);
     if (!site) return site.error();
     SiteKeys site_keys{{}, site->deal.key};
-    for (const auto& server : site->servers) site_keys.servers.push_back(server->public_key());
+    for (const auto& member : site->servers) {
+      const bool is_server = site_keys.servers.size() < spec.sites[id].servers;
+      (is_server ? site_keys.servers : site_keys.executors).push_back(member->public_key());
+    }
     directory.sites.push_back(std::move(site_keys));
     secrets.sites.push_back(std::move(*site));
   }
@@ -104,8 +112,10 @@ Status write_server(const std::string& directory, const Secrets& secrets, Server
   Status status = write_server_key(server_key_path(folder), secrets.keys, id,
                                    *site.servers[id.server], protection);
   if (!status) return status;
-  status = ShareFile::create(share_path(folder), secrets.keys, id, *site.deal.shares[id.server],
-                             protection);
+  if (id.server < site.deal.shares.size()) {
+    status = ShareFile::create(share_path(folder), secrets.keys, id, *site.deal.shares[id.server],
+                               protection);
+  }
   if (!status) return status;
   return write_cluster_keys(cluster_keys_path(folder), secrets.keys);
 }

@@ -15,6 +15,7 @@ struct SiteKeySpec {
   std::uint32_t servers = 0;
   std::uint32_t threshold = 1;
   std::uint32_t rsa_bits = 3072;  // "rsa-shoup" only
+  std::uint32_t executors = 0;    // They get an identity, and no share.
 };
 
 struct SiteKeyDeal {

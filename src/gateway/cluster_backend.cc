@@ -21,6 +21,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   client::Options out = client::options_for(options.config, options.site);
   out.client = options.signer->public_key();
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
+  out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
   out.first_session = options.first_session;
   out.sessions_apart = std::random_device()();
   return out;
@@ -102,11 +103,11 @@ class ClusterBackend::Impl {
 Status ClusterBackend::Impl::connect() {
   for (ServerIndex server = 0; server < servers_.size(); ++server) {
     const ServerId id = servers_[server];
-    const ServerConfig& address = options_.config.sites.at(id.site).servers.at(id.server);
+    const ServerConfig& address = options_.config.sites.at(id.site).member(id.server);
     net::ClientChannelOptions channel;
     channel.host = address.host;
     channel.port = address.port;
-    channel.server_key = options_.directory->sites.at(id.site).servers.at(id.server);
+    channel.server_key = options_.directory->sites.at(id.site).member(id.server);
     channel.seed = options_.seed;
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [this, server] {

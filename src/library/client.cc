@@ -7,7 +7,7 @@
 
 #include "gateway/packer.h"
 #include "gateway/resp.h"
-#include "process/cluster_keys.h"
+#include "process/backend.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
 

@@ -5,7 +5,7 @@
 #include "library/own_service.h"
 #include "process/exit_code.h"
 #include "process/output.h"
-#include "process/server_setup.h"
+#include "process/service_setup.h"
 
 namespace steward {
 

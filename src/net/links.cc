@@ -36,15 +36,16 @@ Status check(const LinksOptions& options) {
   const auto& sites = options.directory->sites;
   bool fits = sites.size() == config.sites.size();
   for (std::size_t i = 0; fits && i < sites.size(); ++i) {
-    fits = sites[i].servers.size() == config.sites[i].servers.size();
+    fits = sites[i].servers.size() == config.sites[i].servers.size() &&
+           sites[i].members() == config.sites[i].members();
   }
   if (!fits) return bad_input("the key directory does not list the servers of the cluster file");
-  if (self.site >= sites.size() || self.server >= sites[self.site].servers.size()) {
+  if (self.site >= sites.size() || self.server >= sites[self.site].members()) {
     return bad_input("there is no server " + to_string(self) + " in the cluster file");
   }
   auto key = public_key_of_seed(options.seed);
   if (!key) return key.error();
-  if (*key != sites[self.site].servers[self.server]) {
+  if (*key != sites[self.site].member(self.server)) {
     return bad_input("this is not the key that the key directory lists for server " +
                      to_string(self));
   }
@@ -129,12 +130,14 @@ Status Links::Impl::start() {
 
 Status Links::Impl::listen() {
   const auto is_listed = [this](BytesView key) {
-    return options_.directory->find_server(key) || options_.directory->is_client(key);
+    const auto server = options_.directory->find_server(key);
+    return server ? are_linked(options_.config, *server, options_.self)
+                  : options_.directory->is_client(key);
   };
   auto tls = TlsContext::make(TlsRole::kServer, options_.seed, is_listed, tls_options_);
   if (!tls) return tls.error();
   const ServerConfig& address =
-      options_.config.sites[options_.self.site].servers[options_.self.server];
+      options_.config.sites[options_.self.site].member(options_.self.server);
   auto listener = Listener::open(context_, address.host, address.port, *tls,
                                  options_.handshake_limit, options_.max_pending_handshakes, *this);
   if (!listener) return listener.error();
@@ -153,17 +156,17 @@ Status Links::Impl::add_peers(SiteId site) {
                                       Shaper::Loss::kDelay, seed);
     shapers_[site] = shaper;
   }
-  const auto& servers = options_.config.sites[site].servers;
-  for (ServerIndex index = 0; index < servers.size(); ++index) {
+  for (ServerIndex index = 0; index < options_.config.sites[site].members(); ++index) {
     const ServerId id{site, index};
-    if (id == self) continue;
-    const auto is_expected = [expected = options_.directory->sites[site].servers[index]](
+    if (id == self || !are_linked(options_.config, id, self)) continue;
+    const ServerConfig& address = options_.config.sites[site].member(index);
+    const auto is_expected = [expected = options_.directory->sites[site].member(index)](
                                  BytesView key) { return key == expected; };
     auto tls = TlsContext::make(TlsRole::kClient, options_.seed, is_expected, tls_options_);
     if (!tls) return tls.error();
-    peers_[id] = std::make_unique<Peer>(
-        context_, id, Dialer::Target{servers[index].host, servers[index].port}, *tls, options_,
-        shaper, callbacks_.on_server_frame, on_twin_);
+    peers_[id] =
+        std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port}, *tls,
+                               options_, shaper, callbacks_.on_server_frame, on_twin_);
   }
   return {};
 }

@@ -2,9 +2,9 @@
 // on one port. Owns a thread, the "net thread".
 //
 // Every server dials every other and sends only on the connection that it dialled; it receives on
-// those that others dialled. Frames to one server arrive at most once and in order, but that small
-// ones overtake bulk (pieces.h); what cannot be sent is dropped and counted, and the layers above
-// send again what still matters:
+// those that others dialled. An executor is linked only with its own site. Frames to one server
+// arrive at most once and in order, but that small ones overtake bulk (pieces.h); what cannot be
+// sent is dropped and counted, and the layers above send again what still matters:
 //   - while there is no connection, and what was queued when it broke;
 //   - beyond `max_peer_queue_bytes`;
 //   - over a cut link.

@@ -1,5 +1,6 @@
 steward_library(ordering
-  SOURCES awaited.cc empty_batches.cc evidence_keeper.cc flow_control.cc leader_term.cc ordering.cc
+  SOURCES awaited.cc empty_batches.cc evidence_keeper.cc flow_control.cc leader_term.cc
+    operator_commands.cc ordering.cc
     peer_records.cc promises.cc readmission.cc site_signer.cc start_wait.cc transit.cc updates.cc
     voting_gate.cc composed/composed_ordering.cc composed/early_votes.cc composed/event_executor.cc
     composed/key_renewal.cc composed/leader_monitor.cc composed/proposal_watch.cc

@@ -8,13 +8,15 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_VIEW_CHANGE:
     case wire::KIND_INTRODUCTION:
     case wire::KIND_HIERARCHY:
-    case wire::KIND_SITE_WORD:  // that of the own site, which may rest on the own share
+    case wire::KIND_SITE_WORD:     // that of the own site, which may rest on the own share
+    case wire::KIND_TRUSTED_SITE:  // An executor's report says that its checkpoints are durable.
       return Binding::kByContent;
     case wire::KIND_ACCUSATION:
       return Binding::kAlways;
     // Functions of the log that the site has committed, which a quorum holds.
     case wire::KIND_SHARE:
     case wire::KIND_SITE_DATA:
+    case wire::KIND_DELIVERY:
     // Counted only while the log says that they may be; the first word in the log decides.
     case wire::KIND_TIMER_EXPIRED:
     case wire::KIND_REFRESH:

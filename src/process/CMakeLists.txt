@@ -1,7 +1,13 @@
-steward_library(process
+# A trusted node uses this part, and must not link a service.
+steward_library(process_without_service
   SOURCES cluster_keys.cc command_line.cc daemon.cc exit_code.cc options.cc output.cc
     server_setup.cc unlock.cc
-  DEPS steward_runtime steward_service steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
+  DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
   HEADERS wire JOINED COLD)
-target_compile_definitions(steward_process PUBLIC STEWARD_VERSION="${PROJECT_VERSION}")
-steward_test(process SOURCES cluster_keys_test.cc options_test.cc DEPS steward_process HEADERS wire JOINED)
+target_compile_definitions(steward_process_without_service PUBLIC
+  STEWARD_VERSION="${PROJECT_VERSION}")
+steward_library(process
+  SOURCES backend.cc service_setup.cc
+  DEPS steward_process_without_service steward_replica steward_service HEADERS wire JOINED COLD)
+steward_test(process SOURCES cluster_keys_test.cc options_test.cc DEPS steward_process
+  HEADERS wire JOINED)

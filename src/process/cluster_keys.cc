@@ -11,7 +11,8 @@ Status check_keys(const ClusterConfig& config, const std::string& directory,
   const auto& sites = keys.directory.sites;
   bool same = keys.cluster == config.name && sites.size() == config.sites.size();
   for (std::size_t i = 0; same && i < sites.size(); ++i) {
-    same = sites[i].servers.size() == config.sites[i].servers.size();
+    same = sites[i].servers.size() == config.sites[i].servers.size() &&
+           sites[i].members() == config.sites[i].members();
   }
   if (!same) {
     return bad_input("the keys in " + directory +
@@ -69,19 +70,6 @@ Result<OwnClient> load_client_of(const ClusterConfig& config, const std::string&
                      "', not of '" + name + "': see --client");
   }
   return OwnClient{std::move(*cluster), std::move(*key)};
-}
-
-gateway::ClusterBackendOptions backend_of(const ClusterConfig& config, SiteId site, OwnClient own) {
-  gateway::ClusterBackendOptions out;
-  out.config = config;
-  out.site = site;
-  out.seed = Bytes(own.key.signer->copy_secret_seed().view());
-  out.signer = std::move(own.key.signer);
-  out.directory = std::make_shared<crypto::KeyDirectory>(std::move(own.cluster.directory));
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  out.first_session =
-      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count());
-  return out;
 }
 
 }  // namespace steward::process

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "crypto/key_files.h"
-#include "gateway/cluster_backend.h"
 #include "steward/cluster_config.h"
 
 namespace steward::process {
@@ -28,7 +27,5 @@ Result<OwnServer> load_server_of(const ClusterConfig& config, const std::string&
                                  ServerId id, const crypto::Unlock& unlock);
 Result<OwnClient> load_client_of(const ClusterConfig& config, const std::string& directory,
                                  const std::string& name, const crypto::Unlock& unlock);
-
-gateway::ClusterBackendOptions backend_of(const ClusterConfig& config, SiteId site, OwnClient own);
 
 }  // namespace steward::process

@@ -101,8 +101,8 @@ void read_numbers_as_decimal(CLI::App& app) {
 bool run(const Program& program, int argc, const char* const* argv) {
   CLI::App app(program.description, program.name);
   app.set_version_flag("--version", program.name + " " + STEWARD_VERSION);
-  app.require_subcommand(1);
   program.add_verbs(Verb(app));
+  if (!app.get_subcommands({}).empty()) app.require_subcommand(1);
   read_numbers_as_decimal(app);
   try {
     app.parse(argc, argv);

@@ -15,8 +15,6 @@
 #include "process/store_kind.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
-#include "service/audit/audited_service.h"
-#include "service/kv/kv_store.h"
 #include "steward/cluster_config.h"
 #include "storage/file_tape.h"
 #include "storage/rocks_store.h"
@@ -29,23 +27,22 @@ namespace {
 // A disk that damages everything must not make the server spin.
 constexpr Duration kShortestRun = 1s;
 
-// Equal on all servers of the cluster, and not known to those who are not part of it.
-kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
-  const crypto::Digest digest =
-      crypto::sha256_parts({"steward/kv pages", directory.cluster_id().view()});
-  kv::HashKey key{};
-  std::copy_n(digest.bytes.begin(), key.size(), key.begin());
-  return key;
-}
-
-Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags) {
+Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
   if (Status site = check_site(config, flags.site); !site) return site.error();
-  const std::size_t servers = config.sites[flags.site].servers.size();
+  const std::size_t servers = config.sites[flags.site].members();
   if (flags.server >= servers) {
     return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", flags.server,
                                  config.sites[flags.site].name, servers - 1));
   }
-  return ServerId{flags.site, flags.server};
+  const ServerId id{flags.site, flags.server};
+  if (config.sites[id.site].is_trusted_node(id.server) == role.is_trusted_node) return id;
+  return bad_input(
+      role.is_trusted_node
+          ? fmt::format("server {} is no trusted node: start it with `steward server`",
+                        to_string(id))
+          : fmt::format(
+                "server {} is a trusted node: start it with `steward-trusted` and the same options",
+                to_string(id)));
 }
 
 // Somebody else's lock is kUnavailable to the store, but no connection that could not be made.
@@ -58,8 +55,7 @@ Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path)
 }
 
 Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const ClusterConfig& config,
-                                           const crypto::Unlock& unlock,
-                                           const WrapStateMachine& wrap) {
+                                           const crypto::Unlock& unlock, const Role& role) {
   runtime::ServerHostOptions options;
   const auto cache = config::parse_size(flags.cache);
   if (!cache) return bad_input("--cache " + flags.cache + " is no size: write 256MiB, or 2GiB");
@@ -70,7 +66,7 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const Clust
                      " is no time from 1s to 8760h: write 30min, or 24h");
   }
   options.records.scrub_interval = *scrub_interval;
-  const auto id = check_id(config, flags);
+  const auto id = check_id(config, flags, role);
   if (!id) return id.error();
   auto own = load_server_of(config, flags.keys, *id, unlock);
   if (!own) return own.error();
@@ -83,11 +79,16 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const Clust
     return file->replace(share);
   };
   options.directory = std::make_shared<crypto::KeyDirectory>(std::move(own->cluster.directory));
-  options.state_machine = make_service(options.config, *options.directory);
-  if (wrap) options.state_machine = wrap(std::move(options.state_machine));
+  role.equip(options);
   options.restored = flags.restored;
   options.verify_threads = flags.threads;
   return options;
+}
+
+// How many members of its site hold what this one holds, including itself.
+std::size_t copies_in_site(const ClusterConfig& config, const ServerFlags& flags) {
+  const SiteConfig& site = config.sites[flags.site];
+  return site.is_executor(flags.server) ? site.executors.size() : site.servers.size();
 }
 
 // Damaged data ends with what to do about it, in the same line.
@@ -121,7 +122,7 @@ void announce_reading(const std::string& data) {
 using Host = std::unique_ptr<runtime::ServerHost>;
 
 Result<Host> start_host(const ServerFlags& flags, runtime::ServerHostOptions options) {
-  const std::size_t servers = options.config.sites[flags.site].servers.size();
+  const std::size_t servers = copies_in_site(options.config, flags);
   announce_reading(flags.data);
   auto store = open_store(flags.data);
   if (!store) return with_advice(store.error(), servers);
@@ -157,26 +158,26 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 class Run {
  public:
   Run(const ServerFlags& flags, const ClusterConfig& config, const crypto::Unlock& unlock,
-      const WrapStateMachine& wrap)
-      : flags_(flags), config_(config), unlock_(unlock), wrap_(wrap) {}
+      const Role& role)
+      : flags_(flags), config_(config), unlock_(unlock), role_(role) {}
 
   // The exit code, or nullopt if the server has met damage that another run may repair.
   std::optional<int> go() {
     auto host = start();
     const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
-    if (damaged && flags_.repair && config_.sites[flags_.site].servers.size() > 1) {
+    if (damaged && flags_.repair && copies_in_site(config_, flags_) > 1) {
       if (Status aside = put_aside(flags_, host.error()); !aside) return report(aside.error());
       host = start();
     }
     if (!host) return report(host.error());
-    const ServerConfig& address = config_.sites[flags_.site].servers[flags_.server];
+    const ServerConfig& address = config_.sites[flags_.site].member(flags_.server);
     log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION,
               config_.name, address.host, address.port, flags_.data);
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
     host->reset();
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
-      if (config_.sites.size() > 1 || config_.sites[0].servers.size() > 1) {
+      if (config_.sites.size() > 1 || copies_in_site(config_, flags_) > 1) {
         log::warning("loading the state again");
         return std::nullopt;
       }
@@ -189,7 +190,7 @@ class Run {
 
  private:
   Result<Host> start() {
-    auto options = prepare(flags_, config_, unlock_, wrap_);
+    auto options = prepare(flags_, config_, unlock_, role_);
     if (!options) return options.error();
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
@@ -201,29 +202,20 @@ class Run {
   const ServerFlags& flags_;
   const ClusterConfig& config_;
   const crypto::Unlock& unlock_;
-  const WrapStateMachine& wrap_;
+  const Role& role_;
   std::optional<ErrorCode> failure_;  // set by a thread of the host, and read when that has ended
 };
 
 }  // namespace
 
-std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
-                                           const crypto::KeyDirectory& directory) {
-  auto store = std::make_unique<kv::KvStore>(hash_key(directory));
-  if (!config.accountability.enabled) return store;
-  const auto& operators = directory.operators;
-  return std::make_unique<audit::AuditedService>(
-      std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
-                                            config.accountability.history,
-                                            config.accountability.memory_bytes});
-}
-
-void add_server_options(Verb verb, ServerFlags& flags) {
+void add_node_options(Verb verb, ServerFlags& flags) {
   add_cluster_option(verb, flags.cluster);
   add_keys_option(verb, flags.keys);
   add_unlock_options(verb, flags.unlock);
   verb.add_option("--site", flags.site, "Number of the site, counted from 0").required();
-  verb.add_option("--server", flags.server, "Number of the server within its site, counted from 0")
+  verb.add_option("--server", flags.server,
+                  "Number of the server within its site, counted from 0. Executors are\n"
+                  "numbered after the trusted nodes")
       .required();
   verb.add_option("--data", flags.data,
                   "Directory for the server's write-ahead log and state. It is created\n"
@@ -238,6 +230,14 @@ void add_server_options(Verb verb, ServerFlags& flags) {
                 "Declare that the data directory is a copy from an earlier time. The\n"
                 "server does not vote until the peers that could know what it has\n"
                 "forgotten have answered, or have been declared gone (steward gone)");
+  verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
+      .between(1, 64)
+      .show_default();
+  add_log_options(verb, flags.log);
+}
+
+void add_server_options(Verb verb, ServerFlags& flags) {
+  add_node_options(verb, flags);
   verb.add_option("--scrub-interval", flags.scrub_interval,
                   "Pause between two checks of all stored records. The first check\n"
                   "begins when the server starts")
@@ -246,13 +246,9 @@ void add_server_options(Verb verb, ServerFlags& flags) {
                   "Size of the memory cache for keys and values, which are all stored\n"
                   "on disk")
       .show_default();
-  verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
-      .between(1, 64)
-      .show_default();
-  add_log_options(verb, flags.log);
 }
 
-int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
+int run_host(const ServerFlags& flags, const Role& role) {
   outlive_signals();
   block_stop_signals();
   const ServerId id{flags.site, flags.server};
@@ -264,7 +260,7 @@ int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
   const crypto::Unlock unlock = make_unlock(flags.unlock);
   while (true) {
     const auto begun = std::chrono::steady_clock::now();
-    if (const auto exit_code = Run(flags, *config, unlock, wrap).go()) return *exit_code;
+    if (const auto exit_code = Run(flags, *config, unlock, role).go()) return *exit_code;
     std::this_thread::sleep_until(begun + kShortestRun);
   }
 }

@@ -1,18 +1,14 @@
-// What it takes to run one server of a cluster: shared by `steward server` and by the tests'
-// servers that lie.
+// What it takes to run one server or trusted node of a cluster as a process.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 
-#include "crypto/key_directory.h"
 #include "process/command_line.h"
 #include "process/daemon.h"
 #include "process/unlock.h"
-#include "steward/cluster_config.h"
-#include "steward/state_machine.h"
+#include "runtime/server_host.h"
 
 namespace steward::process {
 
@@ -31,18 +27,18 @@ struct ServerFlags {
   bool restored = false;
 };
 
-// Puts another state machine around the server's own.
-using WrapStateMachine =
-    std::function<std::unique_ptr<StateMachine>(std::unique_ptr<StateMachine>)>;
+// What a program can run.
+struct Role {
+  bool is_trusted_node = false;
+  // Sets `open_server`, and the state machine if there is one.
+  std::function<void(runtime::ServerHostOptions&)> equip;
+};
 
-// The key-value service, with accountability if the cluster has it, in its first state.
-std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
-                                           const crypto::KeyDirectory& directory);
-
-// `flags` must outlive the parsing.
+// `flags` must outlive the parsing. A trusted node has no options for records.
+void add_node_options(Verb verb, ServerFlags& flags);
 void add_server_options(Verb verb, ServerFlags& flags);
 
 // Runs until SIGTERM, SIGINT or a failed disk. The exit code; what went wrong is on standard error.
-int run_server(const ServerFlags& flags, const WrapStateMachine& wrap = {});
+int run_host(const ServerFlags& flags, const Role& role);
 
 }  // namespace steward::process

@@ -1,6 +1,10 @@
+# A host environment needs this part for a trusted node too, which must not link the state.
+steward_library(admission
+  SOURCES admission.cc heavy_keys.cc
+  DEPS steward_verify HEADERS wire JOINED)
 steward_library(replica
-  SOURCES admission.cc heavy_keys.cc server.cc
-  DEPS steward_ordering steward_state HEADERS wire JOINED)
+  SOURCES server.cc
+  DEPS steward_admission steward_delivery steward_state HEADERS wire JOINED)
 steward_test(replica
   SOURCES admission_test.cc heavy_keys_test.cc server_test.cc
   DEPS steward_replica HEADERS wire JOINED)

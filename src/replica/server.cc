@@ -6,7 +6,9 @@
 #include "common/check.h"
 #include "common/overloaded.h"
 #include "common/probe.h"
+#include "delivery/executor_ordering.h"
 #include "ordering/counters.h"
+#include "ordering/operator_commands.h"
 #include "ordering/ordering.h"
 #include "state/checkpoint_store.h"
 #include "state/client_answers.h"
@@ -46,6 +48,7 @@ class WiredServer final : public Server {
   void check_invariants() const override;
 
  private:
+  Status open_ordering(ordering::Ordering::Options options, const step::layout::Stored& stored);
   bool load_snapshot();
   void replay();
   void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
@@ -55,7 +58,6 @@ class WiredServer final : public Server {
   void on_server_message(const FromServer& input);
   void on_client_message(const FromClient& input);
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
-  void on_gone(step::ConnectionId connection, const verify::DeclaredGone& in);
   void on_timer(step::TimerName timer);
   void on_fetched(const step::Fetched& fetched);
   void step_while_stopped(const Input& input);
@@ -77,14 +79,8 @@ class WiredServer final : public Server {
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
 };
 
-ordering::EpochConfig epoch_of(Server::Options& options) {
-  wire::Domain domain{options.keys->cluster_id().str(), options.config.epoch};
-  return {std::move(options.config), options.self, std::move(options.keys), std::move(domain),
-          options.nonce};
-}
-
 WiredServer::WiredServer(Options& options)
-    : epoch_(epoch_of(options)),
+    : epoch_(take_epoch(options)),
       box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
       maintenance_(epoch_.cluster, epoch_.nonce, options.records, snapshots_, box_),
@@ -101,10 +97,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
-  const step::ReplicatedState state{execution_, execution_, answers_, checkpoints_, transfer_};
-  auto ordering = ordering::Ordering::open(epoch_, std::move(options), *stored, state, box_);
-  if (!ordering) return ordering.error();
-  ordering_ = std::move(*ordering);
+  if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
   try {
     is_loaded_ = stored->snapshot == 0;
     if (!load_snapshot()) return snapshot_mismatch();
@@ -117,6 +110,22 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   return {};
 } catch (const records::Unreadable& failure) {
   return failure.error;
+}
+
+Status WiredServer::open_ordering(ordering::Ordering::Options options,
+                                  const step::layout::Stored& stored) {
+  const step::ReplicatedState state{execution_, execution_, answers_, checkpoints_, transfer_};
+  if (epoch_.site().has_executors()) {
+    auto executor = std::make_unique<delivery::ExecutorOrdering>(epoch_, state, transfer_, box_);
+    answers_.show_receipt(executor->receipt());
+    Status opened = executor->open(stored.records);
+    ordering_ = std::move(executor);
+    return opened;
+  }
+  auto ordering = ordering::Ordering::open(epoch_, std::move(options), stored, state, box_);
+  if (!ordering) return ordering.error();
+  ordering_ = std::move(*ordering);
+  return {};
 }
 
 bool WiredServer::load_snapshot() {
@@ -177,7 +186,8 @@ void WiredServer::fetch_newer_snapshot(const FromServer& input) {
   if (!maintenance_.needs_newer_snapshot()) return;
   const auto certificate = ordering_->certificate_in(*input.message);
   if (!certificate || certificate->sequence() <= checkpoints_.stored().sequence) return;
-  const bool is_near = input.from.site == epoch_.self.site;
+  const bool is_near =
+      input.from.site == epoch_.self.site && epoch_.site().holds_state(input.from.server);
   transfer_.fetch(*certificate, is_near ? input.from.server : epoch_.self.server);
 }
 
@@ -216,12 +226,13 @@ void WiredServer::step_while_stopped(const Input& input) {
 void WiredServer::on_server_message(const FromServer& input) {
   const ServerId from = input.from;
   if (const auto* answer = std::get_if<wire::StateAnswer>(&*input.message)) {
-    if (!maintenance_.on_answer(from, *answer)) on_fetched(transfer_.on_answer(from, *answer));
+    const ServerId source = snapshots_.routes().take(from, *answer);
+    if (!maintenance_.on_answer(source, *answer)) on_fetched(transfer_.on_answer(source, *answer));
     return;
   }
   if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
     if (request->wide()) checkpoints_.on_wide_request();
-    return snapshots_.on(from, *request);
+    return snapshots_.on(snapshots_.routes().take(from, *request), *request);
   }
   if (!has_started_) return fetch_newer_snapshot(input);
   if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
@@ -235,24 +246,24 @@ void WiredServer::on_server_message(const FromServer& input) {
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
   if (!has_started_ && !std::holds_alternative<wire::StatusRequest>(*input.message)) return;
-  const Overloaded take{
-      [&](const verify::CheckedUpdate& in) {
-        const site::UpdateKey key{in.client, in.session, in.timestamp};
-        if (answers_.answer_executed(connection, key, in.origin)) return;
-        answers_.asked(key, ordering_->submit(in));
-      },
-      [&](const wire::Query& in) {
-        if (ordering_->may_read() || wire::is_probe(in)) return answers_.read(connection, in);
-        box_.count(ordering::counters::kReadRefused);
-      },
-      [&](const verify::RefreshOrdered& in) {
-        step::ToClient answer{connection, {}, {}};
-        answer.message.mutable_refresh_reply()->set_id(in.id);
-        answer.message.mutable_refresh_reply()->set_share_epoch(ordering_->renew_keys(in.event));
-        box_.output().to_clients.push_back(std::move(answer));
-      },
-      [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
-      [&](const verify::DeclaredGone& in) { on_gone(connection, in); }};
+  const Overloaded take{[&](const verify::CheckedUpdate& in) {
+                          const site::UpdateKey key{in.client, in.session, in.timestamp};
+                          if (answers_.answer_executed(connection, key, in.origin)) return;
+                          answers_.asked(key, ordering_->submit(in));
+                        },
+                        [&](const wire::Query& in) {
+                          if (ordering_->may_read() || wire::is_probe(in))
+                            return answers_.read(connection, in);
+                          box_.count(ordering::counters::kReadRefused);
+                        },
+                        [&](const verify::RefreshOrdered& in) {
+                          ordering::renew_keys(connection, in, *ordering_, box_);
+                        },
+                        [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+                        [&](const verify::DeclaredGone& in) {
+                          ordering::declare_gone(in, epoch_, *ordering_, box_);
+                          box_.tell_status(connection, in.request.id(), status());
+                        }};
   std::visit(take, *input.message);
 }
 
@@ -260,22 +271,7 @@ void WiredServer::on_status_request(step::ConnectionId connection,
                                     const wire::StatusRequest& request) {
   wire::StatusReply reply = status();
   if (is_loaded_) reply.set_state_digest(execution_.digest().str());
-  answers_.tell_status(connection, request.id(), std::move(reply));
-}
-
-void WiredServer::on_gone(step::ConnectionId connection, const verify::DeclaredGone& in) {
-  const wire::GoneRequest& request = in.request;
-  const bool is_near = request.site() == epoch_.self.site;
-  if (std::ranges::count(request.runs(), epoch_.nonce) == 0 || request.has_server() != is_near) {
-    box_.count(ordering::counters::kStaleStatement);
-  } else {
-    probe<"operator declares a peer gone">();
-    const std::string peer = is_near ? "server " + to_string(box_.in_site(request.server()))
-                                     : "site " + std::to_string(request.site());
-    box_.output().orders.push_back("statement of " + to_hex(in.client) + ": " + peer + " is gone");
-    ordering_->declare_gone(request);
-  }
-  answers_.tell_status(connection, request.id(), status());
+  box_.tell_status(connection, request.id(), std::move(reply));
 }
 
 void WiredServer::on_timer(step::TimerName timer) {
@@ -389,6 +385,10 @@ void WiredServer::check_invariants() const {
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Store& store) {
+  if (options.config.sites.at(options.self.site).is_trusted_node(options.self.server)) {
+    return bad_input("server " + to_string(options.self) +
+                     " is a trusted node, which holds no data of the service");
+  }
   auto server = std::make_unique<WiredServer>(options);
   const Status status = server->open({std::move(options.share), options.restored}, store);
   if (!status) return status.error();

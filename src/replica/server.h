@@ -8,6 +8,7 @@
 
 #include "common/features.h"
 #include "crypto/key_directory.h"
+#include "ordering/epoch_config.h"
 #include "site/jobs.h"
 #include "state/client_table.h"
 #include "state/record_options.h"
@@ -55,7 +56,7 @@ class Server {
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds
-  // (empty for a new one).
+  // (empty for a new one). trusted/node.h opens a trusted node.
   static Result<std::unique_ptr<Server>> open(Options options, const storage::Store& store);
   virtual ~Server() = default;
 
@@ -89,5 +90,12 @@ class Server {
   // Aborts when an invariant of this server or a core in it does not hold.
   virtual void check_invariants() const = 0;
 };
+
+// Moves the cluster and the keys out of `options`.
+inline ordering::EpochConfig take_epoch(Server::Options& options) {
+  wire::Domain domain{options.keys->cluster_id().str(), options.config.epoch};
+  return {std::move(options.config), options.self, std::move(options.keys), std::move(domain),
+          options.nonce};
+}
 
 }  // namespace steward::replica

@@ -203,7 +203,9 @@ const std::map<int, ordering::Binding> kBinding = {
     {wire::KIND_HIERARCHY, ordering::Binding::kByContent},
     {wire::KIND_SITE_WORD, ordering::Binding::kByContent},
     {wire::KIND_PROPOSALS, ordering::Binding::kNever},
-    {wire::KIND_RENEWAL_EVENT, ordering::Binding::kNever}};
+    {wire::KIND_RENEWAL_EVENT, ordering::Binding::kNever},
+    {wire::KIND_DELIVERY, ordering::Binding::kNever},
+    {wire::KIND_TRUSTED_SITE, ordering::Binding::kByContent}};
 
 using Agreement = wire::AgreementMessage;
 const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},

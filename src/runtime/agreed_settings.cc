@@ -30,6 +30,9 @@ Settings agreed_settings(const ClusterConfig& config) {
     lines.emplace_back("site " + site.name,
                        fmt::format("{} with {} servers, {} faulty", to_string(site.protocol),
                                    site.servers.size(), site.faults));
+    if (!site.has_executors()) continue;
+    lines.back().second +=
+        fmt::format(", and {} executors, {} faulty", site.executors.size(), site.executor_faults);
   }
   lines.emplace_back("wide", to_string(config.wide));
   if (config.wide == WideProtocol::kSteward) return lines;

@@ -60,6 +60,10 @@ std::string Chronicle::fork(const wire::StatusReply& status) {
 std::string Chronicle::local_leader(const wire::StatusReply& status) const {
   const SiteConfig& site = config_.sites[status.site()];
   if (site.servers.size() == 1) return "";
+  if (site.is_executor(status.server())) {
+    return fmt::format("trusted node {} delivers to this executor",
+                       to_string(ServerId{status.site(), status.local_leader()}));
+  }
   if (status.local_changing()) return "site " + site.name + " is choosing another leader";
   return fmt::format("server {} leads site {} (view {})",
                      to_string(ServerId{status.site(), status.local_leader()}), site.name,
@@ -67,7 +71,8 @@ std::string Chronicle::local_leader(const wire::StatusReply& status) const {
 }
 
 std::string Chronicle::leader_site(const wire::StatusReply& status) const {
-  if (config_.sites.size() == 1) return "";
+  if (config_.sites.size() == 1 || config_.sites[status.site()].is_executor(status.server()))
+    return "";
   if (status.wide_changing()) return "the sites are choosing another leader site";
   return fmt::format("site {} leads the sites (wide view {})",
                      config_.sites[status.leader_site()].name, status.wide_view());

@@ -8,7 +8,6 @@
 
 #include "common/features.h"
 #include "common/log.h"
-#include "state/order_trace.h"
 
 namespace steward::runtime {
 namespace {
@@ -19,7 +18,7 @@ std::uint64_t unix_second() { return static_cast<std::uint64_t>(std::time(nullpt
 
 OperatorRequests::OperatorRequests(const ClusterConfig& config,
                                    const crypto::KeyDirectory& directory, storage::Store& store,
-                                   const StateMachine& service, std::string folder)
+                                   const StateMachine* service, std::string folder)
     : config_(config),
       directory_(directory),
       store_(store),
@@ -46,7 +45,7 @@ Result<wire::ClientMessage> OperatorRequests::cut(const Bytes& key, const wire::
   if (!links.set_cut({sites.begin(), sites.end()}, request.cut())) {
     return bad_input("a cut of a site that is not in the cluster file");
   }
-  log::warning("order of {}: {} the links to sites {}", state::with_names(to_hex(key), directory_),
+  log::warning("order of {}: {} the links to sites {}", directory_.with_names(to_hex(key)),
                request.cut() ? "cut" : "heal",
                fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
   wire::ClientMessage answer;
@@ -71,9 +70,9 @@ wire::ClientMessage OperatorRequests::ready_reply(const wire::ReadyRequest& requ
 }
 
 void OperatorRequests::open_index() {
-  if (second_ != 0) return;
+  if (second_ != 0 || service_ == nullptr) return;
   second_ = unix_second();
-  if (const auto account = service_.account(); account && !folder_.empty()) {
+  if (const auto account = service_->account(); account && !folder_.empty()) {
     index_.emplace(folder_ + "/" + Passages::kFileName, second_, account->next_number);
   }
 }
@@ -83,7 +82,7 @@ void OperatorRequests::before_step() {
 }
 
 void OperatorRequests::note_updates() {
-  if (index_) index_->note(std::exchange(second_, unix_second()), service_.account()->next_number);
+  if (index_) index_->note(std::exchange(second_, unix_second()), service_->account()->next_number);
 }
 
 wire::ClientMessage OperatorRequests::index_reply(const wire::PassagesRequest& request) {

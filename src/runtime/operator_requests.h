@@ -17,9 +17,10 @@ namespace steward::runtime {
 
 class OperatorRequests {
  public:
-  // All references outlive this object. `folder` is that of the store, or empty.
+  // All references outlive this object. `folder` is that of the store, or empty. A trusted
+  // node has no `service`.
   OperatorRequests(const ClusterConfig& config, const crypto::KeyDirectory& directory,
-                   storage::Store& store, const StateMachine& service, std::string folder);
+                   storage::Store& store, const StateMachine* service, std::string folder);
 
   // --- Any thread may call these.
 
@@ -47,7 +48,7 @@ class OperatorRequests {
   const ClusterConfig& config_;
   const crypto::KeyDirectory& directory_;
   storage::Store& store_;
-  const StateMachine& service_;
+  const StateMachine* const service_;
   const std::string folder_;
   std::atomic<std::uint32_t> marked_rules_;
   std::optional<Passages> index_;  // only with accountability

@@ -13,7 +13,7 @@ class OperatorRequestsTest : public ::testing::Test {
   crypto::KeyDirectory directory_;
   storage::testing::MemoryStore store_;
   state::testing::Notebook service_;
-  OperatorRequests requests_{config_, directory_, store_, service_, ""};
+  OperatorRequests requests_{config_, directory_, store_, &service_, ""};
 };
 
 TEST_F(OperatorRequestsTest, TakesACutOnlyFromAnOperatorOfAnEmulatedNetwork) {

@@ -8,7 +8,6 @@
 #include "crypto/secret.h"
 #include "runtime/agreed_settings.h"
 #include "runtime/counters.h"
-#include "state/order_trace.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
@@ -62,8 +61,8 @@ ServerHost::ServerHost(ServerHostOptions options)
       domain_{options_.directory->cluster_id().str(), options_.config.epoch},
       verifier_(options_.config, options_.directory, options_.self),
       telemetry_(options_.config, Telemetry::Clock::now()),
-      operators_(options_.config, *options_.directory, *options_.store, *options_.state_machine,
-                 options_.folder),
+      operators_(options_.config, *options_.directory, *options_.store,
+                 options_.state_machine.get(), options_.folder),
       heavy_keys_(options_.config),
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
@@ -97,7 +96,7 @@ Status ServerHost::open() {
                                           options_.records};
   server_options.restored = options_.restored;
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
-  auto server = replica::Server::open(std::move(server_options), *options_.store);
+  auto server = options_.open_server(std::move(server_options), *options_.store);
   if (!server) return server.error();
   server_ = std::move(*server);
   keep_older_programs_out(server_->status().rules());
@@ -311,7 +310,7 @@ void ServerHost::keep_older_programs_out(std::uint32_t rules) {
 
 void ServerHost::perform(step::Output output) {
   for (const std::string& line : output.orders) {
-    log::warning("{}", state::with_names(line, *options_.directory));
+    log::warning("{}", options_.directory->with_names(line));
   }
   if (output.new_share) {
     // Without the file the server goes on: the new share follows from the log again.
@@ -356,6 +355,8 @@ void ServerHost::perform(step::Output output) {
     }
   }
   for (step::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
+  for (const site::UpdateKey& key : output.settled)
+    from_clients_.answered(key, !output.executed.empty());
   if (output.failure) fail(*output.failure);
 }
 

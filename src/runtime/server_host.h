@@ -46,7 +46,11 @@ struct ServerHostOptions {
   crypto::SiteKeySharePtr site_key_share;
   // Takes the place of the file with the key share, durably, when shares have been renewed.
   std::function<Status(const crypto::SecretBytes&)> replace_share;
-  std::unique_ptr<StateMachine> state_machine;
+  // The host links neither kind of server, so that a trusted node can do without the service.
+  std::function<Result<std::unique_ptr<replica::Server>>(replica::Server::Options,
+                                                         const storage::Store&)>
+      open_server;
+  std::unique_ptr<StateMachine> state_machine;  // null for a trusted node
   std::unique_ptr<storage::Store> store;
   std::string folder;  // of the store
   state::RecordOptions records;

@@ -71,7 +71,7 @@ Result<ServerId> owner_of_store(storage::Store& store, const std::string& path,
   if (!stored) return stored.error();
   const std::string name = stored->empty() ? "" : find(stored->front().second, "server");
   for (SiteId site = 0; site < config.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+    for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
       const ServerId id{site, server};
       if (to_string(id) != name) continue;
       const Status ours = claim_store(store, path, config, cluster_id, id);

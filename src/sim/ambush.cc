@@ -66,7 +66,7 @@ bool leads_to(Deed deed, const SiteConfig& site, const Bytes& frame) {
   if (deed == Deed::kPrepares) return body.has_prepare();
   if (deed != Deed::kExecutes) return false;
   // With a majority of two the proposal is all that another acceptor needs.
-  const bool two = site.protocol == LocalProtocol::kPaxos && site.quorums().quorum() == 2;
+  const bool two = !site.quorums().byzantine && site.quorums().quorum() == 2;
   return body.has_commit() || body.has_committed() || body.has_accept() || (two && proposes);
 }
 

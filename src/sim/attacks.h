@@ -108,6 +108,18 @@ StrategyPtr two_faced_site();     // keeps what its site has signed from some of
 std::vector<StrategyPtr> draw_steward_strategies(const ClusterConfig& config,
                                                  const crypto::KeyDirectory& keys, Random& random);
 
+// --- The executors of a site with trusted nodes (attacks_executor.cc).
+StrategyPtr lie_in_reports();      // about checkpoints, progress, receipts and sessions
+StrategyPtr lie_in_sessions();     // in the pages that it gives trusted nodes
+StrategyPtr forge_deliveries();    // to the other executors
+StrategyPtr speak_as_node();       // sends votes, timeouts and positions, also to other sites
+StrategyPtr only_confirm();        // reports checkpoints, and gives nobody anything else
+StrategyPtr ask_for_everything();  // old batches, and the state of other sites
+StrategyPtr claim_the_future();    // answers reads from the sequence number 2^60
+// Some of these, and often what draw_strategies gives as well.
+std::vector<StrategyPtr> draw_executor_strategies(const ClusterConfig& config,
+                                                  const crypto::KeyDirectory& keys, Random& random);
+
 // --- Anything (attacks_misfiled.cc, attacks_mutation.cc).
 // With one message of every `one_in`, one more: what it has said or heard at any time, as any kind,
 // signed or not, as it was or with one field changed.

@@ -41,7 +41,6 @@ class AnythingAsAnything final : public Strategy {
 
  private:
   static constexpr std::size_t kOfEach = 4;
-  static constexpr int kKinds = wire::Kind_MAX + 1;
 
   struct Remembered {
     std::uint64_t seen = 0;
@@ -75,7 +74,9 @@ class AnythingAsAnything final : public Strategy {
       if (fields > 0) change_field(message.body, turn % fields, scene.random);
     }
     if (how >= 2) {
-      message.kind = static_cast<wire::Kind>(take(kKinds));
+      const bool has_executors = scene.config.sites[scene.self.site].has_executors();
+      const wire::Kind last = has_executors ? wire::Kind_MAX : wire::KIND_RENEWAL_EVENT;
+      message.kind = static_cast<wire::Kind>(take(static_cast<std::uint64_t>(last) + 1));
       message.sign = take(2) == 0;
     }
     return message;

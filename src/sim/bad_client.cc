@@ -62,7 +62,7 @@ void BadClient::turn() {
     versions.push_back(sign(place));
   }
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < env_.config.sites[site].servers.size(); ++server) {
+    for (ServerIndex server = 0; server < env_.config.sites[site].members(); ++server) {
       const Frame& version = versions[random_.below(versions.size())];
       if (version) carry_({site, server}, version);
     }

@@ -4,6 +4,7 @@
 #include "sim/steward_words.h"
 #include "step/store_layout.h"
 #include "wire/agreement.pb.h"
+#include "wire/trusted.pb.h"
 
 namespace steward::sim {
 namespace {
@@ -79,10 +80,20 @@ std::optional<std::string> missing_for_checkpoint(const Disk& disk, const wire::
   return std::nullopt;
 }
 
+std::optional<std::string> missing_for_report(const Disk& disk, const Bytes& encoded) {
+  wire::TrustedSiteMessage message;
+  (void)message.ParseFromString(encoded);
+  for (const wire::StateAt& checkpoint : message.report().checkpoints()) {
+    if (snapshot(disk) < checkpoint.sequence()) return "the pages of the checkpoint";
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Disk& disk) {
   if (const auto body = hierarchy_in(outgoing)) return not_durable_in_hierarchy(*body, disk);
+  if (outgoing.kind == wire::KIND_TRUSTED_SITE) return missing_for_report(disk, outgoing.body);
   const bool votes =
       outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
   wire::AgreementMessage body;

@@ -4,6 +4,8 @@
 
 #include <string_view>
 
+#include "wire/state.pb.h"
+
 namespace steward::sim {
 namespace {
 
@@ -13,6 +15,18 @@ constexpr std::uint64_t kMostCopies = 8;
 // What a site orders besides updates: in each batch for each site, and for its view changes.
 constexpr std::uint64_t kBytesForEachBatch = 4 << 10;
 constexpr std::uint64_t kBytesForViews = 4 << 20;
+
+template <class Message>
+bool has_route(const Bytes& encoded) {
+  Message message;
+  return message.ParseFromString(encoded) && message.has_route();
+}
+
+// A trusted node cannot tell padding from the parts of a state that it relays.
+bool is_relayed(const step::Outgoing& message) {
+  if (message.kind == wire::KIND_STATE) return has_route<wire::StateAnswer>(message.body);
+  return message.kind == wire::KIND_STATE_REQUEST && has_route<wire::StateRequest>(message.body);
+}
 
 }  // namespace
 
@@ -26,6 +40,7 @@ Bytes padding(std::size_t bytes) {
 
 void Effects::server_stepped(ServerId server, const step::Output& output) {
   for (const step::Outgoing& outgoing : output.sends) {
+    if (is_relayed(outgoing)) continue;
     look_for_padding(server, "sends", outgoing.body);
     if (outgoing.attachment) look_for_padding(server, "sends", outgoing.attachment->encoded);
   }

@@ -68,7 +68,7 @@ class Planner {
     kinds_ = draw_subset(kinds, random_);
     longest_calm_ = kLongestCalm / static_cast<std::int64_t>(1ULL << random_.below(4));
     for (SiteId site = 0; site < config.sites.size(); ++site) {
-      for (ServerIndex i = 0; i < config.sites[site].servers.size(); ++i) all_.push_back({site, i});
+      for (ServerIndex i = 0; i < config.sites[site].members(); ++i) all_.push_back({site, i});
     }
   }
 
@@ -79,7 +79,9 @@ class Planner {
     if (kinds_.cuts) add_cuts();
     if (kinds_.storms) add_storms();
     if (kinds_.lost_disks) add_backups();
-    for (SiteId site = 0; site < config_.sites.size(); ++site) leave_servers_out(site, makers);
+    for (SiteId site = 0; site < config_.sites.size(); ++site) {
+      for (const Group& group : groups_of(site)) leave_servers_out(site, group, makers);
+    }
     if (kinds_.cuts) leave_sites_out();
     // The last, so that with or without them a seed's other faults are the same.
     const Random for_rot = Random(random_).fork();
@@ -186,14 +188,29 @@ class Planner {
     return first + step * static_cast<std::uint32_t>(random_.below(members));
   }
 
-  void add_server_outages(SiteId site, const std::vector<FaultMaker>& makers) {
+  // Members of a site of which `faults` may fail at a time.
+  struct Group {
+    ServerIndex first = 0;
+    Quorums quorums;
+  };
+  std::vector<Group> groups_of(SiteId site) const {
     const SiteConfig& each = config_.sites[site];
+    if (!each.has_executors()) return {{0, each.quorums()}};
+    return {{0, each.quorums()}, {each.first_holder(), each.holders()}};
+  }
+  ServerId pick(SiteId site, const Group& group, std::uint32_t series) {
+    return {site, group.first + pick(series, group.quorums.faults, group.quorums.peers)};
+  }
+
+  void add_server_outages(SiteId site, const std::vector<FaultMaker>& makers) {
     if (makers.empty()) return;
-    for (std::uint32_t series = 0; series < each.faults; ++series) {
-      add_outages([&] {
-        const ServerId victim{site, pick(series, each.faults, each.servers.size())};
-        return makers[random_.below(makers.size())](victim);
-      });
+    for (const Group& group : groups_of(site)) {
+      for (std::uint32_t series = 0; series < group.quorums.faults; ++series) {
+        add_outages([&] {
+          const ServerId victim = pick(site, group, series);
+          return makers[random_.below(makers.size())](victim);
+        });
+      }
     }
   }
 
@@ -214,10 +231,11 @@ class Planner {
 
   void add_rot() {
     for (SiteId site = 0; site < config_.sites.size(); ++site) {
-      if (config_.sites[site].faults == 0) continue;
+      const SiteConfig& each = config_.sites[site];
+      if (each.holders().faults == 0) continue;
       for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
         const Duration at = random_.between(Duration(0), duration_);
-        const ServerId victim{site, pick(0, 1, config_.sites[site].servers.size())};
+        const ServerId victim{site, each.first_holder() + pick(0, 1, each.holders().peers)};
         plan_.episodes.push_back(
             {at, at, false, Rot{victim, strength(random_, 8) - 1, toss(random_)}});
       }
@@ -303,12 +321,11 @@ class Planner {
   }
 
   // Up to f servers of the site suffer on in the liveness phase.
-  void leave_servers_out(SiteId site, const std::vector<FaultMaker>& makers) {
-    const SiteConfig& each = config_.sites[site];
+  void leave_servers_out(SiteId site, const Group& group, const std::vector<FaultMaker>& makers) {
     if (makers.empty()) return;
-    for (std::uint32_t series = 0; series < each.faults; ++series) {
+    for (std::uint32_t series = 0; series < group.quorums.faults; ++series) {
       if (random_.below(4) == 0) continue;
-      const ServerId server{site, pick(series, each.faults, each.servers.size())};
+      const ServerId server = pick(site, group, series);
       const Fault fault = makers[random_.below(makers.size())](server);
       plan_.outside.insert(server);
       // The servers of a site share its links to others: one that is slow makes all slow.

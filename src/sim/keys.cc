@@ -162,6 +162,11 @@ Result<ClusterKeys> make_keys(const ClusterConfig& config, Crypto crypto, std::u
       out.shares[id] = made->shares[server];
       keys.servers.push_back(out.servers[id]->public_key());
     }
+    for (ServerIndex index = keys.members(); index < config.sites[site].members(); ++index) {
+      const ServerId id{site, index};
+      out.servers[id] = maker->signer("server " + to_string(id));
+      keys.executors.push_back(out.servers[id]->public_key());
+    }
     out.clients.push_back(maker->signer("client " + std::to_string(site)));
     directory->clients.push_back(out.clients.back()->public_key());
     directory->operators.push_back(directory->clients.back());

@@ -23,15 +23,18 @@ Duration grown(Duration first, Duration cap, Duration outage) {
 
 std::int64_t most_faults(const ClusterConfig& config) {
   std::int64_t faults = 0;
-  for (const SiteConfig& site : config.sites) faults = std::max<std::int64_t>(faults, site.faults);
+  for (const SiteConfig& site : config.sites) {
+    faults = std::max<std::int64_t>({faults, site.faults, site.executor_faults});
+  }
   return faults;
 }
 
 // How long a server that restarts waits for silent ones, which may know better than its disk.
 Duration recognition(const ClusterConfig& config) {
   const bool crash_only =
-      std::any_of(config.sites.begin(), config.sites.end(),
-                  [](const SiteConfig& site) { return site.protocol == LocalProtocol::kPaxos; });
+      std::any_of(config.sites.begin(), config.sites.end(), [](const SiteConfig& site) {
+        return site.protocol == LocalProtocol::kPaxos || site.protocol == LocalProtocol::kTrusted;
+      });
   return crash_only ? config.timeouts.view_change : Duration(0);
 }
 

@@ -7,6 +7,7 @@
 #include "sim/bit_rot.h"
 #include "sim/durability.h"
 #include "sim/story.h"
+#include "trusted/node.h"
 
 namespace steward::sim {
 namespace {
@@ -40,7 +41,8 @@ Machine::Machine(ServerId self, const Environment& environment, const DiskModel&
       verifier_(env_.config, env_.keys.directory, self),
       cpu_(env_.events, env_.cores),
       disk_(env_.events, disk),
-      share_(env_.keys.shares.at(self)->encoded()) {
+      share_(is_executor() ? crypto::SecretBytes(BytesView())
+                           : env_.keys.shares.at(self)->encoded()) {
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
     site_costs_.push_back(site_key_costs(env_.costs, site_scheme(env_.config, site),
                                          env_.config.crypto.rsa_bits,
@@ -53,11 +55,12 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.config = env_.config;
   options.self = self_;
   options.keys = env_.keys.directory;
-  options.share = env_.keys.load_share(self_, share_);
-  options.state_machine = env_.new_state_machine();
+  if (!is_executor()) options.share = env_.keys.load_share(self_, share_);
   options.nonce = ++runs_;
   options.table = env_.table;
   options.restored = is_declared_restored_;
+  if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
+  options.state_machine = env_.new_state_machine();
   // Records are read from the disk at every other server, and are looked after at a small scale.
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;
@@ -268,6 +271,8 @@ void Machine::perform(step::Output output) {
     reception_->answered({reply.client(), reply.session(), reply.timestamp()},
                          !output.executed.empty());
   }
+  for (const site::UpdateKey& key : output.settled)
+    reception_->answered(key, !output.executed.empty());
   for (const step::TimerChange& change : output.timers) change_timer(change);
   for (const site::SigningJob& job : output.jobs) run_job(job);
   if (heavy_keys_) throttle();
@@ -427,12 +432,12 @@ void Machine::observe(const step::Output& output) {
     env_.trace.add(executed.sequence);
     env_.trace.add(executed.batch->digest.view());
     env_.checker.server_executed(self_, executed);
-    if (!adversary_) env_.ambushes.executed(self_, executed.sequence);
+    if (!adversary_ && !is_executor()) env_.ambushes.executed(self_, executed.sequence);
   }
   for (const step::Ordered& one : output.ordered) env_.checker.server_ordered(self_, one);
   for (const step::Mark& one : output.marks) mark(one);
   const Sequence executed = server_->executed();
-  if (executed != digested_ && executed % kDigestInterval == 0) {
+  if (executed != digested_ && executed % kDigestInterval == 0 && !is_trusted_node()) {
     digested_ = executed;
     env_.checker.server_at(self_, executed, server_->state_digest());
   }
@@ -471,6 +476,7 @@ Duration Machine::cost_of(const verify::Work& work) {
 Duration Machine::cost_of(const step::Output& output) const {
   std::size_t updates = 0;
   for (const step::Executed& executed : output.executed) updates += executed.batch->items.size();
+  if (is_trusted_node()) updates = 0;
   Duration cost = env_.costs.message + env_.costs.execute * static_cast<std::int64_t>(updates);
   for (const step::ToClient& answer : output.to_clients) {
     if (answer.message.has_query_reply()) cost += env_.costs.read;

@@ -91,6 +91,10 @@ class Machine {
   // No write succeeds any more, until it is mended; `failed` has to crash the machine then.
   void fail_disk(std::function<void()> failed) { disk_.fail(std::move(failed)); }
   void mend_disk() { disk_.mend(); }
+  bool is_executor() const { return env_.config.sites[self_.site].is_executor(self_.server); }
+  bool is_trusted_node() const {
+    return env_.config.sites[self_.site].is_trusted_node(self_.server);
+  }
   bool running() const { return server_ != nullptr; }
   // From now on all that the server says and hears passes `adversary`, restarts included.
   void corrupt(std::shared_ptr<Adversary> adversary) { adversary_ = std::move(adversary); }

@@ -23,7 +23,7 @@ Network::Network(const ClusterConfig& config, EventQueue& events, Random random,
       deliver_damaged_(std::move(deliver_damaged)),
       first_of_site_(1, 0) {
   for (const SiteConfig& site : config.sites) {
-    first_of_site_.push_back(first_of_site_.back() + site.servers.size());
+    first_of_site_.push_back(first_of_site_.back() + site.members());
   }
   link_of_pair_.resize(first_of_site_.back() * first_of_site_.back());
 }

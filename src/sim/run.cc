@@ -31,7 +31,7 @@ std::set<SiteId> delayed_sites(const World& world) {
     delayed.insert(site);
   }
   for (const auto& [id, machine] : world.machines()) {
-    if (!machine->running()) continue;
+    if (!machine->running() || machine->is_trusted_node()) continue;
     if (machine->server().executed() + 2 * interval >= world.checker().agreed()) {
       delayed.erase(id.site);
     }

@@ -23,7 +23,7 @@ std::int64_t weight(const ClusterConfig& config) {
   std::size_t pairs = 0;
   for (const SiteConfig& site : config.sites) {
     const bool lies = site.protocol == LocalProtocol::kPbft;
-    pairs += site.servers.size() * (lies ? site.servers.size() : 1);
+    pairs += site.servers.size() * (lies ? site.servers.size() : 1) + site.executors.size();
   }
   return 1 + static_cast<std::int64_t>(pairs / 16);
 }
@@ -115,11 +115,14 @@ class MechanismDraw {
   }
 
   std::uint32_t power_of_two(std::uint64_t exponents) { return 1U << random_.below(exponents); }
+  bool has_executors() const {
+    return std::ranges::any_of(run_.config.sites, &SiteConfig::has_executors);
+  }
   Duration some_moment() { return random_.between(Duration(0), options_.duration); }
 
   void draw_wide_limits() {
     OrderingConfig& ordering = run_.config.ordering;
-    if (run_.config.sites.size() == 1) return;
+    if (run_.config.sites.size() == 1 && !has_executors()) return;
     const bool composed = run_.config.wide != WideProtocol::kSteward;
     if (composed && chosen("short wide checkpoint intervals", 2)) {
       ordering.wide_checkpoint_interval = power_of_two(5);
@@ -139,7 +142,7 @@ class MechanismDraw {
     const Duration from = some_moment();
     const Duration until = std::min(from + random_.between(200ms, 3s), options_.duration);
     for (SiteId site = 0; site < run_.config.sites.size(); ++site) {
-      for (ServerIndex i = 0; i < run_.config.sites[site].servers.size(); ++i) {
+      for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
         if (hits({site, i})) run_.episodes.push_back({from, until, false, fault({site, i})});
       }
     }
@@ -164,7 +167,7 @@ class MechanismDraw {
     if (chosen("a site is missing at the first start", 10)) {
       const auto site = static_cast<SiteId>(random_.below(sites));
       const Duration until = random_.between(options_.duration / 2, options_.duration);
-      for (ServerIndex i = 0; i < run_.config.sites[site].servers.size(); ++i) {
+      for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
         run_.episodes.push_back({Duration(0), until, false, Crash{{site, i}}});
       }
       run_.episodes.push_back({until / 4, until / 4, false, DeclareGone{site}});
@@ -196,7 +199,9 @@ class MechanismDraw {
   }
 
   void draw_raise() {
-    run_.world.rules = Rules::oldest().number();
+    const Rules oldest =
+        has_executors() ? Rules::first_with(Feature::kSessionOwners) : Rules::oldest();
+    run_.world.rules = oldest.number();
     const Duration at = some_moment();
     const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     run_.episodes.push_back({at, at, false, RaiseRules{site}});

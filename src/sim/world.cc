@@ -111,7 +111,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
         [this, site](std::size_t process, ServerId to, const Frame& frame) {
           carry_to_server(site, process, to, frame);
         }));
-    for (ServerIndex index = 0; index < config_.sites[site].servers.size(); ++index) {
+    for (ServerIndex index = 0; index < config_.sites[site].members(); ++index) {
       const ServerId id{site, index};
       machines_[id] = std::make_unique<Machine>(
           id, environment_, options.disk, network_,
@@ -160,7 +160,8 @@ bool World::settle(Duration bound) {
   for (const auto& [id, machine] : machines_) {
     if (!machine->running()) continue;
     replica::Server& server = machine->server();
-    checker_.server_at(id, server.executed(), server.state_digest());
+    if (!machine->is_trusted_node())
+      checker_.server_at(id, server.executed(), server.state_digest());
     checker_.server_status(id, server.status());
   }
   return true;
@@ -212,7 +213,8 @@ void World::distrust(ServerId server) {
     if (id.site == server.site && checker_.distrusts(id)) ++liars;
   }
   const SiteConfig& site = config_.sites[server.site];
-  const bool bearable = site.protocol == LocalProtocol::kPbft && liars <= site.faults;
+  const bool bearable =
+      site.holds_state(server.server) && site.holders().byzantine && liars <= site.holders().faults;
   if (!bearable && !lies(server.site)) distrust_site(server.site);
 }
 
@@ -232,7 +234,7 @@ bool World::quorum_holds(SiteId site, Sequence batch) {
   for (const auto& [id, machine] : machines_) {
     const bool holds = checker_.distrusts(id) || lost_.contains(id) ||
                        holds_batch(machine->disk(), each.protocol, batch);
-    holders += id.site == site && holds ? 1 : 0;
+    holders += id.site == site && !machine->is_executor() && holds ? 1U : 0U;
   }
   return holders >= each.quorums().quorum();
 }
@@ -289,7 +291,9 @@ std::vector<std::string> World::corrupt_sites_at_random() {
 std::vector<std::string> World::corrupt_at_random() {
   std::vector<std::string> told = corrupt_sites_at_random();
   const auto corrupt_with = [&](const std::vector<ServerId>& servers) {
-    auto strategies = draw_strategies(config_, *keys_.directory, adversary_random_);
+    const auto draw =
+        machine(servers.front()).is_executor() ? draw_executor_strategies : draw_strategies;
+    auto strategies = draw(config_, *keys_.directory, adversary_random_);
     std::string line = "byzantine:";
     for (const ServerId server : servers) line += " " + to_string(server);
     for (const StrategyPtr& strategy : strategies) line += ", " + strategy->name();
@@ -299,14 +303,14 @@ std::vector<std::string> World::corrupt_at_random() {
   const bool one_mind = adversary_random_.below(2) == 0;
   std::vector<ServerId> all;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    const SiteConfig& each = config_.sites[site];
-    if (each.protocol != LocalProtocol::kPbft || each.faults == 0 || lies(site)) continue;
-    const auto servers = static_cast<std::uint32_t>(each.servers.size());
-    const auto first = static_cast<ServerIndex>(adversary_random_.below(servers));
+    const Quorums each = config_.sites[site].holders();
+    if (!each.byzantine || each.faults == 0 || lies(site)) continue;
+    const auto first = static_cast<ServerIndex>(adversary_random_.below(each.peers));
     std::vector<ServerId> liars;
     const std::uint64_t some = 1 + adversary_random_.below(each.faults + beyond_);
     for (std::uint64_t left = adversary_random_.below(4) == 0 ? 0 : some; left > 0; --left) {
-      liars.push_back({site, static_cast<ServerIndex>((first + liars.size()) % servers)});
+      const auto place = static_cast<ServerIndex>((first + liars.size()) % each.peers);
+      liars.push_back({site, config_.sites[site].first_holder() + place});
     }
     if (!liars.empty() && adversary_random_.below(6) == 0) {
       make_twins(liars.back(), adversary_random_.between(200ms, 5s));
@@ -314,7 +318,7 @@ std::vector<std::string> World::corrupt_at_random() {
       liars.pop_back();
     }
     if (liars.empty()) continue;
-    if (one_mind) {
+    if (one_mind && !config_.sites[site].has_executors()) {
       all.insert(all.end(), liars.begin(), liars.end());
     } else {
       corrupt_with(liars);

@@ -65,7 +65,8 @@ class World {
   void schedule(const FaultPlan& plan);
   // All servers of the site start again at once: on empty disks, or on their backups.
   enum class Disks { kEmpty, kBackups, kDeclaredBackups };
-  void lose_site(SiteId site, Disks disks);
+  // `executors_too` is false if only the trusted nodes lose theirs.
+  void lose_site(SiteId site, Disks disks, bool executors_too = true);
   void heal();  // restarts, reconnects and calms everything
   // The same for all servers but these, among those healed. Whole sites outside stay cut.
   void heal_all_but(const std::set<ServerId>& outside);
@@ -87,8 +88,9 @@ class World {
   // one of them, and whom to is drawn anew after each `interval`. The server counts as Byzantine.
   void make_twins(ServerId server, Duration interval);
 
-  // Up to f servers of each site with pbft, and under wide pbft mostly all of F sites, with attacks
-  // drawn from the seed; one more of each in a run beyond what is tolerated. Says which and how.
+  // Up to f servers of each site with pbft or executors, and under wide pbft mostly all of F sites,
+  // with attacks drawn from the seed; one more of each in a run beyond what is tolerated. Says
+  // which and how.
   std::vector<std::string> corrupt_at_random();
 
   Machine& machine(ServerId server) { return *machines_.at(server); }
@@ -161,12 +163,14 @@ class World {
   void apply(const BackUpSite& fault);
   void apply(const LoseSite& fault);
   void apply(const DeclareGone& fault);
-  void replace_disks(SiteId site, Disks disks);
+  void replace_disks(SiteId site, Disks disks, bool executors_too);
   bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
   bool can_bear_loss_of(SiteId site);
   bool has_silent_site();
   void declare_gone_while_outside();
   std::set<ServerId> lost_of(SiteId site);
+  // Whether no more of them are trusted nodes, executors or servers than their site tolerates.
+  bool are_tolerated(const std::set<ServerId>& faulty, ServerId like) const;
   void apply(const Ambush& fault) { ambushes_.lay(fault); }
   void apply(const CutSite& fault);
   void apply(const Block& fault);

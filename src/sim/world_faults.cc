@@ -82,7 +82,15 @@ bool World::can_bear_loss_of(ServerId server) {
     if (id.site == server.site && checker_.distrusts(id)) faulty.insert(id);
   }
   faulty.insert(server);
-  return faulty.size() <= config_.sites[server.site].faults;
+  return are_tolerated(faulty, server);
+}
+
+bool World::are_tolerated(const std::set<ServerId>& faulty, ServerId like) const {
+  const SiteConfig& site = config_.sites[like.site];
+  const bool of_executors = site.is_executor(like.server);
+  const auto is_alike = [&](ServerId id) { return site.is_executor(id.server) == of_executors; };
+  return std::ranges::count_if(faulty, is_alike) <=
+         (of_executors ? site.executor_faults : site.faults);
 }
 
 void World::apply(const Rot& fault) {
@@ -135,7 +143,7 @@ void World::apply(const LoseDisk& fault) {
   ++*count;
   if (fault.how == LoseDisk::How::kRolledBack) {
     checker_.server_rolled_back(fault.server);
-    const bool only_crashes = config_.sites[fault.server.site].protocol == LocalProtocol::kPaxos;
+    const bool only_crashes = !config_.sites[fault.server.site].quorums().byzantine;
     if (only_crashes) victim.declare_restored();
   } else {
     checker_.server_lost_memory(fault.server);
@@ -151,20 +159,21 @@ std::vector<ServerId> World::servers_of(SiteId site) const {
   return servers;
 }
 
-void World::lose_site(SiteId site, Disks disks) {
+void World::lose_site(SiteId site, Disks disks, bool executors_too) {
   trace_.add(Trace::Event::kFault);
   if (tell_) tell_(events_.now(), "FAULT site " + std::to_string(site) + " loses its memory");
   for (const ServerId id : servers_of(site)) hold(id);
   // Connections end with their processes; here what is on its way would reach the next ones.
   run_for(kSiteRestart);
-  replace_disks(site, disks);
+  replace_disks(site, disks, executors_too);
   for (const ServerId id : servers_of(site)) release(id);
 }
 
-void World::replace_disks(SiteId site, Disks disks) {
+void World::replace_disks(SiteId site, Disks disks, bool executors_too) {
   checker_.site_lost_memory(site);
   for (const ServerId id : servers_of(site)) {
     Machine& each = machine(id);
+    if (each.is_executor() && !executors_too) continue;
     disks == Disks::kEmpty ? each.wipe() : each.restore();
     if (disks == Disks::kDeclaredBackups) each.declare_restored();
   }
@@ -185,7 +194,9 @@ void World::apply(const LoseSite& fault) {
   if (is_doomed(fault.site) && doomed_->is_bearable) {
     probe<"whole site loses its disks">();
     for (const ServerId id : servers) crash(id);
-    replace_disks(fault.site, fault.restores ? Disks::kDeclaredBackups : Disks::kEmpty);
+    const bool executors_too = config_.sites[fault.site].has_executors() && random_.below(2) == 0;
+    replace_disks(fault.site, fault.restores ? Disks::kDeclaredBackups : Disks::kEmpty,
+                  executors_too);
     doomed_->is_lost = true;
   }
   for (const ServerId id : servers) release(id);
@@ -200,7 +211,7 @@ bool World::can_bear_loss_of(SiteId site) {
   const std::vector<ServerId> servers = servers_of(site);
   const auto lies = [this](ServerId id) { return checker_.distrusts(id); };
   const auto has_voted = [this](ServerId id) {
-    return machine(id).running() &&
+    return machine(id).running() && !machine(id).is_executor() &&
            machine(id).server().executed() >= doomed_->backed_up + kNoticeableBatches;
   };
   return lying_sites_.empty() && !has_silent_site() && std::ranges::none_of(servers, lies) &&
@@ -277,8 +288,9 @@ std::set<ServerId> World::bearable(std::set<ServerId> outside) {
       ++left_out;
       if (ill.insert(id).second) spared.push_back(id);
     }
-    if (left_out == each.servers.size()) continue;
-    for (; ill.size() > each.faults && !spared.empty(); spared.pop_back()) {
+    if (left_out == each.members()) continue;
+    for (; !spared.empty(); spared.pop_back()) {
+      if (are_tolerated(ill, spared.back())) continue;
       ill.erase(spared.back());
       outside.erase(spared.back());
     }

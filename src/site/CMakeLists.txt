@@ -1,7 +1,8 @@
 steward_library(site
   SOURCES application.cc event_queue.cc jobs.cc key_refresh.cc leaf_header.cc
     logical_machine.cc logical_machine_memory.cc site_memory.cc blink/acknowledgement.cc
-    logical_machine_state.cc logical_machine_wide.cc pending_updates.cc share_keeper.cc
+    logical_machine_state.cc logical_machine_timers.cc
+    logical_machine_wide.cc pending_updates.cc share_keeper.cc
     sign_together.cc threshold_sign.cc blink/forwarder.cc blink/link.cc blink/virtual_links.cc
     key_refresh_pages.cc lagging_servers.cc recovery_tasks.cc renewal_slot.cc share_recovery.cc
     update_window.cc

@@ -34,7 +34,8 @@ class Application {
   // By which the state follows here, and the machine takes its steps (common/features.h).
   virtual Rules rules() const = 0;
 
-  // Digest of the state after the last executed sequence; equal at every site.
+  // Digest of the state after the last executed sequence; equal at every site. A trusted node is
+  // not asked, because it gets the digest from its executors.
   virtual crypto::Digest checkpoint() = 0;
 
   // The state becomes that of the other sites at their checkpoint `sequence`, beyond what was

@@ -246,6 +246,7 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   if (kind == kRefreshIntervalTimer) follow_refresh(refresh_.on_interval(), out);
   if (kind == kLinkTimer) replace_virtual_link(number, forwarder, out);
   if (kind == kStateTimer) on_state_timer(timeout.timer(), out);
+  if (kind == kDigestTimer) on_digest(timeout, out);
 }
 
 // --- renewal of the key shares
@@ -440,55 +441,6 @@ void LogicalMachine::sign_outputs(Sequence local, LmOutputs& out) {
   outputs_.clear();
 }
 
-// --- timers
-
-bool LogicalMachine::has_timer(LmTimerId timer) const {
-  const auto number = static_cast<std::uint32_t>(timer);
-  const LmTimerId kind = timer - number;
-  if (kind == kLinkTimer) return links_.contains(number);
-  if (timer == kRefreshPhaseTimer || timer == kRefreshIntervalTimer) return refresh_.possible();
-  if (timer == kStartTimer || timer == kCheckpointTimer ||
-      (timer >= kPatienceTimer && timer <= kEmptyTimer))
-    return !links_.empty();
-  return timer == kAckTimer || timer == kPendingTimer || timer == kStateTimer ||
-         timer == kStateGoneTimer || (kind == kWideTimer && number <= kMaxWideTimer);
-}
-
-bool LogicalMachine::armed(LmTimerId timer, std::uint64_t generation) const {
-  if (timer == kStartTimer) return !links_.empty() && generation == memory_.starts() + 1;
-  if (timer == kCheckpointTimer) {
-    return application_.rules().has(Feature::kRequestedWideCheckpoint) && !links_.empty() &&
-           may_propose() && generation == wide_->progress().committed + 1;
-  }
-  const auto it = timers_.find(timer);
-  return it != timers_.end() && it->second.generation == generation;
-}
-
-void LogicalMachine::arm(LmTimerId timer, Duration after, LmOutputs& out) {
-  const ArmedTimer armed{next_generation_++, after};
-  timers_[timer] = armed;
-  out.timers.push_back({timer, armed.generation, after});
-}
-
-void LogicalMachine::disarm(LmTimerId timer, LmOutputs& out) {
-  const auto it = timers_.find(timer);
-  if (it == timers_.end()) return;
-  out.timers.push_back({timer, it->second.generation, std::nullopt});
-  timers_.erase(it);
-}
-
-void LogicalMachine::keep_armed(LmTimerId timer, bool wanted, Duration after, LmOutputs& out) {
-  if (!wanted) return disarm(timer, out);
-  if (!timers_.contains(timer)) arm(timer, after, out);
-}
-
-std::vector<LmTimerArm> LogicalMachine::armed_timers() const {
-  std::vector<LmTimerArm> armed;
-  for (const auto& [timer, state] : timers_)
-    armed.push_back({timer, state.generation, state.after});
-  return armed;
-}
-
 // --- signing batches
 
 std::map<BatchNumber, LmOutputs::Signing> LogicalMachine::unacknowledged_batches() const {
@@ -530,6 +482,7 @@ void LogicalMachine::collect(PageChanges& changes) {
   memory_.collect(page);
   page.set_work_expected(work_expected_);
   page.set_followed_view(followed_view_);
+  page.set_confirmed(confirmed_);
   if (wanted_state_) {
     page.set_wanted_state(wanted_state_->certificate.SerializeAsString());
     page.set_wanted_from(wanted_state_->from);
@@ -569,6 +522,7 @@ bool LogicalMachine::load(const std::map<PageKey, Bytes>& pages) {
   if (!pending_.load(page) || !memory_.load(page)) return false;
   work_expected_ = page.work_expected();
   followed_view_ = page.followed_view();
+  confirmed_ = page.confirmed();
   wanted_state_.reset();
   if (!page.wanted_state().empty()) {
     wanted_state_ = WantedState{{}, page.wanted_from()};

@@ -175,6 +175,9 @@ class LogicalMachine {
   void want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out);
   void forget_state(LmOutputs& out);
   void on_state_timer(LmTimerId timer, LmOutputs& out);
+  bool has_executors() const { return config_.sites[self_].has_executors(); }
+  bool awaits_digest(Sequence checkpoint) const;
+  void on_digest(const wire::LmTimeout& vote, LmOutputs& out);
   void step_wide(agreement::Event event, LmOutputs& out);
   bool make_transferable(wire::AgreementMessage& body) const;
   bool answerable(SiteId site) const;
@@ -218,6 +221,7 @@ class LogicalMachine {
   bool work_expected_ = false;  // as the wide core was told
   View followed_view_ = 0;      // the last that was installed when a batch ended
   std::optional<WantedState> wanted_state_;
+  Sequence confirmed_ = 0;  // the last checkpoint whose digest came from executors
   std::map<SiteId, View> view_changes_seen_;  // for readiness alone: not part of the state
   std::uint64_t ack_number_ = 0;
   bool ack_changed_ = false;

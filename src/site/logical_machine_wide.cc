@@ -287,10 +287,31 @@ void LogicalMachine::commit_wide(const agreement::Commit& commit,
   for (const Bytes& update : commit.batch->items) {
     if (const auto key = update_key(update)) pending_.forget(*key);
   }
-  if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0) {
+  if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0 && !has_executors()) {
     probe<"wide checkpoint taken">();
     loopback.emplace_back(agreement::CheckpointTaken{commit.sequence, application_.checkpoint()});
   }
+}
+
+// A site that asks the others whether it has lost state promises nothing.
+bool LogicalMachine::awaits_digest(Sequence checkpoint) const {
+  const agreement::Progress wide = wide_->progress();
+  return has_executors() && !memory_.asks() &&
+         checkpoint % config_.ordering.wide_checkpoint_interval == 0 &&
+         checkpoint > std::max(confirmed_, wide.stable) && checkpoint <= wide.committed;
+}
+
+// Trusted nodes only crash, so the first proof is as good as any.
+void LogicalMachine::on_digest(const wire::LmTimeout& vote, LmOutputs& out) {
+  wire::SignedHeader proof;
+  wire::TimerExpired said;
+  const bool is_readable = vote.proofs_size() > 0 && proof.ParseFromString(vote.proofs(0)) &&
+                           said.ParseFromString(proof.body());
+  const auto digest = crypto::Digest::from(said.digest());
+  if (!is_readable || !digest) return reject(counters::kBadEvent);
+  probe<"executors confirm a checkpoint">();
+  confirmed_ = vote.generation();
+  step_wide(agreement::CheckpointTaken{confirmed_, *digest}, out);
 }
 
 // Some of it may be bound by the new view, and come twice: it is executed once.

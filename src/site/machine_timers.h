@@ -27,5 +27,9 @@ inline constexpr LmTimerId kEmptyTimer = kPatienceTimer + 2;
 // No time, and armed while the site may propose: a server says that it ran out when the last wide
 // checkpoint holds much deleted data. Its generation is the next global sequence.
 inline constexpr LmTimerId kCheckpointTimer = 10ULL << 32;
+// No time, and only in a site with executors: a trusted node says that it ran out when enough of
+// them agree on the digest of a checkpoint. Its generation is the global sequence of that
+// checkpoint.
+inline constexpr LmTimerId kDigestTimer = 11ULL << 32;
 
 }  // namespace steward::site

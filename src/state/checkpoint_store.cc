@@ -54,7 +54,8 @@ void CheckpointStore::store_installed(Sequence sequence, const PageChanges& chan
 }
 
 void CheckpointStore::keep_wide() {
-  if (auto taken = execution_.take_checkpoint(); taken && config_.sites.size() > 1) {
+  const bool is_given = config_.sites.size() > 1 || config_.sites[0].has_executors();
+  if (auto taken = execution_.take_checkpoint(); taken && is_given) {
     snapshots_.keep_wide(taken->first, std::move(taken->second));
   }
   for (const auto& [sequence, digest] : execution_.take_digests()) {
@@ -68,6 +69,10 @@ void CheckpointStore::store_wide(bool site_has_started, bool another_site_lags) 
   const Sequence executed = execution_.executed();
   if (another_site_lags) others_lagged_at_ = executed;
   const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  // The trusted nodes may not have confirmed an executor's newest checkpoint yet.
+  if (config_.sites[box_.self().site].has_executors()) {
+    return snapshots_.store_wide(executed - interval);
+  }
   const bool needed =
       site_has_started && (execution_.rules().has(Feature::kRecords) ||
                            executed <= others_lagged_at_ + kIntervalsAfterLag * interval);

@@ -142,15 +142,8 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
     Bytes result = execution_.query(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));
     reply->set_in_brief(query.in_brief());
+    if (receipt_ != nullptr) reply->set_receipt(*receipt_);
   }
-  box_.output().to_clients.push_back(std::move(answer));
-}
-
-void ClientAnswers::tell_status(step::ConnectionId connection, std::uint64_t id,
-                                wire::StatusReply status) {
-  step::ToClient answer{connection, {}, {}};
-  *answer.message.mutable_status_reply() = std::move(status);
-  answer.message.mutable_status_reply()->set_id(id);
   box_.output().to_clients.push_back(std::move(answer));
 }
 

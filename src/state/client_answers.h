@@ -20,8 +20,9 @@ class ClientAnswers final : public step::Replies {
   // Notes that a client has sent this server an update that has to be ordered. `kept` is false if
   // the server has dropped it.
   void asked(const site::UpdateKey& key, bool kept);
+  // An executor adds this receipt to its answers to reads. It outlives this object's last read.
+  void show_receipt(const Bytes& receipt) { receipt_ = &receipt; }
   void read(step::ConnectionId connection, const wire::Query& query);
-  void tell_status(step::ConnectionId connection, std::uint64_t id, wire::StatusReply status);
   // Adds the counters of wire/status_counters.h.
   void add_status(wire::StatusReply& status) const;
 
@@ -52,6 +53,7 @@ class ClientAnswers final : public step::Replies {
 
   Execution& execution_;
   step::Outbox& box_;
+  const Bytes* receipt_ = nullptr;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
   // The updates that each client key has sent here, and that this server has kept and not answered.

@@ -150,6 +150,16 @@ void ClientTable::bound_pages() {
   for (const auto& [key, pieces] : pieces_) dirty_.insert(key);
 }
 
+void ClientTable::drop_results() {
+  for (auto& [name, client] : clients_) {
+    client.result_bytes = 0;
+    for (auto& [id, session] : client.sessions) {
+      session = {session.timestamp, session.sequence, {}, std::move(session.owner), false};
+    }
+  }
+  for (const auto& [key, pieces] : pieces_) dirty_.insert(key);
+}
+
 Bytes ClientTable::encode(PageKey key) {
   wire::ClientTablePage page;
   if (key == kClientsPage) {

@@ -59,9 +59,12 @@ class ClientTable {
   std::uint64_t next_session(const Bytes& client) const;
 
   std::size_t sessions() const;
+  const Limits& limits() const { return limits_; }
 
   // From now on no page exceeds its limit (Feature::kBoundedTablePages).
   void bound_pages();
+  // Leaves the table that a trusted node has, and counts all its pages as changed.
+  void drop_results();
   PageChanges collect();
   // `sequence`: of this state.
   bool load(const std::map<PageKey, Bytes>& pages, Sequence sequence);

@@ -12,6 +12,7 @@
 #include "site/application.h"
 #include "state/client_table.h"
 #include "state/order_trace.h"
+#include "state/page_keys.h"
 #include "state/page_set.h"
 #include "step/output.h"
 #include "step/replicated_state.h"
@@ -111,11 +112,5 @@ class Execution : public site::Application, public step::OrderState {
   bool makes_replies_ = true;
   std::vector<wire::Reply> replies_;
 };
-
-// Page keys of a server's whole state. Below kExecutionPage: the logical machine's own.
-inline constexpr PageKey kExecutionPage = 0x3fffffff;
-inline constexpr PageKey kTablePages = 0x40000000;  // up to kRecordsPages
-inline constexpr PageKey kOrdersPage = 0x7fffffff;
-inline constexpr PageKey kServicePages = 0x80000000;
 
 }  // namespace steward::state

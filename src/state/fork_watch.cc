@@ -31,7 +31,9 @@ void ForkWatch::start() {
 }
 
 void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
-  if (config_.sites.size() == 1) return;
+  // Trusted nodes compare the digests for their executors.
+  const ServerId self = box_.self();
+  if (config_.sites.size() == 1 || config_.sites[self.site].is_executor(self.server)) return;
   own_[sequence] = digest.str();
   answered_.clear();
   alarmed_.clear();

@@ -47,15 +47,4 @@ bool OrderTrace::load(const std::map<PageKey, Bytes>& pages) {
   return true;
 }
 
-std::string with_names(std::string line, const crypto::KeyDirectory& keys) {
-  for (std::size_t i = 0; i < std::min(keys.clients.size(), keys.client_names.size()); ++i) {
-    const std::string key = to_hex(keys.clients[i]);
-    const std::string& name = keys.client_names[i];
-    for (auto at = line.find(key); at != std::string::npos; at = line.find(key, at + name.size())) {
-      line.replace(at, key.size(), name);
-    }
-  }
-  return line;
-}
-
 }  // namespace steward::state

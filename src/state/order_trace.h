@@ -22,7 +22,8 @@ class OrderTrace {
 
   void add(Sequence sequence, BytesView client, BytesView words, Rules rules);
 
-  // For the log, since the last call. Clients are their keys, in hexadecimal: see with_names().
+  // For the log, since the last call. Clients are their keys, in hexadecimal: see
+  // KeyDirectory::with_names.
   std::vector<std::string> take_lines() { return std::exchange(lines_, {}); }
 
   // As in steward::StateMachine. What is loaded and was not known gives lines, too.
@@ -35,8 +36,5 @@ class OrderTrace {
   bool changed_ = false;
   std::vector<std::string> lines_;
 };
-
-// With the name of each client that has one in place of its key.
-std::string with_names(std::string line, const crypto::KeyDirectory& keys);
 
 }  // namespace steward::state

@@ -11,7 +11,7 @@ TEST(OrderTrace, IsTextWithNamesAndNoStateUnderOlderRules) {
   keys.client_names = {"olga", "eve"};
   OrderTrace trace;
   trace.add(7, "olga's", "mark client:" + to_hex("eve's") + "/\n\x9b", Rules(2));
-  EXPECT_EQ(with_names(trace.take_lines().at(0), keys),
+  EXPECT_EQ(keys.with_names(trace.take_lines().at(0)),
             "order of olga at sequence 7: mark client:eve/" + std::string(2, '?'));
   EXPECT_TRUE(trace.collect().empty());
 }

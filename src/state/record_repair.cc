@@ -18,15 +18,18 @@ constexpr std::uint32_t kWaysToAsk = 2;  // Source::any_snapshot, or not
 // source may still give a little now and then.
 constexpr std::size_t kMostInVain = 64;
 
-// The other servers of the site, beginning with the next one. A site of one server asks the others.
+// The other holders of the state in the site, beginning with the next one. A sole holder asks
+// those of the other sites.
 std::vector<ServerId> sources_of(const ClusterConfig& config, ServerId self) {
   std::vector<ServerId> sources;
-  const auto servers = static_cast<ServerIndex>(config.sites[self.site].servers.size());
-  for (ServerIndex i = 1; i < servers; ++i) {
-    sources.push_back({self.site, (self.server + i) % servers});
+  const ServerIndex first = config.sites[self.site].first_holder();
+  const ServerIndex holders = config.sites[self.site].holders().peers;
+  for (ServerIndex i = 1; i < holders; ++i) {
+    sources.push_back({self.site, first + (self.server - first + i) % holders});
   }
-  for (SiteId site = 0; servers == 1 && site < config.sites.size(); ++site) {
-    for (ServerIndex i = 0; site != self.site && i < config.sites[site].servers.size(); ++i) {
+  for (SiteId site = 0; holders == 1 && site < config.sites.size(); ++site) {
+    const SiteConfig& there = config.sites[site];
+    for (ServerIndex i = there.first_holder(); site != self.site && i < there.members(); ++i) {
       sources.push_back({site, i});
     }
   }
@@ -40,10 +43,11 @@ RecordRepair::RecordRepair(const ClusterConfig& config, std::uint64_t nonce, Sna
     : snapshots_(snapshots),
       box_(box),
       wide_(config.wide != WideProtocol::kSteward &&
-            config.sites[box.self().site].servers.size() == 1),
-      interval_(wide_ ? config.ordering.wide_checkpoint_interval
-                      : config.ordering.checkpoint_interval),
-      faults_(config.sites[box.self().site].faults),
+            config.sites[box.self().site].holders().peers == 1),
+      interval_(wide_ || config.sites[box.self().site].has_executors()
+                    ? config.ordering.wide_checkpoint_interval
+                    : config.ordering.checkpoint_interval),
+      faults_(config.sites[box.self().site].holders().faults),
       number_(nonce << 32 | 1U << 31),  // apart from those of state transfers
       patience_(kLeastRepairPatience) {
   for (const ServerId id : sources_of(config, box.self())) sources_.push_back({id});
@@ -90,7 +94,7 @@ void RecordRepair::ask() {
   request.set_wide(wide_);
   request.set_ranges(attempt.ranges.request(attempt.asked));
   attempt.ranges.give_back(attempt.asked);
-  box_.send({sources_[source_].id}, wire::KIND_STATE_REQUEST, request);
+  snapshots_.routes().send(sources_[source_].id, std::move(request));
   box_.set_timer(step::timer_id(step::TimerClass::kRepair), patience_);
 }
 

@@ -12,19 +12,20 @@ namespace {
 constexpr Duration kMoveInterval = 100ms;
 constexpr std::uint64_t kDraftBytes = 256 << 10;  // of fetched records, that a restart may lose
 
-// The servers of this site, then those of so many others.
+// The holders of the state in this site, then those of so many others.
 Transfer::Options options_for(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
                               std::size_t other_sites) {
   Transfer::Options options;
-  options.near = static_cast<std::uint32_t>(config.sites[self.site].servers.size());
-  options.faults = config.sites[self.site].faults;
+  options.near = config.sites[self.site].holders().peers;
+  options.faults = config.sites[self.site].holders().faults;
   options.rate_bytes_per_s = config.ordering.transfer_rate_bits_per_s / 8;
   options.first_number = nonce << 32;
   for (std::size_t i = 0; i <= other_sites; ++i) {
     const auto site = static_cast<SiteId>((self.site + i) % config.sites.size());
-    options.liars += config.sites[site].faults;
-    if (i > 0) options.far.push_back(config.sites[site].quorums());
-    for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+    const SiteConfig& there = config.sites[site];
+    options.liars += there.holders().faults;
+    if (i > 0) options.far.push_back(there.holders());
+    for (ServerIndex server = there.first_holder(); server < there.members(); ++server) {
       options.peers.push_back({site, server});
     }
   }
@@ -41,10 +42,10 @@ Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::
   options.wide = true;
   if (config.wide == WideProtocol::kPbft) {
     const auto larger = [](const SiteConfig& a, const SiteConfig& b) {
-      return a.servers.size() < b.servers.size();
+      return a.holders().peers < b.holders().peers;
     };
     const auto& largest = *std::max_element(config.sites.begin(), config.sites.end(), larger);
-    options.liars += config.site_faults * static_cast<std::uint32_t>(largest.servers.size());
+    options.liars += config.site_faults * largest.holders().peers;
   }
   return options;
 }
@@ -54,9 +55,11 @@ Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::
 Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
                      const RecordOptions& records, step::Outbox& box)
     : box_(box),
+      is_executor_(config.sites[self.site].is_executor(self.server)),
+      routes_(config, box),
       pages_(std::make_shared<records::Forest>(records.cache_bytes, records.slack_bytes)),
-      own_(own_options(config, self, nonce), pages_.forest(), box),
-      wide_(wide_options(config, self, nonce), pages_.forest(), box) {}
+      own_(own_options(config, self, nonce), pages_.forest(), routes_, box),
+      wide_(wide_options(config, self, nonce), pages_.forest(), routes_, box) {}
 
 bool Snapshots::open(step::layout::Stored& stored) {
   PageMap fetched = staging_.open(stored);
@@ -69,6 +72,7 @@ bool Snapshots::open(step::layout::Stored& stored) {
   }
   note_stored(stored.snapshot);
   own_.keep(stored.snapshot, pages_.pages());
+  if (is_executor_) wide_.keep(stored.snapshot, pages_.pages());
   const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
   return pages_.root() == stored.snapshot_digest && std::ranges::all_of(stored_.records, is_held);
 }
@@ -200,6 +204,9 @@ void Snapshots::store_installed(Sequence sequence, const crypto::Digest& digest)
   step::layout::put_marker(sequence, digest, staging_.overlay(), out.write);
   out.sync = true;
   set_move_timer();
+  if (!is_executor_) return;
+  own_.keep(sequence, pages_.pages());
+  wide_.keep(sequence, pages_.pages());
 }
 
 // --- shown

@@ -20,10 +20,11 @@ namespace steward::state {
 
 class Snapshots {
  public:
-  // `box` outlives it. `nonce`: drawn for this run.
+  // `config` and `box` outlive it. `nonce`: drawn for this run.
   Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
             const RecordOptions& records, step::Outbox& box);
 
+  Routes& routes() { return routes_; }
   PageSet& pages() { return pages_; }
   records::Forest& forest() { return *pages_.forest(); }  // is opened first
 
@@ -95,6 +96,8 @@ class Snapshots {
   void save_records(Sequence sequence);
 
   step::Outbox& box_;
+  const bool is_executor_;  // All its checkpoints are wide ones.
+  Routes routes_;
   PageSet pages_;
   Stored stored_;
   Transfer own_;  // of the site's checkpoints, among its servers

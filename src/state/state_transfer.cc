@@ -56,6 +56,25 @@ step::OrderingPages StateTransfer::ordering_pages() const {
   return snapshots_.pages().range(0, kExecutionPage);
 }
 
+step::OrderingPages StateTransfer::sessions_at(Sequence checkpoint) const {
+  const auto kept = snapshots_.kept(true).find(checkpoint);
+  if (kept == snapshots_.kept(true).end()) return {};
+  PageSet state;
+  state.replace(kept->second);
+  step::OrderingPages pages = {{kExecutionPage, *find_page(kept->second, kExecutionPage)->content}};
+  wire::ExecutionPage execution;
+  ClientTable table(execution_.table().limits());
+  const bool loaded = execution.ParseFromString(pages.at(kExecutionPage)) &&
+                      table.load(state.range(kTablePages, kRecordsPages), checkpoint);
+  STEWARD_CHECK(loaded);
+  if (Rules(execution.rules()).has(Feature::kBoundedTablePages)) table.bound_pages();
+  table.drop_results();
+  for (auto& [key, content] : table.collect()) {
+    if (content) pages[kTablePages + key] = std::move(*content);
+  }
+  return pages;
+}
+
 void StateTransfer::check_invariants() const { STEWARD_CHECK(!fetched_ && replaced_.empty()); }
 
 }  // namespace steward::state

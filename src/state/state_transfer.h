@@ -11,7 +11,7 @@
 
 namespace steward::state {
 
-class StateTransfer final : public step::Transfers {
+class StateTransfer final : public step::Transfers, public step::SessionExport {
  public:
   // All references outlive this object.
   StateTransfer(Execution& execution, Snapshots& snapshots, const ForkWatch& forks)
@@ -30,6 +30,7 @@ class StateTransfer final : public step::Transfers {
   bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }
   void drop_wide() override { execution_.forget_held(); }
   bool is_disputed() const override { return forks_.is_disputed(); }
+  step::OrderingPages sessions_at(Sequence checkpoint) const override;
 
   [[nodiscard]] step::Fetched on_answer(ServerId from, const wire::StateAnswer& answer);
   [[nodiscard]] step::Fetched on_timer(bool wide);  // TimerClass::kFetch

@@ -7,9 +7,11 @@
 
 namespace steward::state {
 
-Transfer::Transfer(Options options, std::shared_ptr<records::Forest> forest, step::Outbox& box)
+Transfer::Transfer(Options options, std::shared_ptr<records::Forest> forest, Routes& routes,
+                   step::Outbox& box)
     : wide_(options.wide),
       peers_(std::move(options.peers)),
+      routes_(routes),
       box_(box),
       fetch_(index_of(box.self()), options.near, options.faults, options.first_number, options.far,
              std::move(forest)),
@@ -44,7 +46,7 @@ void Transfer::answer(StateDonor::Answers answers) {
   for (auto& [to, answer] : answers) {
     if (answer.lacking()) box_.count(counters::kSnapshotUnknown);
     answer.set_wide(wide_);
-    box_.send({peers_[to]}, wire::KIND_STATE, answer);
+    routes_.send(peers_[to], std::move(answer));
   }
   if (donor_timer_ || !donor_.ticking()) return;
   donor_timer_ = true;
@@ -77,7 +79,7 @@ Transfer::Outcome Transfer::perform(StateFetch::Actions actions) {
   for (const metrics::Counter* reason : actions.rejections) box_.count(*reason);
   for (auto& [to, request] : actions.requests) {
     request.set_wide(wide_);
-    box_.send({peers_[to]}, wire::KIND_STATE_REQUEST, request);
+    routes_.send(peers_[to], std::move(request));
   }
   if (actions.gone > 0) box_.count(counters::kSnapshotGone);
   Outcome outcome{std::move(actions.fetched), actions.gone, fetch_.take_complete()};

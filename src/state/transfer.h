@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "state/routes.h"
 #include "state/state_donor.h"
 #include "state/state_fetch.h"
 #include "step/outbox.h"
@@ -22,8 +23,9 @@ class Transfer {
     std::uint64_t rate_bytes_per_s = 0;
     std::uint64_t first_number = 0;  // of the first request
   };
-  // `box` outlives it.
-  Transfer(Options options, std::shared_ptr<records::Forest> forest, step::Outbox& box);
+  // `routes` and `box` outlive it.
+  Transfer(Options options, std::shared_ptr<records::Forest> forest, Routes& routes,
+           step::Outbox& box);
 
   // Is this one of the servers that give each other these snapshots?
   bool knows(ServerId server) const;
@@ -64,6 +66,7 @@ class Transfer {
 
   const bool wide_;
   const std::vector<ServerId> peers_;
+  Routes& routes_;
   step::Outbox& box_;
   StateFetch fetch_;
   StateDonor donor_;

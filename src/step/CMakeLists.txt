@@ -1,5 +1,5 @@
 steward_library(step
-  SOURCES output.cc store_layout.cc
+  SOURCES output.cc route.cc store_layout.cc
   DEPS steward_site HEADERS wire JOINED)
 steward_test(step
   SOURCES store_layout_test.cc

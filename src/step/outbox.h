@@ -37,6 +37,11 @@ enum class TimerClass : std::uint64_t {
   kStartWait,
   kForkWatch,
   kTerm,
+  kPosition,
+  kSupply,
+  kRelay,
+  kPace,
+  kLogCheck,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;
@@ -56,6 +61,7 @@ class Outbox {
   void send_signed(wire::Kind kind, const Message& message, std::vector<ServerId> to);
   std::vector<ServerId> others() const;  // the other servers of the site
   ServerId in_site(ServerIndex server) const { return {self_.site, server}; }
+  void tell_status(ConnectionId connection, std::uint64_t id, wire::StatusReply status);
   void set_timer(TimerId timer, Duration after) { out_.timers.push_back({timer, after}); }
   void count(const metrics::Counter& counter) { counters_.increment(counter); }
   const metrics::Counters& counters() const { return counters_; }
@@ -82,6 +88,14 @@ void Outbox::send_signed(wire::Kind kind, const Message& message, std::vector<Se
   const std::size_t before = out_.sends.size();
   send(std::move(to), kind, message);
   if (out_.sends.size() > before) out_.sends.back().sign = true;
+}
+
+inline void Outbox::tell_status(ConnectionId connection, std::uint64_t id,
+                                wire::StatusReply status) {
+  ToClient answer{connection, {}, {}};
+  *answer.message.mutable_status_reply() = std::move(status);
+  answer.message.mutable_status_reply()->set_id(id);
+  out_.to_clients.push_back(std::move(answer));
 }
 
 inline std::vector<ServerId> Outbox::others() const {

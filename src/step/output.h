@@ -15,6 +15,7 @@
 
 #include "common/time.h"
 #include "crypto/signature.h"
+#include "site/application.h"
 #include "site/jobs.h"
 #include "storage/store.h"
 #include "wire/batch.h"
@@ -88,6 +89,8 @@ struct Output {
   std::vector<Mark> marks;
   std::vector<Executed> executed;
   std::vector<Ordered> ordered;
+  // A trusted node has finished with these updates, although it sends no reply to them.
+  std::vector<site::UpdateKey> settled;
   std::vector<std::string> orders;  // of operators, as lines for the log (order_trace.h)
   // Records could not be read. There is only `write` then, and the server is not called again. If
   // the code is kCorrupt, the world opens a new server on the store, which repairs the damage.

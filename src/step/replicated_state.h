@@ -106,6 +106,16 @@ class Transfers {
   virtual bool is_disputed() const = 0;
 };
 
+// What only an executor asks of its state.
+class SessionExport {
+ public:
+  virtual ~SessionExport() = default;
+
+  // The pages that a trusted node has at this wide checkpoint, which hold the sessions without
+  // their results. They are empty if the server no longer has that checkpoint.
+  virtual OrderingPages sessions_at(Sequence checkpoint) const = 0;
+};
+
 // All of them outlive the ordering.
 struct ReplicatedState {
   site::Application& application;

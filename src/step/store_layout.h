@@ -1,7 +1,8 @@
 // Where a server keeps what in its store. One letter, then a big-endian key, so that scans come in
 // order. Not the server's, but its host's: o and a (runtime/store_claim.h); and its forest's:
 // t, u, U and T (records/forest_store.cc, storage/memory_tape.h).
-//   r <sequence:8> <kind:1>   records of the local protocol (agreement::Record)
+//   r <sequence:8> <kind:1>   records of the local protocol (agreement::Record), or an
+//                             executor's deliveries (delivery/delivery_log.h)
 //   p <key:4>                 pages of the last snapshot
 //   f <number:8> <key:4>      fetched pages: those of the number that the marker names stand over
 //                             the pages under p; later numbers are of a fetch under way

@@ -12,6 +12,7 @@
 #include "hierarchy/messages.h"
 #include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
+#include "wire/receipt.h"
 #include "wire/site.pb.h"
 #include "wire/state.pb.h"
 #include "wire/verified.h"
@@ -90,10 +91,22 @@ struct SiteWordReceived {
   wire::Verified<hierarchy::SiteWordPtr> word;
 };
 
+// What a trusted node has signed for an executor, whoever has brought it.
+struct Delivered {
+  wire::Delivery body;
+  Bytes receipt;         // the SignedHeader around it
+  wire::BatchPtr batch;  // null if it offers the checkpoint that it names
+};
+struct Reported {
+  wire::ExecutorReport body;
+  Sequence proven = 0;  // by the receipt in it
+};
+
 using Inbound =
     std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest, SiteDataReceived,
                  ForwardedUpdates, wire::StateRequest, wire::StateAnswer, RefreshReceived,
-                 Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived>;
+                 Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived,
+                 Delivered, Reported, wire::TrustedSiteMessage>;
 
 // An operator's order to renew the site's key shares, as the event to be ordered.
 struct RefreshOrdered {

@@ -80,7 +80,12 @@ Result<wire::Verified<Inbound>> Verifier::from_server(ServerId from, BytesView f
   if (envelope->site() != from.site || envelope->server() != from.server) {
     return bad_input("an envelope in another server's name");
   }
-  if (is_spare && from.site == self_.site && envelope->kind() == wire::KIND_AGREEMENT) {
+  if (!are_linked(config_, from, self_)) {
+    return bad_input("a message between an executor and another site");
+  }
+  const bool may_vote =
+      from.site == self_.site && from.server < keys_->sites[from.site].servers.size();
+  if (is_spare && may_vote && envelope->kind() == wire::KIND_AGREEMENT) {
     const auto body = wire::read<wire::AgreementMessage>(envelope->body(), "vote");
     if (body && is_spare(*body)) {
       probe<"redundant vote skipped">();
@@ -110,6 +115,10 @@ Result<Inbound> Verifier::take_timer(const Arrival& in) const {
   if (!expired) return expired.error();
   if (expired->nonce() != 0 && expired->timer() != site::kStartTimer) {
     return bad_input("a nonce without use");
+  }
+  const bool needs_digest = expired->timer() == site::kDigestTimer;
+  if (expired->digest().size() != (needs_digest ? sizeof(crypto::Digest) : 0)) {
+    return bad_input("a timer proof with a digest that does not fit its timer");
   }
   return Inbound(ExpiredTimer{expired->timer(), expired->generation(), in.header});
 }
@@ -152,7 +161,8 @@ Status Verifier::check_for_whom(ServerId from, bool shared) const {
 Result<Inbound> Verifier::take_state_request(const Arrival& in) const {
   auto request = wire::read<wire::StateRequest>(in.envelope.body(), "request of a snapshot");
   if (!request) return request.error();
-  const Status status = check_for_whom(in.from, request->wide());
+  const Status status = check_route(in.from, request->has_route() ? &request->route() : nullptr,
+                                    request->wide(), step::Towards::kAsker);
   return status ? Result<Inbound>(std::move(*request)) : status.error();
 }
 
@@ -163,7 +173,8 @@ Result<Inbound> Verifier::take_state(const Arrival& in) const {
   if (pieces > limits::kMaxPagesPerMessage) return Error{ErrorCode::kTooLarge, "too many pages"};
   auto answer = wire::read<wire::StateAnswer>(in.envelope.body(), "part of a snapshot");
   if (!answer) return answer.error();
-  const Status status = check_for_whom(in.from, answer->wide());
+  const Status status = check_route(in.from, answer->has_route() ? &answer->route() : nullptr,
+                                    answer->wide(), step::Towards::kSource);
   return status ? Result<Inbound>(std::move(*answer)) : status.error();
 }
 
@@ -237,6 +248,9 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
     wire::TimerExpired said;
     const bool start = timeout.timer() == site::kStartTimer && said.ParseFromString(header->body());
     if (start) expired.set_nonce(said.nonce());
+    const bool confirms =
+        timeout.timer() == site::kDigestTimer && said.ParseFromString(header->body());
+    if (confirms) expired.set_digest(said.digest());
     if (header->body() != expired.SerializeAsString()) return bad_input("a proof of another timer");
     const Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);
     if (!status) return status;

@@ -12,6 +12,7 @@
 #include "common/result.h"
 #include "crypto/key_directory.h"
 #include "hierarchy/decode.h"
+#include "step/route.h"
 #include "steward/cluster_config.h"
 #include "verify/inbound.h"
 #include "wire/envelope.pb.h"
@@ -137,6 +138,15 @@ class Verifier {
                                 Work& work) const;
   Status check_wide_births(const wire::ViewChange& body, Work& work) const;
   Status check_wide_candidate(SiteId sender, const wire::Candidate& candidate, Work& work) const;
+
+  // Trusted nodes and executors (verifier_trusted.cc).
+  Result<Inbound> take_delivery(const Arrival& in) const;
+  Result<Inbound> take_trusted_site(const Arrival& in) const;
+  Result<Inbound> take_pages(const Arrival& in) const;
+  Result<Inbound> take_report(wire::ExecutorReport report, Work& work) const;
+  Result<Delivered> check_receipt(const Bytes& receipt, Work& work) const;
+  Status check_route(ServerId from, const wire::Route* route, bool is_wide,
+                     step::Towards sender) const;
 
   // Steward (verifier_hierarchy.cc).
   static hierarchy::Shape shape_of(const ClusterConfig& config, SiteId self);

@@ -9,10 +9,35 @@ namespace steward::verify {
 namespace {
 
 // Where it may be said: in sites of the composed architecture, by their protocol, or in those of
-// Steward.
-enum Where : std::uint8_t { kPbft = 1, kPaxos = 2, kSteward = 4, kComposed = 3, kAll = 7 };
+// Steward. A trusted node also takes all that a Paxos server takes, whereas an executor takes only
+// what names it.
+enum Where : std::uint8_t {
+  kPbft = 1,
+  kPaxos = 2,
+  kSteward = 4,
+  kComposed = 3,
+  kAll = 7,
+  kAtNode = 8,
+  kAtExecutor = 16,
+  kAtMember = 24,
+  kAnywhere = 31,
+};
 
-enum class From { kSite, kAnySite };
+// The first two are servers that vote, and the next two are in the receiver's site.
+enum class From { kSite, kAnySite, kExecutor, kMember, kAnybody };
+
+Status check_sender(From allowed, bool is_near, bool is_executor) {
+  if (!is_near && allowed != From::kAnySite && allowed != From::kAnybody) {
+    return bad_input("a site's inner message from outside");
+  }
+  if (is_executor && (allowed == From::kSite || allowed == From::kAnySite)) {
+    return bad_input("a message that an executor may not send");
+  }
+  if (!is_executor && allowed == From::kExecutor) {
+    return bad_input("a message that only an executor may send");
+  }
+  return {};
+}
 
 // Whose signature is on it, if not only the connection says who it is from.
 enum class Signed {
@@ -108,6 +133,7 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
   using I = wire::Introduction;
   using R = wire::RefreshMessage;
   using S = wire::hierarchy::ServerMessage;
+  using T = wire::TrustedSiteMessage;
   using V = Verifier;
   static const std::vector<Rule> rules = {
       // The site's protocol. Votes are shown to others, so they are signed where peers may lie.
@@ -178,9 +204,25 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       {KIND_SHARE_REQUEST, 0, kAll, kSite, kNot, kNothing, kLittle, &V::take_share_request},
       {KIND_ACCUSATION, 0, kAll, kSite, kNot, kNothing, kEvidence, &V::take_accusation},
       {KIND_FORWARD, 0, kAll, kAnySite, kNot, kNothing, kFrame, &V::take_updates},
-      {KIND_STATE_REQUEST, 0, kAll, kAnySite, kNot, kNothing, kStateRequest,
+      {KIND_STATE_REQUEST, 0, kAnywhere, kAnybody, kNot, kNothing, kStateRequest,
        &V::take_state_request},
-      {KIND_STATE, 0, kAll, kAnySite, kNot, kNothing, kFrame, &V::take_state},
+      {KIND_STATE, 0, kAnywhere, kAnybody, kNot, kNothing, kFrame, &V::take_state},
+      // Between trusted nodes and executors.
+      {KIND_DELIVERY, 0, kAtExecutor, kSite, kLater, kBatch, kLittle, &V::take_delivery},
+      {KIND_TRUSTED_SITE, T::kPosition, kAtExecutor, kSite, kNot, kNothing, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kReport, kAtMember, kExecutor, kNot, kNothing, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kBatchRequest, kAtMember, kExecutor, kNot, kNothing, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kShownDelivery, kAtExecutor, kExecutor, kNot, kBatch, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kShownState, kAtExecutor, kExecutor, kNot, kNothing, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kPagesRequest, kAtMember, kSite, kNot, kNothing, kLittle,
+       &V::take_trusted_site},
+      {KIND_TRUSTED_SITE, T::kPagesAnswer, kAtNode, kMember, kNot, kNothing, kFrame,
+       &V::take_pages},
       // Steward.
       {KIND_SITE_WORD, 0, kSteward, kAnySite, kNot, kBatch, kWord, &V::take_site_word},
       {KIND_HIERARCHY, S::kPrePrepare, kSteward, kSite, kNow, kBatch, kLittle, &V::take_hierarchy},
@@ -218,7 +260,9 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
 
 const Verifier::Rule* Verifier::rule_for(const wire::Envelope& envelope) const {
   const Where composed = local_signs_ ? kPbft : kPaxos;
-  const Where here = config_.wide == WideProtocol::kSteward ? kSteward : composed;
+  const SiteConfig& site = config_.sites[self_.site];
+  int here = config_.wide == WideProtocol::kSteward ? kSteward : composed;
+  if (site.has_executors()) here = site.is_executor(self_.server) ? kAtExecutor : here | kAtNode;
   // Where there is a choice, a well-formed body holds nothing else: see take_….
   const auto content = static_cast<int>(wire::first_field(envelope.body()));
   for (const Rule& rule : rules()) {
@@ -234,10 +278,11 @@ Result<Inbound> Verifier::decode(ServerId from, const wire::Envelope& envelope, 
                                  Work& work) const {
   const Rule* rule = rule_for(envelope);
   if (rule == nullptr) return bad_input("a message that has no place in its kind, or not here");
-  if (rule->from == From::kSite && from.site != self_.site) {
-    return bad_input("a site's inner message from outside");
-  }
   const SiteConfig& site = config_.sites[self_.site];
+  const bool is_near = from.site == self_.site;
+  const Status allowed =
+      check_sender(rule->from, is_near, is_near && site.is_executor(from.server));
+  if (!allowed) return allowed.error();
   const std::size_t most =
       most_bytes(rule->most, site.quorums().quorum(), config_.ordering.checkpoint_interval);
   if (envelope.body().size() > most || envelope.signature().size() > kServerSignature) {

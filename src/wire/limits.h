@@ -33,11 +33,12 @@ inline constexpr std::size_t kMaxVoteBytes = 208;          // one signed vote
 inline constexpr std::size_t kMaxPagesPerMessage = 256;    // contents, of a snapshot
 inline constexpr std::size_t kMaxGroupsPerMessage = 64;    // digests of their pages
 inline constexpr std::size_t kMaxRangesPerMessage = 2048;  // of records, asked for
-inline constexpr std::size_t kMaxStateRequestBytes = 64 + 11 * kMaxRangesPerMessage;
+inline constexpr std::size_t kMaxStateRequestBytes = 96 + 11 * kMaxRangesPerMessage;
 inline constexpr std::size_t kMaxPageGroups = 1 << 18;  // of a state: all that its keys allow
 inline constexpr std::uint64_t kStatusWindow = 64;      // sequences a Status map speaks of
 inline constexpr std::size_t kMaxClientResultBytes = 8 << 20;  // kept for one client, all sessions
 inline constexpr std::size_t kMaxSessionsPerClient = 4096;
+inline constexpr int kReportedCheckpoints = 2;            // in the report of an executor
 inline constexpr std::size_t kMaxKeyBytes = 1 << 10;      // service/kv
 inline constexpr std::size_t kMaxValueBytes = 512 << 10;  // service/kv
 

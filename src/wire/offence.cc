@@ -14,6 +14,8 @@ const char* to_string(Offence offence) {
       return "accused a server whose share was right";
     case OFFENCE_TWO_PROPOSALS:
       return "signed two different batches for one place in the order";
+    case OFFENCE_WRONG_STATE:
+      return "reported another state than the other executors at a checkpoint";
     default:
       return "did wrong in a way that is not known here";
   }

@@ -7,7 +7,7 @@
 
 #include "process/exit_code.h"
 #include "process/options.h"
-#include "process/server_setup.h"
+#include "process/service_setup.h"
 #include "service/kv/kv.pb.h"
 #include "steward/state_machine.h"
 

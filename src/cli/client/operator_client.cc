@@ -22,8 +22,7 @@ void add_operator_options(process::Verb verb, OperatorOptions& options) {
 std::vector<ServerId> all_servers(const ClusterConfig& config) {
   std::vector<ServerId> servers;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
-    for (ServerIndex i = 0; i < config.sites[site].servers.size(); ++i)
-      servers.push_back({site, i});
+    for (ServerIndex i = 0; i < config.sites[site].members(); ++i) servers.push_back({site, i});
   }
   return servers;
 }
@@ -55,11 +54,11 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
   std::map<ServerId, std::unique_ptr<net::ClientChannel>> channels;
   const auto frame = std::make_shared<const Bytes>(request.SerializeAsString());
   for (const ServerId id : servers) {
-    const ServerConfig& address = config.sites[id.site].servers[id.server];
+    const ServerConfig& address = config.sites[id.site].member(id.server);
     net::ClientChannelOptions channel_options;
     channel_options.host = address.host;
     channel_options.port = address.port;
-    channel_options.server_key = own->cluster.directory.sites[id.site].servers[id.server];
+    channel_options.server_key = own->cluster.directory.sites[id.site].member(id.server);
     channel_options.seed = Bytes(seed.view());
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [&, id] { (void)channels.at(id)->send(frame); };

@@ -27,7 +27,7 @@ std::string presentable(const std::string& text) { return net::printable(text, k
 
 void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusReply& status) {
   const auto exists = [&config](SiteId site, ServerIndex server = 0) {
-    return site < config.sites.size() && server < config.sites[site].servers.size();
+    return site < config.sites.size() && server < config.sites[site].members();
   };
   const auto as_text = [](std::string& text) {
     text = presentable(text);

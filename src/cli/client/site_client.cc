@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "process/cluster_keys.h"
+#include "process/backend.h"
 #include "process/options.h"
 
 namespace steward::cli {

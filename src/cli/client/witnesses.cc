@@ -13,24 +13,45 @@ std::uint64_t reached_by(std::vector<std::uint64_t> numbers, std::uint32_t so_ma
   return numbers[std::min<std::size_t>(so_many, numbers.size()) - 1];
 }
 
+bool is_executor(const ClusterConfig& config, ServerId id) {
+  return config.sites[id.site].is_executor(id.server);
+}
+
 }  // namespace
 
-bool include_correct(const ClusterConfig& config, const std::set<ServerId>& servers) {
-  std::map<SiteId, std::uint32_t> count;
-  for (const ServerId id : servers) ++count[id.site];
-  const auto sites = std::count_if(count.begin(), count.end(), [&](const auto& one) {
-    return one.second >= config.sites[one.first].quorums().one_correct();
+Statuses without_executors(const ClusterConfig& config, Statuses statuses) {
+  std::erase_if(statuses, [&config](const auto& one) { return is_executor(config, one.first); });
+  return statuses;
+}
+
+Statuses without_trusted_nodes(const ClusterConfig& config, Statuses statuses) {
+  std::erase_if(statuses, [&config](const auto& one) {
+    return config.sites[one.first.site].is_trusted_node(one.first.server);
   });
-  return sites >= config.quorums().one_correct();
+  return statuses;
+}
+
+bool include_correct(const ClusterConfig& config, const std::set<ServerId>& servers) {
+  std::map<std::pair<SiteId, bool>, std::uint32_t> count;
+  std::set<SiteId> sites;
+  for (const ServerId id : servers) {
+    const SiteConfig& site = config.sites[id.site];
+    const Quorums peers = is_executor(config, id) ? site.holders() : site.quorums();
+    if (++count[{id.site, is_executor(config, id)}] >= peers.one_correct()) sites.insert(id.site);
+  }
+  return sites.size() >= config.quorums().one_correct();
 }
 
 std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, SiteId site,
                       const Number& number) {
   std::vector<std::uint64_t> numbers;
+  std::vector<std::uint64_t> of_executors;
   for (const auto& [id, status] : statuses) {
-    if (id.site == site) numbers.push_back(number(status));
+    if (id.site == site)
+      (is_executor(config, id) ? of_executors : numbers).push_back(number(status));
   }
-  return reached_by(std::move(numbers), config.sites[site].quorums().one_correct());
+  return std::max(reached_by(std::move(numbers), config.sites[site].quorums().one_correct()),
+                  reached_by(std::move(of_executors), config.sites[site].holders().one_correct()));
 }
 
 std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, const Number& number) {
@@ -46,7 +67,8 @@ std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, con
 wire::SiteSilence site_silence(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
   for (const wire::SiteSilence silence : {wire::SITE_LEARNS, wire::SITE_ASKS}) {
     const auto says = [&](const auto& one) {
-      return one.first.site == site && one.second.site_silence() == silence;
+      return one.first.site == site && !is_executor(config, one.first) &&
+             one.second.site_silence() == silence;
     };
     const auto servers = std::count_if(statuses.begin(), statuses.end(), says);
     if (servers >= config.sites[site].quorums().one_correct()) return silence;

@@ -14,6 +14,10 @@ namespace steward::cli {
 
 using Statuses = std::map<ServerId, wire::StatusReply>;
 
+// Only the first know about ordering, and only the second about the service.
+Statuses without_executors(const ClusterConfig& config, Statuses statuses);
+Statuses without_trusted_nodes(const ClusterConfig& config, Statuses statuses);
+
 // Is one of them correct, whoever else lies? Enough servers in each of enough sites are.
 bool include_correct(const ClusterConfig& config, const std::set<ServerId>& servers);
 

@@ -72,7 +72,7 @@ class GoneCommand {
     if (!heard) return heard.error();
     Statuses statuses;
     for (const auto& [id, message] : heard->answers) statuses[id] = message.status_reply();
-    return statuses;
+    return without_executors(config_, std::move(statuses));
   }
 
   bool is_running(const Statuses& statuses) const {

@@ -66,10 +66,10 @@ Machines machines_of(const ClusterConfig& config, const InitFlags& flags) {
     machines["client-" + name] = {Party{"client-" + name}};
   for (SiteId id = 0; id < config.sites.size(); ++id) {
     const SiteConfig& site = config.sites[id];
-    for (ServerIndex server = 0; server < site.servers.size(); ++server) {
+    for (ServerIndex server = 0; server < site.members(); ++server) {
       const std::string instance = fmt::format("{}-{}", id, server);
-      machines[archive_of_host(site.servers[server].host)].push_back(
-          {"server-" + instance, "server", instance,
+      machines[archive_of_host(site.member(server).host)].push_back(
+          {"server-" + instance, site.is_trusted_node(server) ? "trusted" : "server", instance,
            fmt::format("SITE={}\nSERVER={}\nOPTIONS=\"\"\n", id, server)});
     }
     const std::uint32_t port =
@@ -105,9 +105,9 @@ void tell_next_steps(const InitFlags& flags, const ClusterConfig& config) {
   for (const auto& [name, parties] : machines_of(config, flags)) {
     const std::string& kind = parties.front().kind;
     fmt::print("  {:<32} {}\n", name + ".tar",
-               kind == "server"    ? "for that host"
-               : kind == "gateway" ? "for the machine of that site's Redis clients, at 127.0.0.1"
-                                   : "for whoever is to have this key");
+               kind == "gateway" ? "for the machine of that site's Redis clients, at 127.0.0.1"
+               : kind.empty()    ? "for whoever is to have this key"
+                                 : "for that host");
   }
   fmt::print(
       "1. Bring each to its machine, where steward is installed, and to no other. There, as root:\n"
@@ -157,7 +157,8 @@ void add_init(process::Verb app, int& exit_code) {
       verb.add_option("--site", cluster.sites,
                       "A site and its servers, as NAME=HOST[:PORT],… Repeat the option for\n"
                       "each site. A site needs at least four servers, and a cluster needs\n"
-                      "three sites to survive the loss of one");
+                      "three sites to survive the loss of one. NAME=HOST,…/HOST,… is a site\n"
+                      "with three or more trusted nodes, and then three or more executors");
   const process::Option name =
       verb.add_option("--name", cluster.name, "Name of the cluster").show_default();
   const process::Option port =

@@ -32,6 +32,54 @@ std::uint32_t most_faults(std::size_t peers, bool byzantine) {
   return faults;
 }
 
+// Gives the servers of each host consecutive ports, unless they name their own.
+class Addresses {
+ public:
+  explicit Addresses(std::uint32_t first_port) : first_port_(first_port) {}
+
+  std::string list_of(std::vector<std::string> servers) {
+    for (std::string& server : servers) {
+      if (!server.starts_with('[') && std::ranges::count(server, ':') > 1)
+        server = "[" + server + "]";
+      const bool has_port = server.find(':') != std::string::npos && !server.ends_with(']');
+      if (!has_port) server += ":" + std::to_string(first_port_ + servers_on_[server]++);
+    }
+    return fmt::format("[\"{}\"]", fmt::join(servers, "\", \""));
+  }
+
+ private:
+  const std::uint32_t first_port_;
+  std::map<std::string, std::uint32_t> servers_on_;
+};
+
+Result<std::string> site_table(const std::string& site, Addresses& addresses) {
+  const std::size_t equals = site.find('=');
+  const std::vector<std::string> name = listed_in(site.substr(0, equals));
+  const std::string hosts = site.substr(equals + 1);
+  const std::size_t slash = hosts.find('/');
+  const bool is_trusted = slash != std::string::npos;
+  const std::vector<std::string> servers = listed_in(hosts.substr(0, slash));
+  const std::vector<std::string> executors = listed_in(is_trusted ? hosts.substr(slash + 1) : "");
+  const std::uint32_t faults = most_faults(servers.size(), !is_trusted);
+  const std::uint32_t executor_faults = most_faults(executors.size(), false);
+  if (is_trusted && (faults == 0 || executor_faults == 0)) {
+    return bad_input("'" + site +
+                     "' is no site: write NAME=HOST,HOST,HOST/HOST,HOST,HOST for "
+                     "three trusted nodes and three executors");
+  }
+  if (equals == std::string::npos || name.size() != 1 || faults == 0) {
+    return bad_input("'" + site +
+                     "' is no site: write NAME=HOST,HOST,HOST,HOST, since it takes four servers "
+                     "to outvote a liar");
+  }
+  std::string table =
+      fmt::format("\n[[site]]\nname = \"{}\"\nprotocol = \"{}\"\nfaults = {}\nservers = {}\n",
+                  name[0], is_trusted ? "trusted" : "pbft", faults, addresses.list_of(servers));
+  if (!is_trusted) return table;
+  return table + fmt::format("executor_faults = {}\nexecutors = {}\n", executor_faults,
+                             addresses.list_of(executors));
+}
+
 }  // namespace
 
 Result<std::string> cluster_file_of(const NewCluster& cluster) {
@@ -40,28 +88,14 @@ Result<std::string> cluster_file_of(const NewCluster& cluster) {
       "# The same on every machine. steward-configuration(7) explains every key.\n"
       "name = \"{}\"\nwide = \"paxos\"\nsite_faults = {}\nopen_gateways = false\n",
       cluster.name, most_faults(cluster.sites.size(), false));
-  std::map<std::string, std::uint32_t> servers_on;
+  Addresses addresses(cluster.port);
   std::uint32_t gateway_port = cluster.gateway_port;
   for (const std::string& site : cluster.sites) {
     if (Status plain = check_quotable(site); !plain) return plain.error();
-    const std::size_t equals = site.find('=');
-    const std::vector<std::string> name = listed_in(site.substr(0, equals));
-    std::vector<std::string> servers = listed_in(site.substr(equals + 1));
-    if (equals == std::string::npos || name.size() != 1 || most_faults(servers.size(), true) == 0) {
-      return bad_input("'" + site +
-                       "' is no site: write NAME=HOST,HOST,HOST,HOST, since it takes four servers "
-                       "to outvote a liar");
-    }
-    for (std::string& server : servers) {
-      if (!server.starts_with('[') && std::ranges::count(server, ':') > 1)
-        server = "[" + server + "]";
-      const bool has_port = server.find(':') != std::string::npos && !server.ends_with(']');
-      if (!has_port) server += ":" + std::to_string(cluster.port + servers_on[server]++);
-    }
-    file += fmt::format(
-        "\n[[site]]\nname = \"{}\"\nprotocol = \"pbft\"\nfaults = {}\nservers = [\"{}\"]\n"
-        "gateway_host = \"127.0.0.1\"\ngateway_port = {}\n",
-        name[0], most_faults(servers.size(), true), fmt::join(servers, "\", \""), gateway_port++);
+    const auto table = site_table(site, addresses);
+    if (!table) return table.error();
+    file +=
+        *table + fmt::format("gateway_host = \"127.0.0.1\"\ngateway_port = {}\n", gateway_port++);
   }
   return file;
 }

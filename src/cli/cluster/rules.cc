@@ -82,11 +82,12 @@ Result<std::uint64_t> ask_unmoved(const SiteClientOptions& options, const Cluste
     std::vector<std::uint64_t> said;
     for (const auto& [id, answer] : heard->answers) {
       const wire::StatusReply& status = answer.status_reply();
-      if (id.site == options.site && Rules(status.rules()).includes(Rules::newest()))
+      if (id.site == options.site && config.sites[id.site].holds_state(id.server) &&
+          Rules(status.rules()).includes(Rules::newest()))
         said.push_back(status.unmoved_bytes());
     }
     std::ranges::sort(said);
-    const std::size_t middle = (config.sites[options.site].servers.size() - 1) / 2;
+    const std::size_t middle = (config.sites[options.site].holders().peers - 1) / 2;
     if (middle < said.size()) return said[middle];
   }
   return Error{ErrorCode::kUnavailable,

@@ -1,7 +1,7 @@
 #include <memory>
 
 #include "cli/commands.h"
-#include "process/server_setup.h"
+#include "process/service_setup.h"
 
 namespace steward::cli {
 

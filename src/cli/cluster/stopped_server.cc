@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "process/cluster_keys.h"
-#include "process/server_setup.h"
+#include "process/service_setup.h"
 #include "process/store_kind.h"
 #include "runtime/store_claim.h"
 #include "storage/rocks_store.h"

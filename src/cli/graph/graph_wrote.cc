@@ -40,10 +40,12 @@ Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
   const auto config = load_cluster_config(connection.cluster);
   if (!config) return config.error();
   if (Status status = check_operator(connection, *config); !status) return status.error();
-  const ServerId server{flags.live.site, flags.server};
+  ServerId server{flags.live.site, flags.server};
   if (std::ranges::count(all_servers(*config), server) == 0) {
     return bad_input("there is no server " + to_string(server));
   }
+  // A trusted node does not execute, so the first executor answers for it.
+  server.server = std::max(server.server, config->sites[server.site].first_holder());
   wire::ClientMessage request;
   request.mutable_passages_request()->set_from_second(span.from);
   request.mutable_passages_request()->set_to_second(span.to);

@@ -34,6 +34,7 @@ crypto::SiteKeySpec spec_of(const ClusterConfig& config, SiteId id) {
   crypto::SiteKeySpec spec;
   spec.scheme = site_scheme(config, id);
   spec.servers = static_cast<std::uint32_t>(site.servers.size());
+  spec.executors = static_cast<std::uint32_t>(site.executors.size());
   spec.rsa_bits = config.crypto.rsa_bits;
   // Servers that only crash hold the site's key whole.
   if (site.protocol == LocalProtocol::kPbft) spec.threshold = site.quorums().quorum();

@@ -46,7 +46,7 @@ class Check {
     const crypto::KeyDirectory& all = cluster_.directory;
     for (SiteId site = 0; site < all.sites.size(); ++site) {
       shares_.clear();
-      for (ServerIndex server = 0; server < all.sites[site].servers.size(); ++server) {
+      for (ServerIndex server = 0; server < all.sites[site].members(); ++server) {
         const ServerId id{site, server};
         const std::string folder = crypto::server_folder(directory_, id);
         if (Status status = check_party(folder); !status) return status;
@@ -76,6 +76,10 @@ class Check {
     if (!keys) return keys.error();
     if (expected && keys->id != *expected) {
       return bad_input(folder + " holds the keys of server " + to_string(keys->id));
+    }
+    if (!keys->site_share) {
+      fmt::print("executor {}: its identity is right\n", to_string(keys->id));
+      return {};
     }
     const crypto::SitePublicKey& site = *cluster_.directory.sites[keys->id.site].site;
     crypto::SignatureShare share{keys->id.server, keys->site_share->share(kTestMessage)};

@@ -20,7 +20,7 @@ namespace {
 
 std::set<ServerId> find_absent(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
   std::set<ServerId> absent;
-  for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
+  for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
     if (!statuses.contains({site, server})) absent.insert({site, server});
   }
   return absent;
@@ -29,7 +29,7 @@ std::set<ServerId> find_absent(const ClusterConfig& config, const Statuses& stat
 // Its servers replace a leader that is gone once there is something to order.
 bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
   const View view =
-      reached(config, statuses, site, [](const auto& status) { return status.local_view(); });
+      reached(config, without_executors(config, statuses), site, &wire::StatusReply::local_view);
   const auto servers = config.sites[site].servers.size();
   return statuses.contains({site, static_cast<ServerIndex>(view % servers)});
 }
@@ -270,7 +270,7 @@ std::vector<std::string> find_unanswered(const ClusterConfig& config, const Stat
       if (id.site != site || lags_behind(config, status, of_site)) continue;
       waits.push_back(duration_of(status, wire::counters::kUnansweredMs));
     }
-    const std::size_t witnesses = config.sites[site].quorums().one_correct();
+    const std::size_t witnesses = config.sites[site].holders().one_correct();
     if (reach.able(site).empty() || waits.size() < witnesses) continue;
     std::ranges::sort(waits, std::greater());
     const Duration confirmed = waits[witnesses - 1];
@@ -303,6 +303,16 @@ struct Spare {
   std::vector<std::string> none;
 };
 
+void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executors, Spare& spare) {
+  const auto add = [&spare](std::uint64_t more, const std::string& of) {
+    if (more == 0) return spare.none.push_back(of);
+    spare.servers.push_back(fmt::format("{} more of {}", more, of));
+  };
+  if (!site.has_executors()) return add(servers, site.name);
+  add(servers, site.name + "'s trusted nodes");
+  add(static_cast<std::uint64_t>(executors), site.name + "'s executors");
+}
+
 // Sites that cannot order updates, or not with all of their servers.
 std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses& statuses,
                                      const Reach& reach, Spare& spare) {
@@ -313,18 +323,27 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
     const std::set<ServerId> absent = find_absent(config, statuses, site);
     if (!absent.empty()) {
       problems.push_back(fmt::format("site {}: {} of {} servers answer{}", one.name,
-                                     one.servers.size() - absent.size(), one.servers.size(),
+                                     one.members() - absent.size(), one.members(),
                                      reach.hearsay(absent)));
     }
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
     const char* const after = leads == site ? "; it leads, and another takes over" : "";
     if (able == 0) {
-      problems.push_back(fmt::format(
-          "site {} cannot order updates: too few servers{}{}", one.name,
-          one.servers.size() - absent.size() < quorum ? "" : " that vote, sign and hear each other",
-          after));
+      const std::size_t answering =
+          one.servers.size() -
+          static_cast<std::size_t>(
+              std::distance(absent.begin(), absent.lower_bound({site, one.quorums().peers})));
+      problems.push_back(
+          fmt::format("site {} cannot order updates: too few servers{}{}", one.name,
+                      answering < quorum ? "" : " that vote, sign and hear each other", after));
       continue;
+    }
+    if (reach.spare_executors(site) < 0) {
+      problems.push_back(
+          fmt::format("site {} cannot execute updates: fewer than {} of its executors work and "
+                      "hear a trusted node",
+                      one.name, one.holders().one_correct()));
     }
     if (const auto silence = site_silence(config, statuses, site); silence != wire::SITE_VOTES) {
       problems.push_back(
@@ -337,10 +356,8 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
       if (leads == site && !reach.able_sites().empty()) {
         problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
       }
-    } else if (able > quorum) {
-      spare.servers.push_back(fmt::format("{} more of {}", able - quorum, one.name));
     } else {
-      spare.none.push_back(one.name);
+      add_spare(one, able - quorum, reach.spare_executors(site), spare);
     }
   }
   return problems;
@@ -348,7 +365,8 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
 
 }  // namespace
 
-Lead leader_site(const ClusterConfig& config, const Statuses& statuses) {
+Lead leader_site(const ClusterConfig& config, const Statuses& all) {
+  const Statuses statuses = without_executors(config, all);
   Lead lead;
   lead.view = reached(config, statuses, [](const auto& status) { return status.wide_view(); });
   lead.changing = std::none_of(statuses.begin(), statuses.end(), [&lead](const auto& one) {
@@ -360,8 +378,10 @@ Lead leader_site(const ClusterConfig& config, const Statuses& statuses) {
 
 Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const Reach reach(config, statuses);
-  const Standstill standstill = find_standstill(config, statuses, reach);
-  const std::vector<std::string> unanswered = find_unanswered(config, statuses, reach);
+  const Statuses voters = without_executors(config, statuses);
+  const Statuses holders = without_trusted_nodes(config, statuses);
+  const Standstill standstill = find_standstill(config, voters, reach);
+  const std::vector<std::string> unanswered = find_unanswered(config, holders, reach);
   const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
   health.healthy = orders && unanswered.empty();
@@ -370,11 +390,11 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   for (auto&& more :
        {standstill.problems, unanswered, reach.problems(), std::move(sites),
         find_twins(config, statuses), find_different(config, statuses),
-        find_diverged(config, statuses), find_accused(config, statuses),
-        find_accused_sites(config, statuses), find_shareless(statuses),
-        find_paused_renewals(config, statuses), find_dealt_apart(config, statuses),
-        find_silent(statuses), find_damaged(config, statuses), find_stalled_transfers(statuses),
-        find_waiting(config, statuses), find_forks(config, statuses)}) {
+        find_diverged(config, holders), find_accused(config, voters),
+        find_accused_sites(config, voters), find_shareless(voters),
+        find_paused_renewals(config, voters), find_dealt_apart(config, voters),
+        find_silent(statuses), find_damaged(config, holders), find_stalled_transfers(statuses),
+        find_waiting(config, voters), find_forks(config, voters)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {
@@ -382,7 +402,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
         "It cannot order updates now; reads go on where enough servers of a site live.";
     return health;
   }
-  if (has_stopped_site(config, statuses)) {
+  if (has_stopped_site(config, voters)) {
     health.healthy = false;
     health.can_lose = "The clients of a site get no answers, and writes may be lost.";
     return health;

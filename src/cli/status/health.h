@@ -14,7 +14,7 @@ struct Lead {
   bool changing = false;  // to this view, which no server has installed
   SiteId site = 0;
 };
-Lead leader_site(const ClusterConfig& config, const Statuses& statuses);
+Lead leader_site(const ClusterConfig& config, const Statuses& all);
 
 struct Health {
   bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting

@@ -95,7 +95,8 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     Group working;
     for (const auto& [id, status] : statuses) {
-      if (id.site == site && takes_part(config, status)) working.insert(id.server);
+      const bool orders = id.site == site && !config.sites[site].is_executor(id.server);
+      if (orders && takes_part(config, status)) working.insert(id.server);
     }
     able_.push_back(largest_group(config.sites[site].quorums(), working, [&](auto one, auto other) {
       const bool apart = config.sites.size() > 1 &&
@@ -103,11 +104,23 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
       return !apart && hear_each_other({site, one}, {site, other});
     }));
     const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES;
-    if (votes && !able_.back().empty()) able_sites.insert(site);
+    if (votes && !able_.back().empty() && spare_executors(site) >= 0) able_sites.insert(site);
   }
   able_sites_ = largest_group(config.quorums(), able_sites, [this](auto one, auto other) {
     return sites_hear_each_other(one, other);
   });
+}
+
+std::int64_t Reach::spare_executors(SiteId site) const {
+  const SiteConfig& one = config_.sites[site];
+  if (!one.has_executors()) return 0;
+  const auto works = [&](const auto& entry) {
+    const ServerId id = entry.first;
+    const auto is_heard = [&](ServerIndex node) { return hear_each_other(id, {site, node}); };
+    return id.site == site && one.is_executor(id.server) && entry.second.silent().empty() &&
+           std::ranges::any_of(able_[site], is_heard);
+  };
+  return std::ranges::count_if(statuses_, works) - one.holders().one_correct();
 }
 
 const wire::PeerStatus* Reach::view(ServerId server, ServerId other) const {

@@ -26,6 +26,8 @@ class Reach {
 
   // Servers of a site that can order its events and sign for it; empty when too few can.
   const Group& able(SiteId site) const { return able_[site]; }
+  // How many more of its executors work than it needs. It is 0 for a site without executors.
+  std::int64_t spare_executors(SiteId site) const;
   // Sites that can order updates; empty when too few can.
   const Group& able_sites() const { return able_sites_; }
 

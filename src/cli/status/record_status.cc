@@ -40,7 +40,7 @@ std::string describe_scrubs(const Statuses& statuses) {
 }
 
 std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses) {
-  const bool alone = config.sites.size() == 1 && config.sites[0].servers.size() == 1;
+  const bool alone = config.sites.size() == 1 && config.sites[0].holders().peers == 1;
   const char* const without_source =
       alone ? "and the cluster has no other copy: restore a backup (docs/recovery.md)"
             : "and waits for a server that can give them: start those that are down";

@@ -45,7 +45,7 @@ std::vector<std::string> find_waiting(const ClusterConfig& config, const Statuse
   }
   for (const auto& [id, servers] : for_server) {
     // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
-    if (config.sites[id.site].protocol != LocalProtocol::kPaxos) continue;
+    if (config.sites[id.site].quorums().byzantine) continue;
     problems.push_back(fmt::format(
         "server {} is awaited by {}: start it; if it has never run or is lost for good, run "
         "`steward gone --site {} --server {}`",

@@ -164,9 +164,16 @@ nlohmann::json to_json(const wire::StatusReply& status) {
 }
 
 // Figures that those who may lie cannot have made up.
-MemoryFigures believed_memory(const ClusterConfig& config, const Statuses& statuses) {
+MemoryFigures believed_memory(const ClusterConfig& config, const Statuses& all) {
+  const Statuses statuses = without_trusted_nodes(config, all);
   return {reached(config, statuses, &wire::StatusReply::stored_bytes),
           reached(config, statuses, &wire::StatusReply::max_stored_bytes)};
+}
+
+const char* role_of(const ClusterConfig& config, ServerId id) {
+  const SiteConfig& site = config.sites[id.site];
+  if (!site.has_executors()) return "server";
+  return site.is_executor(id.server) ? "executor" : "trusted";
 }
 
 void print_json(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
@@ -189,6 +196,7 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
                                 {"reachable", false},
                                 {"failure", failures.at(id)}});
     }
+    out["servers"].back()["role"] = role_of(config, id);
   }
   fmt::print("{}\n", out.dump(2));
 }
@@ -200,14 +208,21 @@ void print_row(const ClusterConfig& config, const wire::StatusReply& status) {
                     [](const wire::PeerStatus& peer) { return peer.connected() && peer.hears(); });
   std::uint64_t queued = 0;
   for (const wire::PeerStatus& peer : status.peers()) queued += peer.queue_bytes();
+  const SiteConfig& site = config.sites[status.site()];
+  const bool is_executor = site.is_executor(status.server());
+  const bool is_node = site.is_trusted_node(status.server());
+  const auto unless = [](bool is_absent, std::uint64_t number) {
+    return is_absent ? "-" : std::to_string(number);
+  };
   fmt::print(
       "{:<12} {:>4}.{:<2} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>4}/{:<3} {:>6} {:>7.1f} "
       "{:>8.2f} "
       "{:>8.2f} {:>7.1f}\n",
-      config.sites[status.site()].name, status.site(), status.server(), status.local_view(),
-      status.local_changing() ? "none" : std::to_string(status.local_leader()), status.wide_view(),
-      status.local_committed(), status.sequence(), to_hex(status.state_digest()).substr(0, 8),
-      status.keys(), connected, status.peers_size(), status.queued_events(),
+      site.name, status.site(), status.server(), unless(is_executor, status.local_view()),
+      status.local_changing() ? "none" : unless(is_executor, status.local_leader()),
+      unless(is_executor, status.wide_view()), unless(is_executor, status.local_committed()),
+      status.sequence(), is_node ? "trusted" : to_hex(status.state_digest()).substr(0, 8),
+      unless(is_node, status.keys()), connected, status.peers_size(), status.queued_events(),
       static_cast<double>(queued) / 1024.0, static_cast<double>(wide.in) / 1e6,
       static_cast<double>(wide.out) / 1e6, static_cast<double>(status.resident_bytes()) / 1e6);
 }
@@ -299,10 +314,11 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
     }
   }
   fmt::print("\n{}", leader_site_line(config, statuses));
-  print_graph(config, statuses);
+  const Statuses holders = without_trusted_nodes(config, statuses);
+  print_graph(config, holders);
   for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
   for (const auto& [id, status] : statuses) print_move(id, status.unmoved_bytes());
-  fmt::print("{}", describe_scrubs(statuses));
+  fmt::print("{}", describe_scrubs(holders));
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));

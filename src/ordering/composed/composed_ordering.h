@@ -52,6 +52,7 @@ class ComposedOrdering final : public Ordering {
   void add_status(wire::StatusReply& reply) const override;
   void add_core_counters(wire::StatusReply& reply) const override;
   void check_invariants() const override;
+  const site::LogicalMachine& machine() const { return machine_; }
 
  private:
   void on_agreement(ServerId from, const verify::LocalAgreement& in);

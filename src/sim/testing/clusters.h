@@ -25,6 +25,9 @@ inline ClusterConfig test_cluster(std::size_t sites, std::size_t servers,
     each.servers.resize(servers);
     each.faults =
         static_cast<std::uint32_t>((servers - 1) / (local == LocalProtocol::kPbft ? 3 : 2));
+    if (local != LocalProtocol::kTrusted) continue;
+    each.executors.resize(3);
+    each.executor_faults = 1;
   }
   return config;
 }

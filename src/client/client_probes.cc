@@ -1,0 +1,84 @@
+// How a client finds out where the servers stand.
+
+#include <algorithm>
+#include <utility>
+
+#include "client/client.h"
+#include "client/timers.h"
+#include "wire/sessions.h"
+
+namespace steward::client {
+
+wire::ClientMessage Client::probe_message() const {
+  wire::ClientMessage message;
+  message.mutable_query()->set_id(wire::kProbeIds + probes_);
+  return message;
+}
+
+// One for all requests that are late at about the same time.
+void Client::probe(Output& out) {
+  if (std::exchange(just_probed_, true)) return;
+  out.timers.push_back({kProbeTimer, options_.query_timeout / 2});
+  ++probes_;
+  const ServerList all = servers_.all_connected();
+  for (const ServerIndex server : all) servers_.await(server);
+  if (!all.empty()) out.sends.push_back({all, probe_message()});
+}
+
+void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out) {
+  const std::uint64_t number = reply.id() - wire::kProbeIds;
+  if (number > probes_) return;
+  probed_[from] = std::max(probed_[from], number);
+  said_rules_[from] = reply.rules();
+  believed_rules_ = Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.trust)));
+  if (!floor_.sequence()) {
+    floor_.hear(from, reply.sequence());
+    if (floor_.sequence()) begin_waiting_reads(out);
+  }
+  if (uninformed_.empty()) return;
+  const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
+  standings_[from] = said;
+  const ServerList alike =
+      servers_where(standings_, [&](const Standing& one) { return one == said; });
+  if (options_.trust.include_correct(alike) || options_.trust.are_quorum(servers_in(standings_))) {
+    begin(out);
+  }
+}
+
+void Client::await_standings(RequestId id, Output& out) {
+  if (uninformed_.empty()) {
+    standings_.clear();
+    just_probed_ = false;
+  }
+  uninformed_.insert(id);
+  probe(out);
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
+}
+
+void Client::begin(Output& out) {
+  const auto believed = [this](std::uint64_t Standing::*field) {
+    return believe_field(standings_, field, options_.trust);
+  };
+  const std::uint64_t next = believed(&Standing::next_session);
+  const bool first = !std::exchange(begun_, true);
+  const Rules rules(static_cast<std::uint32_t>(believed(&Standing::rules)));
+  if (first && next > 0 && rules.has(Feature::kSessionOwners)) next_session_ = 0;
+  skip_to(next);
+  seen_ = std::max(seen_, believed(&Standing::sequence));
+  informed_ = true;
+  idle_from_ = next_request_;
+  out.timers.push_back({kIdleTimer, options_.retry});
+  for (const RequestId id : std::exchange(uninformed_, {})) {
+    out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
+    order(id, requests_.at(id), out);
+  }
+}
+
+// Sessions may expire while they are not used. Only who knows a recent sequence can tell that this
+// was before its update.
+void Client::look_if_idle(Output& out) {
+  informed_ = std::exchange(idle_from_, next_request_) != next_request_ || !requests_.empty();
+  if (informed_) out.timers.push_back({kIdleTimer, options_.retry});
+}
+
+}  // namespace steward::client

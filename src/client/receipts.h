@@ -1,0 +1,33 @@
+// Checks the sequence numbers that executors claim for their reads. A client believes f+1 of them,
+// so a faulty one could otherwise make it wait for a state that never comes
+// (docs/protocols/trusted-nodes.md). Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "client/trust.h"
+#include "wire/client.pb.h"
+
+namespace steward::client {
+
+// Returns the sequence number that a receipt of this executor proves, or nullopt if it is forged.
+using ReadReceipt = std::function<std::optional<Sequence>(ServerIndex executor, const Bytes&)>;
+
+class Receipts {
+ public:
+  Receipts(Trust trust, ReadReceipt read) : trust_(std::move(trust)), read_(std::move(read)) {}
+
+  // Always true in a site without executors.
+  bool covers(ServerIndex from, const wire::QueryReply& reply);
+
+ private:
+  const Trust trust_;
+  const ReadReceipt read_;
+  std::map<std::size_t, Sequence> proven_;  // by site, because a whole site may be Byzantine
+  std::set<ServerIndex> forgers_;           // Their receipts are not verified again.
+};
+
+}  // namespace steward::client

@@ -1,0 +1,43 @@
+#include "process/service_setup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "service/audit/audited_service.h"
+#include "service/kv/kv_store.h"
+
+namespace steward::process {
+namespace {
+
+// Equal on all servers of the cluster, and not known to those who are not part of it.
+kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
+  const crypto::Digest digest =
+      crypto::sha256_parts({"steward/kv pages", directory.cluster_id().view()});
+  kv::HashKey key{};
+  std::copy_n(digest.bytes.begin(), key.size(), key.begin());
+  return key;
+}
+
+}  // namespace
+
+std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
+                                           const crypto::KeyDirectory& directory) {
+  auto store = std::make_unique<kv::KvStore>(hash_key(directory));
+  if (!config.accountability.enabled) return store;
+  const auto& operators = directory.operators;
+  return std::make_unique<audit::AuditedService>(
+      std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
+                                            config.accountability.history,
+                                            config.accountability.memory_bytes});
+}
+
+int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
+  const auto equip = [&wrap](runtime::ServerHostOptions& options) {
+    options.open_server = replica::Server::open;
+    options.state_machine = make_service(options.config, *options.directory);
+    if (wrap) options.state_machine = wrap(std::move(options.state_machine));
+  };
+  return run_host(flags, {false, equip});
+}
+
+}  // namespace steward::process

@@ -1,0 +1,24 @@
+// Runs a server that has a service: any server but a trusted node.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "crypto/key_directory.h"
+#include "process/server_setup.h"
+#include "steward/state_machine.h"
+
+namespace steward::process {
+
+// Puts another state machine around the server's own.
+using WrapStateMachine =
+    std::function<std::unique_ptr<StateMachine>(std::unique_ptr<StateMachine>)>;
+
+// The key-value service, with accountability if the cluster has it, in its first state.
+std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
+                                           const crypto::KeyDirectory& directory);
+
+// As run_host.
+int run_server(const ServerFlags& flags, const WrapStateMachine& wrap = {});
+
+}  // namespace steward::process

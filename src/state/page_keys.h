@@ -1,0 +1,13 @@
+#pragma once
+
+#include "steward/state_machine.h"
+
+namespace steward::state {
+
+// Page keys of a server's whole state. Below kExecutionPage: the logical machine's own.
+inline constexpr PageKey kExecutionPage = 0x3fffffff;
+inline constexpr PageKey kTablePages = 0x40000000;  // up to kRecordsPages
+inline constexpr PageKey kOrdersPage = 0x7fffffff;
+inline constexpr PageKey kServicePages = 0x80000000;
+
+}  // namespace steward::state

@@ -1,0 +1,334 @@
+#include "trusted/node.h"
+
+#include <utility>
+
+#include "common/overloaded.h"
+#include "ordering/composed/composed_ordering.h"
+#include "ordering/operator_commands.h"
+#include "ordering/updates.h"
+#include "site/machine_timers.h"
+#include "trusted/counters.h"
+#include "trusted/feed.h"
+#include "trusted/log_check.h"
+#include "trusted/node_transfers.h"
+#include "trusted/pace.h"
+#include "trusted/relay.h"
+#include "wire/sessions.h"
+#include "wire/status_counters.h"
+
+namespace steward::trusted {
+namespace {
+
+// Connects the composed ordering to the executors. A part is given only parts declared above it.
+class Node final : public replica::Server {
+ public:
+  Node(Options& options, const step::layout::Stored& stored);
+  Status open(const step::layout::Stored& stored);
+
+  step::Output start() override;
+  step::Output step(replica::Input input) override;
+  Status replay_only() override { return bad_input("a trusted node holds no data of the service"); }
+  crypto::Digest state_digest() override { return table_.checkpoint(); }
+  Sequence executed() const override { return table_.executed(); }
+  wire::StatusReply status() override;
+  bool is_spare(const wire::AgreementMessage& body) const override {
+    return ordering_.is_spare(body);
+  }
+  bool voting() const override { return ordering_.voting(); }
+  bool waits_for_repair() const override { return false; }
+  void expect_rules(Rules rules) override { ordering_.expect_rules(rules); }
+  void check_invariants() const override;
+
+ private:
+  void step_while_stopped(const replica::Input& input);
+  void on_server_message(ServerId from, const verify::Inbound& message);
+  void on_report(ServerIndex from, const verify::Reported& in);
+  void on_client_message(step::ConnectionId connection, const verify::ClientInbound& message);
+  void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
+  void on_query(step::ConnectionId connection, const wire::Query& query);
+  void on_timer(step::TimerName timer);
+  void follow_executors();
+  void confirm_checkpoint();
+  wire::Reads reads() const;
+  step::Output finish_step();
+
+  const ordering::EpochConfig epoch_;
+  step::Outbox box_;
+  OrderTable table_;
+  ExecutorReports reports_;
+  NodeSnapshots snapshots_;
+  state::ForkWatch forks_;
+  NodeTransfers transfers_;
+  ordering::ComposedOrdering ordering_;
+  Feed feed_;
+  Relay relay_;
+  Pace pace_;
+  LogCheck log_check_;
+  std::set<Bytes> heavy_keys_;  // as the host has named them
+  bool holds_back_ = false;     // the updates of all clients
+  Sequence voted_for_ = 0;      // the checkpoint, since the last position timer
+  Sequence compared_ = 0;       // the last checkpoint that `forks_` was given
+};
+
+Node::Node(Options& options, const step::layout::Stored& stored)
+    : epoch_(replica::take_epoch(options)),
+      box_(epoch_.self, epoch_.site().servers.size()),
+      table_(*epoch_.keys, options.table, box_),
+      reports_(epoch_.site()),
+      snapshots_(table_, box_),
+      forks_(epoch_.cluster, box_),
+      transfers_(epoch_, table_, snapshots_, reports_, forks_, box_),
+      ordering_(epoch_, {std::move(options.share), options.restored}, stored,
+                {table_, table_, table_, snapshots_, transfers_}, box_),
+      feed_(epoch_, ordering_.machine(), reports_, box_),
+      relay_(epoch_.cluster, box_),
+      pace_(box_),
+      log_check_(epoch_, box_) {}
+
+Status Node::open(const step::layout::Stored& stored) {
+  if (Status opened = ordering_.open_core(stored.records); !opened) return opened;
+  if (!snapshots_.open(stored) ||
+      (stored.snapshot > 0 && !ordering_.load(snapshots_.ordering_pages()))) {
+    return Error{ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
+  }
+  transfers_.open(stored);
+  forks_.open(stored.fork, stored.digests);
+  return {};
+}
+
+step::Output Node::start() {
+  ordering_.replay();
+  ordering_.start(std::nullopt);
+  forks_.start();
+  feed_.start();
+  return finish_step();
+}
+
+// --- inputs
+
+step::Output Node::step(replica::Input input) {
+  if (forks_.has_stopped()) {
+    step_while_stopped(input);
+    return std::exchange(box_.output(), {});
+  }
+  const Overloaded take{
+      [&](replica::FromServer& in) { on_server_message(in.from, *in.message); },
+      [&](replica::FromClient& in) { on_client_message(in.connection, *in.message); },
+      [&](replica::TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
+      [&](replica::SigningDone& in) { ordering_.on_signing_result(in.result); },
+      [&](replica::Resting& in) {
+        heavy_keys_ = std::move(in.clients);
+        if (!holds_back_) ordering_.throttle(heavy_keys_);
+      }};
+  std::visit(take, input);
+  return finish_step();
+}
+
+// After a fork, the other sites and the operator can still find out what has happened. The
+// executors are told to answer no more reads.
+void Node::step_while_stopped(const replica::Input& input) {
+  if (const auto* server = std::get_if<replica::FromServer>(&input)) {
+    const auto* in = std::get_if<verify::Introduced>(&*server->message);
+    if (in != nullptr && in->body.has_digest_question()) {
+      forks_.on_question(server->from, in->body.digest_question());
+    }
+    if (!std::holds_alternative<verify::Reported>(*server->message)) return;
+    wire::TrustedSiteMessage message;
+    message.mutable_position()->set_reads(wire::READS_STOPPED);
+    box_.send({server->from}, wire::KIND_TRUSTED_SITE, message);
+  } else if (const auto* client = std::get_if<replica::FromClient>(&input)) {
+    const auto* request = std::get_if<wire::StatusRequest>(&*client->message);
+    if (request != nullptr) box_.tell_status(client->connection, request->id(), status());
+  }
+}
+
+void Node::on_server_message(ServerId from, const verify::Inbound& message) {
+  const Overloaded take{
+      [&](const verify::Reported& in) { on_report(from.server, in); },
+      [&](const wire::TrustedSiteMessage& in) {
+        if (in.has_batch_request()) feed_.on_request(from.server, in.batch_request());
+        if (in.has_pages_request()) snapshots_.on_request(from.server, in.pages_request());
+        if (!in.has_pages_answer()) return;
+        ordering_.on_fetched(transfers_.on_answer(from.server, in.pages_answer()));
+      },
+      [&](const wire::StateRequest& in) { relay_.pass(in); },
+      [&](const wire::StateAnswer& in) { relay_.pass(in); },
+      [&](const verify::Introduced& in) {
+        const wire::Introduction& body = in.body;
+        if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
+        if (body.has_digest_answer()) return forks_.on_answer(from, body.digest_answer());
+        ordering_.receive(from, message);
+      },
+      [&](const auto& /*other*/) { ordering_.receive(from, message); }};
+  std::visit(take, message);
+}
+
+void Node::on_report(ServerIndex from, const verify::Reported& in) {
+  reports_.on_report(from, in.body);
+  log_check_.on_report(from, in);
+  if (in.body.has_sessions()) ordering_.on_fetched(transfers_.on_offer());
+}
+
+void Node::on_client_message(step::ConnectionId connection, const verify::ClientInbound& message) {
+  const Overloaded take{
+      [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+      [&](const wire::Query& in) { on_query(connection, in); },
+      [&](const verify::RefreshOrdered& in) {
+        ordering::renew_keys(connection, in, ordering_, box_);
+      },
+      [&](const wire::StatusRequest& in) { box_.tell_status(connection, in.id(), status()); },
+      [&](const verify::DeclaredGone& in) {
+        ordering::declare_gone(in, epoch_, ordering_, box_);
+        box_.tell_status(connection, in.request.id(), status());
+      }};
+  std::visit(take, message);
+}
+
+void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
+  const site::UpdateKey key = ordering::key_of(update);
+  if (auto refusal = table_.refusal(key, update.origin)) {
+    step::ToClient answer{connection, key.client, {}};
+    *answer.message.mutable_reply() = std::move(*refusal);
+    box_.output().to_clients.push_back(std::move(answer));
+  } else if (table_.settled(key)) {
+    box_.output().settled.push_back(key);
+  } else if (log_check_.has_passed()) {
+    ordering_.submit(update);
+  } else {
+    log_check_.hold(update);
+  }
+}
+
+// The answer to a probe only shows the client that this node is alive.
+void Node::on_query(step::ConnectionId connection, const wire::Query& query) {
+  if (!wire::is_probe(query)) return box_.count(counters::kReadAtNode);
+  step::ToClient answer{connection, {}, {}};
+  answer.message.mutable_query_reply()->set_id(query.id());
+  box_.output().to_clients.push_back(std::move(answer));
+}
+
+void Node::on_timer(step::TimerName timer) {
+  using Class = step::TimerClass;
+  const auto [type, number] = timer;
+  if (type == Class::kFetch) return ordering_.on_fetched(transfers_.on_timer(number != 0));
+  if (type == Class::kForkWatch) return forks_.on_timer();
+  if (type == Class::kSupply) return feed_.on_supply_timer();
+  if (type == Class::kRelay) return relay_.on_timer();
+  if (type == Class::kPace) return pace_.on_timer();
+  if (type == Class::kLogCheck) return log_check_.on_timer(executed());
+  if (type != Class::kPosition) return ordering_.on_timer(timer);
+  feed_.on_position_timer();
+  voted_for_ = 0;  // The last votes may have been lost.
+  snapshots_.allow_repeat();
+}
+
+// --- the end of a step
+
+step::Output Node::finish_step() {
+  // 1. The executors decide what the leader may propose in this step.
+  follow_executors();
+  ordering_.finish_step();
+
+  // 2. The ordering may have executed batches, installed a snapshot or begun a transfer.
+  confirm_checkpoint();
+  transfers_.finish_step();
+  const auto& wanted = transfers_.wanted();
+  forks_.on_transfer(wanted || transfers_.is_fetching());
+  feed_.finish_step({reads(), wanted ? &*wanted : nullptr, log_check_.wants_receipts()});
+
+  // 3. A node that has found a fork in this step only writes that down.
+  step::Output& out = box_.output();
+  if (forks_.has_stopped()) {
+    out.sends.clear();
+    out.to_clients.clear();
+    out.jobs.clear();
+  }
+  ordering_.seal_output();
+  return std::exchange(out, {});
+}
+
+// A node that is behind a receipt asks for empty batches. They make a new leader finish what a
+// crashed one has delivered.
+void Node::follow_executors() {
+  for (const verify::CheckedUpdate& update : log_check_.follow(executed()))
+    ordering_.submit(update);
+  snapshots_.set_wishes(
+      {log_check_.is_behind(executed()), log_check_.has_passed() && reports_.want_checkpoint()});
+  const bool holds_back = pace_.holds_back(executed(), reports_.executed());
+  if (holds_back == std::exchange(holds_back_, holds_back)) return;
+  const std::vector<Bytes>& all = epoch_.keys->clients;
+  ordering_.throttle(holds_back ? std::set<Bytes>(all.begin(), all.end()) : heavy_keys_);
+}
+
+void Node::confirm_checkpoint() {
+  for (const auto& [sequence, digest] : reports_.checkpoints()) {
+    if (sequence > compared_ && sequence <= executed()) {
+      compared_ = sequence;
+      if (table_.rules().has(Feature::kComparedCheckpoints)) {
+        forks_.on_checkpoint(sequence, crypto::Digest::from(digest).value());
+      }
+    }
+    if (sequence <= voted_for_ || !ordering_.machine().armed(site::kDigestTimer, sequence))
+      continue;
+    voted_for_ = sequence;
+    wire::TimerExpired vote;
+    vote.set_timer(site::kDigestTimer);
+    vote.set_generation(sequence);
+    vote.set_digest(digest);
+    ordering::vote_for_expiry(vote, box_);
+  }
+}
+
+wire::Reads Node::reads() const {
+  if (ordering_.may_read()) return wire::READS_ALLOWED;
+  return ordering_.machine().memory().outdated(executed()) ? wire::READS_OUTDATED
+                                                           : wire::READS_UNKNOWN;
+}
+
+// --- questions
+
+wire::StatusReply Node::status() {
+  wire::StatusReply reply;
+  reply.set_site(epoch_.self.site);
+  reply.set_server(epoch_.self.server);
+  reply.set_sequence(executed());
+  reply.set_updates_executed(table_.updates());
+  reply.set_sessions(table_.table().sessions());
+  reply.set_rules(table_.rules().number());
+  wire::add_counters(reply, "server.", box_.counters());
+  ordering_.add_status(reply);
+  reports_.add_status(reply);
+  transfers_.add_status(reply);
+  log_check_.add_status(reply);
+  forks_.add_status(reply);
+  ordering_.add_core_counters(reply);
+  if (forks_.has_stopped()) {
+    reply.clear_wait();
+    reply.set_silent("has stopped, because a quorum of sites holds another state");
+  }
+  if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
+  return reply;
+}
+
+void Node::check_invariants() const {
+  reports_.check_invariants();
+  transfers_.check_invariants();
+  ordering_.check_invariants();
+  feed_.check_invariants();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<replica::Server>> open_node(replica::Server::Options options,
+                                                   const storage::Store& store) {
+  if (!Rules(options.keys->rules).has(Feature::kSessionOwners)) {
+    return bad_input("the keys are of a cluster version that has no trusted nodes: make new ones");
+  }
+  const auto stored = step::layout::load(store);
+  if (!stored) return stored.error();
+  auto node = std::make_unique<Node>(options, *stored);
+  if (const Status opened = node->open(*stored); !opened) return opened.error();
+  return std::unique_ptr<replica::Server>(std::move(node));
+}
+
+}  // namespace steward::trusted

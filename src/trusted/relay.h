@@ -1,0 +1,38 @@
+// Passes the messages of state transfers between the executors and other sites, and stores none of
+// them. It bounds what an executor can send over the wide area (docs/protocols/trusted-nodes.md).
+// Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "step/route.h"
+#include "step/timer.h"
+
+namespace steward::trusted {
+
+class Relay {
+ public:
+  static constexpr std::int64_t kRequestBytesInSecond = 64 << 10;
+
+  // Both outlive it.
+  Relay(const ClusterConfig& config, step::Outbox& box)
+      : config_(config), box_(box), timer_(step::TimerClass::kRelay, box) {}
+
+  // The verifier has checked that this node is next on the route.
+  void pass(const wire::StateRequest& request);
+  void pass(const wire::StateAnswer& answer);
+  void on_timer();
+
+ private:
+  const ClusterConfig& config_;
+  step::Outbox& box_;
+  step::Timer timer_;
+  std::set<std::pair<ServerId, ServerId>> unanswered_;  // asker and source
+  // The bytes of each executor's requests that neither time nor answers have paid for.
+  std::map<ServerIndex, std::int64_t> debts_;
+};
+
+}  // namespace steward::trusted
