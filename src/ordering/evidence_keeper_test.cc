@@ -1,8 +1,6 @@
 #include "ordering/evidence_keeper.h"
 
 #include "ordering/testing/part_test.h"
-#include "step/store_layout.h"
-#include "storage/testing/memory_store.h"
 
 namespace steward::ordering {
 namespace {
@@ -36,11 +34,15 @@ class EvidenceKeeperTest : public PartTest {
 
   // Performs the step's write, and returns what a restart would read.
   std::vector<wire::Evidence> on_disk() {
-    EXPECT_TRUE(store_.write(std::exchange(box_.output().write, {}), true).ok());
-    return step::layout::load(store_)->evidence;
+    for (const auto& [key, value] : std::exchange(box_.output().write, {}).puts) {
+      EXPECT_TRUE(stored_[key].ParseFromString(value.value_or("")));
+    }
+    std::vector<wire::Evidence> all;
+    for (const auto& [key, evidence] : stored_) all.push_back(evidence);
+    return all;
   }
 
-  storage::testing::MemoryStore store_;
+  std::map<Bytes, wire::Evidence> stored_;
 };
 
 TEST_F(EvidenceKeeperTest, KeepsTheFirstOffenceDurablyAndShowsNothingWithoutAProof) {
