@@ -99,6 +99,8 @@ void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) 
   if (in.wants_receipt()) answer.mutable_report()->set_receipt(log_.receipt());
   if (in.has_wanted()) {
     const Sequence wanted = in.wanted().sequence();
+    // The trusted nodes have given the older checkpoint up, and need f+1 executors at one.
+    if (wanted > target_) state_.transfers.stop_wide();
     fetch(in.wanted());
     wire::SessionsOffer& offer = *answer.mutable_report()->mutable_sessions();
     offer = sessions_.offer(wanted);
