@@ -98,6 +98,7 @@ void add_counts(const Reading& begin, const Reading& end, Measurement& out) {
     if (id.site != 0) break;
     const Usage& before = begin.usage.at(id);
     counts.signatures = std::max(counts.signatures, each(after.signatures - before.signatures));
+    counts.processor_us += each(static_cast<std::uint64_t>((after.busy - before.busy).count()));
     counts.shares = std::max(counts.shares, each(after.shares - before.shares));
     counts.combinations =
         std::max(counts.combinations, each(after.combinations - before.combinations));

@@ -26,7 +26,8 @@ struct UpdateCounts {
   double verifications = 0;
   double wide_messages = 0;  // between places, those of clients included
   double wide_bytes = 0;
-  double messages = 0;  // between servers
+  double messages = 0;      // between servers
+  double processor_us = 0;  // of all members of the first site together
 };
 
 // Averages over the chains of causes from a request to its answer (event_queue.h). They are counted

@@ -28,12 +28,13 @@ Duration just_in_time(Duration timeout) { return timeout / kLateAfterPart * 9 / 
 
 bool runs_steward(const World& world) { return world.config().wide == WideProtocol::kSteward; }
 
-std::vector<ServerId> first_servers(const World& world, bool only_pbft) {
+std::vector<ServerId> first_servers(const World& world, bool only_byzantine) {
   std::vector<ServerId> servers;
   for (const auto& [id, machine] : world.machines()) {
     const SiteConfig& site = world.config().sites[id.site];
-    const bool is_tolerated = !only_pbft || site.protocol == LocalProtocol::kPbft;
-    if (is_tolerated && id.server < site.faults) servers.push_back(id);
+    const bool may_lie = site.holds_state(id.server) && site.holders().byzantine &&
+                         id.server - site.first_holder() < site.holders().faults;
+    if (may_lie || (!only_byzantine && id.server < site.faults)) servers.push_back(id);
   }
   return servers;
 }

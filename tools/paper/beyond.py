@@ -3,7 +3,7 @@ under Paxos, of three."""
 
 from dataclasses import replace
 
-from paper.figures import LATENCY, LINK_LIMIT, RATE, Curve, Experiment, Mark, Panel
+from paper.figures import LATENCY, LINK_LIMIT, PROCESSOR, RATE, Curve, Experiment, Mark, Panel
 from paper.points import Point
 
 STEWARD = Point("steward", "pbft", sites=3, servers=4, testbed="pairs")
@@ -108,3 +108,24 @@ def batching(quick: bool) -> Experiment:
     panels = [Panel("Throughput", "clients", RATE, curves, logarithmic="x"),
               Panel("Latency", "clients", LATENCY, curves, logarithmic="x")]
     return Experiment("What batching gains: 5 sites of 4 servers, 10 Mbit/s for each pair", 2, panels)
+
+
+def trusted_nodes(quick: bool) -> Experiment:
+    """The links are fast, so that the sites and not the wide area set the limit."""
+    base = replace(STEWARD, wide="paxos", rate_mbit=100)
+    faults = [1, 2] if quick else [1, 2, 5]
+    systems = {"PBFT sites": {f: replace(base, servers=3 * f + 1) for f in faults},
+               "trusted sites": {f: replace(base, local="trusted", servers=3, executors=2 * f + 1)
+                                 for f in faults}}
+
+    def curves(clients: int, pause_s: float = 0) -> list[Curve]:
+        return [Curve(label, colour, {f: replace(point, clients=clients, pause_s=pause_s)
+                                      for f, point in points.items()})
+                for colour, (label, points) in enumerate(systems.items())]
+
+    alone, loaded = curves(1, 0.25), curves(2400)
+    panels = [Panel("Latency of a lone client", "f", LATENCY, alone),
+              Panel("Throughput with 2,400 clients", "f", RATE, loaded),
+              Panel("Processor time, lone client", "f", PROCESSOR, alone, logarithmic="y"),
+              Panel("Processor time, 2,400 clients", "f", PROCESSOR, loaded)]
+    return Experiment("With and without trusted nodes: 3 sites, Paxos between them", 2, panels)

@@ -27,6 +27,8 @@ def link_limit(figures: Figures) -> float:
 
 RATE = Metric("requests per second", lambda one: one["updates_per_s"] + one["reads_per_s"])
 LATENCY = Metric("mean latency (ms)", mean_latency_ms)
+PROCESSOR = Metric("ms of the leader site for each update",
+                   lambda one: one["per_update"]["processor_us"] / 1000)
 LINK_LIMIT = Metric(RATE.label, link_limit)
 
 

@@ -47,6 +47,7 @@ class Point:
     ordering: tuple[str, ...] = ()
     timeouts: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
+    executors: int = 0  # of each site, if `local` is "trusted"
 
     def cluster_file(self) -> str:
         def tolerated(peers: int, protocol: str) -> int:
@@ -63,6 +64,7 @@ class Point:
             lines += ["[[site]]", f'name = "site{site}"', f'protocol = "{self.local}"',
                       f"servers = {self.servers}", f"faults = {tolerated(self.servers, self.local)}",
                       f"base_port = {7000 + 100 * site}", f"gateway_port = {6379 + site}"]
+            lines += [f"executors = {self.executors}"] if self.executors else []
         return "\n".join(lines) + "\n"
 
     def arguments(self) -> list[str]:

@@ -17,6 +17,7 @@ EXPERIMENTS: dict[str, Callable[[bool], Experiment]] = {
     "e5": papers.red_team,
     "e6": papers.compositions,
     "counts": papers.counts,
+    "trusted": beyond.trusted_nodes,
     "attacks": beyond.attacks,
     "sites": beyond.sites,
     "links": beyond.fast_links,

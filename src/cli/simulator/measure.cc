@@ -47,6 +47,9 @@ Status set_places(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOp
                                    flags.places == 0 ? sites : flags.places, config.topology.wide);
   if (!testbed) return testbed.error();
   if (sites == 1 && testbed->places > 1) {
+    if (config.sites.front().has_executors()) {
+      return bad_input("--places: executors stand in the same place as their trusted nodes");
+    }
     testbed->spreads_servers = world.workload.is_spread = true;
     world.workload.processes = testbed->places;
   }
@@ -128,7 +131,8 @@ void print_as_json(const sim::Measurement& found) {
                                 {"verifications", each.verifications},
                                 {"messages", each.messages},
                                 {"wide_messages", each.wide_messages},
-                                {"wide_bytes", each.wide_bytes}}},
+                                {"wide_bytes", each.wide_bytes},
+                                {"processor_us", each.processor_us}}},
                               {"rounds",
                                {{"updates", found.rounds.updates},
                                 {"wide", found.rounds.wide},
@@ -166,6 +170,7 @@ void print_as_text(const sim::Measurement& found) {
         "  at a server of the first site: {:.2f} signatures, {:.2f} shares, {:.2f} combinations, "
         "{:.1f} verifications\n",
         each.signatures, each.shares, each.combinations, each.verifications);
+    fmt::print("  processor time of the whole first site: {:.0f} us\n", each.processor_us);
   }
   for (const std::string& violation : found.violations) fmt::print("VIOLATION {}\n", violation);
 }
