@@ -54,6 +54,9 @@ set(ci_scenarios
   ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
   Transfer.AWipedServerBecomesLevelUnderLoad
+  TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
+  TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
+  TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
   Users/Failover.TakesTheTimeOutAndLittleMore/2
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos

@@ -1,0 +1,155 @@
+// Sites with trusted nodes that have missed or lost state.
+#include "trusted_case.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr Sequence kBeyondTheBacklog = 160;
+
+class TrustedRecovery : public TrustedCase {
+ protected:
+  // Site 1 runs PBFT, and the other two have trusted nodes.
+  static ClusterConfig mixed() {
+    ClusterConfig config = trusted(3);
+    config.sites[1] = test_cluster(3, 4).sites[1];
+    return config;
+  }
+
+  // Returns an update of the site's clients that it has passed on.
+  Bytes catch_update(SiteId site) {
+    Bytes update;
+    watch([&](ServerId from, ServerId, const wire::Envelope& envelope) {
+      wire::Forward forward;
+      const bool is_one = from.site == site && envelope.kind() == wire::KIND_FORWARD &&
+                          forward.ParseFromString(envelope.body());
+      if (is_one) update = forward.updates(0);
+      return false;
+    });
+    EXPECT_TRUE(wait(5s, [&] { return !update.empty(); }));
+    world_->network().lose({});
+    return update;
+  }
+
+  void stay_away(SiteId site) {
+    world_->inject(CutSite{site, true});
+    order_more(kBeyondTheBacklog);
+    const auto is_pruned = [this] { return counted({0, 0}, "machine.link: pruned") > 0; };
+    ASSERT_TRUE(wait(60s, is_pruned));
+    world_->inject(CutSite{site, false});
+  }
+
+  void repeat_everywhere(SiteId site, const Bytes& update) {
+    wire::ClientMessage message;
+    ASSERT_TRUE(message.mutable_update()->ParseFromString(update));
+    const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
+    for (const ServerId id : world_->servers_of(site)) {
+      world_->machine(id).receive_from_client(999, site::update_key(update)->client, frame);
+    }
+  }
+};
+
+// The session of the repeated update has gone on while the site was away.
+TEST_F(TrustedRecovery, ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate) {
+  make(mixed(), 2);
+  world_->corrupt({{1, 0}}, lie_in_transfer());
+  std::vector<StrategyPtr> lies;
+  for (const auto make : {lie_in_sessions, lie_in_transfer}) lies.push_back(make());
+  world_->corrupt({{2, 3}}, std::move(lies));
+  order_more(kWideInterval);
+  world_->inject(CutSite{2, true});
+  order_more(kWideInterval);
+  const Bytes old_update = catch_update(1);
+  // Only the PBFT site gives its state, and one relay keeps crashing.
+  watch([](ServerId from, ServerId, const wire::Envelope& envelope) {
+    return from.site == 0 && envelope.kind() == wire::KIND_STATE;
+  });
+  stay_away(2);
+  world_->inject(RestartLoop{{2, 2}, 300ms, 200ms});
+  expect_answers(2, 120s);
+  EXPECT_GT(counted({2, 0}, "machine.wide state: installed"), 0U);
+  finish();
+
+  const View view = status({2, 0}).wide_view();
+  const Sequence last = agreed();
+  repeat_everywhere(2, old_update);
+  world_->run_for(60s);
+  EXPECT_EQ(agreed(), last);
+  EXPECT_EQ(status({2, 0}).wide_view(), view);
+  EXPECT_EQ(status({2, 0}).queued_events(), 0U);
+  EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
+}
+
+TEST_F(TrustedRecovery, APbftSiteTakesTheStateOfExecutorsThroughTheirRelays) {
+  make(mixed(), 2);
+  world_->corrupt({{0, 3}}, lie_in_transfer());
+  world_->corrupt({{2, 4}}, withhold_state());
+  order_more(kWideInterval);
+  stay_away(1);
+  world_->inject(RestartLoop{{0, 2}, 300ms, 200ms});
+  world_->inject(Crash{{2, 1}});
+  expect_answers(1, 120s);
+  EXPECT_GT(counted({1, 0}, "machine.wide state: installed"), 0U);
+  finish();
+}
+
+TEST_F(TrustedRecovery, ANodeReturnsFromAnEmptyDiskAndFromAnOldOne) {
+  ClusterConfig config = trusted(1);
+  config.ordering.checkpoint_interval = 16;
+  make(config);
+  order_more(2 * kWideInterval);
+  world_->inject(Backup{{0, 1}});
+  order_more(4 * kWideInterval);
+  const auto expect_return = [this](ServerId node) {
+    world_->inject(Restart{node});
+    EXPECT_TRUE(wait(30s, [&] { return server(node).voting(); })) << where_they_are();
+  };
+  world_->inject(Wipe{{0, 0}});
+  expect_return({0, 0});
+  world_->inject(Rollback{{0, 1}});
+  world_->machine({0, 1}).declare_restored();
+  expect_return({0, 1});
+  world_->inject(Crash{{0, 2}});  // The two are needed now.
+  expect_answers(0);
+  finish();
+}
+
+class AllNodesLost : public TrustedRecovery, public ::testing::WithParamInterface<World::Disks> {
+ protected:
+  void lose_nodes(SiteId site) {
+    order_more(2 * kWideInterval);
+    world_->inject(BackUpSite{site});
+    order_more(6 * kWideInterval + 3);
+    world_->lose_site(site, GetParam(), false);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Disks, AllNodesLost,
+                         ::testing::Values(World::Disks::kEmpty, World::Disks::kDeclaredBackups));
+
+TEST_P(AllNodesLost, TheSiteRecoversFromTheOthers) {
+  make(trusted(3), 2);
+  lose_nodes(2);
+  expect_answers(2, 120s);
+  ASSERT_TRUE(wait(60s, [this] { return status({2, 0}).site_silence() == wire::SITE_VOTES; }));
+  world_->inject(CutSite{1, true});  // The site is needed now.
+  expect_answers(0, 60s);
+  finish();
+}
+
+TEST_P(AllNodesLost, ASiteAloneOrdersNothingMoreAndSaysWhy) {
+  make(trusted(1));
+  lose_nodes(0);
+  world_->run_for(3s);
+  const Sequence at_node = server({0, 0}).executed();
+  const Sequence at_executor = server({0, 3}).executed();
+  world_->run_for(30s);
+  EXPECT_LT(at_node, at_executor);
+  EXPECT_EQ(server({0, 0}).executed(), at_node);
+  EXPECT_EQ(server({0, 3}).executed(), at_executor);
+  for (ServerIndex node = 0; node < 3; ++node) {
+    EXPECT_NE(status({0, node}).silent().find("an executor holds a receipt"), std::string::npos);
+  }
+  EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
+}
+
+}  // namespace
+}  // namespace steward::sim
