@@ -173,6 +173,11 @@ Result<Inbound> Verifier::take_state(const Arrival& in) const {
   if (pieces > limits::kMaxPagesPerMessage) return Error{ErrorCode::kTooLarge, "too many pages"};
   auto answer = wire::read<wire::StateAnswer>(in.envelope.body(), "part of a snapshot");
   if (!answer) return answer.error();
+  // A relay puts it into an envelope of its own, which may be larger than the sender's.
+  constexpr std::size_t kMostRelayedBytes = limits::kMaxFrameBytes - 64;
+  if (answer->has_route() && in.envelope.body().size() > kMostRelayedBytes) {
+    return Error{ErrorCode::kTooLarge, "a part of a snapshot that is too large to be relayed"};
+  }
   const Status status = check_route(in.from, answer->has_route() ? &answer->route() : nullptr,
                                     answer->wide(), step::Towards::kSource);
   return status ? Result<Inbound>(std::move(*answer)) : status.error();
