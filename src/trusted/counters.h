@@ -11,6 +11,9 @@ using enum metrics::Unit;
 inline constexpr metrics::Counter kRequestOverBudget{{
     "trusted_request_over_budget", kMessages, "relay: too many requests",
     "An executor's request for state was not relayed, because it had sent too many."}};
+inline constexpr metrics::Counter kAnswerOverBudget{{
+    "trusted_answer_over_budget", kMessages, "relay: too many answers",
+    "A part of the state was not relayed, because its executor had exceeded the transfer rate."}};
 inline constexpr metrics::Counter kAnswerUnasked{{
     "trusted_answer_unasked", kMessages, "relay: not asked for",
     "A part of the state was not relayed, because no request for it had passed."}};

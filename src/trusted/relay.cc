@@ -9,6 +9,8 @@ namespace steward::trusted {
 namespace {
 
 constexpr std::int64_t kFramingBytes = 64;
+// A correct source does not pace its refusals, so they must not use up its budget.
+constexpr std::int64_t kFreeAnswerBytes = 128;
 
 }  // namespace
 
@@ -30,6 +32,9 @@ void Relay::pass(const wire::StateAnswer& answer) {
   if (unanswered_.erase({step::asker_of(route), step::source_of(route)}) == 0) {
     return box_.count(counters::kAnswerUnasked);
   }
+  if (route.source_site() == box_.self().site && !charge_source(answer)) {
+    return box_.count(counters::kAnswerOverBudget);
+  }
   probe<"trusted node relays a part of the state">();
   if (route.asker_site() == box_.self().site) {
     std::int64_t& debt = debts_[route.asker()];
@@ -39,12 +44,30 @@ void Relay::pass(const wire::StateAnswer& answer) {
   box_.send({next.value()}, wire::KIND_STATE, answer);
 }
 
+// It is twice the rate that a correct source keeps to, and 0 if that is unlimited.
+std::int64_t Relay::answer_bytes_in_second() const {
+  return static_cast<std::int64_t>(config_.ordering.transfer_rate_bits_per_s / 8 * 2);
+}
+
+// The requests do not bound the answers, because the asker may be faulty as well.
+bool Relay::charge_source(const wire::StateAnswer& answer) {
+  const auto bytes = static_cast<std::int64_t>(answer.ByteSizeLong());
+  if (answer_bytes_in_second() == 0 || bytes <= kFreeAnswerBytes) return true;
+  std::int64_t& debt = answer_debts_[answer.route().source()];
+  if (debt >= answer_bytes_in_second()) return false;
+  debt += bytes;
+  timer_.start(1s);
+  return true;
+}
+
 void Relay::on_timer() {
   timer_.on_fired();
-  for (auto& [executor, debt] : debts_) {
-    debt = std::max<std::int64_t>(debt - kRequestBytesInSecond, 0);
+  const auto pay = [this](std::int64_t& debt, std::int64_t bytes) {
+    debt = std::max<std::int64_t>(debt - bytes, 0);
     if (debt > 0) timer_.start(1s);
-  }
+  };
+  for (auto& [executor, debt] : debts_) pay(debt, kRequestBytesInSecond);
+  for (auto& [executor, debt] : answer_debts_) pay(debt, answer_bytes_in_second());
 }
 
 }  // namespace steward::trusted

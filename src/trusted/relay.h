@@ -27,12 +27,17 @@ class Relay {
   void on_timer();
 
  private:
+  std::int64_t answer_bytes_in_second() const;
+  bool charge_source(const wire::StateAnswer& answer);
+
   const ClusterConfig& config_;
   step::Outbox& box_;
   step::Timer timer_;
   std::set<std::pair<ServerId, ServerId>> unanswered_;  // asker and source
   // The bytes of each executor's requests that neither time nor answers have paid for.
   std::map<ServerIndex, std::int64_t> debts_;
+  // The bytes of each executor's answers that time has not paid for.
+  std::map<ServerIndex, std::int64_t> answer_debts_;
 };
 
 }  // namespace steward::trusted
