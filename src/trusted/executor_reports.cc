@@ -73,8 +73,11 @@ std::optional<Sequence> ExecutorReports::executed() const {
   return positions[needed - 1];
 }
 
-bool ExecutorReports::want_checkpoint() const {
-  return are_enough(executors_where(std::mem_fn(&wire::ExecutorReport::wants_checkpoint)));
+// A node that no longer hears the executors would otherwise repeat their last wish for ever.
+bool ExecutorReports::want_checkpoint(Sequence last) const {
+  return are_enough(executors_where([last](const wire::ExecutorReport& report) {
+    return report.wants_checkpoint() && report.executed() >= last;
+  }));
 }
 
 std::optional<ExecutorReports::Sessions> ExecutorReports::sessions_at(Sequence checkpoint) const {

@@ -28,7 +28,8 @@ class ExecutorReports {
   std::optional<Sequence> executed() const;
   // The digests of the last few checkpoints that are certain.
   const std::map<Sequence, Bytes>& checkpoints() const { return agreed_; }
-  bool want_checkpoint() const;
+  // Whether they want a checkpoint after `last`, which is the last one that has been ordered.
+  bool want_checkpoint(Sequence last) const;
 
   struct Sessions {
     wire::SessionsOffer offer;

@@ -252,8 +252,9 @@ step::Output Node::finish_step() {
 void Node::follow_executors() {
   for (const verify::CheckedUpdate& update : log_check_.follow(executed()))
     ordering_.submit(update);
-  snapshots_.set_wishes(
-      {log_check_.is_behind(executed()), log_check_.has_passed() && reports_.want_checkpoint()});
+  const Sequence interval = epoch_.cluster.ordering.wide_checkpoint_interval;
+  const bool wants_wide = reports_.want_checkpoint(executed() / interval * interval);
+  snapshots_.set_wishes({log_check_.is_behind(executed()), log_check_.has_passed() && wants_wide});
   const bool holds_back = pace_.holds_back(executed(), reports_.executed());
   if (holds_back == std::exchange(holds_back_, holds_back)) return;
   const std::vector<Bytes>& all = epoch_.keys->clients;
