@@ -263,11 +263,10 @@ void Node::follow_executors() {
 
 void Node::confirm_checkpoint() {
   for (const auto& [sequence, digest] : reports_.checkpoints()) {
-    if (sequence > compared_ && sequence <= executed()) {
+    // A node that has lost its log must still notice that its executors hold a fork.
+    if (sequence > compared_ && table_.rules().has(Feature::kComparedCheckpoints)) {
       compared_ = sequence;
-      if (table_.rules().has(Feature::kComparedCheckpoints)) {
-        forks_.on_checkpoint(sequence, crypto::Digest::from(digest).value());
-      }
+      forks_.on_checkpoint(sequence, crypto::Digest::from(digest).value());
     }
     if (sequence <= voted_for_ || !ordering_.machine().armed(site::kDigestTimer, sequence))
       continue;
