@@ -13,9 +13,12 @@ LogCheck::LogCheck(const ordering::EpochConfig& epoch, step::Outbox& box)
       timer_(step::TimerClass::kLogCheck, box),
       has_passed_(epoch.cluster.sites.size() > 1) {}
 
-// Only the first receipt of each counts, or a node would never reach executors under load.
+// Only the first receipt of each counts, or a node would never reach executors under load. One that
+// comes after the first f+1 counts too, because those may be of faulty and lagging executors.
 void LogCheck::on_report(ServerIndex from, const verify::Reported& in) {
-  if (in.body.has_receipt() && heard_.insert(from).second) proven_ = std::max(proven_, in.proven);
+  if (!in.body.has_receipt() || !heard_.insert(from).second || in.proven <= proven_) return;
+  proven_ = in.proven;
+  has_passed_ = epoch_.cluster.sites.size() > 1;
 }
 
 void LogCheck::hold(const verify::CheckedUpdate& update) {
@@ -29,6 +32,7 @@ std::vector<verify::CheckedUpdate> LogCheck::follow(Sequence ordered) {
   if (has_passed_ || !has_heard_enough() || is_behind(ordered)) return {};
   has_passed_ = true;
   complaint_.clear();
+  held_bytes_ = 0;
   return std::exchange(held_, {});
 }
 

@@ -63,6 +63,18 @@ TEST_F(LogCheckTest, OneReceiptBeyondTheLogStopsTheNodeUntilItHasCaughtUp) {
   EXPECT_EQ(complaint(), "");
 }
 
+TEST_F(LogCheckTest, AHigherReceiptThatComesLastStopsTheNodeAgain) {
+  show(3, 0);
+  show(4, 0);
+  (void)check_.follow(0);
+  ASSERT_TRUE(check_.has_passed());
+  show(5, 7);
+  (void)check_.follow(0);
+  EXPECT_FALSE(check_.has_passed());
+  (void)check_.follow(7);
+  EXPECT_TRUE(check_.has_passed());
+}
+
 TEST_F(LogCheckTest, TheUpdatesThatItKeepsAreBounded) {
   for (int i = 0; i < 6; ++i) hold(LogCheck::kMostHeldBytes / 4);
   show(3, 0);

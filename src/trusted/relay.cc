@@ -22,16 +22,17 @@ void Relay::pass(const wire::StateRequest& request) {
     debt += kFramingBytes + static_cast<std::int64_t>(request.ByteSizeLong());
     timer_.start(1s);
   }
-  if (!request.wish()) unanswered_.emplace(step::asker_of(route), step::source_of(route));
+  int& open = unanswered_[{step::asker_of(route), step::source_of(route)}];
+  if (!request.wish()) open = std::min(open + 1, kMostUnanswered);
   const auto next = step::next_hop(config_, route, box_.self(), step::Towards::kSource);
   box_.send({next.value()}, wire::KIND_STATE_REQUEST, request);
 }
 
 void Relay::pass(const wire::StateAnswer& answer) {
   const wire::Route& route = answer.route();
-  if (unanswered_.erase({step::asker_of(route), step::source_of(route)}) == 0) {
-    return box_.count(counters::kAnswerUnasked);
-  }
+  int& open = unanswered_[{step::asker_of(route), step::source_of(route)}];
+  if (open == 0) return box_.count(counters::kAnswerUnasked);
+  --open;
   if (route.source_site() == box_.self().site && !charge_source(answer)) {
     return box_.count(counters::kAnswerOverBudget);
   }

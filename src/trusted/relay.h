@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "step/route.h"
@@ -16,6 +15,8 @@ namespace steward::trusted {
 class Relay {
  public:
   static constexpr std::int64_t kRequestBytesInSecond = 64 << 10;
+  // An asker repeats a request that is late, and the answers to both may come.
+  static constexpr int kMostUnanswered = 3;
 
   // Both outlive it.
   Relay(const ClusterConfig& config, step::Outbox& box)
@@ -33,7 +34,7 @@ class Relay {
   const ClusterConfig& config_;
   step::Outbox& box_;
   step::Timer timer_;
-  std::set<std::pair<ServerId, ServerId>> unanswered_;  // asker and source
+  std::map<std::pair<ServerId, ServerId>, int> unanswered_;  // requests, by asker and source
   // The bytes of each executor's requests that neither time nor answers have paid for.
   std::map<ServerIndex, std::int64_t> debts_;
   // The bytes of each executor's answers that time has not paid for.

@@ -69,6 +69,12 @@ TEST_F(RelayTest, PassesOneAnswerForARequestAndNoneForAWish) {
   EXPECT_FALSE(answer(in_));
 }
 
+TEST_F(RelayTest, ALateAnswerLeavesRoomForTheAnswerToTheRepeatedRequest) {
+  for (int i = 0; i < 2 * Relay::kMostUnanswered; ++i) EXPECT_TRUE(ask(in_));
+  for (int i = 0; i < Relay::kMostUnanswered; ++i) EXPECT_TRUE(answer(in_));
+  EXPECT_FALSE(answer(in_));
+}
+
 TEST_F(RelayTest, TimeAndAnswersPayForTheRequestsOfEachExecutor) {
   constexpr std::size_t kQuarter = Relay::kRequestBytesInSecond / 4;
   for (int i = 0; i < 4; ++i) EXPECT_TRUE(ask(out_, kQuarter));
