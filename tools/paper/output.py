@@ -18,7 +18,8 @@ SETTINGS = ["wide", "local", "sites", "servers", "form", "costs", "testbed", "la
 
 def row_of(point: Point, figures: Figures) -> dict[str, object]:
     row: dict[str, object] = {name: getattr(point, name) for name in SETTINGS}
-    row["settings"] = "; ".join([*point.ordering, *point.timeouts, *point.options])
+    executors = [f"executors = {point.executors}"] if point.executors else []
+    row["settings"] = "; ".join([*executors, *point.ordering, *point.timeouts, *point.options])
     counted = figures["rounds"]["updates"] > 0
     numbers = {"requests_per_s": RATE.of(figures), "mean_latency_ms": LATENCY.of(figures),
                "link_limit_per_s": link_limit(figures), "link_load": figures["link_load"],
