@@ -11,7 +11,7 @@ steward_library(state
 steward_test(state
   SOURCES checkpoint_store_test.cc client_table_test.cc execution_test.cc fork_watch_test.cc
     idle_compaction_test.cc order_trace_test.cc page_set_test.cc page_staging_test.cc
-    record_maintenance_test.cc record_repair_test.cc scrubber_test.cc snapshots_test.cc
-    state_donor_test.cc state_fetch_test.cc state_fetch_trickle_test.cc state_transfer_test.cc
-    wishes_test.cc
+    record_maintenance_test.cc record_repair_test.cc routes_test.cc scrubber_test.cc
+    snapshots_test.cc state_donor_test.cc state_fetch_test.cc state_fetch_trickle_test.cc
+    state_transfer_test.cc wishes_test.cc
   DEPS steward_state HEADERS wire JOINED)

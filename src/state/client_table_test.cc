@@ -197,5 +197,25 @@ TEST(ClientTable, RefusesPagesThatMakeNoSense) {
   EXPECT_TRUE(table.load(pages, 9));
 }
 
+TEST(ClientTable, WithoutItsResultsItHasThePagesOfATableThatNeverHadAny) {
+  const ClientTable::Limits small{.sessions = 30};
+  ClientTable full(small);
+  ClientTable bare(small);
+  full.bound_pages();
+  bare.bound_pages();
+  for (std::uint64_t i = 1; i <= 40; ++i) {
+    full.record(key(i, 1), i, Bytes(500'000, 'x'), "me");
+    bare.record(key(i, 1), i, "", "me");
+  }
+  ASSERT_TRUE(full.find("alice", 11)->result_gone);
+  PlainPages dropped;
+  update_pages(dropped, full.collect());
+  full.drop_results();
+  update_pages(dropped, full.collect());
+  PlainPages expected;
+  update_pages(expected, bare.collect());
+  EXPECT_TRUE(dropped == expected);
+}
+
 }  // namespace
 }  // namespace steward::state

@@ -80,5 +80,28 @@ TEST_F(StateTransferTest, HoldsAWideSnapshotUntilItIsDropped) {
   EXPECT_FALSE(lagging_.transfer.holds_wide(3));
 }
 
+TEST_F(StateTransferTest, GivesTheSessionsOfAKeptCheckpointWithoutTheirResults) {
+  const crypto::Digest digest = source_.execution.checkpoint();
+  source_.checkpoints.keep_wide();
+  source_.execute_up_to(5);
+  EXPECT_TRUE(source_.transfer.sessions_at(5).empty());
+  const step::OrderingPages pages = source_.transfer.sessions_at(3);
+  ASSERT_TRUE(pages.contains(kExecutionPage));
+  std::map<PageKey, Bytes> of_table;
+  for (const auto& [page, content] : pages) {
+    if (page != kExecutionPage) of_table[page - kTablePages] = content;
+  }
+  ClientTable table;
+  ASSERT_TRUE(table.load(of_table, 3));
+  const ClientTable::Session* session = table.find(source_.keys.client->public_key(), 1);
+  ASSERT_NE(session, nullptr);
+  EXPECT_EQ(session->timestamp, 3U);
+  EXPECT_EQ(session->result, "");
+
+  lagging_.transfer.fetch_wide(certificate(3, digest), source_.box.self());
+  ASSERT_TRUE(carry().wide);
+  EXPECT_EQ(lagging_.transfer.sessions_at(3), pages);
+}
+
 }  // namespace
 }  // namespace steward::state

@@ -1,0 +1,67 @@
+#include "delivery/read_gate.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::delivery {
+namespace {
+
+class ReadGateTest : public ::testing::Test {
+ protected:
+  void hear(Sequence delivered, wire::Reads reads) {
+    wire::NodePosition position;
+    position.set_delivered(delivered);
+    position.set_reads(reads);
+    gate_.on_position(position);
+  }
+
+  ReadGate gate_;
+};
+
+TEST_F(ReadGateTest, AnEmptyExecutorMustFirstReachANodeThatMayAnswerReads) {
+  gate_.start(0);
+  hear(0, wire::READS_UNKNOWN);
+  EXPECT_FALSE(gate_.is_open(100));
+  hear(5, wire::READS_ALLOWED);
+  hear(9, wire::READS_ALLOWED);
+  EXPECT_FALSE(gate_.is_open(4));
+  EXPECT_TRUE(gate_.is_open(5));
+}
+
+TEST_F(ReadGateTest, AnExecutorWithAStateNeedsNoNode) {
+  gate_.start(3);
+  EXPECT_TRUE(gate_.is_open(3));
+}
+
+TEST_F(ReadGateTest, IsClosedUntilTheLostStateHasBeenExecuted) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED);
+  EXPECT_FALSE(gate_.is_open(3));
+  hear(20, wire::READS_ALLOWED);
+  EXPECT_FALSE(gate_.is_open(19));
+  EXPECT_TRUE(gate_.is_open(20));
+}
+
+TEST_F(ReadGateTest, OpensWhenTheSiteLearnsThatItHasLostNoWrite) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED);
+  hear(3, wire::READS_ALLOWED);
+  EXPECT_TRUE(gate_.is_open(3));
+}
+
+TEST_F(ReadGateTest, ALaggingNodeDoesNotCloseIt) {
+  gate_.start(3);
+  hear(20, wire::READS_ALLOWED);
+  hear(3, wire::READS_OUTDATED);
+  EXPECT_TRUE(gate_.is_open(20));
+}
+
+TEST_F(ReadGateTest, StaysClosedOnceTheSiteHasStopped) {
+  gate_.start(3);
+  hear(20, wire::READS_ALLOWED);
+  hear(0, wire::READS_STOPPED);
+  hear(21, wire::READS_ALLOWED);
+  EXPECT_FALSE(gate_.is_open(21));
+}
+
+}  // namespace
+}  // namespace steward::delivery
