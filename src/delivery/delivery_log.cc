@@ -10,7 +10,8 @@
 namespace steward::delivery {
 namespace {
 
-// It differs from all kinds of the agreement protocols. The record of sequence 0 is the newest one.
+// It differs from all kinds of the agreement protocols. The record of sequence 0 has the receipt of
+// the confirmed checkpoint, and the executor's own checkpoints.
 constexpr std::uint8_t kDeliveryRecord = 64;
 
 step::Outgoing shown(const wire::TrustedSiteMessage& message, wire::BatchPtr batch) {
@@ -48,14 +49,16 @@ Status DeliveryLog::load(const std::vector<agreement::Record>& records) {
   return {};
 }
 
+// The receipt of the newest batch may have been signed before the newest confirmation.
 void DeliveryLog::note_receipt(const wire::Delivery& body, const Bytes& receipt) {
-  const auto rank = [](const wire::Delivery& one) {
-    return std::pair(wire::ordered_up_to(one), one.confirmed().sequence());
-  };
-  confirmed_ = std::max<Sequence>(confirmed_, body.confirmed().sequence());
-  if (rank(body) <= rank(proof_)) return;
-  proof_ = body;
-  receipt_ = receipt;
+  if (wire::ordered_up_to(body) > proven_) {
+    proven_ = wire::ordered_up_to(body);
+    receipt_ = receipt;
+  }
+  if (body.confirmed().sequence() > confirmed_) {
+    confirmed_ = body.confirmed().sequence();
+    state_receipt_ = receipt;
+  }
 }
 
 void DeliveryLog::add(const verify::Delivered& delivered) {
@@ -100,7 +103,7 @@ void DeliveryLog::on_checkpoint(const wire::StateAt& checkpoint) {
   *checkpoints_.Add() = checkpoint;
   if (checkpoints_.size() > limits::kReportedCheckpoints) checkpoints_.erase(checkpoints_.begin());
   wire::StoredDelivery newest;
-  newest.set_receipt(receipt_);
+  newest.set_receipt(state_receipt_);
   *newest.mutable_checkpoints() = checkpoints_;
   storage::WriteBatch& write = box_.output().write;
   step::layout::put_record({0, kDeliveryRecord, newest.SerializeAsString()}, write);
@@ -118,9 +121,9 @@ std::optional<step::Outgoing> DeliveryLog::batch_message(Sequence sequence) cons
 }
 
 std::optional<step::Outgoing> DeliveryLog::state_message() const {
-  if (!proof_.has_confirmed()) return std::nullopt;
+  if (confirmed_ == 0) return std::nullopt;
   wire::TrustedSiteMessage message;
-  message.set_shown_state(receipt());
+  message.set_shown_state(state_receipt_);
   return shown(message, nullptr);
 }
 

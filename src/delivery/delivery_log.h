@@ -1,5 +1,6 @@
 // What an executor keeps of its deliveries: those that wait for an earlier one, those that it has
-// executed since its previous checkpoint, and the receipt that proves the most. Not thread-safe.
+// executed since its previous checkpoint, and the receipts for the newest batch and the newest
+// confirmed checkpoint. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -36,7 +37,7 @@ class DeliveryLog final : public Stock {
   }
 
   const Bytes& receipt() const { return receipt_; }  // The reference stays valid.
-  Sequence proven() const { return wire::ordered_up_to(proof_); }
+  Sequence proven() const { return proven_; }
   Sequence confirmed() const { return confirmed_; }  // the newest that any receipt has named
 
   Sequence last() const override { return executed_; }
@@ -62,8 +63,9 @@ class DeliveryLog final : public Stock {
   Sequence executed_ = 0;
   google::protobuf::RepeatedPtrField<wire::StateAt> checkpoints_;
   Bytes receipt_;
-  wire::Delivery proof_;  // what `receipt_` says
-  Sequence confirmed_ = 0;
+  Sequence proven_ = 0;  // by `receipt_`
+  Bytes state_receipt_;
+  Sequence confirmed_ = 0;  // by `state_receipt_`
 };
 
 }  // namespace steward::delivery

@@ -119,5 +119,17 @@ TEST_F(DeliveryLogTest, RefusesARecordWhoseBatchIsNotThatOfItsReceipt) {
   EXPECT_FALSE(restart(records).ok());
 }
 
+// It has neither checkpoint 8 nor the batches up to 16, so it could not help anybody with those.
+TEST_F(DeliveryLogTest, OffersTheInstalledCheckpointAlthoughALaterBatchNamesAnOlderOne) {
+  deliver(17, 20, 8);
+  install(16);
+  ASSERT_EQ(executed_, 20U);
+  EXPECT_EQ(offered(), 16U);
+  EXPECT_EQ(testing::said_by(log_->receipt()).sequence(), 20U);
+  ASSERT_TRUE(restart(disk_.after_write(box_)).ok());
+  EXPECT_EQ(offered(), 16U);
+  EXPECT_EQ(log_->proven(), 20U);
+}
+
 }  // namespace
 }  // namespace steward::delivery
