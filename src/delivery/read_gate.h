@@ -2,7 +2,6 @@
 // acknowledged and lost (docs/protocols/trusted-nodes.md). Not thread-safe.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 
 #include "common/ids.h"
@@ -17,11 +16,11 @@ class ReadGate {
     floor_ = executed == 0 ? std::nullopt : std::optional<Sequence>(0);
   }
 
-  // What a node that lags says about a loss may have been overcome.
+  // A node that lags may not have heard of a loss, or may speak of one that has been overcome.
   void on_position(const wire::NodePosition& position) {
     has_stopped_ |= position.reads() == wire::READS_STOPPED;
-    if (position.delivered() < furthest_ && floor_) return;
-    furthest_ = std::max<Sequence>(furthest_, position.delivered());
+    if (position.delivered() < furthest_) return;
+    furthest_ = position.delivered();
     if (position.reads() == wire::READS_OUTDATED) floor_.reset();
     if (position.reads() == wire::READS_ALLOWED && !floor_) floor_ = position.delivered();
   }

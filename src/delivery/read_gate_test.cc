@@ -63,5 +63,12 @@ TEST_F(ReadGateTest, StaysClosedOnceTheSiteHasStopped) {
   EXPECT_FALSE(gate_.is_open(21));
 }
 
+TEST_F(ReadGateTest, ALaggingNodeThatHasNotHeardOfTheLossDoesNotOpenIt) {
+  gate_.start(3);
+  hear(10, wire::READS_OUTDATED);
+  hear(5, wire::READS_ALLOWED);
+  EXPECT_FALSE(gate_.is_open(10));
+}
+
 }  // namespace
 }  // namespace steward::delivery
