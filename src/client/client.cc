@@ -38,6 +38,12 @@ bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
 }
 
+// Nothing can be ordered then, but the executors converge. A read is therefore repeated until its
+// deadline, and each round lasts a whole timeout.
+bool has_only_executors(const Servers& servers) {
+  return !servers.connected().empty() && !servers.best(0, {});
+}
+
 }  // namespace
 
 Client::Client(Options options)
@@ -295,7 +301,8 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
   for (const ServerIndex server : servers_.connected()) {
     if (!request.answers.contains(server)) servers_.await(server);
   }
-  if (++request.attempts < kQueryAttempts) {
+  if (++request.attempts < kQueryAttempts || has_only_executors(servers_)) {
+    request.attempts %= kQueryAttempts;
     send_query(id, request, out);
   } else {
     steward::probe<"read falls back to ordering">();
@@ -449,7 +456,8 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
     return !request.answers.contains(one) && !servers_.silent(one);
   };
   const auto& all = servers_.connected();
-  if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited)) {
+  if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited) &&
+      !has_only_executors(servers_)) {
     out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_pause});
   }
 }

@@ -145,5 +145,18 @@ TEST_F(TrustedSiteClient, AReadIsOrderedIfTheExecutorsKeepDisagreeing) {
   EXPECT_EQ(out_.to_sign.size(), 1U);
 }
 
+TEST_F(TrustedSiteClient, AReadWaitsForALaggingExecutorWhileNoNodeCouldOrderIt) {
+  for (const ServerIndex node : {3U, 4U, 5U}) client_.disconnected(node, out_);
+  read();
+  for (int round = 0; round < 5; ++round) disagree_for_a_round();
+  EXPECT_TRUE(out_.to_sign.empty());
+  answer(0, "true", 5);
+  answer(1, "a lie", 5);
+  EXPECT_EQ(out_.timers.back().after, options().query_timeout);
+  answer(2, "true", 5);
+  ASSERT_EQ(out_.completions.size(), 1U);
+  EXPECT_EQ(*out_.completions[0].result, "true");
+}
+
 }  // namespace
 }  // namespace steward::client
