@@ -40,5 +40,34 @@ TEST(CheckpointStore, StoresTheLastWideCheckpointOnceTheSiteHasStarted) {
   EXPECT_EQ(server.on_disk().wide.sequence(), 8U);
 }
 
+// An executor that repairs its records before its start asks for snapshots that are not wide.
+TEST(ExecutorCheckpoints, TheLastTwoAreGivenAfterARestartAsEitherKindOfSnapshot) {
+  ClusterConfig config =
+      site::testing::cluster(1, 3, LocalProtocol::kTrusted, WideProtocol::kPaxos);
+  config.sites[0].executors.resize(3);
+  config.sites[0].executor_faults = 1;
+  testing::StoredState before({0, 3}, config);
+  std::map<Sequence, crypto::Digest> digests;
+  for (const Sequence checkpoint : {8U, 16U, 24U}) {
+    before.execute_up_to(checkpoint);
+    digests[checkpoint] = before.execution.checkpoint();
+    before.checkpoints.keep_wide();
+    before.checkpoints.take(checkpoint, {}, false);
+    before.checkpoints.store_wide(true, true);
+  }
+  digests.erase(8);
+
+  step::layout::Stored stored = before.on_disk();
+  testing::StoredState after({0, 3}, config);
+  ASSERT_TRUE(after.snapshots.open(stored));
+  for (const bool wide : {true, false}) {
+    std::map<Sequence, crypto::Digest> given;
+    for (const auto& [sequence, pages] : after.snapshots.kept(wide)) {
+      given[sequence] = pages_root(pages);
+    }
+    EXPECT_TRUE(given == digests) << "wide: " << wide;
+  }
+}
+
 }  // namespace
 }  // namespace steward::state

@@ -68,6 +68,7 @@ bool Snapshots::open(step::layout::Stored& stored) {
   if (stored.snapshot == 0) return true;
   pages_.load(std::move(stored.pages));
   if (auto state = stored_wide_.open(stored, pages_)) {
+    if (is_executor_) own_.keep(stored_wide_.sequence(), *state);
     wide_.keep(stored_wide_.sequence(), std::move(*state));
   }
   note_stored(stored.snapshot);

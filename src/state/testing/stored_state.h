@@ -15,7 +15,9 @@ namespace steward::state::testing {
 
 struct StoredState {
   explicit StoredState(ServerId server, WideProtocol wide = WideProtocol::kPaxos)
-      : config(site::testing::cluster(3, 4, LocalProtocol::kPbft, wide)), box(server, 4) {
+      : StoredState(server, site::testing::cluster(3, 4, LocalProtocol::kPbft, wide)) {}
+  StoredState(ServerId server, ClusterConfig cluster)
+      : config(std::move(cluster)), box(server, config.sites[server.site].servers.size()) {
     const Status opened = snapshots.forest().open(store);
     STEWARD_CHECK(opened.ok());
   }
