@@ -394,14 +394,18 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
 // replaces their word. A read may be executed twice.
 void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out) {
   Request& request = requests_.at(id);
-  if (request.answers.contains(from)) return;
+  // Only f+1 executors are correct. If one has answered before the session expired and another
+  // could not, nothing but the refusals of both ends the wait.
+  const bool has_answered = request.answers.contains(from);
+  if (has_answered && options_.trust.takes_updates(from)) return;
   // The signature that is being made would be taken for that of the next session.
   if (!request.signed_message) return;
   const bool never = reply.has_executed_by() && reply.executed_by() <= request.seen;
   const bool taken = is_anothers(reply, options_);
-  request.refusals[from] = {never || taken || request.is_read,
-                            !taken && reply.outcome() == wire::OUTCOME_RESULT_GONE,
-                            reply.next_session()};
+  request.refusals[from] = {
+      ((never || taken) && !has_answered) || request.is_read,
+      has_answered || (!taken && reply.outcome() == wire::OUTCOME_RESULT_GONE),
+      reply.next_session()};
   const ServerList agree = servers_where(request.refusals, std::mem_fn(&Refusal::repeatable));
   if (!options_.trust.include_correct(agree)) {
     if (request.refuser || !request.sent_to.contains(from)) return;

@@ -112,6 +112,17 @@ TEST_F(TrustedSiteClient, ARefusalOfANodeMakesItAskTheExecutors) {
   EXPECT_EQ(out_.to_sign.size(), 2U);
 }
 
+TEST_F(TrustedSiteClient, GivesUpWhenOnlyOneCorrectExecutorAnsweredBeforeTheSessionExpired) {
+  submit();
+  reply(0);
+  reply(0, wire::OUTCOME_SESSION_EXPIRED);
+  reply(1, wire::OUTCOME_SESSION_EXPIRED);
+  EXPECT_EQ(out_.to_sign.size(), 1U);
+  time_out();
+  ASSERT_EQ(out_.completions.size(), 1U);
+  EXPECT_EQ(out_.completions[0].result.error().code, ErrorCode::kUnknown);
+}
+
 TEST_F(TrustedSiteClient, AReadNeedsTwoExecutorsAndCountsAsTheNewerOfTheirStates) {
   read();
   EXPECT_EQ(receivers(), (ServerList{0, 1, 2}));
