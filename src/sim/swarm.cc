@@ -222,6 +222,13 @@ class MechanismDraw {
     }
     run_.config.accountability.enabled =
         run_.config.accountability.enabled || chosen("accountability", 6);
+    // The history would grow faster than a lost site could fetch it over the same full links.
+    const auto loses_site = [](const Episode& one) {
+      return std::holds_alternative<LoseSite>(one.fault);
+    };
+    if (run_.config.accountability.enabled && std::ranges::any_of(run_.episodes, loses_site)) {
+      workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
+    }
     // The checker's model of accountability knows no refused writes.
     workload.reserves =
         !run_.config.accountability.enabled && chosen("results outgrow their reservations", 4);
