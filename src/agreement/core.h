@@ -216,6 +216,9 @@ struct Options {
   bool voting = true;
   std::uint64_t since = 0;
   std::map<PeerId, Birth> born;
+  // The host may never get the digest of a checkpoint by itself, so a missing one is a reason to
+  // ask the peers where they stand.
+  bool may_miss_checkpoints = false;
 };
 
 // For status displays and tests.

@@ -239,6 +239,8 @@ void LeaderCore::on_snapshot_gone(Sequence n, Actions& actions) {
 
 bool LeaderCore::unfinished() const {
   if (!log_.taken().empty() || exchange_.peers_ahead(log_.committed())) return true;
+  const bool is_due = log_.committed() >= log_.stable() + options_.checkpoint_interval;
+  if (options_.may_miss_checkpoints && is_due) return true;
   // Where nobody speaks unasked, nothing else brings the tick at which it is fetched.
   if (options_.reliable && ahead_ && !ahead_->asked) return true;
   // Who changes its view alone has to wait for others, and need not hurry them. Where nobody speaks

@@ -44,6 +44,7 @@ agreement::Options wide_options(const ClusterConfig& config, SiteId self) {
   // BLink delivers, or says that it does not. Alone it keeps nothing for others.
   options.reliable = config.sites.size() > 1;
   options.asks_first = true;
+  options.may_miss_checkpoints = options.reliable && config.sites[self].has_executors();
   return options;
 }
 
@@ -108,9 +109,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
     if (event.has_refresh()) on_refresh(event.refresh(), out);
     if (event.has_refresh_order()) on_refresh_order(event.refresh_order(), out);
   }
-  const bool level =
-      wanted_state_ && wanted_state_->certificate.sequence() <= wide_->progress().committed;
-  if (level) forget_state(out);
+  if (wanted_state_ && has_reached(wanted_state_->certificate.sequence())) forget_state(out);
   propose_pending(out);
   settle_memory(out);
   settle_work(out);

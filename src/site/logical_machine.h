@@ -172,11 +172,13 @@ class LogicalMachine {
   void on_pending_timer(LmOutputs& out);
   static bool follow_evidence(agreement::Message& message);
   bool keep_word(SiteId from, agreement::Message& message) const;
+  bool has_reached(Sequence checkpoint) const;
   void want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out);
   void forget_state(LmOutputs& out);
   void on_state_timer(LmTimerId timer, LmOutputs& out);
   bool has_executors() const { return config_.sites[self_].has_executors(); }
   bool awaits_digest(Sequence checkpoint) const;
+  void confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out);
   void on_digest(const wire::LmTimeout& vote, LmOutputs& out);
   void step_wide(agreement::Event event, LmOutputs& out);
   bool make_transferable(wire::AgreementMessage& body) const;

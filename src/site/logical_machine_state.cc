@@ -3,6 +3,8 @@
 // in the order of events it comes in; the servers fetch it beside that
 // (ordering/composed/site_catch_up.h).
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "common/probe.h"
 #include "site/logical_machine.h"
@@ -10,9 +12,15 @@
 
 namespace steward::site {
 
+// A site's executors may be stuck behind batches that its trusted nodes have ordered.
+bool LogicalMachine::has_reached(Sequence checkpoint) const {
+  const agreement::Progress wide = wide_->progress();
+  return checkpoint <= (has_executors() ? std::max(confirmed_, wide.stable) : wide.committed);
+}
+
 // One at a time, until it is installed, or nobody gives it, or batches have brought the site there.
 void LogicalMachine::want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out) {
-  if (wanted_state_ || fetch.certificate.sequence() <= wide_->progress().committed) return;
+  if (wanted_state_ || has_reached(fetch.certificate.sequence())) return;
   reject(counters::kStateWanted);
   wanted_state_ = WantedState{fetch.certificate, static_cast<SiteId>(fetch.from)};
   arm(kStateTimer, Duration(0), out);
@@ -31,10 +39,15 @@ void LogicalMachine::on_state_timer(LmTimerId timer, LmOutputs& out) {
   const wire::StableCheckpoint certificate = wanted_state_->certificate;
   forget_state(out);
   const Sequence n = certificate.sequence();
-  if (n <= wide_->progress().committed) return;
+  if (has_reached(n)) return;
   if (timer == kStateGoneTimer) {
     reject(counters::kStateGone);
     return step_wide(agreement::SnapshotGone{n}, out);
+  }
+  if (n <= wide_->progress().committed) {  // Only the executors need it.
+    const auto digest = crypto::Digest::from(certificate.digest());
+    if (digest) confirm(n, *digest, out);
+    return;
   }
   probe<"site installs the state of other sites">();
   reject(counters::kStateInstalled);

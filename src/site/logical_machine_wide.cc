@@ -310,8 +310,12 @@ void LogicalMachine::on_digest(const wire::LmTimeout& vote, LmOutputs& out) {
   const auto digest = crypto::Digest::from(said.digest());
   if (!is_readable || !digest) return reject(counters::kBadEvent);
   probe<"executors confirm a checkpoint">();
-  confirmed_ = vote.generation();
-  step_wide(agreement::CheckpointTaken{confirmed_, *digest}, out);
+  confirm(vote.generation(), *digest, out);
+}
+
+void LogicalMachine::confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out) {
+  confirmed_ = checkpoint;
+  step_wide(agreement::CheckpointTaken{checkpoint, digest}, out);
 }
 
 // Some of it may be bound by the new view, and come twice: it is executed once.
