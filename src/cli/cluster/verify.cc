@@ -6,9 +6,11 @@
 
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "delivery/page_image.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "state/stored_records.h"
+#include "step/store_layout.h"
 
 namespace steward::cli {
 namespace {
@@ -24,10 +26,22 @@ int report_damaged_log(Error error) {
   return process::report(error);
 }
 
+// A trusted node computes the digest of its snapshot in its own way, so a match also shows the
+// role.
+bool holds_snapshot_of_trusted_node(const storage::Store& store) {
+  const auto stored = step::layout::load(store);
+  return stored && stored->snapshot > 0 &&
+         delivery::PageImage(stored->pages).digest() == stored->snapshot_digest;
+}
+
 int verify_data(const std::string& data) {
   const auto store = open_stopped_store(data);
   if (!store) return report_damaged_log(store.error());
   const auto records = state::StoredRecords::open(**store);
+  if (!records && holds_snapshot_of_trusted_node(**store)) {
+    fmt::print("The write-ahead log and the snapshot are intact. A trusted node has no records.\n");
+    return process::kExitOk;
+  }
   if (!records) return report_damaged_log(records.error());
   fmt::print("The write-ahead log and the state pages are intact.\n");
   process::flush_answer();
