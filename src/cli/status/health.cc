@@ -309,6 +309,7 @@ void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executo
     spare.servers.push_back(fmt::format("{} more of {}", more, of));
   };
   if (!site.has_executors()) return add(servers, site.name);
+  if (servers == 0 && executors == 0) return add(0, site.name);
   add(servers, site.name + "'s trusted nodes");
   add(static_cast<std::uint64_t>(executors), site.name + "'s executors");
 }
@@ -328,21 +329,23 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
     }
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
-    const char* const after = leads == site ? "; it leads, and another takes over" : "";
+    const char* const after =
+        leads == site && config.sites.size() > 1 ? "; it leads, and another takes over" : "";
     if (able == 0) {
       const std::size_t answering =
           one.servers.size() -
           static_cast<std::size_t>(
               std::distance(absent.begin(), absent.lower_bound({site, one.quorums().peers})));
       problems.push_back(
-          fmt::format("site {} cannot order updates: too few servers{}{}", one.name,
+          fmt::format("site {} cannot order updates: too few {}{}{}", one.name,
+                      one.has_executors() ? "trusted nodes" : "servers",
                       answering < quorum ? "" : " that vote, sign and hear each other", after));
       continue;
     }
     if (reach.spare_executors(site) < 0) {
       problems.push_back(
-          fmt::format("site {} cannot execute updates: fewer than {} of its executors work and "
-                      "hear a trusted node",
+          fmt::format("site {} cannot execute updates: fewer than {} of its executors have the "
+                      "state and hear a trusted node",
                       one.name, one.holders().one_correct()));
     }
     if (const auto silence = site_silence(config, statuses, site); silence != wire::SITE_VOTES) {

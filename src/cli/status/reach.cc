@@ -117,7 +117,8 @@ std::int64_t Reach::spare_executors(SiteId site) const {
   const auto works = [&](const auto& entry) {
     const ServerId id = entry.first;
     const auto is_heard = [&](ServerIndex node) { return hear_each_other(id, {site, node}); };
-    return id.site == site && one.is_executor(id.server) && entry.second.silent().empty() &&
+    const bool has_state = entry.second.silent().empty() && entry.second.transfer().sequence() == 0;
+    return id.site == site && one.is_executor(id.server) && has_state &&
            std::ranges::any_of(able_[site], is_heard);
   };
   return std::ranges::count_if(statuses_, works) - one.holders().one_correct();
