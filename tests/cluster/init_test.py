@@ -50,12 +50,27 @@ class Init(unittest.TestCase):
         self.assertEqual(site["faults"], 2)
         self.assertEqual(len(self.secrets("host-__1.tar")), 4)
 
+    def test_a_site_with_trusted_nodes(self):
+        self.assertNotIn("warning", self.init("--site=a=t1,t2,t3/e1,e2,e3,e4,e5"))
+        (site,) = self.cluster()["site"]
+        self.assertEqual((site["protocol"], site["faults"], site["executor_faults"]), ("trusted", 1, 2))
+        self.assertEqual(self.secrets("host-t3.tar"), ["var/lib/steward/trusted-0-2/keys/server.key",
+                                                       "var/lib/steward/trusted-0-2/keys/site.share"])
+        self.assertEqual(self.secrets("host-e1.tar"), ["var/lib/steward/server-0-3/keys/server.key"])
+        with tarfile.open(self.out / "host-t3.tar") as archive:
+            self.assertIn("etc/systemd/system/steward.target.wants/steward-trusted@0-2.service",
+                          archive.getnames())
+
+    def test_it_warns_of_a_trusted_node_beside_an_executor(self):
+        self.assertIn("host t2 runs both", self.init("--site=a=t1,t2,t3/e1,t2,e3"))
+
     def test_a_cluster_file_of_ones_own(self):
         self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
         self.assertEqual(self.cluster()["wide"], "steward")
 
     def test_a_mistake_leaves_nothing_behind(self):
         for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),
+                                (["--site=a=b,c,d/e,f"], "three executors"),
                                 (['--site=a=b,c,d,e"'], "ASCII letters"),
                                 (["--site=../a=b,c,d,e"], "name"),
                                 (["--site=a=b,c,d,e", "--client=../x"], "name")):

@@ -119,7 +119,12 @@ int declare_gone(const GoneFlags& flags) {
   if (!config) return process::report(config.error());
   if (Status site = process::check_site(*config, flags.site); !site)
     return process::report(site.error());
-  const std::size_t servers = config->sites[flags.site].servers.size();
+  if (config->sites[flags.site].is_executor(flags.server)) {
+    return process::report(
+        bad_input(fmt::format("server {} is an executor, and nobody waits for an executor",
+                              to_string(ServerId{flags.site, flags.server}))));
+  }
+  const std::size_t servers = config->sites[flags.site].members();
   if (flags.server != kWholeSite && flags.server >= servers) {
     return process::report(
         bad_input(fmt::format("there is no server {}: site {} has servers 0 to {}", flags.server,

@@ -5,6 +5,7 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "cli/cluster/host_archive.h"
 #include "cli/cluster/new_cluster.h"
@@ -43,7 +44,8 @@ Result<std::string> cluster_text(const InitFlags& flags) {
     const std::string name = answer_to(cluster.sites.empty() ? "Name of the first site"
                                                              : "Name of one more site, or nothing");
     if (name.empty()) break;
-    cluster.sites.push_back(name + "=" + answer_to("Hosts of its four or more servers"));
+    cluster.sites.push_back(
+        name + "=" + answer_to("Hosts of its four or more servers, or TRUSTED NODES/EXECUTORS"));
     if (auto text = cluster_file_of(cluster); !text) return text;
   }
   if (cluster.sites.empty()) return bad_input("there is no site: see `steward init --help`");
@@ -99,6 +101,26 @@ Status write_archives(const InitFlags& flags, const ClusterConfig& config,
   return process::cannot_write(flags.out, failure.code().value());
 }
 
+// A trial on one machine does this on purpose, so it is no error.
+void warn_of_shared_hosts(const ClusterConfig& config) {
+  std::set<std::string> runs_service;
+  for (const SiteConfig& site : config.sites) {
+    for (ServerIndex server = site.first_holder(); server < site.members(); ++server) {
+      runs_service.insert(site.member(server).host);
+    }
+  }
+  for (const SiteConfig& site : config.sites) {
+    for (ServerIndex node = 0; node < site.first_holder(); ++node) {
+      const std::string& host = site.member(node).host;
+      if (runs_service.erase(host) == 0) continue;
+      process::remark(
+          "warning: host {} runs both a trusted node and the service, so an attacker who "
+          "controls that host has the key of site {}\n",
+          host, site.name);
+    }
+  }
+}
+
 void tell_next_steps(const InitFlags& flags, const ClusterConfig& config) {
   fmt::print("Cluster '{}' survives the loss of {} of its {} sites. In {}:\n", config.name,
              config.site_faults, config.sites.size(), flags.out);
@@ -136,6 +158,7 @@ int run(const InitFlags& flags) {
     std::filesystem::remove_all(flags.out, failed);
     return process::report(written.error());
   }
+  warn_of_shared_hosts(*config);
   tell_next_steps(flags, *config);
   return process::kExitOk;
 }
