@@ -283,8 +283,9 @@ TEST(ParseErrors, MissingKeys) {
             "c.toml:1: key 'site_faults': missing: how many sites may fail");
   EXPECT_EQ(error_of("name = \"x\"\nwide = \"pbft\"\nsite_faults = 0\n"),
             "c.toml:1: key 'site': missing: one [[site]] for each site");
-  EXPECT_EQ(error_of(without(cluster(), "protocol = \"pbft\"\n")),
-            "c.toml:5: key 'site[0].protocol': must be \"single\", \"paxos\" or \"pbft\"");
+  EXPECT_EQ(
+      error_of(without(cluster(), "protocol = \"pbft\"\n")),
+      "c.toml:5: key 'site[0].protocol': must be \"single\", \"paxos\", \"pbft\" or \"trusted\"");
   EXPECT_EQ(error_of(without(cluster(), "base_port = 7000\n")),
             "c.toml:5: key 'site[0].base_port': missing: the port of the site's first server");
   EXPECT_EQ(error_of(without(cluster(), "servers = 4\n")),
@@ -360,6 +361,64 @@ TEST(Load, AFileThatIsNotThereOrTooLargeIsOneLine) {
   ASSERT_FALSE(large.ok());
   EXPECT_EQ(large.error().message, path + ": larger than a cluster file may be (1 MiB)");
   std::filesystem::remove(path);
+}
+
+std::string trusted_site(const std::string& keys) {
+  return "name = \"x\"\nwide = \"paxos\"\nsite_faults = 0\n"
+         "[[site]]\nname = \"a\"\nprotocol = \"trusted\"\n" +
+         keys;
+}
+
+constexpr const char* kThreeNodes = "servers = 3\nhost = \"h\"\nbase_port = 7000\n";
+
+TEST(TrustedSite, ExecutorsFollowTheTrustedNodesAndTolerateAllThatTheyCan) {
+  const SiteConfig site = parsed(trusted_site(kThreeNodes) + "executors = 6").sites.at(0);
+  EXPECT_EQ(site.protocol, LocalProtocol::kTrusted);
+  EXPECT_EQ(site.faults, 1U);
+  EXPECT_EQ(site.executor_faults, 2U);
+  ASSERT_EQ(site.members(), 9U);
+  EXPECT_TRUE(site.is_trusted_node(2));
+  EXPECT_TRUE(site.is_executor(3));
+  EXPECT_EQ(site.member(3).host, "h");
+  EXPECT_EQ(site.member(3).port, 7003);
+  EXPECT_EQ(site.member(8).port, 7008);
+}
+
+TEST(TrustedSite, SurvivesBeingWrittenAndRead) {
+  const std::string text = to_toml(parsed(trusted_site(kThreeNodes) +
+                                          R"(executors = ["a:1", "b:2", "c:3", "d:4", "[::1]:5"])"
+                                          "\nexecutor_faults = 1"));
+  const ClusterConfig again = parsed(text);
+  EXPECT_EQ(to_toml(again), text);
+  EXPECT_EQ(again.sites.at(0).protocol, LocalProtocol::kTrusted);
+  EXPECT_EQ(again.sites.at(0).executor_faults, 1U);
+  EXPECT_EQ(again.sites.at(0).member(7).host, "::1");
+}
+
+TEST(TrustedSite, EachMistakeNamesItsKey) {
+  const std::string nodes = trusted_site(kThreeNodes);
+  const std::string good = nodes + "executors = 3\n";
+  const std::string pbft = replaced(replaced(nodes, "trusted", "pbft"), "= 3", "= 4");
+  const std::vector<std::pair<std::string, std::string>> mistakes = {
+      {nodes, "executors': a trusted site needs executors"},
+      {nodes + "executors = 2\nexecutor_faults = 1", "executors': 2 executors cannot tolerate 1"},
+      {nodes + "executors = 62", "executors': a site has at most 64"},
+      {nodes + "executors = [7]", "executors': each entry must be a text"},
+      {nodes + R"(executors = ["h:7001"])", "executors[0]': "},
+      {replaced(good, "7000", "65532"), "executors': a number needs base_port"},
+      {trusted_site(R"(servers = ["a:1", "b:1", "c:1"])"
+                    "\nexecutors = 3"),
+       "executors': a number needs base_port"},
+      {good + "faults = 2", "servers': 3 servers cannot tolerate 2 that crash"},
+      {good + "faults = 0", "faults': the loss of one trusted node would end the cluster"},
+      {good + "scheme = \"bls12-381\"", "scheme': "},
+      {replaced(good, "paxos", "steward"),
+       "protocol': the Steward protocol has Byzantine agreement"},
+      {pbft + "executors = 3", "executors': only a site with protocol = \"trusted\""},
+      {pbft + "executor_faults = 1", "executor_faults': only a site with protocol"}};
+  for (const auto& [text, said] : mistakes) {
+    EXPECT_NE(error_of(text).find("key 'site[0]." + said), std::string::npos) << error_of(text);
+  }
 }
 
 TEST(Load, ADirectoryIsNotAClusterFile) {

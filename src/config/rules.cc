@@ -108,6 +108,11 @@ Check check_executors(const ClusterConfig& config, const SiteConfig& site,
                      "the Steward protocol has Byzantine agreement in every site built in, so it "
                      "cannot use trusted nodes: choose wide = \"paxos\" or \"pbft\""};
   }
+  if (!site.has_executors()) {
+    return Violation{path + ".executors",
+                     "a trusted site needs executors, which run the service: give their number or "
+                     "a list of their addresses"};
+  }
   const std::size_t need = 2 * std::size_t{site.executor_faults} + 1;
   if (site.executors.size() < need) {
     return Violation{path + ".executors",
