@@ -79,6 +79,52 @@ TEST_F(KeyFiles, EveryServerAndClientFindsItsKeys) {
                                                    client->signer->sign("m")));
 }
 
+ClusterKeySpec cluster_with_executors() {
+  return {"demo", {{"plain", 3, 1, 0, 3}, {"plain", 1, 1, 0}}, {}, {"operator"}};
+}
+
+TEST_F(KeyFiles, AnExecutorHasAnIdentityAndNoShare) {
+  directory_ = base_ + "/trusted";
+  ASSERT_TRUE(generate_cluster_keys(cluster_with_executors(), directory_).ok());
+  const ClusterKeys cluster = load();
+  ASSERT_EQ(cluster.directory.sites[0].members(), 6U);
+  for (ServerIndex i = 0; i < 6; ++i) {
+    const std::string folder = server_folder(directory_, {0, i});
+    const auto member = load_server_keys(folder, cluster, {});
+    ASSERT_TRUE(member.ok()) << member.error().message;
+    EXPECT_EQ(cluster.directory.find_server(member->signer->public_key()), (ServerId{0, i}));
+    EXPECT_EQ(member->site_share != nullptr, i < 3);
+    EXPECT_EQ(std::filesystem::exists(share_path(folder)), i < 3);
+  }
+  EXPECT_NE(fingerprint_sheet(cluster).find("executor 0.5"), std::string::npos);
+}
+
+TEST_F(KeyFiles, TheIdCoversExecutorsAndTheirRole) {
+  directory_ = base_ + "/trusted";
+  ASSERT_TRUE(generate_cluster_keys(cluster_with_executors(), directory_).ok());
+  EXPECT_NE(read_text(cluster_keys_path(directory_)).find("cluster keys 5"), std::string::npos);
+  const KeyDirectory directory = load().directory;
+  KeyDirectory replaced = directory;
+  replaced.sites[0].executors[1] = Ed25519Signer::generate()->public_key();
+  EXPECT_NE(replaced.cluster_id(), directory.cluster_id());
+  KeyDirectory moved = directory;
+  std::swap(moved.sites[0].executors, moved.sites[1].executors);
+  EXPECT_NE(moved.cluster_id(), directory.cluster_id());
+  KeyDirectory promoted = directory;
+  std::swap(promoted.sites[0].executors[0], promoted.sites[0].servers[2]);
+  EXPECT_NE(promoted.cluster_id(), directory.cluster_id());
+}
+
+TEST_F(KeyFiles, ExecutorsNeedClusterVersionThree) {
+  ClusterKeySpec spec = cluster_with_executors();
+  spec.rules = 2;
+  const Status refused = generate_cluster_keys(spec, base_ + "/old");
+  ASSERT_FALSE(refused.ok());
+  EXPECT_NE(refused.error().message.find("begins at cluster version 3"), std::string::npos);
+  spec.rules = 3;
+  EXPECT_TRUE(generate_cluster_keys(spec, base_ + "/new").ok());
+}
+
 TEST_F(KeyFiles, TheIdCoversShareKeys) {
   KeyDirectory directory = load().directory;
   const BlsPublicKeyPtr key = deal_bls(3, 4).value().key;
