@@ -16,6 +16,7 @@ from pathlib import Path
 
 from demolib.cluster import CROSSINGS, LATENCY_MS, SERVERS, Cluster, ClusterError
 from demolib.load import Load
+from demolib.lying_executors import LyingExecutors
 from demolib.packages import read_packages
 from demolib.resp import Redis, ReplyError
 from demolib.screen import Screen, percentile
@@ -44,6 +45,7 @@ class Demo:
         self.options = options
         self.cluster = cluster
         self.screen = screen
+        self.liars = LyingExecutors(cluster, options.lying_server)
         self.checks = []
         self.phases = []
         self.cut_site = len(cluster.sites) - 1
@@ -66,6 +68,8 @@ class Demo:
             load.stop()
         self.compare_digests()
         self.read_back(records, load)
+        if self.liars.programs:
+            self.expose_liars()
         return self.report()
 
     def read_data(self):
@@ -93,7 +97,10 @@ class Demo:
         count = len(cluster.live_servers())
         self.screen.step(f"starting {count} servers and {len(cluster.sites)} gateways; sites are "
                          f"{LATENCY_MS} ms and 10 Mbit/s apart")
-        cluster.start()
+        if self.liars.programs:
+            self.screen.step("a trusted site has 3 trusted nodes and 3 executors; these executors "
+                             f"falsify every result: {', '.join(self.liars.names())}")
+        cluster.start(self.liars.programs)
         deadline = time.monotonic() + 60
         while not self.is_up():
             cluster.check_alive()
@@ -223,7 +230,7 @@ class Demo:
         time.sleep(0.1)
 
     def kill_servers(self):
-        """The last server of each site, which leads nothing in view 0."""
+        """The last server or trusted node of each site, which leads nothing in view 0."""
         several = [site for site in range(len(self.cluster.sites))
                    if self.cluster.servers_at(site) > 1]
         if not several:
@@ -232,10 +239,12 @@ class Demo:
         # What they have sent is counted as of now; afterwards nobody can ask them.
         self.last_seen = self.cluster.status()
         for site in several:
-            self.cluster.kill_server(site, self.cluster.servers_at(site) - 1)
+            self.cluster.kill_server(site, self.cluster.voters_at(site) - 1)
         each = "each site" if len(several) == len(self.cluster.sites) else "each site of several"
-        self.phases.append(Phase(f"one server of {each} is dead", time.monotonic()))
-        self.screen.step(f"SIGKILL: the last server of {each}")
+        who = " or ".join(sorted({"trusted node" if self.cluster.locals[site] == "trusted"
+                                  else "server" for site in several}))
+        self.phases.append(Phase(f"one {who} of {each} is dead", time.monotonic()))
+        self.screen.step(f"SIGKILL: the last {who} of {each}")
 
     def cut(self, load):
         self.cluster.cut(self.cut_site)
@@ -331,10 +340,12 @@ class Demo:
     # What must hold afterwards.
 
     def compare_digests(self):
-        live = set(self.cluster.live_servers())
+        live = {one for one in self.cluster.live_servers()
+                if one not in self.liars.programs and not self.cluster.is_trusted_node(*one)}
         deadline = time.monotonic() + EQUAL_WITHIN_S
         while True:
-            status = self.cluster.status()
+            self.after = self.cluster.status()
+            status = {key: one for key, one in self.after.items() if key in live}
             states = {(one.sequence, one.digest) for one in status.values()}
             if len(states) == 1 and set(status) == live:
                 break
@@ -342,7 +353,6 @@ class Demo:
             if time.monotonic() > deadline:
                 break
             time.sleep(0.5)
-        self.after = status
         missing = len(live) - len(set(status) & live)
         detail = f"{len(status)} servers, {len(states)} state(s)"
         if missing:
@@ -350,7 +360,8 @@ class Demo:
         if len(states) == 1:
             sequence, digest = next(iter(states))
             detail = f"{len(status)} servers at sequence {sequence:,}, digest {digest[:16]}"
-        self.check("all live servers hold the same state", len(states) == 1 and not missing, detail)
+        who = "correct replicas" if self.liars.programs else "live servers"
+        self.check(f"all {who} hold the same state", len(states) == 1 and not missing, detail)
         self.screen.step("state digests compared")
 
     def read_back(self, records, load):
@@ -383,6 +394,15 @@ class Demo:
         self.check("nothing is there that nobody wrote", set(sizes) == {len(records)},
                    f"DBSIZE {', '.join(str(size) for size in sizes)}")
         self.screen.step("every value compared")
+
+    def expose_liars(self):
+        accusations = self.liars.accusations()
+        for line in accusations:
+            self.screen.step(f"steward status: {line}")
+        self.check("status names the lying executors, and no other",
+                   self.liars.are_named_by(accusations), ", ".join(self.liars.names()))
+        wrong = self.liars.wrong_answers()
+        self.check("the gateways outvoted them", all(wrong), f"{sum(wrong):,} wrong answers")
 
     def check(self, name, held, detail):
         self.checks.append((name, held, detail))
@@ -495,7 +515,8 @@ def parse_arguments():
                         help="keep the cluster running after the demo, until you press Ctrl-C")
     parser.add_argument("--composition", metavar="WIDE/LOCAL", default="paxos/pbft",
                         help="the protocol between sites (paxos or pbft) and the protocol within "
-                             "a site (pbft, paxos or single). To give each site its own protocol, "
+                             "a site (pbft, paxos, single or trusted). In a trusted site, one "
+                             "executor lies. To give each site its own protocol, "
                              "join them with +, as in paxos/pbft+paxos+single. The value "
                              "'steward' selects the integrated protocol; the demo then also kills "
                              "a leader and cuts off the leader site (default: %(default)s)")
@@ -505,14 +526,18 @@ def parse_arguments():
                              "selects ed25519-multi for sites of this size)")
     parser.add_argument("--steward", metavar="FILE", default="build/release/src/cli/steward",
                         help="the steward program to run (default: %(default)s)")
+    parser.add_argument("--lying-server", metavar="FILE",
+                        default="build/release/tests/cluster/lying_server",
+                        help="the program of a lying executor (default: %(default)s)")
     options = parser.parse_args()
     options.wide, _, options.local = options.composition.partition("/")
     if options.composition == "steward":
         options.local = "pbft"
     if options.wide not in CROSSINGS or not set(options.local.split("+")) <= set(SERVERS):
         parser.error(f"'{options.composition}' is not a composition such as paxos/pbft")
-    if not Path(options.steward).is_file():
-        parser.error(f"{options.steward} is not there: run ./demo or tools/build")
+    for program in [options.steward] + [options.lying_server] * ("trusted" in options.local):
+        if not Path(program).is_file():
+            parser.error(f"{program} is not there: run ./demo or tools/build")
     return options
 
 

@@ -14,7 +14,8 @@ from pathlib import Path
 SITE_NAMES = ["amsterdam", "boston", "chennai", "dakar"]
 LATENCY_MS = 50
 # Servers of a site that tolerates one fault, and sites of a cluster that tolerates one.
-SERVERS = {"pbft": 4, "paxos": 3, "single": 1}
+SERVERS = {"pbft": 4, "paxos": 3, "single": 1, "trusted": 6}
+TRUSTED_NODES = 3  # the first servers of a trusted site; the others are its executors
 SITES = {"pbft": 4, "paxos": 3, "steward": 3}
 # Wide-area crossings that a client waits for, in the leader site and elsewhere. Of three sites two
 # are a majority, so elsewhere the leader's proposal and the own site's accept are enough.
@@ -138,13 +139,23 @@ class Cluster:
         """How many."""
         return SERVERS[self.locals[site]]
 
+    def voters_at(self, site):
+        """How many of them order updates: all but the executors."""
+        return TRUSTED_NODES if self.locals[site] == "trusted" else self.servers_at(site)
+
+    def is_trusted_node(self, site, server):
+        return self.locals[site] == "trusted" and server < TRUSTED_NODES
+
+    def trusted_program(self):
+        return str(Path(self.steward).with_name("steward-trusted"))
+
     def name(self):
         """As the files in examples/ are named."""
         if "+" in self.local:
             return f"{self.wide}-mixed-{len(self.sites)}"
         if self.local == "single":
             return f"flat-{self.wide}-{len(self.sites)}"
-        form = f"{len(self.sites)}x{self.servers_at(0)}"
+        form = f"{len(self.sites)}x{self.voters_at(0)}"
         return f"steward-{form}" if self.wide == "steward" else f"{self.wide}-{self.local}-{form}"
 
     def write_file(self):
@@ -160,10 +171,13 @@ class Cluster:
             self.server_ports.update({(number, i): port for i, port in enumerate(servers)})
             self.gateway_ports.append(ports.pop())
             faults = 0 if local == "single" else 1
-            addresses = ", ".join(f'"127.0.0.1:{port}"' for port in servers)
+            addresses = [f"127.0.0.1:{port}" for port in servers]
+            voters = self.voters_at(number)
             lines += ["", "[[site]]", f'name = "{site}"', f'protocol = "{local}"',
-                      f"faults = {faults}", f"servers = [{addresses}]",
+                      f"faults = {faults}", f"servers = {json.dumps(addresses[:voters])}",
                       f"gateway_port = {self.gateway_ports[-1]}"]
+            if addresses[voters:]:
+                lines += ["executor_faults = 1", f"executors = {json.dumps(addresses[voters:])}"]
         for section, keys in (("crypto", self.crypto), ("ordering", self.ordering),
                               ("timeouts", self.timeouts), ("topology", self.topology)):
             if keys:
@@ -190,6 +204,8 @@ class Cluster:
     def start_server(self, site, server, program=(), keys=None, more=()):
         """Also again, on the same data. `keys`: of another ceremony. `more`: arguments."""
         name = f"server-{site}.{server}"
+        if not program and self.is_trusted_node(site, server):
+            program = [self.trusted_program()]
         self._spawn(name, "server", "--keys", str(self.folder(f"server-{site}-{server}", keys)),
                     "--site", str(site), "--server", str(server), "--data",
                     str(self.data(site, server)), *more, program=program)
@@ -290,10 +306,10 @@ class Cluster:
         servers = self.status()
         out = []
         for site in range(len(self.sites)):
-            said = [(one.local_view, one.local_leader) for (of, _), one in servers.items()
-                    if of == site and not one.local_changing]
+            said = [(one.local_view, one.local_leader) for (of, index), one in servers.items()
+                    if of == site and index < self.voters_at(site) and not one.local_changing]
             most = max(said, key=said.count, default=None)
-            out.append(most if said.count(most) > self.servers_at(site) // 2 else None)
+            out.append(most if said.count(most) > self.voters_at(site) // 2 else None)
         return out
 
     def ended(self, site, server):
