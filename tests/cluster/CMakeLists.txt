@@ -6,6 +6,8 @@ steward_test_code(lying_server wire)
 add_executable(flooding_client flooding_client.cc)
 target_link_libraries(flooding_client PRIVATE steward_options steward_process steward_client)
 steward_test_code(flooding_client wire)
+add_executable(example_counter ${PROJECT_SOURCE_DIR}/examples/counter/main.cc)
+target_link_libraries(example_counter PRIVATE steward::client steward::server)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)
@@ -26,7 +28,7 @@ function(cluster_test name tier)
     RUN_SERIAL ${arg_ALONE}
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;LYING_SERVER=$<TARGET_FILE:lying_server>;\
 FLOODING_CLIENT=$<TARGET_FILE:flooding_client>;HIREDIS_CLIENT=$<TARGET_FILE:hiredis_client>;\
-HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>")
+HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>;COUNTER=$<TARGET_FILE:example_counter>")
 endfunction()
 
 cluster_test(accountability quick)
@@ -38,6 +40,7 @@ cluster_test(maintenance quick)
 cluster_test(maxmemory quick)
 cluster_test(paper quick)
 cluster_test(rules quick)
+cluster_test(trusted quick)
 
 cluster_test(access ci)
 cluster_test(bit_rot ci)
@@ -54,6 +57,7 @@ cluster_test(start_wait ci)
 cluster_test(status ci)
 cluster_test(steward ci ALONE)
 cluster_test(surroundings ci)
+cluster_test(trusted_faults ci ALONE)
 cluster_test(wide_pbft ci ALONE)
 
 cluster_test(clients soak ALONE)

@@ -91,8 +91,10 @@ class ClusterCase(unittest.TestCase):
         servers = cls.cluster.status()
         if set(servers) != set(cls.cluster.live_servers()):
             return None
-        states = {(one.sequence, one.digest, one.updates) for one in servers.values()}
-        return servers if len(states) == 1 else None
+        states = {(one.digest, one.updates) for one in servers.values()
+                  if not cls.cluster.is_trusted_node(*one.id)}
+        sequences = {one.sequence for one in servers.values()}
+        return servers if len(states) == len(sequences) == 1 else None
 
     def wait_equal(self):
         return wait_for("all servers have the same digest at the same sequence", self.equal)
