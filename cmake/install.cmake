@@ -17,4 +17,4 @@ write_basic_package_version_file(stewardConfigVersion.cmake COMPATIBILITY AnyNew
 install(FILES ${PROJECT_BINARY_DIR}/stewardConfigVersion.cmake DESTINATION lib/cmake/steward
   COMPONENT libsteward-dev)
 
-add_custom_target(installable DEPENDS steward steward_public_sim)
+add_custom_target(installable DEPENDS steward steward-trusted steward_public_sim)

@@ -1,4 +1,4 @@
-"""Writes man pages, and completion for bash, zsh and fish, from `steward --help` and docs/.
+"""Writes man pages, and completion for bash, zsh and fish, from the programs' --help and docs/.
 
   manuals.py PREFIX     in which steward is installed
 """
@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 
 class Verb(NamedTuple):
-    words: list[str]         # from "steward" on
+    words: list[str]         # from the program's name on
     about: str
     usage: str
     options: dict[str, str]  # and positional arguments: as --help writes each, and what it says
@@ -127,7 +127,9 @@ def main(prefix: Path) -> None:
     files = {"bash-completion/completions/steward": for_bash(verbs),
              "zsh/vendor-completions/_steward": for_zsh(verbs),
              "fish/vendor_completions.d/steward.fish": for_fish(verbs)}
-    files |= {f"man/man1/{'-'.join(one.words)}.1.gz": man_page(one, list(guides)) for one in verbs}
+    trusted = read_verbs(prefix / "bin/steward-trusted", ["steward-trusted"])
+    files |= {f"man/man1/{'-'.join(one.words)}.1.gz": man_page(one, list(guides))
+              for one in [*verbs, *trusted]}
     files |= {f"man/man7/{name}.7.gz": guide_page(name, path)
               for name, path in (guides | chapters).items()}
     for name, text in files.items():

@@ -9,6 +9,7 @@ COMP_WORDS=(steward keys verify --pass) COMP_CWORD=3
 _steward steward --pass verify
 [[ ${COMPREPLY[*]} == --passphrase-file ]]
 zgrep repair /usr/share/man/man1/steward-server.1.gz
+zgrep executors /usr/share/man/man1/steward-trusted.1.gz
 zgrep ceremony /usr/share/man/man7/steward-operations.7.gz
 
 steward init --site home=127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4
@@ -28,6 +29,7 @@ start_units /usr/lib/systemd/system
 [[ $(redis-cli incr starts) == 2 ]]
 stop_units
 
+bash trusted.sh
 bash programs.sh packaged /srv/counter/cluster.toml
 dpkg --purge libsteward-dev steward
-[[ ! -e /usr/bin/steward && -d /var/lib/steward/server-0-0/data ]]
+[[ ! -e /usr/bin/steward && ! -e /usr/bin/steward-trusted && -d /var/lib/steward/server-0-0/data ]]

@@ -5,6 +5,7 @@ cd /srv
 # shellcheck source=/dev/null
 source units.sh
 ldconfig
+[[ $(command -v steward-trusted) == /usr/local/bin/steward-trusted ]]
 
 start_units /usr/local/lib/systemd/system
 [[ $(redis-cli incr starts) == 3 ]]
