@@ -14,8 +14,8 @@ namespace {
 constexpr const char* kDescription =
     "Run one trusted node of a site with protocol = \"trusted\".\n"
     "A trusted node orders updates, signs for its site and talks to the other sites.\n"
-    "It runs no service and keeps no keys or values. The trusted nodes are the site's\n"
-    "`servers`, numbered from 0. Its executors have the following numbers, and run\n"
+    "It runs no service and keeps only recent updates. The trusted nodes are the\n"
+    "site's `servers`, numbered from 0. Its executors have the next numbers, and run\n"
     "`steward server`. With three of each:\n"
     "  steward-trusted --cluster c.toml --keys keys --site 0 --server 0 --data d00\n"
     "  steward server  --cluster c.toml --keys keys --site 0 --server 3 --data d03\n"

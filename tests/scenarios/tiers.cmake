@@ -56,6 +56,7 @@ set(ci_scenarios
   Transfer.AWipedServerBecomesLevelUnderLoad
   TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
   TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
+  TrustedRecovery.ExecutorsThatLoseAFetchedStateGetANewerOne
   TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
   Users/Failover.TakesTheTimeOutAndLittleMore/2
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
