@@ -57,6 +57,7 @@ set(ci_scenarios
   TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
   TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
   TrustedRecovery.ExecutorsThatLoseAFetchedStateGetANewerOne
+  TrustedRecovery.NodesThatConfirmedAFetchedStateRestartWithoutIt
   TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
   Users/Failover.TakesTheTimeOutAndLittleMore/2
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle

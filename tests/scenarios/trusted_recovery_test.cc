@@ -38,6 +38,39 @@ class TrustedRecovery : public TrustedCase {
     world_->inject(CutSite{site, false});
   }
 
+  // Site 2 installs a state, and its executors crash before they do. Its trusted nodes then order
+  // `more` batches that the executors cannot use, while the other sites drop that state and come to
+  // rest. Then two executors return.
+  void lose_a_fetched_state(Sequence more) {
+    order_more(kWideInterval);
+    stay_away(2);
+    world_->inject(CutSite{2, true});
+    world_->stop_clients();
+    world_->run_for(3s);
+    world_->inject(Crash{{2, 5}});
+    world_->inject(CutSite{2, false});
+    watch([](ServerId, ServerId to, const wire::Envelope& envelope) {
+      return to.site == 2 && envelope.kind() == wire::KIND_DELIVERY;
+    });
+    const auto has_installed = [this] {
+      return counted({2, 0}, "machine.wide state: installed") > 0;
+    };
+    ASSERT_TRUE(wait(60s, has_installed));
+    for (ServerIndex one = 3; one < 5; ++one) world_->inject(Crash{{2, one}});
+    world_->network().lose({});
+    world_->clients(0).start();
+    order_more(server({2, 0}).executed() / kWideInterval * kWideInterval + more - agreed());
+    world_->stop_clients();
+    for (const ServerId id : {ServerId{0, 3}, {0, 4}, {0, 5}, {1, 3}, {1, 4}, {1, 5}}) {
+      world_->run_for(1s);
+      world_->inject(Crash{id});
+      world_->inject(Restart{id});
+    }
+    for (ServerIndex one = 3; one < 5; ++one) world_->inject(Restart{{2, one}});
+    const auto is_level = [this] { return server({2, 3}).executed() == agreed(); };
+    ASSERT_TRUE(wait(120s, is_level)) << where_they_are();
+  }
+
   void repeat_everywhere(SiteId site, const Bytes& update) {
     wire::ClientMessage message;
     ASSERT_TRUE(message.mutable_update()->ParseFromString(update));
@@ -92,41 +125,29 @@ TEST_F(TrustedRecovery, APbftSiteTakesTheStateOfExecutorsThroughTheirRelays) {
   finish();
 }
 
-// The trusted nodes then order batches that the executors cannot use, while the other sites drop
-// that state and come to rest.
 TEST_F(TrustedRecovery, ExecutorsThatLoseAFetchedStateGetANewerOne) {
   for (const Sequence more : {2 * kWideInterval + 3, 4 * kWideInterval + 3}) {
     make(trusted(3), 1, 100ms);
-    order_more(kWideInterval);
-    stay_away(2);
-    world_->inject(CutSite{2, true});
-    world_->stop_clients();
-    world_->run_for(3s);
-    world_->inject(Crash{{2, 5}});
-    world_->inject(CutSite{2, false});
-    watch([](ServerId, ServerId to, const wire::Envelope& envelope) {
-      return to.site == 2 && envelope.kind() == wire::KIND_DELIVERY;
-    });
-    const auto has_installed = [this] {
-      return counted({2, 0}, "machine.wide state: installed") > 0;
-    };
-    ASSERT_TRUE(wait(60s, has_installed));
-    for (ServerIndex one = 3; one < 5; ++one) world_->inject(Crash{{2, one}});
-    world_->network().lose({});
-    world_->clients(0).start();
-    order_more(server({2, 0}).executed() / kWideInterval * kWideInterval + more - agreed());
-    world_->stop_clients();
-    for (const ServerId id : {ServerId{0, 3}, {0, 4}, {0, 5}, {1, 3}, {1, 4}, {1, 5}}) {
-      world_->run_for(1s);
-      world_->inject(Crash{id});
-      world_->inject(Restart{id});
-    }
-    for (ServerIndex one = 3; one < 5; ++one) world_->inject(Restart{{2, one}});
-    EXPECT_TRUE(wait(120s, [this] {
-      return server({2, 3}).executed() == agreed();
-    })) << where_they_are();
+    lose_a_fetched_state(more);
     finish();
   }
+}
+
+// The site restarts before its next local checkpoint, and nobody has those sessions any more.
+TEST_F(TrustedRecovery, NodesThatConfirmedAFetchedStateRestartWithoutIt) {
+  ClusterConfig config = trusted(3);
+  config.ordering.checkpoint_interval = 512;
+  make(config, 1, 100ms);
+  lose_a_fetched_state(2 * kWideInterval + 3);
+  world_->clients(0).start();
+  order_more(2 * kWideInterval + 2);
+  world_->stop_clients();
+  world_->run_for(1s);
+  for (ServerIndex one = 0; one < 5; ++one) world_->inject(Crash{{2, one}});
+  for (ServerIndex one = 0; one < 5; ++one) world_->inject(Restart{{2, one}});
+  world_->start_clients();
+  expect_answers(2, 30s);
+  finish();
 }
 
 TEST_F(TrustedRecovery, ANodeReturnsFromAnEmptyDiskAndFromAnOldOne) {

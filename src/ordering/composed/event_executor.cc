@@ -65,8 +65,10 @@ void EventExecutor::execute(const agreement::Commit& commit) {
     parts_.transit.committed(*commit.batch);
   }
   parts_.flow.on_ordered(local, *commit.batch);
+  const bool waits_for_state = parts_.machine.installs(*commit.batch);
   site::LmOutputs outputs;
   parts_.machine.execute(local, *commit.batch, outputs);
+  STEWARD_CHECK(waits_for_state || !outputs.installed);
   out.ordered.push_back({local, commit.batch, std::move(outputs.taken)});
   state_.checkpoints.keep_wide();
   for (const auto& [client, share_epoch] : outputs.renewals) {
@@ -74,8 +76,9 @@ void EventExecutor::execute(const agreement::Commit& commit) {
                          " of this site: renew the key shares of epoch " +
                          std::to_string(share_epoch));
   }
-  if (outputs.installed) {
-    // The store gets the whole state at once, since after a restart no source may have it.
+  if (waits_for_state) {
+    // A replay of this batch would wait for the state again, even if the machine has not used it.
+    // The store therefore gets the whole state at once, since no source may have it by then.
     state_.checkpoints.store_installed(local, changed_pages());
     store_wide();
   }
