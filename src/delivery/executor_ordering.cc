@@ -92,7 +92,7 @@ void ExecutorOrdering::on_delivered(ServerId from, const verify::Delivered& in) 
 
 void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) {
   catch_up_.on_announced(from.server, in.delivered());
-  reads_.on_position(in);
+  reads_.on_position(from.server, in);
   if (in.reads() == wire::READS_ALLOWED && in.delivered() <= executed()) has_caught_up_ = true;
   if (!in.has_wanted() && !in.wants_receipt()) return;
   wire::TrustedSiteMessage answer = report();
@@ -104,7 +104,7 @@ void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) 
     fetch(in.wanted());
     wire::SessionsOffer& offer = *answer.mutable_report()->mutable_sessions();
     offer = sessions_.offer(wanted);
-    offer.set_moved_on(executed() >= wanted + interval_ || unavailable_ == wanted);
+    offer.set_moved_on(executed() >= wanted + interval_ || wanted <= unavailable_);
   }
   send_report({from}, answer);
 }

@@ -84,7 +84,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   bool has_new_checkpoint_ = false;
   Sequence target_ = 0;       // the newest checkpoint that it fetches or holds
   wire::StateAt held_;        // It has been fetched, and is installed once it is confirmed.
-  Sequence unavailable_ = 0;  // the last checkpoint that no source gave
+  Sequence unavailable_ = 0;  // the newest checkpoint that no source gave
 };
 
 }  // namespace steward::delivery

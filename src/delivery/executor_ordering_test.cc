@@ -153,6 +153,13 @@ TEST_F(ExecutorOrderingTest, SaysThatNoSourceHasTheWantedState) {
   EXPECT_TRUE(first_body().report().sessions().moved_on());
 }
 
+TEST_F(ExecutorOrderingTest, GivesUpAStateThatIsOlderThanOneThatNoSourceHas) {
+  announce(1, 0, 32);
+  ordering_.on_fetched({true, 32});
+  announce(1, 0, 16);
+  EXPECT_TRUE(first_body().report().sessions().moved_on());
+}
+
 TEST_F(ExecutorOrderingTest, SuppliesAnotherExecutor) {
   deliver(1, 3);
   Message request;

@@ -7,11 +7,11 @@ namespace {
 
 class ReadGateTest : public ::testing::Test {
  protected:
-  void hear(Sequence delivered, wire::Reads reads) {
+  void hear(Sequence delivered, wire::Reads reads, ServerIndex node = 0) {
     wire::NodePosition position;
     position.set_delivered(delivered);
     position.set_reads(reads);
-    gate_.on_position(position);
+    gate_.on_position(node, position);
   }
 
   ReadGate gate_;
@@ -46,6 +46,15 @@ TEST_F(ReadGateTest, OpensWhenTheSiteLearnsThatItHasLostNoWrite) {
   hear(3, wire::READS_OUTDATED);
   hear(3, wire::READS_ALLOWED);
   EXPECT_TRUE(gate_.is_open(3));
+}
+
+TEST_F(ReadGateTest, ANodeThatHasNotAnnouncedTheLossOpensItOnlyFromALaterPosition) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED, 0);
+  hear(3, wire::READS_ALLOWED, 2);
+  EXPECT_FALSE(gate_.is_open(3));
+  hear(4, wire::READS_ALLOWED, 2);
+  EXPECT_TRUE(gate_.is_open(4));
 }
 
 TEST_F(ReadGateTest, ALaggingNodeDoesNotCloseIt) {
