@@ -43,6 +43,7 @@ ExecutorOrdering::ExecutorOrdering(const ordering::EpochConfig& epoch, step::Rep
       supplier_(epoch.cluster, log_, box),
       catch_up_(epoch.site(), epoch.self.server),
       sessions_(sessions),
+      reads_(epoch.site().servers.size()),
       timer_(step::TimerClass::kPosition, box) {}
 
 // --- starting

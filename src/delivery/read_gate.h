@@ -2,6 +2,7 @@
 // acknowledged and lost (docs/protocols/trusted-nodes.md). Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <set>
 
@@ -12,36 +13,29 @@ namespace steward::delivery {
 
 class ReadGate {
  public:
+  explicit ReadGate(std::size_t nodes) : majority_(nodes / 2 + 1) {}
+
   // An empty executor cannot know what it has missed.
   void start(Sequence executed) {
     floor_ = executed == 0 ? std::nullopt : std::optional<Sequence>(0);
   }
 
-  // A node that lags may not have heard of a loss, or may speak of one that has been overcome.
-  void on_position(ServerIndex node, const wire::NodePosition& position) {
-    has_stopped_ |= position.reads() == wire::READS_STOPPED;
-    if (position.delivered() < furthest_) return;
-    furthest_ = position.delivered();
-    if (position.reads() == wire::READS_OUTDATED) {
-      floor_.reset();
-      lost_at_ = position.delivered();
-      knowing_.insert(node);
-    }
-    if (position.reads() != wire::READS_ALLOWED || floor_) return;
-    // A node that is cut off stands at the same position without having heard of the loss.
-    if (!knowing_.empty() && !knowing_.contains(node) && position.delivered() == lost_at_) return;
-    floor_ = position.delivered();
-    knowing_.clear();
-  }
+  void on_position(ServerIndex node, const wire::NodePosition& position);
 
   bool is_open(Sequence executed) const { return !has_stopped_ && floor_ && executed >= *floor_; }
 
  private:
+  void on_outdated(ServerIndex node, Sequence delivered);
+  void on_allowed(ServerIndex node, Sequence delivered);
+
+  const std::size_t majority_;
   std::optional<Sequence> floor_;
   Sequence furthest_ = 0;
-  Sequence lost_at_ = 0;           // the position at which a loss was last announced
-  std::set<ServerIndex> knowing_;  // the nodes that have announced the current loss
-  bool has_stopped_ = false;       // It stays so until the executor restarts.
+  Sequence lost_at_ = 0;            // the position at which a loss was last announced
+  std::set<ServerIndex> outdated_;  // the nodes whose last word is that state was lost
+  std::set<ServerIndex> knowing_;   // the nodes that have announced the current loss
+  std::set<ServerIndex> denying_;   // the nodes that have allowed reads since it was last announced
+  bool has_stopped_ = false;        // It stays so until the executor restarts.
 };
 
 }  // namespace steward::delivery

@@ -14,7 +14,7 @@ class ReadGateTest : public ::testing::Test {
     gate_.on_position(node, position);
   }
 
-  ReadGate gate_;
+  ReadGate gate_{3};
 };
 
 TEST_F(ReadGateTest, AnEmptyExecutorMustFirstReachANodeThatMayAnswerReads) {
@@ -62,6 +62,27 @@ TEST_F(ReadGateTest, ALaggingNodeDoesNotCloseIt) {
   hear(20, wire::READS_ALLOWED);
   hear(3, wire::READS_OUTDATED);
   EXPECT_TRUE(gate_.is_open(20));
+}
+
+TEST_F(ReadGateTest, AMajorityClosesItAlthoughACutOffNodeIsAhead) {
+  gate_.start(3);
+  hear(4, wire::READS_ALLOWED, 2);
+  hear(3, wire::READS_OUTDATED, 0);
+  hear(3, wire::READS_OUTDATED, 1);
+  hear(4, wire::READS_ALLOWED, 2);
+  EXPECT_FALSE(gate_.is_open(4));
+  hear(20, wire::READS_ALLOWED, 0);
+  EXPECT_FALSE(gate_.is_open(19));
+  EXPECT_TRUE(gate_.is_open(20));
+}
+
+TEST_F(ReadGateTest, AMajorityOpensItWhenTheNodeThatAnnouncedALossIsGone) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED, 0);
+  hear(3, wire::READS_ALLOWED, 1);
+  EXPECT_FALSE(gate_.is_open(3));
+  hear(3, wire::READS_ALLOWED, 2);
+  EXPECT_TRUE(gate_.is_open(3));
 }
 
 TEST_F(ReadGateTest, StaysClosedOnceTheSiteHasStopped) {

@@ -1,0 +1,37 @@
+#include "delivery/read_gate.h"
+
+#include <algorithm>
+
+namespace steward::delivery {
+
+void ReadGate::on_position(ServerIndex node, const wire::NodePosition& position) {
+  furthest_ = std::max(furthest_, position.delivered());
+  has_stopped_ |= position.reads() == wire::READS_STOPPED;
+  if (position.reads() == wire::READS_OUTDATED) on_outdated(node, position.delivered());
+  if (position.reads() == wire::READS_ALLOWED) on_allowed(node, position.delivered());
+}
+
+// A node that lags may speak of a loss that has been overcome. A majority is always believed.
+void ReadGate::on_outdated(ServerIndex node, Sequence delivered) {
+  outdated_.insert(node);
+  if (delivered < furthest_ && outdated_.size() < majority_) return;
+  floor_.reset();
+  lost_at_ = furthest_;
+  knowing_.insert(node);
+  denying_.clear();
+}
+
+// A node that lags or is cut off may not have heard of the loss.
+void ReadGate::on_allowed(ServerIndex node, Sequence delivered) {
+  outdated_.erase(node);
+  if (floor_ || delivered < furthest_ || outdated_.size() >= majority_) return;
+  denying_.insert(node);
+  const bool is_informed = knowing_.empty() || knowing_.contains(node) || delivered > lost_at_;
+  if (!is_informed && denying_.size() < majority_) return;
+  floor_ = delivered;
+  outdated_.clear();
+  knowing_.clear();
+  denying_.clear();
+}
+
+}  // namespace steward::delivery
