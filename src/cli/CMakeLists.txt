@@ -9,7 +9,9 @@ add_library(steward_verbs OBJECT
   graph/graph_progress.cc graph/graph_risk.cc graph/graph_why.cc graph/graph_wrote.cc
   graph/live_graph.cc graph/memory_limit.cc graph/time_of_day.cc keys/keygen.cc keys/keys.cc
   keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc keys/keys_verify.cc main.cc
-  out_file.cc status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
+  out_file.cc snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
+  snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
+  status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
@@ -39,7 +41,8 @@ steward_test(cli
   SOURCES client/presentable.cc client/presentable_test.cc client/witnesses.cc graph/advisory.cc
     graph/advisory_test.cc graph/archived_graph.cc graph/archived_graph_test.cc graph/curve.cc
     graph/curve_test.cc graph/exported_updates.cc graph/graph_names.cc graph/graph_names_test.cc
-    graph/time_of_day.cc graph/time_of_day_test.cc status/health.cc status/health_test.cc
+    graph/time_of_day.cc graph/time_of_day_test.cc snapshot/certificate.cc
+    snapshot/certificate_test.cc status/health.cc status/health_test.cc
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive

@@ -71,6 +71,13 @@ void Client::raise_rules(std::uint32_t rules, Token token, Duration deadline, Ou
   order(*id, requests_.at(*id), out);
 }
 
+void Client::restore(Bytes step, Token token, Duration deadline, Output& out) {
+  const auto id = admit(std::move(step), token, deadline, out);
+  if (!id) return;
+  requests_.at(*id).restores = true;
+  order(*id, requests_.at(*id), out);
+}
+
 void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                    Output& out, bool packed) {
   const auto id = admit(std::move(payload), token, deadline, out);
@@ -145,6 +152,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_payload(request.payload);
   update.set_packed(request.packed);
   update.set_raise_rules(request.raise_rules);
+  update.set_restores(request.restores);
   update.set_origin(options_.origin);
   out.to_sign.push_back({id, update.SerializeAsString()});
 }

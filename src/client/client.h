@@ -101,6 +101,8 @@ class Client {
   void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false);
   // An operator's: from there on the cluster follows these rules, or newer ones if it does already.
   void raise_rules(std::uint32_t rules, Token token, Duration deadline, Output& out);
+  // An operator's: `step` is a RestoreStep.
+  void restore(Bytes step, Token token, Duration deadline, Output& out);
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
 
@@ -143,6 +145,7 @@ class Client {
     Bytes payload;
     bool packed = false;
     std::uint32_t raise_rules = 0;
+    bool restores = false;
     Answers answers;  // with wire::brief_of each result, which bounds what Byzantine servers cost
     std::uint32_t attempts = 0;
     std::uint32_t waits = 0;  // time-outs that this attempt has sat out

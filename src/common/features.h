@@ -46,6 +46,7 @@ enum class Feature : std::uint8_t {
   kUntimedStart,
   kComparedCheckpoints,
   kShareRecovery,
+  kRestore,
   kCount,
 };
 
@@ -114,6 +115,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kShareRecovery, 7,
      "A server gets a lost key share from its peers, and scheduled renewals pause before they "
      "forget a deal that a server needs."},
+    {Feature::kRestore, 7, "An operator can restore a snapshot into a new cluster."},
 }};
 
 // New clusters begin with these rules.

@@ -54,6 +54,13 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
+  void restore(Bytes step, Callback done) {
+    callbacks_[++last_token_] = std::move(done);
+    client::Output out;
+    client_.restore(std::move(step), last_token_, options_.deadline, out);
+    perform(std::move(out));
+  }
+
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
     callbacks_[++last_token_] = std::move(done);
     client::Output out;
@@ -249,6 +256,10 @@ void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Ca
 }
 bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
 bool ClusterBackend::is_wide() const { return impl_->is_wide(); }
+void ClusterBackend::restore(Bytes step, Callback done) {
+  impl_->restore(std::move(step), std::move(done));
+}
+
 void ClusterBackend::raise_rules(std::uint32_t rules, Callback done) {
   impl_->raise_rules(rules, std::move(done));
 }

@@ -40,6 +40,7 @@ class ClusterBackend : public Backend {
   bool takes_packs() override;
   bool is_wide() const override;
   void raise_rules(std::uint32_t rules, Callback done);
+  void restore(Bytes step, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;
 
  private:

@@ -7,9 +7,7 @@
 #include "service/kv/kv_store.h"
 
 namespace steward::process {
-namespace {
 
-// Equal on all servers of the cluster, and not known to those who are not part of it.
 kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
   const crypto::Digest digest =
       crypto::sha256_parts({"steward/kv pages", directory.cluster_id().view()});
@@ -17,8 +15,6 @@ kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
   std::copy_n(digest.bytes.begin(), key.size(), key.begin());
   return key;
 }
-
-}  // namespace
 
 std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
                                            const crypto::KeyDirectory& directory) {

@@ -26,6 +26,25 @@ Bytes head_of_record(RecordKey key, std::uint64_t tag) {
 
 }  // namespace
 
+bool is_leaf(const Node& node) {
+  std::size_t links = 0;
+  for (BytesView in = node.data; !in.empty();) {
+    const auto skip = [&in](std::uint64_t bytes) {
+      if (bytes > in.size()) return false;
+      in.remove_prefix(bytes);
+      return true;
+    };
+    if (!skip(sizeof(RecordKey::position))) return false;
+    const std::uint64_t name_bytes = take_number(in);
+    if (name_bytes >= kTagged) take_number(in);
+    if (!skip(name_bytes % kTagged)) return false;
+    const std::uint64_t length = take_number(in);
+    if (length > Records::kMaxBytes || !skip(length > kMaxInlineBytes ? 0 : length)) return false;
+    if (length > kMaxInlineBytes) links += (length + kChunkBytes - 1) / kChunkBytes;
+  }
+  return node.kind == Node::Kind::kLeaf && links == node.links.size();
+}
+
 void LeafCursor::next() {
   offset_ += encoded_.size();
   link_ += std::exchange(links_, 0);

@@ -25,6 +25,9 @@ inline std::size_t weight(const Node& leaf) {
   return leaf.data.size() + leaf.links.size() * kChunkBytes;
 }
 
+// Whether a LeafCursor can read it. Only a node that no correct server has made is otherwise.
+bool is_leaf(const Node& node);
+
 // Stands at one record of a leaf after the other. Valid until that is changed.
 class LeafCursor {
  public:

@@ -12,7 +12,9 @@
 #include "ordering/ordering.h"
 #include "state/checkpoint_store.h"
 #include "state/client_answers.h"
+#include "state/counters.h"
 #include "state/record_maintenance.h"
+#include "state/snapshot_holder.h"
 #include "state/state_transfer.h"
 #include "wire/sessions.h"
 #include "wire/status_counters.h"
@@ -57,6 +59,8 @@ class WiredServer final : public Server {
 
   void on_server_message(const FromServer& input);
   void on_client_message(const FromClient& input);
+  void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
+  void on_query(step::ConnectionId connection, const wire::Query& query);
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
   void on_timer(step::TimerName timer);
   void on_fetched(const step::Fetched& fetched);
@@ -74,6 +78,7 @@ class WiredServer final : public Server {
   state::ForkWatch forks_;
   state::CheckpointStore checkpoints_;
   state::StateTransfer transfer_;
+  state::SnapshotHolder holder_;
   std::unique_ptr<ordering::Ordering> ordering_;
   bool is_loaded_ = false;    // the service holds the snapshot
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
@@ -88,7 +93,8 @@ WiredServer::WiredServer(Options& options)
       answers_(execution_, box_),
       forks_(epoch_.cluster, box_),
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
-      transfer_(execution_, snapshots_, forks_) {}
+      transfer_(execution_, snapshots_, forks_),
+      holder_(execution_, box_) {}
 
 // --- opening and starting
 
@@ -246,25 +252,37 @@ void WiredServer::on_server_message(const FromServer& input) {
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
   if (!has_started_ && !std::holds_alternative<wire::StatusRequest>(*input.message)) return;
-  const Overloaded take{[&](const verify::CheckedUpdate& in) {
-                          const site::UpdateKey key{in.client, in.session, in.timestamp};
-                          if (answers_.answer_executed(connection, key, in.origin)) return;
-                          answers_.asked(key, ordering_->submit(in));
-                        },
-                        [&](const wire::Query& in) {
-                          if (ordering_->may_read() || wire::is_probe(in))
-                            return answers_.read(connection, in);
-                          box_.count(ordering::counters::kReadRefused);
-                        },
-                        [&](const verify::RefreshOrdered& in) {
-                          ordering::renew_keys(connection, in, *ordering_, box_);
-                        },
-                        [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
-                        [&](const verify::DeclaredGone& in) {
-                          ordering::declare_gone(in, epoch_, *ordering_, box_);
-                          box_.tell_status(connection, in.request.id(), status());
-                        }};
+  const Overloaded take{
+      [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+      [&](const wire::Query& in) { on_query(connection, in); },
+      [&](const wire::SnapshotRequest& in) { holder_.on_request(connection, in); },
+      [&](const verify::RefreshOrdered& in) {
+        ordering::renew_keys(connection, in, *ordering_, box_);
+      },
+      [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+      [&](const verify::DeclaredGone& in) {
+        ordering::declare_gone(in, epoch_, *ordering_, box_);
+        box_.tell_status(connection, in.request.id(), status());
+      }};
   std::visit(take, *input.message);
+}
+
+// Any other update would end a restore. Its client repeats it, and so waits for the restore.
+void WiredServer::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
+  const site::UpdateKey key{update.client, update.session, update.timestamp};
+  if (answers_.answer_executed(connection, key, update.origin)) return;
+  if (execution_.is_restoring() && !update.restores) {
+    return box_.count(state::counters::kHeldBackByRestore);
+  }
+  answers_.asked(key, ordering_->submit(update));
+}
+
+void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {
+  if (!wire::is_probe(query)) {
+    if (execution_.is_restoring()) return box_.count(state::counters::kHeldBackByRestore);
+    if (!ordering_->may_read()) return box_.count(ordering::counters::kReadRefused);
+  }
+  answers_.read(connection, query);
 }
 
 void WiredServer::on_status_request(step::ConnectionId connection,
@@ -281,6 +299,7 @@ void WiredServer::on_timer(step::TimerName timer) {
   if (type == Class::kDonor) return snapshots_.on_donor_timer(number != 0);
   if (type == Class::kMovePages) return snapshots_.on_move_timer();
   if (type == Class::kReads) return answers_.on_timer(number);
+  if (type == Class::kHold) return holder_.on_timer();
   if (type == Class::kForkWatch) return forks_.on_timer();
   if (type == Class::kScrub) return maintenance_.on_scrub_timer(has_started_);
   if (type == Class::kRepair && number == 0) return maintenance_.on_repair_timer();
@@ -318,6 +337,7 @@ step::Output WiredServer::finish_step() {
   ordering_->finish_step();
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   out.executed = execution_.take_executed();
+  holder_.finish_step();
 
   // 3. The ordering may have begun a transfer, and execution may have written records.
   forks_.on_transfer(snapshots_.transferring());

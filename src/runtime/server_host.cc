@@ -403,6 +403,11 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
     telemetry_.add_status(*answer.message.mutable_status_reply(), links_->stats(), load,
                           Telemetry::Clock::now());
   }
+  if (!answer.message.snapshot_reply().digest().empty()) {
+    wire::SnapshotReply& held = *answer.message.mutable_snapshot_reply();
+    held.set_signature(
+        options_.signer->sign(wire::snapshot_statement(domain_, held.sequence(), held.digest())));
+  }
   const Bytes frame = answer.message.SerializeAsString();
   if (answer.message.has_reply()) {
     const wire::Reply& reply = answer.message.reply();

@@ -67,6 +67,9 @@ class Checker {
   void server_executed(ServerId server, const step::Executed& executed);
   void server_ordered(ServerId server, const step::Ordered& ordered);
   void server_at(ServerId server, Sequence sequence, const crypto::Digest& state);
+  void expect_restore(std::vector<wire::Update> history) {
+    reference_.expect_restore(std::move(history));
+  }
   // Payloads of updates are all different.
   void update_completed(const Bytes& payload, const Bytes& result, Sequence sequence);
 

@@ -7,6 +7,7 @@
 #include "crypto/sha256.h"
 #include "service/batch_budget.h"
 #include "wire/pack.h"
+#include "wire/restore.pb.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {
@@ -48,6 +49,15 @@ bool Reference::admit(Sequence sequence, const wire::Update& update) {
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
                                         BytesView encoded) {
   if (!admit(sequence, update)) return std::nullopt;
+  if (update.restores() && keys_->is_operator(update.client())) {
+    wire::RestoreStep step;
+    if (!step.ParseFromString(update.payload()) || !step.has_end()) return std::nullopt;
+    for (const wire::Update& old : std::exchange(restored_, {})) {
+      service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
+    }
+    return std::nullopt;
+  }
+  restored_.clear();
   if (wire::raises_rules(update) && keys_->is_operator(update.client())) {
     if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);
     return std::to_string(rules_.number());

@@ -6,6 +6,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "common/features.h"
 #include "common/ids.h"
@@ -22,8 +24,12 @@ class Reference {
             std::size_t most_sessions);
 
   void begin_batch();
-  // The result, or nullopt for an update that is repeated, out of order or of an expired session.
+  // The result, or nullopt for an update that is repeated, out of order, of an expired session or
+  // a step of a restore.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded);
+
+  // A restore that ends before any other update has the effect of these.
+  void expect_restore(std::vector<wire::Update> history) { restored_ = std::move(history); }
 
   Rules rules() const { return rules_; }
 
@@ -45,6 +51,7 @@ class Reference {
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
+  std::vector<wire::Update> restored_;
 };
 
 }  // namespace steward::sim

@@ -127,7 +127,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corrupt_at_random();
   world.schedule(plan);
-  world.start_clients();
+  drawn.restorer ? world.start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
   };

@@ -228,6 +228,14 @@ void SiteClients::raise_rules(Rules rules) {
   perform(clients_.front(), std::move(output));
 }
 
+void SiteClients::restore(Bytes step, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(done)};
+  client::Output output;
+  clients_.front().restore(std::move(step), token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
 void SiteClients::order_completed(const client::Completion& completion) {
   const auto asked = asked_.extract(completion.token);
   const Asked& one = asked.mapped();

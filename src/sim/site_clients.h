@@ -65,6 +65,7 @@ class SiteClients {
   void submit(Bytes payload, Done done, bool packed = false);
   void query(Bytes payload, Done done);
   void raise_rules(Rules rules);
+  void restore(Bytes step, Done done);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   // How long each user has waited at most since watch_waits. What it had asked before counts for
   // `most_before` at most: it may have backed off by then.

@@ -103,6 +103,9 @@ class MechanismDraw {
     draw_values();
     draw_admission();
     draw_renewal();
+    if (chosen("the cluster starts from a snapshot", 8)) {
+      run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
+    }
   }
 
  private:

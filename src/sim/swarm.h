@@ -16,6 +16,7 @@ struct DrawnRun {
   std::vector<Episode> episodes;             // besides those of the fault plan
   std::vector<std::string> mechanisms;       // as people read them
   std::optional<ServerId> loses_share = {};  // once everything else is healed
+  std::optional<SiteId> restorer = {};  // the site of an operator who first restores a snapshot
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

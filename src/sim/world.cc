@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kSampleInterval{1'000'000};
 constexpr Duration kSettleStep{50'000};
+constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
 
 // Adversaries draw apart from the world, so that one without is the same world otherwise.
 constexpr std::uint64_t kAdversarySeed = 0xadce54a21eULL;
@@ -142,7 +143,23 @@ void World::start_clients() {
   for (const auto& client : bad_clients_) client->start();
 }
 
+// Bad clients begin during the restore, and may end it.
+void World::start_with_restore(SiteId site) {
+  const auto start_users = [this] {
+    if (has_stopped_clients_) return;
+    for (const auto& clients : clients_) clients->start();
+  };
+  restore_ = std::make_unique<RestoredStart>(
+      environment_, clients(site), !bad_clients_.empty() || deceives_clients(site), start_users);
+  restore_->start();
+  events_.after(kBadClientsAfterRestoreBegins, [this] {
+    if (has_stopped_clients_) return;
+    for (const auto& client : bad_clients_) client->start();
+  });
+}
+
 void World::stop_clients() {
+  has_stopped_clients_ = true;
   for (const auto& clients : clients_) clients->stop();
   for (const auto& client : bad_clients_) client->stop();
 }

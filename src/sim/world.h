@@ -10,6 +10,7 @@
 #include "sim/attacks.h"
 #include "sim/bad_client.h"
 #include "sim/fault_plan.h"
+#include "sim/restored_start.h"
 #include "sim/site_clients.h"
 
 namespace steward::sim {
@@ -55,6 +56,8 @@ class World {
   void run_for(Duration duration) { events_.run_until(events_.now() + duration); }
 
   void start_clients();
+  // Instead of that: the users start when an operator of this site has restored a snapshot.
+  void start_with_restore(SiteId site);
   void stop_clients();  // what is under way goes on
   // Runs until no client waits and all servers that run have executed the same history, which is
   // compared; at most for `bound`. False, and a violation, when that was not enough.
@@ -192,6 +195,8 @@ class World {
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
+  std::unique_ptr<RestoredStart> restore_;
+  bool has_stopped_clients_ = false;
   // To each running server, the connection of the first process of its site. Those of the other
   // processes follow it, and then those of the following sites.
   std::map<ServerId, step::ConnectionId> connections_;

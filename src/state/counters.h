@@ -12,6 +12,9 @@ using enum metrics::Unit;
 inline constexpr metrics::Counter kTooManyReads{{
     "state_too_many_reads", kMessages, "query: too many waiting",
     "A read that waited for a newer state was dropped to make room."}};
+inline constexpr metrics::Counter kHeldBackByRestore{{
+    "state_held_back_by_restore", kMessages, "request: a restore is under way",
+    "A client's request was dropped because a restore is under way."}};
 inline constexpr metrics::Counter kFilesRestored{{
     "state_files_restored", kEvents,
     "records: files were deleted while in use, and have been written again",

@@ -39,7 +39,11 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys,
                      const ClientTable::Limits& table)
-    : keys_(std::move(keys)), service_(std::move(service)), pages_(pages), table_(table) {
+    : keys_(std::move(keys)),
+      service_(std::move(service)),
+      pages_(pages),
+      table_(table),
+      restore_(*service_, pages) {
   set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
 
@@ -66,6 +70,7 @@ void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
   pages_.forest()->compact();
   done_.push_back({sequence, batch});
+  if (wanted_.contains(sequence)) wanted_states_[sequence] = shared_pages();
 }
 
 bool Execution::settled(const site::UpdateKey& key) const {
@@ -105,6 +110,15 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 // some that are executed again.
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
+  if (is_operator && update.restores() && !wire::raises_rules(update) &&
+      rules_.has(Feature::kRestore)) {
+    Bytes result = restore_.execute(update.payload(), updates_++);
+    if (const auto words = restore_.take_order()) {
+      orders_.add(executed_, update.client(), *words, rules_);
+    }
+    return result;
+  }
+  restore_.abandon();
   if (is_operator && wire::raises_rules(update)) {
     const Rules raised(update.raise_rules());
     if (!rules_.includes(raised)) set_rules(raised);
@@ -176,6 +190,7 @@ void Execution::add_status(wire::StatusReply& reply) {
   reply.set_sessions(table_.sessions());
   reply.set_keys(records());
   reply.set_rules(rules_.number());
+  reply.set_restoring(is_restoring());
   const MemoryFigures memory = service_->memory();
   reply.set_stored_bytes(memory.used);
   reply.set_max_stored_bytes(memory.limit);
@@ -195,10 +210,15 @@ void Execution::add_status(wire::StatusReply& reply) {
 
 crypto::Digest Execution::checkpoint() {
   const crypto::Digest now = digest();
-  const Pages& pages = pages_.pages();
   if (rules_.has(Feature::kComparedCheckpoints)) digests_.emplace_back(executed_, now);
-  checkpoint_.emplace(executed_, Pages(pages.lower_bound(group_of(kExecutionPage)), pages.end()));
+  checkpoint_.emplace(executed_, shared_pages());
   return now;
+}
+
+Pages Execution::shared_pages() {
+  (void)digest();  // brings the pages up to date
+  const Pages& pages = pages_.pages();
+  return {pages.lower_bound(group_of(kExecutionPage)), pages.end()};
 }
 
 // The pages of the site's own machine stay.
@@ -231,19 +251,21 @@ void Execution::flush() {
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
   pages_.apply(orders_.collect(), kOrdersPage);
+  pages_.apply(restore_.collect(), kRestorePage);
   flush_records();
 }
 
-std::vector<Records*> Execution::service_records() {
+std::vector<Records*> Execution::all_records() {
   if (!rules_.has(Feature::kRecords)) return {};
   std::vector<Records*> all = service_->records_of_state();
+  for (Records* staged : restore_.staged()) all.push_back(staged);
   STEWARD_CHECK(all.size() <= 1U << kGroupBits);
   return all;
 }
 
 void Execution::flush_records() {
   PageKey key = kRecordsPages;
-  for (Records* one : service_records()) {
+  for (Records* one : all_records()) {
     const records::Pin held =
         one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
     pages_.apply({{key++, held ? std::optional(held->root.summary()) : std::nullopt}}, 0);
@@ -252,7 +274,7 @@ void Execution::flush_records() {
 
 bool Execution::load_records() {
   PageKey key = kRecordsPages;
-  for (Records* one : service_records()) {
+  for (Records* one : all_records()) {
     const StoredPage* page = find_page(pages_.pages(), key++);
     if (page != nullptr && !page->records) return false;
     one->tree().become(page == nullptr ? records::Root() : page->records->root);
@@ -274,7 +296,9 @@ bool Execution::load(const Pages* before) {
     before = nullptr;  // that is not what the service holds any more
   }
   if (!table_.load(pages_.range(kTablePages, kRecordsPages), executed_)) return false;
-  if (!load_records()) return false;
+  const Restore::Loaded restore = restore_.load();
+  if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
+  if (restore == Restore::Loaded::kOtherKey) before = nullptr;
   if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
   const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {

@@ -3,8 +3,10 @@
 // every correct server of every site. Not thread-safe.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -14,6 +16,7 @@
 #include "state/order_trace.h"
 #include "state/page_keys.h"
 #include "state/page_set.h"
+#include "state/restore.h"
 #include "step/output.h"
 #include "step/replicated_state.h"
 #include "steward/state_machine.h"
@@ -46,6 +49,13 @@ class Execution : public site::Application, public step::OrderState {
 
   // Digest of the state now, for whoever asks.
   crypto::Digest digest();
+
+  // The state now, as far as it is equal at all sites.
+  Pages shared_pages();
+  // The same is kept at these sequence numbers, until it is taken.
+  void want_states(std::set<Sequence> sequences) { wanted_ = std::move(sequences); }
+  std::map<Sequence, Pages> take_wanted_states() { return std::exchange(wanted_states_, {}); }
+  bool is_restoring() const { return restore_.is_under_way(); }
 
   // A state as servers of other sites have it at this sequence, fetched whole, for install.
   void hold(Sequence sequence, Pages pages) { held_.emplace(sequence, std::move(pages)); }
@@ -92,7 +102,7 @@ class Execution : public site::Application, public step::OrderState {
   Bytes apply(const wire::Update& update, BytesView signed_part);
   Bytes serve(const Author& author, BytesView payload);
   void set_rules(Rules rules);
-  std::vector<Records*> service_records();
+  std::vector<Records*> all_records();
   void flush_records();
   bool load_records();
 
@@ -101,6 +111,7 @@ class Execution : public site::Application, public step::OrderState {
   PageSet& pages_;
   ClientTable table_;
   OrderTrace orders_;
+  Restore restore_;
   Sequence executed_ = 0;
   std::uint64_t updates_ = 0;
   Rules rules_ = Rules::oldest();
@@ -108,6 +119,8 @@ class Execution : public site::Application, public step::OrderState {
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
   std::vector<std::pair<Sequence, crypto::Digest>> digests_;
   std::optional<std::pair<Sequence, Pages>> held_;
+  std::set<Sequence> wanted_;
+  std::map<Sequence, Pages> wanted_states_;
   std::vector<step::Executed> done_;
   bool makes_replies_ = true;
   std::vector<wire::Reply> replies_;

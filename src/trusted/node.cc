@@ -177,6 +177,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
         ordering::renew_keys(connection, in, ordering_, box_);
       },
       [&](const wire::StatusRequest& in) { box_.tell_status(connection, in.id(), status()); },
+      [](const wire::SnapshotRequest&) {},  // Only the executors have the state.
       [&](const verify::DeclaredGone& in) {
         ordering::declare_gone(in, epoch_, ordering_, box_);
         box_.tell_status(connection, in.request.id(), status());

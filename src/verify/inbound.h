@@ -26,6 +26,7 @@ struct CheckedUpdate {
   std::uint64_t timestamp = 0;
   Bytes encoded;  // the SignedUpdate, as it travels and is ordered
   Bytes origin = {};
+  bool restores = false;  // It is an operator's step of a restore.
 };
 
 struct LocalAgreement {
@@ -120,7 +121,7 @@ struct DeclaredGone {
   Bytes client;
 };
 
-using ClientInbound =
-    std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered, DeclaredGone>;
+using ClientInbound = std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered,
+                                   DeclaredGone, wire::SnapshotRequest>;
 
 }  // namespace steward::verify

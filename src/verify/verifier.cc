@@ -295,9 +295,12 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   wire::SignedUpdate known;
   known.mutable_update()->swap(*outer->mutable_update());
   known.mutable_signature()->swap(*outer->mutable_signature());
-  return CheckedUpdate{update->client(), update->session(), update->timestamp(),
+  return CheckedUpdate{update->client(),
+                       update->session(),
+                       update->timestamp(),
                        known.SerializeAsString(),
-                       update->origin().substr(0, wire::kOriginBytes + 1)};
+                       update->origin().substr(0, wire::kOriginBytes + 1),
+                       update->restores() && keys_->is_operator(update->client())};
 }
 
 // What is proposed gets stored and sent on as it is, so nothing may stand beside the client's
@@ -355,6 +358,10 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     return verified(std::move(*message->mutable_query()));
   }
   if (message->has_status_request()) return verified(message->status_request());
+  if (message->has_snapshot_request()) {
+    if (!keys_->is_operator(client)) return bad_input("a snapshot for somebody who is no operator");
+    return verified(message->snapshot_request());
+  }
   if (message->has_gone_request()) {
     if (Status status = check_gone(message->gone_request(), client, work); !status) {
       return status.error();

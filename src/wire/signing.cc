@@ -54,6 +54,13 @@ Bytes gone_statement(const Domain& domain, const GoneRequest& request) {
   return out;
 }
 
+Bytes snapshot_statement(const Domain& domain, Sequence sequence, BytesView digest) {
+  Bytes out = tagged("steward/snapshot", domain);
+  append_u64(out, sequence);
+  append_framed(out, digest);
+  return out;
+}
+
 Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epoch) {
   Bytes out = tagged("steward/renewal", domain);
   append_u32(out, site);

@@ -28,6 +28,8 @@ Bytes site_statement(const Domain& domain, SiteId site, std::uint64_t batch,
 Bytes refresh_statement(const Domain& domain, SiteId site, std::uint64_t share_epoch);
 // What an operator signs to end a wait for a site or server; all of `request` but id and signature.
 Bytes gone_statement(const Domain& domain, const GoneRequest& request);
+// What a server signs to say that this was the replicated state after that sequence number.
+Bytes snapshot_statement(const Domain& domain, Sequence sequence, BytesView digest);
 // What deals and complaints of the renewal that leads to `share_epoch` are bound to.
 Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epoch);
 

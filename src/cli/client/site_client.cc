@@ -28,9 +28,14 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config
                                                      const SiteClientOptions& options) {
   auto prepared = backend_of(config, options);
   if (!prepared) return prepared.error();
-  prepared->deadline = options.deadline;
+  return open(*std::move(prepared), options.deadline);
+}
+
+Result<std::unique_ptr<SiteClient>> SiteClient::open(gateway::ClusterBackendOptions options,
+                                                     Duration deadline) {
+  options.deadline = deadline;
   auto client = std::unique_ptr<SiteClient>(new SiteClient());
-  auto backend = gateway::ClusterBackend::open(client->context_, std::move(*prepared));
+  auto backend = gateway::ClusterBackend::open(client->context_, std::move(options));
   if (!backend) return backend.error();
   client->backend_ = std::move(*backend);
   return client;
@@ -44,6 +49,11 @@ Result<Bytes> SiteClient::submit(Bytes update) {
 
 Result<Bytes> SiteClient::raise_rules(std::uint32_t rules) {
   backend_->raise_rules(rules, [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<Bytes> SiteClient::restore(Bytes step) {
+  backend_->restore(std::move(step), [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 

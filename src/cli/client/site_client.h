@@ -31,11 +31,17 @@ class SiteClient {
   static Result<std::unique_ptr<SiteClient>> open(const ClusterConfig& config,
                                                   const SiteClientOptions& options);
 
+  static Result<std::unique_ptr<SiteClient>> open(gateway::ClusterBackendOptions options,
+                                                  Duration deadline);
+
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
   Result<Bytes> raise_rules(std::uint32_t rules);
+  Result<Bytes> restore(Bytes step);
   // Never from an older state than what came before.
   Result<Bytes> query(Bytes query);
+
+  Sequence seen() const { return seen_; }  // the highest sequence number of an answer
 
  private:
   SiteClient() = default;

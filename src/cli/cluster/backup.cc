@@ -1,4 +1,5 @@
-// `steward backup`: everything that the key-value service holds, as Redis commands.
+// `steward backup`: everything that the key-value service holds, as Redis commands. Snapshots are
+// in cli/snapshot/.
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "cli/client/site_client.h"
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "cli/snapshot/snapshot.h"
 #include "gateway/resp.h"
 #include "process/exit_code.h"
 #include "process/output.h"
@@ -119,6 +121,8 @@ class Backup {
 struct BackupFlags {
   SiteClientOptions client;
   std::string data;
+  std::string snapshot;
+  std::string verify;
   bool never_stale = false;
 };
 
@@ -128,10 +132,14 @@ Result<std::uint64_t> copy_all(Backup& backup, Result<std::int64_t> keys) {
   return backup.copy();
 }
 
-Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
+SiteClientOptions client_of(const BackupFlags& flags) {
   SiteClientOptions options = flags.client;
   if (!flags.never_stale) options.deadline = kPatienceWithOrdering;
-  auto client = SiteClient::open(config, options);
+  return options;
+}
+
+Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
+  auto client = SiteClient::open(config, client_of(flags));
   if (!client) return client.error();
   const auto ask = [&client](const Bytes& payload, bool ordered) {
     return ordered ? (*client)->submit(payload) : (*client)->query(payload);
@@ -170,9 +178,23 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
   return copy_all(backup, backup.count_keys(false));
 }
 
+Status run_on_snapshot(const BackupFlags& flags) {
+  const auto config = load_cluster_config(flags.client.connection.cluster);
+  if (!config) return config.error();
+  if (flags.snapshot.empty()) {
+    return verify_snapshot(*config, flags.client.connection.keys, flags.verify);
+  }
+  return take_snapshot(*config, client_of(flags), flags.snapshot, flags.never_stale);
+}
+
 int run(const BackupFlags& flags) {
+  if (!flags.snapshot.empty() || !flags.verify.empty()) {
+    const Status done = run_on_snapshot(flags);
+    return done ? process::kExitOk : process::report(done.error());
+  }
   if (isatty(STDOUT_FILENO) != 0) {
-    return process::report(bad_input("the backup goes to standard output: add '> FILE'"));
+    return process::report(
+        bad_input("the backup goes to standard output: add '> FILE', or --snapshot DIRECTORY"));
   }
   const auto config = load_cluster_config(flags.client.connection.cluster);
   if (!config) return process::report(config.error());
@@ -189,21 +211,37 @@ void add_backup(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<BackupFlags>();
   const process::Verb verb = app.add_subcommand(
       "backup",
-      "Write all keys and values to standard output as Redis commands.\n"
-      "To restore them into a Steward cluster or a Redis server, run:\n"
-      "  redis-cli -p PORT --pipe < FILE\n"
-      "Each value is confirmed by enough servers to be trusted, and is at least as\n"
-      "recent as the start of the backup. If the cluster orders nothing for 20 s, the\n"
-      "backup warns and copies what f+1 servers agree on, which may be stale. If\n"
-      "clients write meanwhile, the backup is not a snapshot of one moment. It is\n"
+      "Save the cluster's data, as a snapshot or as Redis commands.\n"
+      "  steward backup --snapshot DIR   saves the state at one position, for any\n"
+      "                                  service, with the servers' signatures\n"
+      "  steward backup --verify DIR     checks that offline\n"
+      "  steward backup > FILE           writes all keys and values as Redis commands\n"
+      "`steward restore` puts a snapshot into a new cluster. The Redis commands go into\n"
+      "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`, but\n"
+      "are not of one moment if clients write meanwhile.\n"
+      "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
+      "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
+      "the backup warns and copies what f+1 servers agree on, which may be stale. It is\n"
       "complete only if the exit code is 0.");
   add_site_client_options(verb, flags->client);
   const process::Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
                                                     "Fail if the cluster cannot order updates");
-  verb.add_option("--data", flags->data,
-                  "Copy from the data directory of a stopped server instead. The copy may\n"
-                  "be stale, and rests on that server alone")
+  const process::Option data =
+      verb.add_option("--data", flags->data,
+                      "Copy from the data directory of a stopped server instead. The copy may\n"
+                      "be stale, and rests on that server alone")
+          .not_empty()
+          .excludes(never_stale);
+  const process::Option snapshot =
+      verb.add_option("--snapshot", flags->snapshot, "Directory to create for a snapshot")
+          .not_empty()
+          .excludes(data);
+  verb.add_option("--verify", flags->verify,
+                  "Check the snapshot in this directory against the cluster file and the\n"
+                  "public keys. It needs no server and no secret key")
       .not_empty()
+      .excludes(data)
+      .excludes(snapshot)
       .excludes(never_stale);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -359,6 +359,14 @@ void AuditedService::use_records(const Records& empty) {
   for (PagedLog* log : history_->logs()) log->use_records(empty);
 }
 
+void AuditedService::adopt_hash_key(BytesView key) {
+  history_->give_up_views();
+  for (State* state : states()) adopt_hash_key_in(*state->service, key);
+  for (Reserve& reserve : history_->reserves()) {
+    adopt_hash_key_in(*reserve.fresh_state().service, key);
+  }
+}
+
 std::vector<Records*> AuditedService::records_of_state() {
   std::vector<Records*> all;
   for (State* state : states()) {

@@ -16,6 +16,7 @@
 
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
+#include "service/hash_keyed.h"
 
 namespace steward::audit {
 
@@ -25,7 +26,7 @@ struct AuditOptions {
   std::uint64_t memory_bytes = 1ULL << 30;  // for these and the graph, half each
 };
 
-class AuditedService final : public StateMachine, public BatchBudget {
+class AuditedService final : public StateMachine, public BatchBudget, public HashKeyed {
  public:
   // `fresh` is in its first state.
   AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options);
@@ -33,6 +34,7 @@ class AuditedService final : public StateMachine, public BatchBudget {
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   void set_rules(std::uint32_t rules) override;
   void begin_batch() override { begin_batch_of(*live_.service); }
+  void adopt_hash_key(BytesView key) override;
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override { return query_from({}, payload); }
   Bytes query_from(BytesView client, BytesView payload) const override;

@@ -145,6 +145,12 @@ bool Keyspace::end_transaction(bool keep) {
 
 // --- pages
 
+void Keyspace::adopt_hash_key(BytesView key) {
+  hash_key_ = first_key_;
+  if (key.size() == hash_key_.size()) std::ranges::copy(key, hash_key_.begin());
+  buckets_ = PagedMap(hash_key_);
+}
+
 PageChanges Keyspace::collect() {
   PageChanges changes = buckets_.collect();
   if (std::exchange(limit_changed_, false)) {

@@ -16,7 +16,10 @@ class Keyspace {
 
   static constexpr PageKey kBuckets = PagedMap::kPages;
 
-  explicit Keyspace(const HashKey& hash_key) : hash_key_(hash_key), buckets_(hash_key) {}
+  explicit Keyspace(const HashKey& hash_key)
+      : first_key_(hash_key), hash_key_(hash_key), buckets_(hash_key) {}
+
+  void adopt_hash_key(BytesView key);  // as in HashKeyed
 
   std::uint64_t hash(BytesView key) const { return hash_of(hash_key_, key); }
 
@@ -67,6 +70,7 @@ class Keyspace {
   std::optional<RecordKey> in_records(BytesView key) const;
   bool load_limit(BytesView encoded);
 
+  HashKey first_key_;
   HashKey hash_key_;
   PagedMap buckets_;
   std::uint64_t limit_ = 0;

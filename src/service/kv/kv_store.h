@@ -7,6 +7,7 @@
 #include "common/features.h"
 #include "service/audit/touched.h"
 #include "service/batch_budget.h"
+#include "service/hash_keyed.h"
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
@@ -17,12 +18,16 @@ namespace steward::kv {
 // More commands in one request are refused: the shortest replies of all must fit into one result.
 inline constexpr int kMaxRequestCommands = 1 << 16;
 
-class KvStore final : public TraceableService, public audit::NamesRecords, public BatchBudget {
+class KvStore final : public TraceableService,
+                      public audit::NamesRecords,
+                      public BatchBudget,
+                      public HashKeyed {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
   void set_rules(std::uint32_t rules) override { rules_ = Rules(rules); }
   void begin_batch() override { spent_.emplace(); }
+  void adopt_hash_key(BytesView key) override { map_.adopt_hash_key(key); }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;

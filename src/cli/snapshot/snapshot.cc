@@ -1,0 +1,140 @@
+#include "cli/snapshot/snapshot.h"
+
+#include <fmt/ranges.h>
+
+#include <array>
+
+#include "cli/snapshot/progress.h"
+#include "cli/snapshot/snapshot_files.h"
+#include "cli/snapshot/snapshot_servers.h"
+#include "process/cluster_keys.h"
+#include "process/output.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr Duration kPatienceWithSigners = 5s;
+// How far ahead of the cluster each attempt asks for a state, in sequence numbers.
+constexpr std::array<Sequence, 6> kLeads = {0, 4, 16, 64, 256, 1024};
+
+Error uncertified(const ClusterConfig& config) {
+  return {ErrorCode::kUnavailable,
+          fmt::format("too few servers{} certify one state: see `steward status`, and try another "
+                      "--site. Servers of an older release make no snapshots",
+                      needs_several_sites(config) ? " or sites" : "")};
+}
+
+// An empty restore step changes nothing, and tells where the order stands.
+Status order_nothing(SiteClient& client) {
+  const auto ordered = client.restore({});
+  return ordered ? Status() : ordered.error();
+}
+
+// The client has just had an update ordered. The servers must hear of a position before they pass
+// it, and the client's updates then take the cluster there even if all others fall silent.
+Result<SnapshotCertificate> certify_recent(const ClusterConfig& config, SiteClient& client,
+                                           SnapshotServers& servers) {
+  const Sequence first = client.seen();
+  for (const Sequence lead : kLeads) {
+    const Sequence target = client.seen() + lead;
+    servers.hold(target);
+    while (client.seen() < target) {
+      if (Status ordered = order_nothing(client); !ordered) return ordered.error();
+      (void)servers.certificate(Duration(0));
+    }
+    const auto certificate = servers.certificate(kPatienceWithSigners);
+    if (certificate && certificate->sequence >= first) return *certificate;
+    if (Status ordered = order_nothing(client); !ordered) return ordered.error();
+  }
+  return uncertified(config);
+}
+
+Result<SnapshotCertificate> certify_present(const ClusterConfig& config, SnapshotServers& servers) {
+  servers.hold(0);
+  const auto certificate = servers.certificate(kPatienceWithSigners);
+  if (!certificate) return uncertified(config);
+  process::remark(
+      "warning: the cluster cannot order updates. Enough servers certify the snapshot, but it may "
+      "be stale: it may lack the newest writes\n");
+  return *certificate;
+}
+
+// Returns the size of the state.
+Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotServers& servers,
+                               SnapshotWriter& writer) {
+  Status status;
+  std::uint64_t bytes = 0;
+  const auto write = [&](BytesView piece) {
+    if (status) status = writer.add(piece);
+    bytes += piece.size();
+  };
+  const auto check = [&status](PageKey key, BytesView content) {
+    if (status) status = check_restorable(key, content);
+  };
+  state::SnapshotWalk walk(certificate.digest, {write, check});
+  WalkProgress progress("copying");
+  while (!walk.is_complete()) {
+    if (Status given = servers.advance(certificate.sequence, walk); !given) return given.error();
+    if (!status) return status.error();
+    progress.show(walk);
+  }
+  return bytes;
+}
+
+std::string signers_of(const SnapshotCertificate& certificate) {
+  std::vector<std::string> names;
+  names.reserve(certificate.signatures.size());
+  for (const auto& [signer, signature] : certificate.signatures) names.push_back(to_string(signer));
+  return fmt::format("server{} {}", names.size() == 1 ? "" : "s", fmt::join(names, ", "));
+}
+
+}  // namespace
+
+Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& options,
+                     const std::string& directory, bool never_stale) {
+  const OperatorOptions& connection = options.connection;
+  if (Status allowed = check_operator(connection, config); !allowed) return allowed;
+  const auto own = backend_of(config, options);
+  if (!own) return own.error();
+  const auto client = SiteClient::open(*own, options.deadline);
+  if (!client) return client.error();
+  const auto writer = SnapshotWriter::create(directory);
+  if (!writer) return writer.error();
+
+  Status ordered = order_nothing(**client);
+  if (!ordered && never_stale) return ordered;
+  const auto servers = SnapshotServers::open(*own);
+  if (!servers) return servers.error();
+  const auto certificate =
+      ordered ? certify_recent(config, **client, **servers) : certify_present(config, **servers);
+  if (!certificate) return certificate.error();
+
+  process::remark("copying the state at sequence {}\n", certificate->sequence);
+  const auto bytes = download(*certificate, **servers, **writer);
+  if (!bytes) return bytes.error();
+  const SnapshotManifest manifest{own->directory->cluster_id(), *certificate, {}, {}};
+  if (Status done = (*writer)->finish(config, connection.keys, manifest); !done) return done;
+  fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
+             directory, config.name, certificate->sequence, static_cast<double>(*bytes) / 1e6,
+             signers_of(*certificate));
+  return {};
+}
+
+Status verify_snapshot(const ClusterConfig& config, const std::string& keys,
+                       const std::string& directory) {
+  const auto trusted = process::load_keys_of(config, keys);
+  if (!trusted) return trusted.error();
+  const auto snapshot = Snapshot::open(directory);
+  if (!snapshot) return snapshot.error();
+  if (Status genuine = snapshot->check_against(config, trusted->directory); !genuine)
+    return genuine;
+  if (Status whole = snapshot->read("checking"); !whole) return whole;
+  fmt::print(
+      "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
+      "The cluster's id is {}.\n",
+      directory, config.name, snapshot->certificate.sequence, signers_of(snapshot->certificate),
+      snapshot->keys.cluster_id().hex());
+  return {};
+}
+
+}  // namespace steward::cli

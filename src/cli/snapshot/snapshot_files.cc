@@ -1,0 +1,220 @@
+#include "cli/snapshot/snapshot_files.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+
+#include "cli/snapshot/progress.h"
+#include "common/features.h"
+#include "crypto/key_file_io.h"
+#include "process/cluster_keys.h"
+#include "process/output.h"
+#include "state/page_keys.h"
+#include "wire/limits.h"
+#include "wire/restore.pb.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr const char* kStateFile = "/state";
+constexpr const char* kManifestFile = "/manifest.json";
+constexpr const char* kClusterFile = "/cluster.toml";
+
+Error damaged_snapshot(const std::string& directory, const std::string& what) {
+  return {ErrorCode::kCorrupt, fmt::format("the snapshot in {} is damaged or forged: {}; use "
+                                           "another copy",
+                                           directory, what)};
+}
+
+Result<SnapshotManifest> read_manifest(const std::string& directory) {
+  const auto text = crypto::read_public_file(directory + kManifestFile);
+  if (!text) {
+    return Error{text.error().code,
+                 directory + " is no complete snapshot: " + text.error().message};
+  }
+  if (auto manifest = parse_manifest(text->view())) return *manifest;
+  return damaged_snapshot(directory,
+                          fmt::format("manifest.json is not in the format {}", kSnapshotFormat));
+}
+
+Status check_copy(const std::string& directory, const std::string& path,
+                  const crypto::Digest& digest) {
+  const auto content = crypto::read_public_file(path);
+  if (!content) return content.error();
+  if (crypto::sha256(content->view()) == digest) return {};
+  return damaged_snapshot(directory, path + " does not match its digest");
+}
+
+// False at the end of the file, and if the piece is cut off or larger than any.
+bool read_piece(std::istream& file, Bytes& piece) {
+  piece.resize(sizeof(std::uint32_t));
+  if (!file.read(piece.data(), std::ssize(piece))) return false;
+  const std::uint32_t size = read_u32(piece, 0);
+  if (size > limits::kMaxFrameBytes) return false;
+  piece.resize(size);
+  return !file.read(piece.data(), std::ssize(piece)).fail();
+}
+
+}  // namespace
+
+Status check_restorable(PageKey key, BytesView content) {
+  wire::ExecutionPage execution;
+  if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
+    const Rules rules(execution.rules());
+    if (!rules.is_known()) return bad_input("the snapshot needs a newer release of Steward");
+    if (rules.has(Feature::kRestore)) return {};
+    return bad_input(fmt::format(
+        "snapshots need cluster version {}: run `steward rules --raise`, or `steward backup` "
+        "without --snapshot",
+        Rules::first_with(Feature::kRestore).number()));
+  }
+  wire::RestoreProgress restore;
+  const bool is_restoring = key == state::kRestorePage && restore.ParseFromString(Bytes(content)) &&
+                            restore.phase() == wire::RestoreProgress::UNDER_WAY;
+  if (is_restoring)
+    return bad_input("the cluster is being restored: finish `steward restore` first");
+  return {};
+}
+
+bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other) {
+  const AccountabilityConfig& a = one.accountability;
+  const AccountabilityConfig& b = other.accountability;
+  return a.enabled == b.enabled &&
+         (!a.enabled || (a.history == b.history && a.memory_bytes == b.memory_bytes));
+}
+
+// --- writing
+
+Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::create(const std::string& directory) {
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::symlink_status(directory, ignored))) {
+    return bad_input(directory + " is there already, and is left as it is: name a new directory");
+  }
+  if (Status made = crypto::make_new_directory(directory); !made) return made.error();
+  std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(directory));
+  const std::string path = directory + kStateFile;
+  if (Status made = crypto::write_new_file(path, "", crypto::kSecretFileMode); !made) {
+    return made.error();
+  }
+  writer->state_ = std::fopen(path.c_str(), "ab");
+  if (writer->state_ == nullptr) return process::cannot_write(path, errno);
+  return writer;
+}
+
+SnapshotWriter::~SnapshotWriter() {
+  if (state_ != nullptr) (void)std::fclose(state_);
+  std::error_code ignored;
+  if (!is_finished_) std::filesystem::remove_all(directory_, ignored);
+}
+
+Status SnapshotWriter::add(BytesView piece) {
+  Bytes framed;
+  append_framed(framed, piece);
+  if (std::fwrite(framed.data(), 1, framed.size(), state_) == framed.size()) return {};
+  return process::cannot_write(directory_ + kStateFile, errno);
+}
+
+// The manifest comes last, so a snapshot that has one is complete.
+Status SnapshotWriter::finish(const ClusterConfig& config, const std::string& keys,
+                              SnapshotManifest manifest) {
+  if (std::fflush(state_) != 0 || ::fsync(fileno(state_)) != 0) {
+    return process::cannot_write(directory_ + kStateFile, errno);
+  }
+  const auto public_keys = crypto::read_public_file(crypto::cluster_keys_path(keys));
+  if (!public_keys) return public_keys.error();
+  const std::string cluster_file = to_toml(config);
+  manifest.cluster_file = crypto::sha256(cluster_file);
+  manifest.keys_file = crypto::sha256(public_keys->view());
+  const std::vector<std::pair<std::string, Bytes>> files = {
+      {directory_ + kClusterFile, cluster_file},
+      {crypto::cluster_keys_path(directory_), Bytes(public_keys->view())},
+      {directory_ + kManifestFile, to_text(manifest)}};
+  for (const auto& [path, content] : files) {
+    Status written = crypto::write_new_file(path, content, crypto::kSecretFileMode);
+    if (!written) return written;
+  }
+  is_finished_ = true;
+  return {};
+}
+
+// --- reading
+
+Result<Snapshot> Snapshot::open(const std::string& directory) {
+  const auto manifest = read_manifest(directory);
+  if (!manifest) return manifest.error();
+  for (const Status& copy :
+       {check_copy(directory, directory + kClusterFile, manifest->cluster_file),
+        check_copy(directory, crypto::cluster_keys_path(directory), manifest->keys_file)}) {
+    if (!copy) return copy.error();
+  }
+  auto config = load_cluster_config(directory + kClusterFile);
+  if (!config) return config.error();
+  auto keys = process::load_keys_of(*config, directory);
+  if (!keys) return keys.error();
+  if (keys->directory.cluster_id() != manifest->cluster_id) {
+    return damaged_snapshot(directory, "its keys are not those of its cluster");
+  }
+  Snapshot snapshot{directory, manifest->certificate, *std::move(config),
+                    std::move(keys->directory)};
+  const Status certified = snapshot.check_against(snapshot.config, snapshot.keys);
+  if (!certified) return certified.error();
+  return snapshot;
+}
+
+Status Snapshot::check_against(const ClusterConfig& trusted,
+                               const crypto::KeyDirectory& of_cluster) const {
+  if (keys.cluster_id() != of_cluster.cluster_id()) {
+    return bad_input(
+        fmt::format("the snapshot in {} is of cluster '{}' with the id {}, and the keys are of "
+                    "'{}' with the id "
+                    "{}: see --cluster and --keys",
+                    directory, config.name, keys.cluster_id().hex(), trusted.name,
+                    of_cluster.cluster_id().hex()));
+  }
+  if (!keep_the_same_account(config, trusted)) {
+    return damaged_snapshot(directory, "its settings of accountability are not the cluster's");
+  }
+  for (const auto& [signer, signature] : certificate.signatures) {
+    if (is_signed_by(trusted, of_cluster, certificate, signer, signature)) continue;
+    return damaged_snapshot(directory,
+                            "the signature of server " + to_string(signer) + " is wrong");
+  }
+  if (has_enough_signers(trusted, certificate)) return {};
+  return damaged_snapshot(directory, "too few servers have signed it");
+}
+
+Status Snapshot::read(const std::string& activity, state::SnapshotWalk::Visitor visitor,
+                      const std::function<Status()>& after_piece) const {
+  const std::string path = directory + kStateFile;
+  const auto unreadable = [&path] {
+    return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", path, std::strerror(errno))};
+  };
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return unreadable();
+  Status status;
+  visitor.page = [&status, next = visitor.page](PageKey key, BytesView content) {
+    status = check_restorable(key, content);
+    if (next) next(key, content);
+  };
+  state::SnapshotWalk walk(certificate.digest, std::move(visitor));
+  WalkProgress progress(activity);
+  std::uint64_t offset = 0;
+  for (Bytes piece; !walk.is_complete(); offset += sizeof(std::uint32_t) + piece.size()) {
+    if (!read_piece(file, piece) || !walk.take(piece)) {
+      if (file.bad()) return unreadable();
+      return damaged_snapshot(directory,
+                              fmt::format("the state is cut off or changed after byte {}", offset));
+    }
+    if (status && after_piece) status = after_piece();
+    if (!status) return status;
+    progress.show(walk);
+  }
+  if (file.peek() == std::ifstream::traits_type::eof()) return {};
+  return damaged_snapshot(directory,
+                          fmt::format("the state goes on after its end at byte {}", offset));
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,57 @@
+// A snapshot in a directory: the state, its manifest, and copies of the cluster file and of the
+// public keys (docs/protocols/snapshots.md). What is read is untrusted.
+#pragma once
+
+#include <cstdio>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "cli/snapshot/manifest.h"
+#include "state/snapshot_walk.h"
+
+namespace steward::cli {
+
+// Fails for a page which shows that the state could not be restored.
+Status check_restorable(PageKey key, BytesView content);
+
+// Removes the directory again unless finish() has succeeded.
+class SnapshotWriter {
+ public:
+  // Fails if the directory exists.
+  static Result<std::unique_ptr<SnapshotWriter>> create(const std::string& directory);
+  ~SnapshotWriter();
+  SnapshotWriter(const SnapshotWriter&) = delete;
+  SnapshotWriter& operator=(const SnapshotWriter&) = delete;
+
+  Status add(BytesView piece);
+  // The snapshot is durable when it returns. `keys` is the directory that has cluster.pub.
+  Status finish(const ClusterConfig& config, const std::string& keys, SnapshotManifest manifest);
+
+ private:
+  explicit SnapshotWriter(std::string directory) : directory_(std::move(directory)) {}
+
+  const std::string directory_;
+  std::FILE* state_ = nullptr;
+  bool is_finished_ = false;
+};
+
+struct Snapshot {
+  std::string directory;
+  SnapshotCertificate certificate;
+  ClusterConfig config;  // of the cluster that it was taken of
+  crypto::KeyDirectory keys;
+
+  // Checks all but the state against the snapshot's own copies of the cluster file and keys.
+  static Result<Snapshot> open(const std::string& directory);
+  // Checks the same against files that the caller trusts.
+  Status check_against(const ClusterConfig& trusted, const crypto::KeyDirectory& of_cluster) const;
+  // Reads and checks the state, and shows its progress. `after_piece` may end that with an error.
+  Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
+              const std::function<Status()>& after_piece = {}) const;
+};
+
+// Whether the state of one cluster can be that of the other.
+bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other);
+
+}  // namespace steward::cli

@@ -1,0 +1,253 @@
+"""A snapshot is of one moment, cannot be changed unnoticed, and starts a cluster of another shape."""
+
+import json
+import os
+import random
+import shutil
+import subprocess
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from cluster_case import PATIENCE_S, Cluster, Redis, ReplyError, wait_for
+
+STEWARD = os.environ["STEWARD"]
+ACCOUNTS = [f"account:{number}" for number in range(200)]
+BALANCE = 1000
+LARGE = {f"large:{number}": random.Random(number).randbytes(400_000) for number in range(20)}
+
+
+class Bank(threading.Thread):
+    """Moves money between accounts in transactions, and counts them."""
+
+    def __init__(self, port):
+        super().__init__(daemon=True)
+        self.redis = Redis("127.0.0.1", port, timeout_s=PATIENCE_S)
+        self.transfers = 0
+        self.closed = threading.Event()
+        self.start()
+
+    def run(self):
+        with self.redis:
+            while not self.closed.is_set():
+                giver, taker = random.sample(ACCOUNTS, 2)
+                amount = str(random.randint(1, 99))
+                replies = self.redis.pipeline([("MULTI",), ("DECRBY", giver, amount),
+                                               ("INCRBY", taker, amount), ("INCR", "transfers"),
+                                               ("EXEC",)])
+                self.transfers += not isinstance(replies[-1], ReplyError)
+
+    def close(self):
+        self.closed.set()
+        self.join(PATIENCE_S)
+
+
+class SnapshotCase(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(tempfile.mkdtemp(prefix="steward-test-"))
+        self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
+        self.snapshot = self.directory / "snapshot"
+
+    def cluster(self, wide, local, sites, top=(), keygen=(), program=()):
+        """With `program`, which is another service, it has no gateways."""
+        cluster = Cluster(STEWARD, tempfile.mkdtemp(dir=self.directory), wide, local, sites,
+                          shaped=False, ordering=("checkpoint_interval = 16",), top=top)
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys("--client=user", *keygen)
+        if program:
+            for site, server in cluster.live_servers():
+                cluster.start_server(site, server, program)
+        else:
+            cluster.start()
+        wait_for("the cluster is healthy", lambda: cluster.health()[0] == 0)
+        return cluster
+
+    @staticmethod
+    def redis(cluster, site=0):
+        return Redis("127.0.0.1", cluster.gateway_ports[site], timeout_s=PATIENCE_S)
+
+    @staticmethod
+    def command(cluster, *words):
+        return [STEWARD, *map(str, words), "--cluster", str(cluster.file), "--keys",
+                str(cluster.keys)]
+
+    def steward(self, cluster, *words, code=0):
+        done = subprocess.run(self.command(cluster, *words), stdin=subprocess.DEVNULL, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+    def assert_equal_states(self, cluster):
+        def equal():
+            states = [(one.sequence, one.digest) for one in cluster.status().values()
+                      if not cluster.is_trusted_node(*one.id)]
+            holders = [one for one in cluster.live_servers() if not cluster.is_trusted_node(*one)]
+            return len(states) == len(holders) and len(set(states)) == 1
+        wait_for("all servers have the same state", equal)
+
+
+class Restoring(SnapshotCase):
+    def snapshot_of_a_bank(self, cluster):
+        """Returns how many transfers were acknowledged before the snapshot."""
+        with self.redis(cluster) as redis:
+            redis.pipeline([("SET", account, str(BALANCE)) for account in ACCOUNTS])
+            for key, value in LARGE.items():
+                redis.command("SET", key, value)
+        banks = [Bank(port) for port in cluster.gateway_ports * 2]
+        try:
+            wait_for("transfers run", lambda: all(bank.transfers > 5 for bank in banks))
+            before = sum(bank.transfers for bank in banks)
+            self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        finally:
+            for bank in banks:
+                bank.close()
+        self.assertIn("is intact", self.steward(cluster, "backup", "--verify", self.snapshot))
+        return before
+
+    def check_bank(self, cluster, transfers):
+        with self.redis(cluster, len(cluster.sites) - 1) as redis:
+            redis.command("INCR", "checks")  # This connection's reads now follow the restore.
+            balances = [int(one) for one in redis.command("MGET", *ACCOUNTS)]
+            self.assertEqual(sum(balances), BALANCE * len(ACCOUNTS))
+            self.assertNotEqual(set(balances), {BALANCE})
+            self.assertGreaterEqual(int(redis.command("GET", "transfers")), transfers)
+            for key, value in LARGE.items():
+                self.assertTrue(redis.command("GET", key) == value, key)
+            self.assertEqual(redis.command("DBSIZE"), len(ACCOUNTS) + len(LARGE) + 2)
+        self.assert_equal_states(cluster)
+
+    @staticmethod
+    def destroy(cluster):
+        cluster.stop()
+        shutil.rmtree(cluster.directory)
+
+    def test_accounts_are_balanced_in_clusters_of_other_shapes(self):
+        old = self.cluster("paxos", "pbft+paxos+single", 3)
+        old.kill_server(0, 3)
+        transfers = self.snapshot_of_a_bank(old)
+        self.destroy(old)
+
+        new = self.cluster("paxos", "trusted", 1)
+        self.assertIn("is restored", self.steward(new, "restore", self.snapshot))
+        self.check_bank(new, transfers)
+        self.assertIn("is restored", self.steward(new, "restore", self.snapshot))
+        self.assertIn("a snapshot is restored", new.log(0, 3))
+
+        # An executor that has lost its disk needs no snapshot, and the next cluster gets the hash
+        # key of the first.
+        new.kill_server(0, 5)
+        new.wipe_server(0, 5)
+        new.start_server(0, 5)
+        self.assert_equal_states(new)
+        self.steward(new, "backup", "--snapshot", self.directory / "second")
+        self.destroy(new)
+        third = self.cluster("steward", "pbft", 1)
+        self.steward(third, "restore", self.directory / "second")
+        self.check_bank(third, transfers)
+        self.assertIn("another snapshot", self.steward(third, "restore", self.snapshot, code=3))
+
+    def test_an_interrupted_restore_keeps_the_accountability_graph(self):
+        accountability = ("accountability = true",)
+        old = self.cluster("pbft", "single", 4, accountability)
+        transfers = self.snapshot_of_a_bank(old)
+        signers = json.loads((self.snapshot / "manifest.json").read_text())["signatures"]
+        self.assertGreater(len({signer["site"] for signer in signers}), 1)
+        self.destroy(old)
+        self.assertIn("[accountability]", self.steward(self.cluster("paxos", "single", 1),
+                                                       "restore", self.snapshot, code=3))
+
+        new = self.cluster("paxos", "pbft", 1, accountability)
+        with subprocess.Popen(self.command(new, "restore", self.snapshot),
+                              stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as restore:
+            wait_for("the restore begins", lambda: "a restore begins" in new.log(0, 0))
+            restore.kill()
+        new.kill_servers(new.live_servers())
+        for server in range(4):
+            new.start_server(0, server)
+        self.steward(new, "restore", self.snapshot)
+        self.check_bank(new, transfers)
+        self.assertGreater(new.status()[0, 0].graph["updates"], len(LARGE))
+
+    def test_a_service_of_ones_own(self):
+        counter = os.environ["COUNTER"]
+
+        def add(cluster, number):
+            return subprocess.run([counter, "add", cluster.file, cluster.keys, str(number)],
+                                  capture_output=True, text=True, timeout=PATIENCE_S).stdout
+
+        old = self.cluster("paxos", "single", 1, program=[counter])
+        add(old, 40)
+        self.steward(old, "backup", "--snapshot", self.snapshot)
+        new = self.cluster("paxos", "paxos", 1, program=[counter])
+        self.steward(new, "restore", self.snapshot)
+        self.assertEqual(add(new, 2), "42\n")
+
+
+class Refusing(SnapshotCase):
+    def small_snapshot(self, cluster):
+        with self.redis(cluster) as redis:
+            redis.pipeline([("SET", account, str(BALANCE)) for account in ACCOUNTS])
+        return self.steward(cluster, "backup", "--snapshot", self.snapshot)
+
+    def test_a_changed_byte_in_any_file(self):
+        cluster = self.cluster("paxos", "single", 1)
+        self.small_snapshot(cluster)
+        cluster.stop()
+        new = self.cluster("paxos", "single", 1)
+        self.assertEqual(len(list(self.snapshot.iterdir())), 4)
+        for path in self.snapshot.iterdir():
+            content = path.read_bytes()
+            places = [0, len(content) - 1, *random.Random(1).sample(range(len(content)), 8)]
+            changes = [content[:at] + bytes([content[at] ^ 1]) + content[at + 1:] for at in places]
+            for changed in (*changes, content[:-1], content + b"\n", b""):
+                path.write_bytes(changed)
+                self.assertIn("damaged", self.steward(cluster, "backup", "--verify", self.snapshot,
+                                                      code=1))
+            self.assertIn("damaged", self.steward(new, "restore", self.snapshot, code=1))
+            path.write_bytes(content)
+        self.assertEqual(new.status()[0, 0].updates, 0)
+        self.steward(cluster, "backup", "--verify", self.snapshot)
+        self.assertIn("see --cluster and --keys",
+                      self.steward(new, "backup", "--verify", self.snapshot, code=3))
+
+    def test_too_few_signatures(self):
+        cluster = self.cluster("paxos", "pbft", 1)
+        self.small_snapshot(cluster)
+        path = self.snapshot / "manifest.json"
+        manifest = json.loads(path.read_text())
+        del manifest["signatures"][1:]
+        path.write_text(json.dumps(manifest, indent=2) + "\n")
+        self.assertIn("too few servers",
+                      self.steward(cluster, "backup", "--verify", self.snapshot, code=1))
+
+    def test_mistakes(self):
+        cluster = self.cluster("paxos", "single", 1)
+        self.assertIn("not an operator", self.steward(cluster, "backup", "--snapshot",
+                                                      self.snapshot, "--client", "user", code=3))
+        self.small_snapshot(cluster)
+        self.assertIn("is there already",
+                      self.steward(cluster, "backup", "--snapshot", self.snapshot, code=3))
+        self.assertIn("already executed", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.assertIn("no complete snapshot",
+                      self.steward(cluster, "restore", self.directory, code=3))
+
+        older = self.cluster("paxos", "single", 1, keygen=("--rules=6",))
+        self.assertIn("too old", self.steward(older, "restore", self.snapshot, code=3))
+        self.assertIn("rules --raise",
+                      self.steward(older, "backup", "--snapshot", self.directory / "old", code=3))
+        self.assertFalse((self.directory / "old").exists())
+
+    def test_a_site_that_cannot_order_warns(self):
+        cluster = self.cluster("paxos", "pbft", 1)
+        self.small_snapshot(cluster)
+        self.assert_equal_states(cluster)
+        cluster.kill_servers([(0, 0), (0, 1)])
+        self.assertIn("may be stale",
+                      self.steward(cluster, "backup", "--snapshot", self.directory / "stale"))
+        self.steward(cluster, "backup", "--verify", self.directory / "stale")
+
+
+if __name__ == "__main__":
+    unittest.main()
