@@ -9,6 +9,7 @@
 #include <set>
 
 #include "client/trust.h"
+#include "common/bytes.h"
 #include "wire/client.pb.h"
 
 namespace steward::client {
