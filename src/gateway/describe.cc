@@ -182,6 +182,27 @@ void run_command_list(Shared& /*shared*/, Session& /*session*/, const kv::Comman
 }
 
 // Libraries insist on every field of Redis 7.0; what is not counted here is 0.
+std::string upper_case(std::string_view name) {
+  std::string upper(name);
+  for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  return upper;
+}
+
+void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
+              kv::Value& reply) {
+  const auto add = [&reply](const std::string& line) {
+    reply.mutable_array()->add_values()->set_simple(line);
+  };
+  add(upper_case(command.args(0)) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+  const std::string prefix = kv::lower_case(command.args(0)) + "|";
+  for (const LocalCommand& row : local_commands()) {
+    if (!row.spec.name.starts_with(prefix)) continue;
+    add(upper_case(row.spec.name.substr(prefix.size())) + (row.arguments.empty() ? "" : " ") +
+        std::string(row.arguments));
+    add("    " + std::string(row.spec.summary) + ".");
+  }
+}
+
 std::string describe_session(const Session& session) {
   const std::string multi =
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");

@@ -19,6 +19,11 @@ void run_command_info(Shared& shared, Session& session, const kv::Command& comma
 void run_command_list(Shared& shared, Session& session, const kv::Command& command,
                       kv::Value& reply);
 
+std::string upper_case(std::string_view name);
+
+// HELP of any command that has subcommands.
+void run_help(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+
 // One line of CLIENT LIST, without its end.
 std::string describe_session(const Session& session);
 

@@ -295,8 +295,8 @@ constexpr std::string_view kSlowConnection = "slow connection";
 
 constexpr LocalCommand local(std::string_view name, int arity, std::string_view flags,
                              std::string_view categories, std::string_view group,
-                             std::string_view since, std::string_view summary,
-                             LocalHandler handler) {
+                             std::string_view since, std::string_view summary, LocalHandler handler,
+                             std::string_view arguments = {}) {
   return {{.name = name,
            .arity = arity,
            .flags = flags,
@@ -305,7 +305,8 @@ constexpr LocalCommand local(std::string_view name, int arity, std::string_view 
            .since = since,
            .summary = summary,
            .complexity = "O(1)"},
-          handler};
+          handler,
+          arguments};
 }
 
 constexpr LocalCommand kLocalCommands[] = {
@@ -315,6 +316,8 @@ constexpr LocalCommand kLocalCommands[] = {
           "A container for commands on connections", nullptr),
     local("client|getname", 2, kConnectionFlags, kSlowConnection, "connection", "2.6.9",
           "Returns the name of the connection", run_client_getname),
+    local("client|help", 2, "loading stale", kSlowConnection, "connection", "5.0.0",
+          "Prints this help", run_help),
     local("client|id", 2, kConnectionFlags, kSlowConnection, "connection", "5.0.0",
           "Returns the number of the connection", run_client_id),
     local("client|info", 2, kConnectionFlags, kSlowConnection, "connection", "6.2.0",
@@ -323,29 +326,34 @@ constexpr LocalCommand kLocalCommands[] = {
           "connection", "2.4.0", "Describes every connection of this gateway", run_client_list),
     local("client|no-evict", 3, "admin noscript loading stale", "admin slow dangerous connection",
           "connection", "7.0.0", "Protects the connection from eviction, which never happens here",
-          run_client_no_evict),
+          run_client_no_evict, "(ON|OFF)"),
     local("client|setinfo", 4, kConnectionFlags, kSlowConnection, "connection", "7.2.0",
-          "Notes the client library's name or version", run_client_setinfo),
+          "Notes the client library's name or version", run_client_setinfo,
+          "(LIB-NAME|LIB-VER) <value>"),
     local("client|setname", 3, kConnectionFlags, kSlowConnection, "connection", "2.6.9",
-          "Names the connection", run_client_setname),
+          "Names the connection", run_client_setname, "<name>"),
     local("command", -1, "loading stale", kSlowConnection, "server", "2.8.13",
           "Describes every command", run_command),
     local("command|count", 2, "loading stale", kSlowConnection, "server", "2.8.13",
           "Counts the commands", run_command_count),
     local("command|docs", -2, "loading stale", kSlowConnection, "server", "7.0.0",
-          "Documents commands", run_command_docs),
+          "Documents commands", run_command_docs, "[<command-name> ...]"),
     local("command|getkeys", -3, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Returns the keys in a command", run_command_getkeys),
+          "Returns the keys in a command", run_command_getkeys, "<full-command>"),
+    local("command|help", 2, "loading stale", kSlowConnection, "server", "5.0.0",
+          "Prints this help", run_help),
     local("command|info", -2, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Describes some commands", run_command_info),
+          "Describes some commands", run_command_info, "[<command-name> ...]"),
     local("command|list", -2, "loading stale", kSlowConnection, "server", "7.0.0",
           "Lists the names of the commands", run_command_list),
     local("config", -2, "", "slow", "server", "2.0.0", "A container for commands on settings",
           nullptr),
     local("config|get", -3, "admin noscript loading stale", "admin slow dangerous", "server",
-          "2.0.0", "Returns settings of the gateway", run_config_get),
+          "2.0.0", "Returns settings of the gateway", run_config_get, "<pattern> [<pattern> ...]"),
+    local("config|help", 2, "loading stale", "slow", "server", "5.0.0", "Prints this help",
+          run_help),
     local("config|set", -4, "admin noscript loading stale", "admin slow dangerous", "server",
-          "2.0.0", "Changes settings of the gateway", run_config_set),
+          "2.0.0", "Changes settings of the gateway", run_config_set, "<directive> <value>"),
     local("discard", 1, kControlFlags, "fast transaction", "transactions", "2.0.0",
           "Forgets a transaction", nullptr),
     local("echo", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
@@ -383,8 +391,7 @@ bool is_container(const LocalCommand& row) {
 
 // As Redis quotes it in the error.
 std::string unknown_subcommand_error(const LocalCommand& container, std::string_view subcommand) {
-  std::string name(container.spec.name);
-  for (char& c : name) c = static_cast<char>(c - 'a' + 'A');
+  const std::string name = upper_case(container.spec.name);
   const std::string_view quoted =
       subcommand.substr(0, std::min<std::size_t>(128, subcommand.find('\0')));
   return "ERR unknown subcommand '" + std::string(quoted) + "'. Try " + name + " HELP.";

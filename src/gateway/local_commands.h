@@ -16,6 +16,7 @@ using LocalHandler = void (*)(Shared&, Session&, const kv::Command&, kv::Value& 
 struct LocalCommand {
   kv::CommandSpec spec;
   LocalHandler handler = nullptr;
+  std::string_view arguments;  // of a subcommand, as HELP shows them
 };
 
 std::span<const LocalCommand> local_commands();

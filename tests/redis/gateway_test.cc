@@ -30,6 +30,16 @@ TEST_F(GatewayTest, RedisCli) {
       std::string::npos);
 }
 
+TEST_F(GatewayTest, TheHelpThatErrorsPointToListsTheSubcommands) {
+  EXPECT_TRUE(cli("client help").starts_with("CLIENT <subcommand> [<arg>"));
+  EXPECT_NE(cli("CLIENT HELP").find("\nSETNAME <name>\n    Names the connection.\n"),
+            std::string::npos);
+  EXPECT_NE(cli("-3 config help").find("\nGET <pattern>"), std::string::npos);
+  EXPECT_EQ(cli("config help").find("SETNAME"), std::string::npos);
+  EXPECT_NE(cli("command help").find("\nCOUNT\n"), std::string::npos);
+  EXPECT_NE(cli("config help me").find("wrong number of arguments"), std::string::npos);
+}
+
 TEST_F(GatewayTest, RedisBenchmark) {
   const std::string text =
       shell("redis-benchmark -p " + port() + " -t set,get,incr,mset -n 20000 -c 50 -P 16 -q");
