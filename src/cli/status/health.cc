@@ -330,7 +330,7 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
     const char* const after =
-        leads == site && config.sites.size() > 1 ? "; it leads, and another takes over" : "";
+        leads == site && !reach.able_sites().empty() ? "; it leads, and another takes over" : "";
     if (able == 0) {
       const std::size_t answering =
           one.servers.size() -
@@ -380,6 +380,14 @@ Lead leader_site(const ClusterConfig& config, const Statuses& all) {
 }
 
 Health judge(const ClusterConfig& config, const Statuses& statuses) {
+  if (statuses.empty()) {
+    Health unknown;
+    unknown.problems = {
+        "no server answers: start the servers, or check the network from here and the addresses in "
+        "the cluster file"};
+    unknown.can_lose = "Nothing is known about its state.";
+    return unknown;
+  }
   const Reach reach(config, statuses);
   const Statuses voters = without_executors(config, statuses);
   const Statuses holders = without_trusted_nodes(config, statuses);

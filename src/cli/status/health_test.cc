@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <stdexcept>
 
@@ -70,6 +71,27 @@ void cut(Statuses& statuses, const std::function<bool(ServerId, ServerId)>& betw
 void stand_still(Statuses& statuses, ServerId server) {
   statuses.at(server).set_updates_wait(true);
   statuses.at(server).set_standstill_us(9'000'000);
+}
+
+TEST(Health, NobodyAnswers) {
+  const Health health = judge(cluster(), {});
+  EXPECT_FALSE(health.healthy);
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_TRUE(health.problems[0].starts_with("no server answers: start the servers"));
+  EXPECT_EQ(health.can_lose, "Nothing is known about its state.");
+}
+
+TEST(Health, OnlyAQuorumOfSitesReplacesTheLeaderSite) {
+  const ClusterConfig config = cluster();
+  Statuses statuses = all_well(config);
+  const auto takes_over_without = [&](SiteId site) {
+    std::erase_if(statuses, [site](const auto& one) { return one.first.site == site; });
+    return std::ranges::any_of(judge(config, statuses).problems, [](const std::string& problem) {
+      return problem.ends_with("another takes over");
+    });
+  };
+  EXPECT_TRUE(takes_over_without(0));
+  EXPECT_FALSE(takes_over_without(1));
 }
 
 TEST(Health, AllWell) {
