@@ -2,61 +2,100 @@
 
 #include <sys/stat.h>
 
+#include <utility>
+
 #include "common/log.h"
 
 namespace steward::gateway {
+namespace {
 
-Result<Access> Access::load(AccessFiles files) {
-  Access access(std::move(files));
-  access.used_ = access.seen_ = access.stamps();
-  if (Status status = access.read(); !status) return status.error();
-  return access;
+constexpr std::time_t kWarningPauseSeconds = std::time_t{24} * 3600;
+
+void log_reload(const Status& status, const char* what) {
+  if (status) return log::info("took up the changed {}", what);
+  log::warning("goes on with the {} that it has: {}", what, status.error().message);
 }
 
-// All or nothing.
-Status Access::read() {
-  std::unique_ptr<const Passwords> passwords;
-  if (!files_.passwords.empty()) {
-    auto read = Passwords::read(files_.passwords);
-    if (!read) return read.error();
-    passwords = std::make_unique<const Passwords>(std::move(*read));
-  }
-  std::unique_ptr<const TlsServer> tls;
-  if (!files_.tls.certificate.empty()) {
-    auto loaded = TlsServer::load(files_.tls);
-    if (!loaded) return loaded.error();
-    tls = std::make_unique<const TlsServer>(std::move(*loaded));
-  }
-  passwords_ = std::move(passwords);
-  tls_ = std::move(tls);
-  return {};
-}
+}  // namespace
 
-std::vector<Access::Stamp> Access::stamps() const {
+Access::Watched::Watched(std::vector<std::string> paths)
+    : paths_(std::move(paths)), used_(stamps()), seen_(used_) {}
+
+std::vector<Access::Watched::Stamp> Access::Watched::stamps() const {
   std::vector<Stamp> stamps;
-  for (const std::string* path :
-       {&files_.passwords, &files_.tls.certificate, &files_.tls.key, &files_.tls.authority}) {
+  for (const std::string& path : paths_) {
     struct stat info {};
-    if (path->empty() || ::stat(path->c_str(), &info) != 0) info = {};
+    if (path.empty() || ::stat(path.c_str(), &info) != 0) info = {};
     stamps.push_back({static_cast<std::int64_t>(info.st_ino), info.st_size, info.st_ctim.tv_sec,
                       info.st_ctim.tv_nsec});
   }
   return stamps;
 }
 
-void Access::refresh() {
-  auto now = stamps();
-  const bool rests = now == seen_;
-  seen_ = now;
+bool Access::Watched::has_settled_change() {
   // Certificate and key are two files, and neither is written at once.
-  if (!rests || now == used_) return;
-  used_ = std::move(now);
-  if (const Status status = read(); status.ok()) {
-    log::info("took up the changed files of passwords and certificates");
-  } else {
-    log::warning("goes on with the passwords and certificates that it has: {}",
-                 status.error().message);
+  const std::vector<Stamp> before = std::exchange(seen_, stamps());
+  if (seen_ != before || seen_ == used_) return false;
+  used_ = seen_;
+  return true;
+}
+
+Access::Access(AccessFiles files)
+    : files_(std::move(files)),
+      password_file_({files_.passwords}),
+      certificate_files_({files_.tls.certificate, files_.tls.key}),
+      authority_file_({files_.tls.authority}) {}
+
+Result<Access> Access::load(AccessFiles files) {
+  Access access(std::move(files));
+  if (!access.files_.passwords.empty()) {
+    if (Status status = access.read_passwords(); !status) return status.error();
   }
+  if (!access.files_.tls.certificate.empty()) {
+    if (Status status = access.use(TlsServer::load(access.files_.tls)); !status)
+      return status.error();
+  }
+  access.log_due_warnings();
+  return access;
+}
+
+Status Access::read_passwords() {
+  auto read = Passwords::read(files_.passwords);
+  if (!read) return read.error();
+  for (const std::string& warning : read->warnings()) log::warning("{}", warning);
+  passwords_ = std::make_unique<const Passwords>(std::move(*read));
+  return {};
+}
+
+Status Access::use(Result<TlsServer> tls) {
+  if (!tls) return tls.error();
+  tls_ = std::make_unique<const TlsServer>(std::move(*tls));
+  return {};
+}
+
+void Access::refresh() {
+  if (password_file_.has_settled_change()) log_reload(read_passwords(), "passwords");
+  if (!tls_) return;
+  if (certificate_files_.has_settled_change()) {
+    log_reload(use(tls_->with_new_certificate()), "certificate and key");
+  }
+  if (authority_file_.has_settled_change()) {
+    log_reload(use(tls_->with_new_authority()), "authorities and revocation lists");
+  }
+  log_due_warnings();
+}
+
+std::vector<std::string> Access::take_due_warnings(std::time_t now) {
+  if (!tls_) return {};
+  std::vector<std::string> warnings = tls_->warnings(now);
+  if (warnings == warned_of_ && now - warned_at_ < kWarningPauseSeconds) return {};
+  warned_of_ = warnings;
+  warned_at_ = now;
+  return warnings;
+}
+
+void Access::log_due_warnings() {
+  for (const std::string& line : take_due_warnings(std::time(nullptr))) log::warning("{}", line);
 }
 
 }  // namespace steward::gateway

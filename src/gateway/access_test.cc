@@ -110,6 +110,30 @@ TEST_F(AccessTest, ChangedFilesAreTakenUpOnceTheyRest) {
   EXPECT_TRUE(access->passwords()->accept("third"));
 }
 
+TEST_F(AccessTest, ExpiryIsWarnedOfFourteenDaysAheadAndThenDaily) {
+  constexpr std::time_t kDay = 86'400;
+  run("openssl req -x509 -key a.key -days 30 -subj /CN=own -out month.crt");
+  run("openssl req -x509 -key ec.key -days 60 -subj /CN=issuer >> month.crt");
+  run("openssl req -x509 -key ec.key -days 90 -subj /CN=authority -out quarter.crt");
+  auto access = load("month.crt", "a.key", "quarter.crt");
+  ASSERT_TRUE(access.ok()) << access.error().message;
+  const std::time_t now = std::time(nullptr);
+  const auto expect = [&](std::time_t later, const std::vector<std::string>& parts) {
+    const std::vector<std::string> said = access->take_due_warnings(now + later);
+    ASSERT_EQ(said.size(), parts.size()) << later;
+    for (std::size_t i = 0; i < said.size(); ++i) {
+      EXPECT_NE(said[i].find(parts[i]), std::string::npos) << said[i];
+    }
+  };
+  const std::string own = "/CN=own in " + path("month.crt");
+  expect(16 * kDay - 3600, {});
+  expect(16 * kDay + 1, {own + " expires on 2"});
+  expect(17 * kDay, {});
+  expect(17 * kDay + 1, {own + " expires on"});
+  expect(31 * kDay, {own + " has expired"});
+  expect(77 * kDay, {"/CN=authority in " + path("quarter.crt") + " expires on", "/CN=issuer", own});
+}
+
 // So that nobody keeps us reading who sends nothing else.
 TEST_F(AccessTest, AReadEndsWithEachNewKeyOfTls) {
   const auto access = load("a.crt", "a.key");

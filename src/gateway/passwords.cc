@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxPasswords = 1000;
 constexpr std::size_t kMaxPasswordBytes = 512;  // as in Redis
+constexpr BytesView kBlanks = " \t\r\v\f";
 constexpr BytesView kUtf8Mark = "\xef\xbb\xbf";
 
 }  // namespace
@@ -32,7 +33,14 @@ Result<Passwords> Passwords::parse(BytesView text, const std::string& source_nam
     BytesView password = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
     if (password.ends_with('\r')) password.remove_suffix(1);
-    if (password.empty()) continue;
+    const std::size_t first = password.find_first_not_of(kBlanks);
+    if (first == BytesView::npos || password[first] == '#') continue;
+    if (first > 0 || kBlanks.find(password.back()) != BytesView::npos) {
+      passwords.warnings_.push_back(
+          source_name + ":" + std::to_string(line) + ": the password " +
+          (first > 0 ? "begins" : "ends") +
+          " with a blank, which clients must send too: remove it if you did not mean it");
+    }
     if (password.size() > kMaxPasswordBytes) {
       return bad_input(source_name + ":" + std::to_string(line) +
                        ": a password has at most 512 bytes");
@@ -43,7 +51,8 @@ Result<Passwords> Passwords::parse(BytesView text, const std::string& source_nam
     passwords.digests_.push_back(crypto::sha256(password));
   }
   if (passwords.size() == 0) {
-    return bad_input(source_name + " holds no password: write one into it, a line each");
+    return bad_input(source_name +
+                     " holds no password: write one into it, on a line that does not start with #");
   }
   return passwords;
 }

@@ -1,5 +1,6 @@
 // The passwords of the Redis port: the lines of a file, each as good as the other, so that a new
-// one can be handed out before the old one goes. Only their digests are kept.
+// one can be handed out before the old one goes. Blank lines and lines that start with '#' are
+// skipped. Only digests are kept.
 #pragma once
 
 #include <string>
@@ -20,8 +21,12 @@ class Passwords {
   bool accept(BytesView password) const;
   std::size_t size() const { return digests_.size(); }
 
+  // About lines that are probably not what was meant. They quote no password.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
  private:
   std::vector<crypto::Digest> digests_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace steward::gateway

@@ -27,10 +27,31 @@ TEST(Passwords, AreTheLinesOfAFileHoweverItIsWritten) {
   }
 }
 
+TEST(Passwords, CommentsAndBlankLinesAreNone) {
+  const auto passwords = Passwords::parse("#\n# old\n  # indented\n \n\t \r\nse#cret\n", "file");
+  ASSERT_TRUE(passwords.ok()) << passwords.error().message;
+  EXPECT_EQ(passwords->size(), 1U);
+  EXPECT_TRUE(passwords->accept("se#cret"));
+  for (const char* wrong : {"#", "# old", " ", "se"})
+    EXPECT_FALSE(passwords->accept(wrong)) << wrong;
+  EXPECT_TRUE(passwords->warnings().empty());
+}
+
+TEST(Passwords, BlanksAroundOneCountAndAreWarnedOf) {
+  const auto passwords = Passwords::parse("in side\r\nsecret \r\n\tsecret\n", "file");
+  ASSERT_TRUE(passwords.ok()) << passwords.error().message;
+  EXPECT_TRUE(passwords->accept("secret "));
+  EXPECT_FALSE(passwords->accept("secret"));
+  ASSERT_EQ(passwords->warnings().size(), 2U);
+  EXPECT_TRUE(passwords->warnings()[0].starts_with("file:2: the password ends with a blank"));
+  EXPECT_TRUE(passwords->warnings()[1].starts_with("file:3: the password begins with a blank"));
+}
+
 // An open door would be the worst reading of a file that somebody emptied.
 TEST(Passwords, WhatHoldsNoneIsRefused) {
-  for (const char* text : {"", "\n", "\r\n\r\n", "\xef\xbb\xbf"}) {
-    EXPECT_EQ(error_of(text), "file holds no password: write one into it, a line each");
+  for (const char* text : {"", "\n", "\r\n\r\n", "\xef\xbb\xbf", "# none\n \t\n"}) {
+    EXPECT_EQ(error_of(text),
+              "file holds no password: write one into it, on a line that does not start with #");
   }
   EXPECT_EQ(error_of(BytesView("\xff\xfep\0w\0", 6)),
             "file is not a text in UTF-8: save it as one, a password a line");

@@ -1,14 +1,17 @@
 #include "gateway/tls.h"
 
+#include <fmt/chrono.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
+#include <array>
 #include <csignal>
 #include <functional>
 
-#include "common/log.h"
 #include "crypto/key_file_io.h"
+#include "gateway/revocation.h"
 
 namespace steward::gateway {
 namespace {
@@ -23,6 +26,9 @@ struct Free {
 using Bio = std::unique_ptr<BIO, Free<BIO_free>>;
 using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY_free>>;
 using Certificate = std::unique_ptr<X509, Free<X509_free>>;
+using RevocationList = std::unique_ptr<X509_CRL, Free<X509_CRL_free>>;
+
+constexpr std::time_t kExpiryWarningSeconds = std::time_t{14} * 24 * 3600;
 
 // What is wrong with a file, and OpenSSL's reason where it has one.
 Error unusable(const std::string& path, const std::string& what) {
@@ -41,18 +47,23 @@ int has_passphrase(char* /*buffer*/, int /*size*/, int /*writing*/, void* asked)
   return -1;
 }
 
-// Has `use` take every certificate that is left; it says whether it could. One that is not whole is
-// an error: the file may still be being written.
+// Whether reading has stopped at the end of the file. `what` is an error if it is not whole: the
+// file may still be being written.
+Status check_end(const std::string& path, const std::string& what) {
+  const unsigned long reason = ERR_peek_last_error();
+  if (ERR_GET_LIB(reason) != ERR_LIB_PEM || ERR_GET_REASON(reason) != PEM_R_NO_START_LINE) {
+    return unusable(path, "holds " + what + " that is not whole");
+  }
+  ERR_clear_error();  // that there are no more
+  return {};
+}
+
+// Has `use` take every certificate that is left; it says whether it could.
 Status use_each(BIO* bio, const std::string& path, const std::function<bool(X509*)>& use) {
   while (const Certificate one{PEM_read_bio_X509(bio, nullptr, nullptr, nullptr)}) {
     if (!use(one.get())) return unusable(path, "holds a certificate that is not accepted");
   }
-  const unsigned long reason = ERR_peek_last_error();
-  if (ERR_GET_LIB(reason) != ERR_LIB_PEM || ERR_GET_REASON(reason) != PEM_R_NO_START_LINE) {
-    return unusable(path, "holds a certificate that is not whole");
-  }
-  ERR_clear_error();  // that there are no more
-  return {};
+  return check_end(path, "a certificate or revocation list");
 }
 
 // The server's own certificate comes first, then those of its issuers.
@@ -70,14 +81,9 @@ Status use_certificates(SSL_CTX* context, const std::string& path) {
   if (SSL_CTX_use_certificate(context, own.get()) != 1) {
     return unusable(path, "holds a certificate that is not accepted");
   }
-  const Status issuers = use_each(bio.get(), path, [context](X509* issuer) {
+  return use_each(bio.get(), path, [context](X509* issuer) {
     return SSL_CTX_add1_chain_cert(context, issuer) == 1;
   });
-  if (!issuers) return issuers.error();
-  if (X509_cmp_current_time(X509_get0_notAfter(own.get())) < 0) {
-    log::warning("the certificate in {} has expired: clients will refuse it", path);
-  }
-  return {};
 }
 
 Status use_key(SSL_CTX* context, const TlsFiles& files) {
@@ -104,7 +110,7 @@ Status use_key(SSL_CTX* context, const TlsFiles& files) {
                    "before those of its issuers");
 }
 
-Status ask_for_certificates(SSL_CTX* context, const std::string& path) {
+Status read_authority(SSL_CTX* context, const std::string& path) {
   const auto content = crypto::read_public_file(path);
   if (!content) return content.error();
   const Bio bio = memory_of(content->view());
@@ -118,8 +124,69 @@ Status ask_for_certificates(SSL_CTX* context, const std::string& path) {
   if (count == 0) {
     return bad_input(path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
   }
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  const Bio lists = memory_of(content->view());
+  while (const RevocationList list{PEM_read_bio_X509_CRL(lists.get(), nullptr, nullptr, nullptr)}) {
+    if (X509_STORE_add_crl(SSL_CTX_get_cert_store(context), list.get()) != 1) {
+      return unusable(path, "holds a revocation list that is not accepted");
+    }
+  }
+  return check_end(path, "a revocation list");
+}
+
+Status read_certificate(SSL_CTX* context, const TlsFiles& files) {
+  const Status status = use_certificates(context, files.certificate);
+  return status ? use_key(context, files) : status;
+}
+
+Error cannot_set_up_tls() { return {ErrorCode::kIo, "cannot set up TLS"}; }
+
+Status copy_certificate(SSL_CTX* context, SSL_CTX* from) {
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(from, &issuers);
+  const int copied = SSL_CTX_use_cert_and_key(context, SSL_CTX_get0_certificate(from),
+                                              SSL_CTX_get0_privatekey(from), issuers, 1);
+  return copied == 1 ? Status() : cannot_set_up_tls();
+}
+
+Status copy_authority(SSL_CTX* context, SSL_CTX* from) {
+  auto* names = SSL_dup_CA_list(SSL_CTX_get_client_CA_list(from));
+  if (names == nullptr) return cannot_set_up_tls();
+  SSL_CTX_set_client_CA_list(context, names);
+  SSL_CTX_set1_cert_store(context, SSL_CTX_get_cert_store(from));
   return {};
+}
+
+std::string text_of(const X509_NAME* name) {
+  std::array<char, 256> text{};
+  X509_NAME_oneline(name, text.data(), text.size());
+  return text.data();
+}
+
+std::string text_of(const ASN1_TIME* time) {
+  std::tm parts{};
+  ASN1_TIME_to_tm(time, &parts);
+  return fmt::format("{:%F %R} UTC", parts);
+}
+
+void warn_of_expiry(const X509* certificate, const std::string& path, std::time_t now,
+                    std::vector<std::string>& warnings) {
+  const ASN1_TIME* end = X509_get0_notAfter(certificate);
+  if (ASN1_TIME_cmp_time_t(end, now + kExpiryWarningSeconds) > 0) return;
+  warnings.push_back(fmt::format(
+      "the certificate {} in {} {} {}: replace it, because connections that rely on an expired "
+      "certificate fail",
+      text_of(X509_get_subject_name(certificate)), path,
+      ASN1_TIME_cmp_time_t(end, now) < 0 ? "has expired on" : "expires on", text_of(end)));
+}
+
+void warn_if_outdated(const X509_CRL* list, const std::string& path, std::time_t now,
+                      std::vector<std::string>& warnings) {
+  const ASN1_TIME* due = X509_CRL_get0_nextUpdate(list);
+  if (due == nullptr || ASN1_TIME_cmp_time_t(due, now) >= 0) return;
+  warnings.push_back(
+      fmt::format("the revocation list of {} in {} is outdated since {}: it still applies, but "
+                  "replace it with a current one",
+                  text_of(X509_CRL_get_issuer(list)), path, text_of(due)));
 }
 
 }  // namespace
@@ -127,14 +194,28 @@ Status ask_for_certificates(SSL_CTX* context, const std::string& path) {
 void FreeSession::operator()(ssl_st* session) const { SSL_free(session); }
 void TlsServer::FreeContext::operator()(ssl_ctx_st* context) const { SSL_CTX_free(context); }
 
-Result<TlsServer> TlsServer::load(const TlsFiles& files) {
+Result<TlsServer> TlsServer::load(const TlsFiles& files) { return make(files, nullptr, nullptr); }
+
+Result<TlsServer> TlsServer::with_new_certificate() const {
+  return make(files_, nullptr, context_.get());
+}
+
+Result<TlsServer> TlsServer::with_new_authority() const {
+  return make(files_, context_.get(), nullptr);
+}
+
+Result<TlsServer> TlsServer::make(const TlsFiles& files, SSL_CTX* certificate_of,
+                                  SSL_CTX* authority_of) {
   // OpenSSL writes to sockets in a way that ends the process when the other side is gone.
   std::signal(SIGPIPE, SIG_IGN);
   ERR_clear_error();
-  TlsServer server(SSL_CTX_new(TLS_server_method()));
+  TlsServer server(SSL_CTX_new(TLS_server_method()), files);
   SSL_CTX* context = server.context_.get();
-  if (context == nullptr || SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1) {
-    return Error{ErrorCode::kIo, "cannot set up TLS"};
+  if (context == nullptr) return cannot_set_up_tls();
+  // A new context has the minimum of the system's OpenSSL configuration, which may be higher.
+  if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION &&
+      SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1) {
+    return cannot_set_up_tls();
   }
   // A client that ends without a word has still sent all that it sent: requests are whole or not.
   SSL_CTX_set_options(
@@ -147,13 +228,39 @@ Result<TlsServer> TlsServer::load(const TlsFiles& files) {
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   constexpr unsigned char kSessions[] = "redis";
   SSL_CTX_set_session_id_context(context, kSessions, sizeof kSessions);
-  if (Status status = use_certificates(context, files.certificate); !status) return status.error();
-  if (Status status = use_key(context, files); !status) return status.error();
+  Status status = certificate_of != nullptr ? copy_certificate(context, certificate_of)
+                                            : read_certificate(context, files);
+  if (!status) return status.error();
   if (files.authority.empty()) return server;
-  if (Status status = ask_for_certificates(context, files.authority); !status) {
-    return status.error();
-  }
+  status = authority_of != nullptr ? copy_authority(context, authority_of)
+                                   : read_authority(context, files.authority);
+  if (!status) return status.error();
+  // Every certificate in the file is trusted, whether or not it is a root.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+  SSL_CTX_set_cert_verify_callback(context, verify_unless_revoked, nullptr);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   return server;
+}
+
+std::vector<std::string> TlsServer::warnings(std::time_t now) const {
+  std::vector<std::string> found;
+  warn_of_expiry(SSL_CTX_get0_certificate(context_.get()), files_.certificate, now, found);
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(context_.get(), &issuers);
+  for (int i = 0; i < sk_X509_num(issuers); ++i) {
+    warn_of_expiry(sk_X509_value(issuers, i), files_.certificate, now, found);
+  }
+  const auto* trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context_.get()));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
+    const X509_OBJECT* one = sk_X509_OBJECT_value(trusted, i);
+    if (const X509* authority = X509_OBJECT_get0_X509(one)) {
+      warn_of_expiry(authority, files_.authority, now, found);
+    } else if (const X509_CRL* list = X509_OBJECT_get0_X509_CRL(one)) {
+      warn_if_outdated(list, files_.authority, now, found);
+    }
+  }
+  std::ranges::sort(found);  // OpenSSL reorders the store when it searches it
+  return found;
 }
 
 TlsSession TlsServer::new_session(int socket) const {

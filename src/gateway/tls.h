@@ -3,8 +3,10 @@
 // and gateways it is net/tls_identity.h.)
 #pragma once
 
+#include <ctime>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/result.h"
 
@@ -16,7 +18,7 @@ namespace steward::gateway {
 struct TlsFiles {
   std::string certificate;
   std::string key;        // in PKCS#8 or in its own form, without a passphrase
-  std::string authority;  // empty: clients need no certificate
+  std::string authority;  // with any revocation lists; empty: clients need no certificate
 };
 
 struct FreeSession {
@@ -30,6 +32,13 @@ class TlsServer {
   // An error is one sentence about the file at fault.
   static Result<TlsServer> load(const TlsFiles& files);
 
+  // Each reads its own files again, and takes the rest from this server.
+  Result<TlsServer> with_new_certificate() const;
+  Result<TlsServer> with_new_authority() const;
+
+  // About certificates that expire within 14 days of `now`, and revocation lists that are outdated.
+  std::vector<std::string> warnings(std::time_t now) const;
+
   // Of a connection, on its socket. Null when there is no memory for it.
   TlsSession new_session(int socket) const;
 
@@ -37,9 +46,14 @@ class TlsServer {
   struct FreeContext {
     void operator()(ssl_ctx_st* context) const;
   };
-  explicit TlsServer(ssl_ctx_st* context) : context_(context) {}
+  TlsServer(ssl_ctx_st* context, TlsFiles files) : context_(context), files_(std::move(files)) {}
+
+  // What is not to be read from `files` is taken from the context that is given for it.
+  static Result<TlsServer> make(const TlsFiles& files, ssl_ctx_st* certificate_of,
+                                ssl_ctx_st* authority_of);
 
   std::unique_ptr<ssl_ctx_st, FreeContext> context_;
+  TlsFiles files_;
 };
 
 }  // namespace steward::gateway
