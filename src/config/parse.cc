@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "config/address.h"
 #include "config/nesting.h"
 #include "config/rules.h"
 #include "config/table_reader.h"
@@ -15,6 +16,7 @@ namespace steward {
 namespace {
 
 using config::Mistakes;
+using config::parse_endpoint;
 using config::TableReader;
 
 constexpr std::size_t kMaxFileBytes = 1 << 20;
@@ -100,26 +102,6 @@ void read_overrides(TableReader& root, Mistakes& mistakes, ClusterConfig& config
     reader.finish();
     config.topology.overrides.push_back(link);
   }
-}
-
-// "host:port" or "[v6 address]:port".
-std::optional<ServerConfig> parse_endpoint(const std::string& text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string::npos || colon == 0) return std::nullopt;
-  const std::string digits = text.substr(colon + 1);
-  if (digits.empty() || digits.size() > 5 ||
-      digits.find_first_not_of("0123456789") != std::string::npos) {
-    return std::nullopt;
-  }
-  const unsigned long port = std::stoul(digits);
-  if (port > 65535) return std::nullopt;
-  std::string host = text.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string::npos) {
-    return std::nullopt;
-  }
-  return ServerConfig{host, static_cast<std::uint16_t>(port)};
 }
 
 void read_server_list(TableReader& reader, const char* key, const toml::array& list,

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "config/address.h"
 #include "config/units.h"
 #include "wire/limits.h"
 #include "wire/wide_limits.h"
@@ -163,6 +164,12 @@ Check check_sites(const ClusterConfig& config) {
                                to_string(config.wide), lies ? 3 : 2, need)};
 }
 
+std::string key_of_member(const SiteConfig& site, const std::string& path, ServerIndex member) {
+  return site.is_executor(member)
+             ? fmt::format("{}.executors[{}]", path, member - site.first_holder())
+             : fmt::format("{}.servers[{}]", path, member);
+}
+
 // One process listens on each address. Port 0 (a cluster that is only simulated) never clashes.
 Check check_endpoints(const ClusterConfig& config) {
   std::map<std::pair<std::string, std::uint16_t>, std::string> used;
@@ -182,10 +189,7 @@ Check check_endpoints(const ClusterConfig& config) {
     for (ServerIndex s = 0; s < site.members(); ++s) {
       const ServerConfig& server = site.member(s);
       const std::string who = fmt::format("server {} of site '{}'", s, site.name);
-      const std::string key = site.is_executor(s)
-                                  ? fmt::format("{}.executors[{}]", path, s - site.first_holder())
-                                  : fmt::format("{}.servers[{}]", path, s);
-      if (auto bad = claim(key, server.host, server.port, who)) return bad;
+      if (auto bad = claim(key_of_member(site, path, s), server.host, server.port, who)) return bad;
     }
     const std::string who = fmt::format("the gateway of site '{}'", site.name);
     if (auto bad = claim(path + ".gateway_port", site.gateway_host, site.gateway_port, who)) {
@@ -442,7 +446,22 @@ std::optional<Violation> find_violation(const ClusterConfig& config) {
   return check_view_changes(config);
 }
 
+std::optional<Violation> find_bad_address(const ClusterConfig& config) {
+  for (std::size_t i = 0; i < config.sites.size(); ++i) {
+    const SiteConfig& site = config.sites[i];
+    const std::string path = fmt::format("site[{}]", i);
+    for (ServerIndex s = 0; s < site.members(); ++s) {
+      const auto reason = why_unreachable(site.member(s).host);
+      if (reason) return Violation{key_of_member(site, path, s), *reason};
+    }
+    const auto reason = why_malformed(site.gateway_host);
+    if (reason) return Violation{path + ".gateway_host", *reason};
+  }
+  return std::nullopt;
+}
+
 std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config) {
+  if (auto bad = find_bad_address(config)) return bad;
   if (config.wide != WideProtocol::kPbft) return std::nullopt;
   constexpr std::size_t kCandidateBytes = 96;
   const std::size_t vote = limits::max_wide_vote_bytes(longest_site_signature(config));

@@ -16,8 +16,12 @@ struct Violation {
 // The first rule that `config` breaks, in the order of the file's sections.
 std::optional<Violation> find_violation(const ClusterConfig& config);
 
-// A stricter rule, which existing clusters cannot be held to: a site's view change fits into one
-// message even if Byzantine sites make every proof in it as large as they may.
+// The first address that is ambiguous, or at which other machines cannot reach a server.
+std::optional<Violation> find_bad_address(const ClusterConfig& config);
+
+// Stricter rules, which existing clusters cannot be held to: there is no bad address, and a site's
+// view change fits into one message even if Byzantine sites make every proof in it as large as they
+// may.
 std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config);
 
 }  // namespace steward::config

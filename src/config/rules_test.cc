@@ -61,6 +61,17 @@ TEST(Rules, PortZeroIsForSimulatedClustersAndNeverClashes) {
   EXPECT_FALSE(find_violation(config));
 }
 
+TEST(Rules, OnlyANewClusterIsRefusedForABadAddress) {
+  ClusterConfig config = valid();
+  config.sites[0].gateway_host = "0.0.0.0";
+  EXPECT_FALSE(find_violation_in_new_cluster(config));
+  config.sites[2].gateway_host = "127.0.0.010";
+  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "site[2].gateway_host");
+  config.sites[1].servers[3].host = "0.0.0.0";
+  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "site[1].servers[3]");
+  EXPECT_FALSE(find_violation(config));
+}
+
 struct Case {
   const char* name;
   std::function<void(ClusterConfig&)> spoil;

@@ -72,6 +72,8 @@ class Init(unittest.TestCase):
         for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),
                                 (["--site=a=b,c,d/e,f"], "three executors"),
                                 (['--site=a=b,c,d,e"'], "ASCII letters"),
+                                (["--site=a=b,c,d,0.0.0.0:7001"], "all addresses of a machine"),
+                                (["--site=a=b,c,d/e,f,127.0.0.010"], "executors[2]': '127.0.0.010'"),
                                 (["--site=../a=b,c,d,e"], "name"),
                                 (["--site=a=b,c,d,e", "--client=../x"], "name")):
             with self.subTest(arguments):

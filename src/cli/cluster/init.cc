@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
+#include "config/rules.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 
@@ -135,8 +136,8 @@ void tell_next_steps(const InitFlags& flags, const ClusterConfig& config) {
       "1. Bring each to its machine, where steward is installed, and to no other. There, as root:\n"
       "     tar -C / --skip-old-files -xf ARCHIVE\n"
       "     systemctl daemon-reload && systemctl enable --now steward.target\n"
-      "2. As the operator, in /etc/steward:\n"
-      "     steward status --cluster cluster.toml --keys client-operator\n"
+      "2. On the operator's machine, as root:\n"
+      "     steward status\n"
       "3. Keep fingerprints.txt and destroy the archives: their keys have no passphrase.\n");
 }
 
@@ -151,6 +152,10 @@ int run(const InitFlags& flags) {
   if (!text) return process::report(text.error());
   const auto config = parse_cluster_config(*text, "the new cluster file");
   if (!config) return process::report(config.error());
+  if (const auto broken = config::find_violation_in_new_cluster(*config)) {
+    return process::report(
+        bad_input("the new cluster file: key '" + broken->key + "': " + broken->reason));
+  }
   ::umask(077);
   if (::mkdir(flags.out.c_str(), 0700) != 0)
     return process::report(process::cannot_write(flags.out, errno));

@@ -1,0 +1,20 @@
+// How hosts and addresses are written, in the cluster file and in options. Nothing is looked up.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "steward/cluster_config.h"
+
+namespace steward::config {
+
+// Reads "host:port" or "[v6 address]:port".
+std::optional<ServerConfig> parse_endpoint(const std::string& text);
+
+// Why `host` is neither a name nor an address in its standard form, and what to write instead.
+std::optional<std::string> why_malformed(const std::string& host);
+
+// The same, and also if `host` is an address that identifies no single machine.
+std::optional<std::string> why_unreachable(const std::string& host);
+
+}  // namespace steward::config
