@@ -58,8 +58,7 @@ int main(int argc, char** argv) {
   };
   try {
     const steward::process::Program program{"steward", kDescription, add_verbs};
-    if (!steward::process::run(program, argc, argv))
-      exit_code = steward::process::kExitBadArguments;
+    if (const int refused = steward::process::run(program, argc, argv)) exit_code = refused;
   } catch (const std::system_error& failure) {  // of fmt::print
     if (std::ferror(stdout) == 0) throw;
     return steward::process::report_unwritten(failure.code().value());

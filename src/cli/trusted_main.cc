@@ -37,5 +37,6 @@ int main(int argc, char** argv) {
     program.callback([&] { exit_code = process::run_host(flags, {true, equip}); });
   };
   const process::Program program{"steward-trusted", kDescription, add_options};
-  return process::run(program, argc, argv) ? exit_code : process::kExitBadArguments;
+  const int refused = process::run(program, argc, argv);
+  return refused != 0 ? refused : exit_code;
 }

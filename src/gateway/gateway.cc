@@ -7,6 +7,7 @@
 #include "gateway/client.h"
 #include "gateway/exposure.h"
 #include "gateway/open_files.h"
+#include "net/address_watch.h"
 #include "net/listen.h"
 
 // Of jemalloc; null in builds without it.
@@ -24,6 +25,10 @@ Error cannot_listen(const GatewayOptions& options, const std::string& reason) {
   return {ErrorCode::kIo, "cannot listen for Redis clients on " + options.host + ":" +
                               std::to_string(options.port) + ": " + reason};
 }
+
+constexpr const char* kOwnHostRemedy =
+    "put an address of this machine in --host or in gateway_host of the cluster file; without "
+    "either, a gateway uses the address of its site's first server";
 
 // How often files of passwords and certificates are looked at, and clients that have stalled.
 constexpr std::chrono::seconds kRefreshInterval(1);
@@ -67,8 +72,11 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     const auto room = make_room_for(options.max_connections, options.servers);
     if (!room) return room.error();
     common_->shared.max_connections = *room;
-    auto acceptors = net::listen_on_all(common_->context, options.host, options.port);
+    auto acceptors =
+        net::listen_on_all(common_->context, options.host, options.port, kOwnHostRemedy);
     if (!acceptors) return cannot_listen(options, acceptors.error().message);
+    address_watch_ =
+        std::make_unique<net::AddressWatch>(common_->context, options.host, *acceptors, "--host");
     for (tcp::acceptor& acceptor : *acceptors) {
       ErrorOf error;
       const tcp::endpoint endpoint = acceptor.local_endpoint(error);
@@ -86,6 +94,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     refresh_.async_wait([self = shared_from_this()](const ErrorOf& error) {
       if (error || self->common_->closed) return;
       self->common_->shared.access->refresh();
+      self->address_watch_->check();
       self->end_stalled();
       self->refresh();
     });
@@ -100,6 +109,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   void close() {
     common_->closed = true;
     close_doors();
+    address_watch_.reset();
     refresh_.cancel();
     stop_.cancel();
     common_->pause.cancel();
@@ -110,6 +120,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   std::uint16_t port() const { return common_->shared.port; }
+  std::string addresses() const { return address_watch_->describe(); }
 
  private:
   void accept(Door& door) {
@@ -220,6 +231,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
 
   const std::shared_ptr<Common> common_;
   std::list<Door> doors_;
+  std::unique_ptr<net::AddressWatch> address_watch_;
   asio::steady_timer refresh_;
   asio::steady_timer stop_;
   std::list<std::uint64_t> silent_;  // who could give way at the last search
@@ -240,6 +252,8 @@ Gateway::Gateway(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Gateway::~Gateway() { impl_->close(); }
 
 std::uint16_t Gateway::port() const { return impl_->port(); }
+
+std::string Gateway::addresses() const { return impl_->addresses(); }
 
 void Gateway::stop(Duration patience, std::function<void()> done) {
   impl_->stop(patience, std::move(done));

@@ -41,6 +41,7 @@ class Gateway {
   ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
 
   std::uint16_t port() const;
+  std::string addresses() const;  // on which it listens, for the log
 
   // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
   // only read, and calls `done` when every connection is closed: after `patience` at the latest.

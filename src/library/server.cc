@@ -27,7 +27,8 @@ int serve(int argc, const char* const* argv, const NewStateMachine& service) {
   };
   const process::Program program{std::filesystem::path(argv[0]).filename(),
                                  "A service that Steward replicates.", add_verb};
-  return process::run(program, argc, argv) ? exit_code : process::kExitBadArguments;
+  const int refused = process::run(program, argc, argv);
+  return refused != 0 ? refused : exit_code;
 }
 
 }  // namespace steward

@@ -9,7 +9,9 @@
 #include <thread>
 
 #include "common/log.h"
+#include "net/address_watch.h"
 #include "net/client_sessions.h"
+#include "net/listen.h"
 #include "net/listener.h"
 #include "net/occasional_log.h"
 #include "net/peer.h"
@@ -75,6 +77,7 @@ class Links::Impl final : private Listener::Owner {
   void to_client(ClientConnectionId client, FramePtr frame);
   Status set_cut(const std::vector<SiteId>& sites, bool cut);
   LinksStats stats() const;
+  std::string addresses() const { return address_watch_->describe(); }
 
  private:
   struct Outgoing {
@@ -100,6 +103,7 @@ class Links::Impl final : private Listener::Owner {
   std::map<ServerId, std::unique_ptr<Peer>> peers_;    // constant after start()
   std::map<SiteId, std::shared_ptr<Shaper>> shapers_;  // constant after start()
   std::unique_ptr<Listener> listener_;
+  std::unique_ptr<AddressWatch> address_watch_;
   asio::steady_timer call_timer_{context_};
   OccasionalLog twin_log_{kTwinPause};
   std::atomic<std::uint64_t> refused_ = 0;
@@ -136,12 +140,19 @@ Status Links::Impl::listen() {
   };
   auto tls = TlsContext::make(TlsRole::kServer, options_.seed, is_listed, tls_options_);
   if (!tls) return tls.error();
-  const ServerConfig& address =
-      options_.config.sites[options_.self.site].member(options_.self.server);
-  auto listener = Listener::open(context_, address.host, address.port, *tls,
-                                 options_.handshake_limit, options_.max_pending_handshakes, *this);
-  if (!listener) return listener.error();
-  listener_ = *std::move(listener);
+  const ServerConfig address = options_.listen.value_or(
+      options_.config.sites[options_.self.site].member(options_.self.server));
+  auto acceptors = listen_on_all(context_, address.host, address.port,
+                                 "check --site, --server and the cluster file, or give --listen "
+                                 "with an address of this machine");
+  if (!acceptors) {
+    return Error{ErrorCode::kIo, fmt::format("cannot listen on {}:{}: {}", address.host,
+                                             address.port, acceptors.error().message)};
+  }
+  address_watch_ = std::make_unique<AddressWatch>(context_, address.host, *acceptors, "--listen");
+  listener_ = std::make_unique<Listener>(std::move(*acceptors), *tls, options_.handshake_limit,
+                                         options_.max_pending_handshakes,
+                                         static_cast<Listener::Owner&>(*this));
   return {};
 }
 
@@ -194,6 +205,7 @@ void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
 void Links::Impl::call_peers() {
   for (const auto& [id, peer] : peers_) peer->tick();
   clients_.keep_within_bounds();
+  address_watch_->check();
   call_timer_.expires_after(options_.call_interval);
   call_timer_.async_wait([this](const boost::system::error_code& error) {
     if (!error) call_peers();
@@ -308,5 +320,7 @@ Status Links::set_cut(const std::vector<SiteId>& sites, bool cut) {
 }
 
 LinksStats Links::stats() const { return impl_->stats(); }
+
+std::string Links::addresses() const { return impl_->addresses(); }
 
 }  // namespace steward::net

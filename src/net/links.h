@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,7 @@ struct LinksOptions {
   Duration call_interval{1'000'000};  // other servers are asked so often whether they are there
   Duration patience{4'000'000};       // one that says nothing for so long is not heard any more
   KeyRenewal::Limits renewal;
+  std::optional<ServerConfig> listen;  // in place of this server's address in the cluster file
 };
 
 // All on the net thread; they must be quick, and may send but not destroy the Links.
@@ -117,6 +119,9 @@ class Links {
 
   // Any thread.
   LinksStats stats() const;
+
+  // Any thread. The addresses on which it listens, for the log.
+  std::string addresses() const;
 
  private:
   class Impl;

@@ -14,6 +14,7 @@ namespace {
 
 // A port that is free at one address may be taken at the next.
 constexpr int kTriesForAnyPort = 16;
+constexpr const char* kNotOfThisMachine = "this machine does not have that address";
 
 boost::system::error_code listen_at(const tcp::endpoint& endpoint, bool is_one_of_many,
                                     tcp::acceptor& acceptor) {
@@ -58,16 +59,22 @@ Result<std::vector<tcp::acceptor>> listen_on_all(asio::io_context& context,
     boost::system::error_code error = asio::error::host_not_found;
     auto acceptors = listen_at_each(context, {addresses.begin(), addresses.end()}, port, error);
     if (!acceptors.empty()) return acceptors;
+    if (error == boost::system::errc::address_not_available) {
+      return Error{ErrorCode::kIo, kNotOfThisMachine};
+    }
     if (error != asio::error::address_in_use) return Error{ErrorCode::kIo, error.message()};
   }
   return Error{ErrorCode::kIo, "the port is taken"};
 }
 
 Result<std::vector<tcp::acceptor>> listen_on_all(asio::io_context& context, const std::string& host,
-                                                 std::uint16_t port) {
+                                                 std::uint16_t port, const std::string& remedy) {
   const auto addresses = look_up_at_start(host.empty() ? "0.0.0.0" : host);
-  if (!addresses) return addresses.error();
-  return listen_on_all(context, *addresses, port);
+  const std::string advice = remedy.empty() ? "" : "; " + remedy;
+  if (!addresses) return Error{ErrorCode::kIo, addresses.error().message + advice};
+  auto acceptors = listen_on_all(context, *addresses, port);
+  if (acceptors || acceptors.error().message != kNotOfThisMachine) return acceptors;
+  return Error{ErrorCode::kIo, kNotOfThisMachine + advice};
 }
 
 }  // namespace steward::net

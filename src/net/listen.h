@@ -18,9 +18,11 @@ Result<std::vector<boost::asio::ip::tcp::acceptor>> listen_on_all(
     boost::asio::io_context& context, const std::vector<boost::asio::ip::address>& addresses,
     std::uint16_t port);
 
-// Waits until `host` is looked up; SIGTERM and SIGINT end the process meanwhile.
+// Waits until `host` is looked up; SIGTERM and SIGINT end the process meanwhile. `remedy` ends the
+// message if `host` is unknown or belongs to another machine.
 Result<std::vector<boost::asio::ip::tcp::acceptor>> listen_on_all(boost::asio::io_context& context,
                                                                   const std::string& host,
-                                                                  std::uint16_t port);
+                                                                  std::uint16_t port,
+                                                                  const std::string& remedy = {});
 
 }  // namespace steward::net

@@ -2,25 +2,9 @@
 
 #include <algorithm>
 
-#include "net/listen.h"
-
 namespace steward::net {
 
 using SystemError = boost::system::error_code;
-
-Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& context, const std::string& host,
-                                                 std::uint16_t port,
-                                                 std::shared_ptr<const TlsContext> tls,
-                                                 Duration handshake_limit, std::size_t max_pending,
-                                                 Owner& owner) {
-  auto acceptors = listen_on_all(context, host, port);
-  if (!acceptors) {
-    return Error{ErrorCode::kIo, "cannot listen on " + host + ":" + std::to_string(port) + ": " +
-                                     acceptors.error().message};
-  }
-  return std::unique_ptr<Listener>(
-      new Listener(std::move(*acceptors), std::move(tls), handshake_limit, max_pending, owner));
-}
 
 Listener::Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
                    Duration handshake_limit, std::size_t max_pending, Owner& owner)

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "common/result.h"
 #include "net/connection.h"
 #include "net/occasional_log.h"
 
@@ -25,14 +24,10 @@ class Listener final : private Connection::Owner {
     ~Owner() = default;
   };
 
-  // At each address of `host` (listen.h). A taken port and a host that is not ours are kIo.
   // `max_pending` connections may be in their handshake; the oldest gives way to a new one, so that
   // somebody who only holds connections open does not lock out those who mean it.
-  static Result<std::unique_ptr<Listener>> open(asio::io_context& context, const std::string& host,
-                                                std::uint16_t port,
-                                                std::shared_ptr<const TlsContext> tls,
-                                                Duration handshake_limit, std::size_t max_pending,
-                                                Owner& owner);
+  Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
+           Duration handshake_limit, std::size_t max_pending, Owner& owner);
   ~Listener();
 
   void start();
@@ -46,9 +41,6 @@ class Listener final : private Connection::Owner {
     tcp::acceptor acceptor;
     asio::steady_timer retry;
   };
-
-  Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
-           Duration handshake_limit, std::size_t max_pending, Owner& owner);
 
   void accept(Door& door);
   void admit(tcp::socket socket);

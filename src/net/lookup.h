@@ -1,4 +1,4 @@
-// Private to net/: finds the addresses of a name. Includes Asio.
+// Finds the addresses of a name. Includes Asio.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

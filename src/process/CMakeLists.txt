@@ -1,6 +1,6 @@
 # A trusted node uses this part, and must not link a service.
 steward_library(process_without_service
-  SOURCES cluster_keys.cc command_line.cc daemon.cc exit_code.cc options.cc output.cc
+  SOURCES cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc options.cc output.cc
     server_setup.cc unlock.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
   HEADERS wire JOINED COLD)

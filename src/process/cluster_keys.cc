@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "process/installed.h"
+
 namespace steward::process {
 
 namespace {
@@ -37,7 +39,7 @@ Status check_keys(const ClusterConfig& config, const std::string& directory,
 Result<crypto::ClusterKeys> load_keys_of(const ClusterConfig& config,
                                          const std::string& directory) {
   auto keys = crypto::load_cluster_keys(crypto::cluster_keys_path(directory));
-  if (!keys) return keys;
+  if (!keys) return advise_on_installed_keys(keys.error(), directory);
   if (Status fit = check_keys(config, directory, *keys); !fit) return fit.error();
   return keys;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "process/exit_code.h"
 #include "process/options.h"
 
 namespace steward::process {
@@ -80,6 +81,34 @@ Option Verb::add_option(const std::string& name, Value& value, const std::string
   return Option(app_->add_option(name, value, help));
 }
 
+Option Verb::add_number_or_name(const std::string& name, std::uint32_t& value,
+                                std::function<Result<std::uint32_t>(const std::string&)> number_of,
+                                const std::string& help) const {
+  const auto read = [name, &value, number_of = std::move(number_of)](std::string text) {
+    const std::size_t after_sign = text.find_first_not_of("+- \t");
+    if (text.find_first_not_of("0123456789", after_sign) != std::string::npos) {
+      const auto number = number_of(text);
+      if (!number) throw CLI::RuntimeError(report(number.error()));
+      value = *number;
+      return;
+    }
+    const std::string mistake = read_whole_number(text);
+    if (!mistake.empty()) throw CLI::ValidationError(name, mistake);
+    if (!CLI::detail::lexical_cast(text, value)) throw CLI::ConversionError(text, name);
+  };
+  return Option(app_->add_option_function<std::string>(name, read, help)
+                    ->type_name("NAME|NUMBER")
+                    ->default_function([&value] { return std::to_string(value); }));
+}
+
+Option Verb::add_option_or(const std::string& name, std::string& value,
+                           std::function<std::string()> otherwise, const std::string& help) const {
+  const auto read = [&value, otherwise = std::move(otherwise)](const std::string& text) {
+    value = text.empty() ? otherwise() : text;
+  };
+  return Option(app_->add_option_function<std::string>(name, read, help)->force_callback());
+}
+
 Option Verb::get_option(const std::string& name) const { return Option(app_->get_option(name)); }
 
 Option Verb::add_flag(const std::string& name, bool& value, const std::string& help) const {
@@ -98,7 +127,7 @@ void read_numbers_as_decimal(CLI::App& app) {
   for (CLI::App* verb : app.get_subcommands(all)) read_numbers_as_decimal(*verb);
 }
 
-bool run(const Program& program, int argc, const char* const* argv) {
+int run(const Program& program, int argc, const char* const* argv) {
   CLI::App app(program.description, program.name);
   app.set_version_flag("--version", program.name + " " + STEWARD_VERSION);
   program.add_verbs(Verb(app));
@@ -106,10 +135,12 @@ bool run(const Program& program, int argc, const char* const* argv) {
   read_numbers_as_decimal(app);
   try {
     app.parse(argc, argv);
+  } catch (const CLI::RuntimeError& reported) {
+    return reported.get_exit_code();
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0;
+    return app.exit(error) == 0 ? kExitOk : kExitBadArguments;
   }
-  return true;
+  return kExitOk;
 }
 
 template Option Verb::add_option(const std::string&, std::string&, const std::string&) const;

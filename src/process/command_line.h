@@ -2,9 +2,12 @@
 // cost each that includes them seconds to compile.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
+
+#include "common/result.h"
 
 namespace CLI {
 class App;
@@ -46,6 +49,14 @@ class Verb {
   // For the types at the end of command_line.cc.
   template <class Value>
   Option add_option(const std::string& name, Value& value, const std::string& help) const;
+  // For the next two, the options that were added earlier have been read when the function is
+  // called. `number_of` gets any text that is not written as a number. Its error ends the program.
+  Option add_number_or_name(const std::string& name, std::uint32_t& value,
+                            std::function<Result<std::uint32_t>(const std::string&)> number_of,
+                            const std::string& help) const;
+  // `otherwise` gives the value if neither the command line nor the environment does.
+  Option add_option_or(const std::string& name, std::string& value,
+                       std::function<std::string()> otherwise, const std::string& help) const;
   Option get_option(const std::string& name) const;
   Option add_flag(const std::string& name, bool& value, const std::string& help) const;
 
@@ -62,9 +73,9 @@ struct Program {
   std::function<void(Verb)> add_verbs;
 };
 
-// Does what the arguments ask for: a verb's callback, or help. False, and says why, when they are
-// none of this program's.
-bool run(const Program& program, int argc, const char* const* argv);
+// Does what the arguments ask for: a verb's callback, or help. Returns 0, or says why it cannot and
+// returns the exit code for that.
+int run(const Program& program, int argc, const char* const* argv);
 
 // To be called when all options are there. CLI11 by itself reads numbers as C does: 010 as 8, and
 // -1 as a very large one.

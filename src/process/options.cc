@@ -1,8 +1,12 @@
 #include "process/options.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <charconv>
+#include <utility>
+#include <vector>
+
+#include "config/address.h"
 
 namespace steward::process {
 
@@ -14,17 +18,82 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
   return value;
 }
 
-void add_cluster_option(Verb verb, std::string& path) {
-  verb.add_option("--cluster", path, "The cluster file (TOML; see docs/configuration.md)")
+Option add_cluster_option(Verb verb, std::string& path) {
+  const bool installed = has_installed_cluster();
+  if (installed) path = kInstalledClusterFile;
+  return verb
+      .add_option("--cluster", path,
+                  fmt::format("The cluster file (TOML; see docs/configuration.md). The default is\n"
+                              "{}, if that exists",
+                              kInstalledClusterFile))
       .envname("STEWARD_CLUSTER")
-      .required();
+      .required(!installed);
 }
 
-void add_keys_option(Verb verb, std::string& directory) {
-  verb.add_option("--keys", directory,
-                  "Key folder that contains cluster.pub and this process's secret key")
-      .envname("STEWARD_KEYS")
-      .required();
+void add_keys_option(Verb verb, std::string& directory, std::function<std::string()> installed) {
+  const std::string help =
+      "Key folder that contains cluster.pub and this process's secret key.\n"
+      "On an installed machine, the default is the folder from its archive";
+  const Option option = has_installed_cluster()
+                            ? verb.add_option_or("--keys", directory, std::move(installed), help)
+                            : verb.add_option("--keys", directory, help).required();
+  option.envname("STEWARD_KEYS");
+}
+
+Option add_site_option(Verb verb, const std::string& cluster, SiteId& site,
+                       const std::string& what) {
+  const auto number_of = [&cluster](const std::string& name) -> Result<SiteId> {
+    if (cluster.empty()) return SiteId{0};  // the missing --cluster is reported later
+    const auto config = load_cluster_config(cluster);
+    if (!config) return config.error();
+    return site_named(*config, name);
+  };
+  return verb.add_number_or_name("--site", site, number_of,
+                                 what + ".\nGive its name, or its number counted from 0");
+}
+
+Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
+                         ServerIndex& server, const std::string& what) {
+  const auto number_of = [&cluster, &site](const std::string& address) -> Result<ServerIndex> {
+    if (cluster.empty()) return ServerIndex{0};  // likewise
+    const auto config = load_cluster_config(cluster);
+    if (!config) return config.error();
+    if (Status known = check_site(*config, site); !known) return known.error();
+    return server_named(config->sites[site], address);
+  };
+  return verb.add_number_or_name(
+      "--server", server, number_of,
+      what +
+          ".\nGive its HOST or HOST:PORT as in the cluster file, or its number in\n"
+          "the site, counted from 0. Executors follow the trusted nodes");
+}
+
+Result<SiteId> site_named(const ClusterConfig& config, const std::string& name) {
+  std::vector<std::string> names;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (config.sites[site].name == name) return site;
+    names.push_back(config.sites[site].name);
+  }
+  return bad_input(fmt::format("--site {}: the cluster has no such site; give one of {}", name,
+                               fmt::join(names, ", ")));
+}
+
+Result<ServerIndex> server_named(const SiteConfig& site, const std::string& address) {
+  const std::optional<ServerConfig> endpoint = config::parse_endpoint(address);
+  std::vector<ServerIndex> found;
+  std::vector<std::string> addresses;
+  for (ServerIndex server = 0; server < site.members(); ++server) {
+    const auto& [host, port] = site.member(server);
+    if (endpoint ? endpoint->host == host && endpoint->port == port : address == host) {
+      found.push_back(server);
+    }
+    const bool is_v6 = host.find(':') != std::string::npos;
+    addresses.push_back((is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port));
+  }
+  if (found.size() == 1) return found.front();
+  return bad_input(fmt::format("--server {}: site {} has {} there; give a number or one of {}",
+                               address, site.name, found.empty() ? "no server" : "several servers",
+                               fmt::join(addresses, ", ")));
 }
 
 Status check_site(const ClusterConfig& config, SiteId site) {

@@ -2,17 +2,37 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "process/command_line.h"
+#include "process/installed.h"
 #include "steward/cluster_config.h"
 
 namespace steward::process {
 
-void add_cluster_option(Verb verb, std::string& path);    // --cluster, STEWARD_CLUSTER
-void add_keys_option(Verb verb, std::string& directory);  // --keys, STEWARD_KEYS
+// --cluster and STEWARD_CLUSTER. Required unless the machine has an installed cluster file.
+Option add_cluster_option(Verb verb, std::string& path);
+
+// --keys and STEWARD_KEYS. On a machine with an installed cluster file, the default is the result
+// of `installed`, which may use the options that were added before this one.
+void add_keys_option(
+    Verb verb, std::string& directory,
+    std::function<std::string()> installed = [] { return installed_client_keys("operator"); });
+
+// --site, as a name or a number. Add it after --cluster, whose value is `cluster`. Only a name is
+// checked here, so call check_site() too. `what` begins the help: "The site to isolate".
+Option add_site_option(Verb verb, const std::string& cluster, SiteId& site,
+                       const std::string& what);
+
+// --server, as a number or as its HOST or HOST:PORT in the cluster file. Add it after --site.
+Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
+                         ServerIndex& server, const std::string& what);
+
+Result<SiteId> site_named(const ClusterConfig& config, const std::string& name);
+Result<ServerIndex> server_named(const SiteConfig& site, const std::string& address);
 
 // Of decimal digits and nothing else.
 std::optional<std::uint64_t> whole_number(std::string_view text);

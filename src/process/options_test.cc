@@ -1,8 +1,11 @@
 #include "process/options.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
+#include <fstream>
 #include <optional>
 
 namespace steward::process {
@@ -69,6 +72,69 @@ TEST_F(Numbers, ThatCouldBeOthersAreRefused) {
   for (const char* text : {"nan", "inf", "0x10", "-1", "1,5"}) {
     EXPECT_NE(parse("--duration", text), "") << text;
   }
+}
+
+class Names : public ::testing::Test {
+ protected:
+  Names() {
+    std::ofstream(cluster_) << R"(
+      name = "names"
+      wide = "paxos"
+      site_faults = 0
+      [[site]]
+      name = "1"
+      protocol = "single"
+      servers = ["n9:7000"]
+      [[site]]
+      name = "boston"
+      protocol = "pbft"
+      servers = ["n0:7000", "n1:7000", "n1:7001", "[fd00::2]:7000"]
+    )";
+  }
+  ~Names() override { std::remove(cluster_.c_str()); }
+
+  // The exit code. What is said against the arguments is in `said_`.
+  int parse(const char* site, const char* server) {
+    const auto add = [this](Verb verb) {
+      add_site_option(verb, cluster_, id_.site, "Site");
+      add_server_option(verb, cluster_, id_.site, id_.server, "Server");
+    };
+    const std::array arguments = {"test", "--server", server, "--site", site};
+    ::testing::internal::CaptureStderr();
+    const int code = run({"test", "", add}, arguments.size(), arguments.data());
+    said_ = ::testing::internal::GetCapturedStderr();
+    return code;
+  }
+
+  const std::string cluster_ = ::testing::TempDir() + "names-" + std::to_string(::getpid());
+  ServerId id_;
+  std::string said_;
+};
+
+TEST_F(Names, StandForNumbers) {
+  for (const auto& [text, server] : std::vector<std::pair<const char*, ServerIndex>>{
+           {"n1:7001", 2}, {"n0", 0}, {"fd00::2", 3}, {"1", 1}, {"[fd00::2]:7000", 3}}) {
+    EXPECT_EQ(parse("boston", text), 0) << said_;
+    EXPECT_EQ(id_, (ServerId{1, server})) << text;
+  }
+}
+
+TEST_F(Names, DoNotHideNumbers) {
+  EXPECT_EQ(parse("1", "+02"), 0) << said_;
+  EXPECT_EQ(id_, (ServerId{1, 2}));
+  for (const char* text : {"010", "-1", "", "4294967296"}) EXPECT_EQ(parse(text, "0"), 128) << text;
+}
+
+TEST_F(Names, ThatAreUnknownOrAmbiguousAreBadInput) {
+  EXPECT_EQ(parse("bostn", "0"), 3);
+  EXPECT_EQ(said_, "steward: --site bostn: the cluster has no such site; give one of 1, boston\n");
+  EXPECT_EQ(parse("1-2", "0"), 3) << "a site may have this name";
+  EXPECT_EQ(parse("boston", "n9"), 3);
+  EXPECT_NE(said_.find("no server there; give a number or one of n0:7000,"), std::string::npos);
+  EXPECT_EQ(parse("boston", "n1"), 3);
+  EXPECT_NE(said_.find("several servers"), std::string::npos);
+  EXPECT_EQ(parse("2", "n0"), 3);
+  EXPECT_NE(said_.find("sites 0 to 1"), std::string::npos);
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 #include <thread>
 
 #include "common/log.h"
+#include "config/address.h"
+#include "config/rules.h"
 #include "config/units.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
@@ -54,6 +56,16 @@ Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path)
   return store;
 }
 
+Result<ServerConfig> parse_listen(const std::string& text, std::uint16_t own_port) {
+  const ServerConfig address = config::parse_endpoint(text).value_or(
+      config::parse_endpoint(text + ":" + std::to_string(own_port))
+          .value_or(ServerConfig{text, own_port}));
+  if (address.port == 0) return bad_input("--listen " + text + ": give a port from 1 to 65535");
+  if (const auto reason = config::why_malformed(address.host))
+    return bad_input("--listen: " + *reason);
+  return address;
+}
+
 Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const ClusterConfig& config,
                                            const crypto::Unlock& unlock, const Role& role) {
   runtime::ServerHostOptions options;
@@ -68,6 +80,11 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const Clust
   options.records.scrub_interval = *scrub_interval;
   const auto id = check_id(config, flags, role);
   if (!id) return id.error();
+  if (!flags.listen.empty()) {
+    const auto listen = parse_listen(flags.listen, config.sites[id->site].member(id->server).port);
+    if (!listen) return listen.error();
+    options.listen = *listen;
+  }
   auto own = load_server_of(config, flags.keys, *id, unlock);
   if (!own) return own.error();
   options.config = config;
@@ -169,10 +186,13 @@ class Run {
       if (Status aside = put_aside(flags_, host.error()); !aside) return report(aside.error());
       host = start();
     }
-    if (!host) return report(host.error());
-    const ServerConfig& address = config_.sites[flags_.site].member(flags_.server);
-    log::info("steward {} of cluster {} is listening on {}:{}, data in {}", STEWARD_VERSION,
-              config_.name, address.host, address.port, flags_.data);
+    if (!host) return exit_code_after(host.error().code, report(host.error()));
+    log::info("steward {} of cluster {} is listening on {}, data in {}", STEWARD_VERSION,
+              config_.name, (*host)->addresses(), flags_.data);
+    // Only a new cluster is refused for this: an existing one may work on a single machine.
+    if (const auto bad = config::find_bad_address(config_)) {
+      log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
+    }
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
     host->reset();
@@ -185,10 +205,14 @@ class Run {
           "no other server could give the records back: restore a backup (docs/recovery.md)");
     }
     log::info("stopped");
-    return failure_ ? kExitError : kExitOk;
+    return failure_ ? exit_code_after(*failure_, kExitError) : kExitOk;
   }
 
  private:
+  int exit_code_after(ErrorCode failure, int usual) const {
+    return failure == ErrorCode::kCorrupt ? static_cast<int>(flags_.damage_exit_code) : usual;
+  }
+
   Result<Host> start() {
     auto options = prepare(flags_, config_, unlock_, role_);
     if (!options) return options.error();
@@ -208,15 +232,18 @@ class Run {
 
 }  // namespace
 
-void add_node_options(Verb verb, ServerFlags& flags) {
+void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
   add_cluster_option(verb, flags.cluster);
-  add_keys_option(verb, flags.keys);
+  add_site_option(verb, flags.cluster, flags.site, "The server's site").required();
+  add_server_option(verb, flags.cluster, flags.site, flags.server, "The server to run").required();
+  add_keys_option(verb, flags.keys, [&flags, is_trusted_node] {
+    return installed_server_keys({flags.site, flags.server}, is_trusted_node);
+  });
   add_unlock_options(verb, flags.unlock);
-  verb.add_option("--site", flags.site, "Number of the site, counted from 0").required();
-  verb.add_option("--server", flags.server,
-                  "Number of the server within its site, counted from 0. Executors are\n"
-                  "numbered after the trusted nodes")
-      .required();
+  verb.add_option("--listen", flags.listen,
+                  "Listen on this HOST or HOST:PORT, such as 0.0.0.0, instead of the\n"
+                  "server's address in the cluster file. Others still connect to that one")
+      .not_empty();
   verb.add_option("--data", flags.data,
                   "Directory for the server's write-ahead log and state. It is created\n"
                   "if it does not exist")
@@ -226,6 +253,12 @@ void add_node_options(Verb verb, ServerFlags& flags) {
                 "If the write-ahead log is damaged, move the files into a folder inside\n"
                 "the data directory and fetch the state from the other servers of the\n"
                 "site. Damaged records are repaired without this option");
+  verb.add_option("--damage-exit-code", flags.damage_exit_code,
+                  "Exit code for damaged data, which a restart does not repair. With a\n"
+                  "code of its own, a supervisor can leave the server stopped")
+      .envname("STEWARD_DAMAGE_EXIT_CODE")
+      .between(1, 125)
+      .show_default();
   verb.add_flag("--restored", flags.restored,
                 "Declare that the data directory is a copy from an earlier time. The\n"
                 "server does not vote until the peers that could know what it has\n"
@@ -237,7 +270,7 @@ void add_node_options(Verb verb, ServerFlags& flags) {
 }
 
 void add_server_options(Verb verb, ServerFlags& flags) {
-  add_node_options(verb, flags);
+  add_node_options(verb, flags, /*is_trusted_node=*/false);
   verb.add_option("--scrub-interval", flags.scrub_interval,
                   "Pause between two checks of all stored records. The first check\n"
                   "begins when the server starts")

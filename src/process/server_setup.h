@@ -7,6 +7,7 @@
 
 #include "process/command_line.h"
 #include "process/daemon.h"
+#include "process/exit_code.h"
 #include "process/unlock.h"
 #include "runtime/server_host.h"
 
@@ -25,6 +26,8 @@ struct ServerFlags {
   std::string scrub_interval = "24h";
   bool repair = false;
   bool restored = false;
+  std::string listen;
+  std::uint32_t damage_exit_code = kExitError;
 };
 
 // What a program can run.
@@ -35,7 +38,7 @@ struct Role {
 };
 
 // `flags` must outlive the parsing. A trusted node has no options for records.
-void add_node_options(Verb verb, ServerFlags& flags);
+void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node = true);
 void add_server_options(Verb verb, ServerFlags& flags);
 
 // Runs until SIGTERM, SIGINT or a failed disk. The exit code; what went wrong is on standard error.

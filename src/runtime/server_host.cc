@@ -103,6 +103,7 @@ Status ServerHost::open() {
 
   net::LinksOptions links_options;
   links_options.self = options_.self;
+  links_options.listen = options_.listen;
   links_options.seed = options_.seed;
   links_options.config = options_.config;
   links_options.directory = options_.directory;

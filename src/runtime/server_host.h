@@ -40,6 +40,7 @@ namespace steward::runtime {
 struct ServerHostOptions {
   ClusterConfig config;
   ServerId self;
+  std::optional<ServerConfig> listen;  // in place of its address in `config`
   std::shared_ptr<const crypto::KeyDirectory> directory;
   Bytes seed;                                    // of this server's Ed25519 key
   std::shared_ptr<const crypto::Signer> signer;  // the same key
@@ -71,6 +72,9 @@ class ServerHost {
   ~ServerHost();
   ServerHost(const ServerHost&) = delete;
   ServerHost& operator=(const ServerHost&) = delete;
+
+  // Those on which it listens, for the log.
+  std::string addresses() const { return links_->addresses(); }
 
  private:
   explicit ServerHost(ServerHostOptions options);

@@ -54,6 +54,8 @@ class DamagedDisk(LoadedCase):
         for word in (str(data), "damaged", "--repair", *words):
             self.assertIn(word, result.stderr)
         self.assertEqual(len(result.stderr.splitlines()), 1, result.stderr)
+        supervised = run_server(self.cluster, *self.VICTIM, "--damage-exit-code=4")
+        self.assertEqual((supervised.returncode, supervised.stderr), (4, result.stderr))
 
     def repaired(self, aside):
         data = self.cluster.data(*self.VICTIM)

@@ -12,11 +12,12 @@ namespace steward::cli {
 
 void add_operator_options(process::Verb verb, OperatorOptions& options) {
   process::add_cluster_option(verb, options.cluster);
-  process::add_keys_option(verb, options.keys);
-  process::add_unlock_options(verb, options.unlock);
   verb.add_option("--client", options.client, "Name of the client key to connect with")
       .envname("STEWARD_CLIENT")
       .show_default();
+  process::add_keys_option(verb, options.keys,
+                           [&options] { return process::installed_client_keys(options.client); });
+  process::add_unlock_options(verb, options.unlock);
 }
 
 std::vector<ServerId> all_servers(const ClusterConfig& config) {

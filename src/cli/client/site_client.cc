@@ -10,7 +10,7 @@ namespace steward::cli {
 
 void add_site_client_options(process::Verb verb, SiteClientOptions& options) {
   add_operator_options(verb, options.connection);
-  verb.add_option("--site", options.site, "Number of the site to connect to, counted from 0")
+  process::add_site_option(verb, options.connection.cluster, options.site, "The site to connect to")
       .show_default();
 }
 

@@ -64,7 +64,7 @@ void add_cut(process::Verb app, int& exit_code) {
       "whose wide-area links are emulated (topology.shape). The connections stay open,\n"
       "and the servers drop the messages.");
   add_operator_options(verb, flags->connection);
-  verb.add_option("--site", flags->site, "Number of the site to isolate, counted from 0")
+  process::add_site_option(verb, flags->connection.cluster, flags->site, "The site to isolate")
       .required();
   verb.add_flag("--heal", flags->heal, "End the partition and reconnect the site");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

@@ -73,8 +73,8 @@ int run(const GatewayFlags& flags) {
   listen.may_be_open = config->open_gateways;
   auto gateway = gateway::Gateway::listen(context, listen, **backend);
   if (!gateway) return process::report(gateway.error());
-  log::info("steward {} of cluster {} is listening for Redis clients on {}:{}{}", STEWARD_VERSION,
-            config->name, listen.host, (*gateway)->port(), conditions(flags.access));
+  log::info("steward {} of cluster {} is listening for Redis clients on {}{}", STEWARD_VERSION,
+            config->name, (*gateway)->addresses(), conditions(flags.access));
   signals.async_wait([&](const boost::system::error_code&, int) {
     signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
     (*gateway)->stop(kStopPatience, [&] { context.stop(); });
@@ -93,7 +93,7 @@ void add_access_options(process::Verb verb, gateway::AccessFiles& access) {
   };
   add("--password-file", access.passwords,
       "File with one password per line. Clients must send one of them with\n"
-      "AUTH",
+      "AUTH. Lines that start with # are comments",
       "STEWARD_PASSWORD_FILE");
   const process::Option certificate =
       add("--tls-cert", access.tls.certificate,
@@ -103,7 +103,7 @@ void add_access_options(process::Verb verb, gateway::AccessFiles& access) {
           "STEWARD_TLS_KEY");
   add("--tls-ca", access.tls.authority,
       "Accept only clients whose certificate is signed by a certificate\n"
-      "authority in this file (PEM)",
+      "authority in this file (PEM), and is on no revocation list in it",
       "STEWARD_TLS_CA")
       .needs(certificate);
   certificate.needs(key);
@@ -124,13 +124,15 @@ void add_gateway(process::Verb app, int& exit_code) {
       "connects to all sites, and F+1 of them must agree.");
   OperatorOptions& connection = flags->client.connection;
   process::add_cluster_option(verb, connection.cluster);
-  process::add_keys_option(verb, connection.keys);
-  process::add_unlock_options(verb, connection.unlock);
-  verb.add_option("--site", flags->client.site, "Number of the site to connect to, counted from 0")
+  process::add_site_option(verb, connection.cluster, flags->client.site, "The site to connect to")
       .required();
   verb.add_option("--client", connection.client, "Name of the client key that signs the requests")
       .envname("STEWARD_CLIENT")
       .required();
+  process::add_keys_option(verb, connection.keys, [&connection] {
+    return process::installed_client_keys(connection.client);
+  });
+  process::add_unlock_options(verb, connection.unlock);
   verb.add_option("--host", flags->host,
                   "Address to listen on (default: gateway_host in the cluster file)");
   verb.add_option("--port", flags->port,

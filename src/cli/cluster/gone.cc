@@ -147,9 +147,12 @@ void add_gone(process::Verb app, int& exit_code) {
       "good. Acknowledged writes that only that peer holds are lost. The statement needs\n"
       "an operator's key, is logged, and ends only the present wait.");
   add_operator_options(verb, flags->connection);
-  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
-  verb.add_option("--server", flags->server,
-                  "Number of the server within that site. Without it, the whole site is gone");
+  process::add_site_option(verb, flags->connection.cluster, flags->site,
+                           "The site that is gone, or whose server is")
+      .required();
+  process::add_server_option(
+      verb, flags->connection.cluster, flags->site, flags->server,
+      "The server that is gone. Without this option, the whole site is gone");
   verb.callback([flags, &exit_code] { exit_code = declare_gone(*flags); });
 }
 

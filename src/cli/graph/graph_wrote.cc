@@ -14,6 +14,7 @@
 #include "cli/graph/live_graph.h"
 #include "cli/graph/time_of_day.h"
 #include "process/exit_code.h"
+#include "process/options.h"
 #include "process/output.h"
 #include "service/audit/account.h"
 #include "wire/limits.h"
@@ -210,8 +211,8 @@ void add_graph_wrote(process::Verb graph, int& exit_code) {
   verb.add_option("--from", flags->from,
                   "Start time, such as 09:00, 2026-03-29 or 2026-03-29T09:00:00Z");
   verb.add_option("--to", flags->to, "End time, inclusive, in the same form as --from");
-  verb.add_option("--server", flags->server,
-                  "Number of the server in --site whose clock gives the times")
+  process::add_server_option(verb, flags->live.connection.cluster, flags->live.site, flags->server,
+                             "The server of --site whose clock gives the times")
       .show_default();
   verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] {

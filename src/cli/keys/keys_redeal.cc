@@ -131,7 +131,8 @@ void add_keys_redeal(process::Verb keys, int& exit_code) {
   verb.add_option("--keys", flags->keys,
                   "Directory that contains cluster.pub and the servers' key folders")
       .required();
-  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
+  process::add_site_option(verb, flags->cluster, flags->site, "The site whose shares to replace")
+      .required();
   verb.add_option("--out", flags->out, "Directory to create for the new shares").required();
   process::add_unlock_options(verb, flags->unlock);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });

@@ -177,7 +177,9 @@ void add_keys_refresh(process::Verb keys, int& exit_code) {
       "in the cluster file. This command also resumes a schedule that has paused for an\n"
       "absent server.");
   add_operator_options(verb, flags->connection);
-  verb.add_option("--site", flags->site, "Number of the site, counted from 0").required();
+  process::add_site_option(verb, flags->connection.cluster, flags->site,
+                           "The site whose shares to renew")
+      .required();
   verb.add_option("--wait", flags->wait_s, "Seconds to wait for the renewal to finish")
       .between(1, 3600)
       .show_default();

@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "config/units.h"
 #include "process/exit_code.h"
+#include "process/options.h"
 #include "sim/measurement.h"
 #include "sim/steady_attack.h"
 
@@ -243,9 +244,7 @@ void add_measure(process::Verb app, int& exit_code) {
       "machine. The report names what limits the cluster, and counts the rounds,\n"
       "messages and signatures of an update. For example:\n"
       "  steward measure --cluster examples/steward-3x4.toml --clients 300");
-  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; see docs/configuration.md)")
-      .envname("STEWARD_CLUSTER")
-      .required();
+  process::add_cluster_option(verb, flags->cluster);
   add_load_options(verb, *flags);
   add_machine_options(verb, *flags);
   verb.add_flag("--json", flags->json, "Print the report as JSON");

@@ -193,8 +193,7 @@ void add_sim(process::Verb app, int& exit_code) {
       "which must serve its clients in time, and finally repairs everything, after\n"
       "which the cluster must become idle. The same seed always gives the same run. The\n"
       "exit code is 1 if a check fails.");
-  verb.add_option("--cluster", flags->cluster, "The cluster file (TOML; see docs/configuration.md)")
-      .envname("STEWARD_CLUSTER");
+  process::add_cluster_option(verb, flags->cluster).required(false);
   verb.add_option("--flat", flags->flat,
                   "Simulate one group of servers instead of a cluster file, such as\n"
                   "pbft/7 or paxos/3. With --seeds, this can be a comma-separated list")
