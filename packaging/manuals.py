@@ -34,7 +34,8 @@ def entries(section: str) -> dict[str, str]:
     """An entry is indented by 2, and what is said of it begins in column 30."""
     found = {}
     for first, rest in re.findall(r"^  (\S.*)((?:\n {30}.*)*)", section, re.MULTILINE):
-        beside = not rest or not first.startswith("-") or "  " in first
+        beside = (not rest or not first.startswith("-") or "  " in first
+                  or re.match(r".{27} [A-Z][a-z]", first) is not None)
         found[first[:28].strip() if beside else first] = (first[28:] if beside else "") + rest
     return {head: " ".join(text.split()) for head, text in found.items()}
 

@@ -19,9 +19,7 @@ for archive in cluster/*.tar; do tar -C / --skip-old-files -xf "$archive"; done
 [[ -z $(systemd-analyze verify --man=no steward.target 2>&1) ]]
 start_units /usr/lib/systemd/system
 [[ $(redis-cli incr starts) == 1 && $(redis-cli get starts) == 1 ]]
-until steward status --cluster /etc/steward/cluster.toml --keys /etc/steward/client-operator; do
-  sleep 0.2
-done
+until steward status; do sleep 0.2; done
 
 dpkg --install steward_*.deb
 stop_units
@@ -29,6 +27,8 @@ start_units /usr/lib/systemd/system
 [[ $(redis-cli incr starts) == 2 ]]
 stop_units
 
+bash recipes.sh
+bash policy.sh
 bash trusted.sh
 bash programs.sh packaged /srv/counter/cluster.toml
 dpkg --purge libsteward-dev steward

@@ -3,15 +3,27 @@
 
 started=()
 
+# FOLDER UNIT: the unit's file and those that extend it, with the instance filled in.
+unit_text() {
+  local template instance
+  IFS=@ read -r template instance <<< "$2"
+  cat "$1/$template@.service"{,.d/*} | sed -z "s/\\\\\n//g; s/%i/$instance/g"
+}
+
+# FOLDER UNIT: starts it in the background, as the process $!.
+start_unit() {
+  local text
+  text=$(unit_text "$1" "$2")
+  setting() { sed -n "s/^$1=//p" <<< "$text"; }
+  setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
+    env "$(setting Environment)" sh -c ". $(setting EnvironmentFile) && exec $(setting ExecStart)" &
+}
+
 # FOLDER: of the units.
 start_units() {
-  local wanted unit instance text
+  local wanted
   for wanted in /etc/systemd/system/steward.target.wants/*; do
-    IFS=@ read -r unit instance <<< "$(basename "$wanted" .service)"
-    text=$(cat "$1/$unit@.service"{,.d/*} | sed -z "s/\\\\\n//g; s/%i/$instance/g")
-    setting() { sed -n "s/^$1=//p" <<< "$text"; }
-    setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
-      sh -c ". $(setting EnvironmentFile) && exec $(setting ExecStart)" &
+    start_unit "$1" "$(basename "$wanted" .service)"
     started+=($!)
   done
   until redis-cli ping; do sleep 0.1; done
