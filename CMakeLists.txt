@@ -23,6 +23,8 @@ find_package(ZLIB REQUIRED)
 find_package(EXPAT REQUIRED)
 pkg_check_modules(liblz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
+# Its CMake package would also ask for the libraries of the parts that are not used.
+pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 pkg_check_modules(libsystemd REQUIRED IMPORTED_TARGET libsystemd)
 if(STEWARD_TESTS)
   find_package(GTest REQUIRED)

@@ -1,5 +1,6 @@
 #include "gateway/cluster_backend.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -10,6 +11,7 @@
 #include "client/cluster_options.h"
 #include "common/log.h"
 #include "crypto/secret.h"
+#include "gateway/counters.h"
 #include "net/client_channel.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -41,21 +43,21 @@ class ClusterBackend::Impl {
   Status connect();
 
   void submit(Bytes payload, bool packed, Callback done) {
-    callbacks_[++last_token_] = std::move(done);
+    begin(updates_, std::move(done));
     client::Output out;
     client_.submit(std::move(payload), last_token_, options_.deadline, out, packed);
     perform(std::move(out));
   }
 
   void raise_rules(std::uint32_t rules, Callback done) {
-    callbacks_[++last_token_] = std::move(done);
+    begin(updates_, std::move(done));
     client::Output out;
     client_.raise_rules(rules, last_token_, options_.deadline, out);
     perform(std::move(out));
   }
 
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
-    callbacks_[++last_token_] = std::move(done);
+    begin(reads_, std::move(done));
     client::Output out;
     client_.query(std::move(payload), min_sequence, last_token_, options_.deadline, out, packed);
     perform(std::move(out));
@@ -75,8 +77,23 @@ class ClusterBackend::Impl {
   }
 
   std::vector<std::pair<std::string, std::string>> facts() const;
+  void measure(metrics::Samples& samples) const;
+  bool has_enough_servers() const;
 
  private:
+  struct Outcomes {
+    metrics::Distribution answered_us;
+    std::uint64_t failed = 0;
+  };
+  struct Pending {
+    Callback done;
+    Outcomes* outcomes = nullptr;
+    std::chrono::steady_clock::time_point begun;
+  };
+
+  void begin(Outcomes& outcomes, Callback done) {
+    pending_[++last_token_] = {std::move(done), &outcomes, std::chrono::steady_clock::now()};
+  }
   void note_reach(ServerIndex server, bool reached, const std::string& reason);
   void note_lies();
   void on_frame(ServerIndex server, const Bytes& frame);
@@ -92,7 +109,9 @@ class ClusterBackend::Impl {
   client::Client client_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
-  std::map<client::Token, Callback> callbacks_;
+  std::map<client::Token, Pending> pending_;
+  Outcomes updates_;
+  Outcomes reads_;
   client::Token last_token_ = 0;
   std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
@@ -206,13 +225,20 @@ void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
 
 // Never from inside submit or query.
 void ClusterBackend::Impl::complete(client::Completion completion) {
-  auto found = callbacks_.extract(completion.token);
+  auto found = pending_.extract(completion.token);
   if (found.empty()) return;
-  boost::asio::post(
-      context_, [done = std::move(found.mapped()), completion = std::move(completion)]() mutable {
-        if (!completion.result) return done(completion.result.error());
-        done(Answer{completion.sequence, std::move(completion.result).value()});
-      });
+  Pending& request = found.mapped();
+  if (completion.result) {
+    const auto took = std::chrono::steady_clock::now() - request.begun;
+    request.outcomes->answered_us.observe(static_cast<std::uint64_t>(took / 1us));
+  } else {
+    ++request.outcomes->failed;
+  }
+  boost::asio::post(context_,
+                    [done = std::move(request.done), completion = std::move(completion)]() mutable {
+                      if (!completion.result) return done(completion.result.error());
+                      done(Answer{completion.sequence, std::move(completion.result).value()});
+                    });
 }
 
 std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() const {
@@ -228,6 +254,33 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},
           {"steward_malformed_frames", std::to_string(malformed_)}};
+}
+
+void ClusterBackend::Impl::measure(metrics::Samples& samples) const {
+  for (const auto& [kind, outcomes] : {std::pair{"update", &updates_}, {"read", &reads_}}) {
+    samples.add(counters::kRequestDuration, outcomes->answered_us, {{"kind", kind}});
+    samples.add(counters::kFailedRequests, outcomes->failed, {{"kind", kind}});
+  }
+  for (const auto& [server, channel] : channels_) {
+    const metrics::Labels labels = {{"peer", to_string(servers_[server])}};
+    samples.add_flag(counters::kServerUp, channel->connected(), labels);
+    samples.add(counters::kWrongAnswers, client_.lies().at(server), labels);
+  }
+  samples.add(counters::kMalformedFrames, malformed_);
+  samples.add(counters::kSessions, client_.sessions());
+}
+
+bool ClusterBackend::Impl::has_enough_servers() const {
+  const ClusterConfig& config = options_.config;
+  std::map<SiteId, std::uint32_t> holders;
+  for (const auto& [server, channel] : channels_) {
+    const ServerId id = servers_[server];
+    if (channel->connected() && config.sites[id.site].holds_state(id.server)) ++holders[id.site];
+  }
+  const auto sites = std::ranges::count_if(holders, [&config](const auto& entry) {
+    return entry.second >= config.sites[entry.first].holders().one_correct();
+  });
+  return sites >= (config.cross_site_answers ? config.quorums().one_correct() : 1);
 }
 
 Result<std::unique_ptr<ClusterBackend>> ClusterBackend::open(boost::asio::io_context& context,
@@ -255,5 +308,7 @@ void ClusterBackend::raise_rules(std::uint32_t rules, Callback done) {
 std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
   return impl_->facts();
 }
+void ClusterBackend::measure(metrics::Samples& samples) const { impl_->measure(samples); }
+bool ClusterBackend::has_enough_servers() const { return impl_->has_enough_servers(); }
 
 }  // namespace steward::gateway

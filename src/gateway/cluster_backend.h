@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "common/samples.h"
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
@@ -41,6 +42,9 @@ class ClusterBackend : public Backend {
   bool is_wide() const override;
   void raise_rules(std::uint32_t rules, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;
+  void measure(metrics::Samples& samples) const;
+  // Whether the connected servers are enough for an answer to be accepted.
+  bool has_enough_servers() const;
 
  private:
   class Impl;

@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "gateway/client.h"
 #include "gateway/exposure.h"
+#include "gateway/measure.h"
 #include "gateway/open_files.h"
 #include "net/listen.h"
 
@@ -110,6 +111,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   std::uint16_t port() const { return common_->shared.port; }
+  void measure(metrics::Samples& samples) const { measure_clients(*common_, samples); }
 
  private:
   void accept(Door& door) {
@@ -240,6 +242,8 @@ Gateway::Gateway(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Gateway::~Gateway() { impl_->close(); }
 
 std::uint16_t Gateway::port() const { return impl_->port(); }
+
+void Gateway::measure(metrics::Samples& samples) const { impl_->measure(samples); }
 
 void Gateway::stop(Duration patience, std::function<void()> done) {
   impl_->stop(patience, std::move(done));

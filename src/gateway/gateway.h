@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/result.h"
+#include "common/samples.h"
 #include "common/time.h"
 #include "gateway/access.h"
 #include "gateway/backend.h"
@@ -41,6 +42,7 @@ class Gateway {
   ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
 
   std::uint16_t port() const;
+  void measure(metrics::Samples& samples) const;
 
   // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
   // only read, and calls `done` when every connection is closed: after `patience` at the latest.

@@ -32,6 +32,7 @@ class TlsServer {
 
   // Of a connection, on its socket. Null when there is no memory for it.
   TlsSession new_session(int socket) const;
+  const ssl_ctx_st* context() const { return context_.get(); }
 
  private:
   struct FreeContext {

@@ -1,8 +1,9 @@
 # A trusted node uses this part, and must not link a service.
 steward_library(process_without_service
   SOURCES cluster_keys.cc command_line.cc daemon.cc exit_code.cc options.cc output.cc
-    server_setup.cc unlock.cc
+    monitoring.cc server_setup.cc unlock.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
+    steward_monitor
   HEADERS wire JOINED COLD)
 target_compile_definitions(steward_process_without_service PUBLIC
   STEWARD_VERSION="${PROJECT_VERSION}")

@@ -11,6 +11,7 @@
 #include "config/units.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
+#include "process/monitoring.h"
 #include "process/options.h"
 #include "process/store_kind.h"
 #include "runtime/server_host.h"
@@ -158,8 +159,8 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 class Run {
  public:
   Run(const ServerFlags& flags, const ClusterConfig& config, const crypto::Unlock& unlock,
-      const Role& role)
-      : flags_(flags), config_(config), unlock_(unlock), role_(role) {}
+      const Role& role, monitor::Endpoint* endpoint)
+      : flags_(flags), config_(config), unlock_(unlock), role_(role), endpoint_(endpoint) {}
 
   // The exit code, or nullopt if the server has met damage that another run may repair.
   std::optional<int> go() {
@@ -176,6 +177,7 @@ class Run {
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
     host->reset();
+    if (endpoint_ != nullptr) endpoint_->pages().withdraw();
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
       if (config_.sites.size() > 1 || copies_in_site(config_, flags_) > 1) {
         log::warning("loading the state again");
@@ -196,6 +198,7 @@ class Run {
       failure_ = error.code;
       stop_waiting();
     };
+    if (endpoint_ != nullptr) publish_on(endpoint_->pages(), flags_.data, *options);
     return start_host(flags_, std::move(*options));
   }
 
@@ -203,7 +206,8 @@ class Run {
   const ClusterConfig& config_;
   const crypto::Unlock& unlock_;
   const Role& role_;
-  std::optional<ErrorCode> failure_;  // set by a thread of the host, and read when that has ended
+  monitor::Endpoint* const endpoint_;  // null without --http
+  std::optional<ErrorCode> failure_;   // set by a thread of the host, and read when that has ended
 };
 
 }  // namespace
@@ -233,6 +237,7 @@ void add_node_options(Verb verb, ServerFlags& flags) {
   verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
       .between(1, 64)
       .show_default();
+  add_http_option(verb, flags.http);
   add_log_options(verb, flags.log);
 }
 
@@ -258,9 +263,14 @@ int run_host(const ServerFlags& flags, const Role& role) {
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
   const crypto::Unlock unlock = make_unlock(flags.unlock);
+  if (const auto known = check_id(*config, flags, role); !known) return report(known.error());
+  // It outlasts the runs, and answers probes while they read their data.
+  const auto endpoint = open_endpoint(flags.http, *config, id);
+  if (!endpoint) return report(endpoint.error());
   while (true) {
     const auto begun = std::chrono::steady_clock::now();
-    if (const auto exit_code = Run(flags, *config, unlock, role).go()) return *exit_code;
+    const auto exit_code = Run(flags, *config, unlock, role, endpoint->get()).go();
+    if (exit_code) return *exit_code;
     std::this_thread::sleep_until(begun + kShortestRun);
   }
 }

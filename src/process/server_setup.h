@@ -25,6 +25,7 @@ struct ServerFlags {
   std::string scrub_interval = "24h";
   bool repair = false;
   bool restored = false;
+  std::string http;
 };
 
 // What a program can run.

@@ -54,4 +54,13 @@ void Latency::fill(wire::StatusReply& reply) const {
   wire::add_histogram(reply, counters::kDiskWrite, disk_);
 }
 
+metrics::Samples Latency::histograms() const {
+  metrics::Samples samples;
+  const std::lock_guard lock(mutex_);
+  samples.add(counters::kLocalOrdering, ordering_);
+  samples.add(counters::kSigning, signing_);
+  samples.add(counters::kDiskWrite, disk_);
+  return samples;
+}
+
 }  // namespace steward::runtime

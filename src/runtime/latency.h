@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "common/metrics.h"
+#include "common/samples.h"
 #include "step/output.h"
 
 namespace steward::runtime {
@@ -23,6 +23,7 @@ class Latency {
 
   // For each step NAME the counters NAME_count and NAME_us, the sum of its durations.
   void fill(wire::StatusReply& reply) const;
+  metrics::Samples histograms() const;
 
  private:
   using Started = std::map<std::uint64_t, Clock::time_point>;

@@ -23,6 +23,9 @@ constexpr step::TimerId kThrottleTimer = 0;
 constexpr step::TimerId kWriteTimer = 1;
 constexpr step::TimerId kServersTimer = 2;
 constexpr step::TimerId kClientsTimer = 3;
+constexpr step::TimerId kPublishTimer = 4;
+
+constexpr Duration kPublishInterval = 1s;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -72,6 +75,7 @@ ServerHost::ServerHost(ServerHostOptions options)
         if (timer == kServersTimer) return from_servers_.resume();
         if (timer == kClientsTimer) return from_clients_.resume();
         if (timer == kWriteTimer) return write(false, {});
+        if (timer == kPublishTimer) return publish();
         step(replica::TimerFired{timer});
       }),
       verifying_(options_.verify_threads),
@@ -130,6 +134,7 @@ Status ServerHost::open() {
   loop_.post([this] {
     perform(server_->start());
     open_passages();
+    if (options_.publish) publish();
   });
   loop_.start();
   return {};
@@ -303,6 +308,14 @@ void ServerHost::tell_changes() {
   telemetry_.look(std::move(status), now);
 }
 
+void ServerHost::publish() {
+  if (failed_) return;
+  wire::StatusReply status = server_->status();
+  add_host_status(status);
+  options_.publish(std::move(status), telemetry_.latencies());
+  loop_.set_timer(kPublishTimer, kPublishInterval);
+}
+
 // A program that does not know what the state follows would part from the others.
 void ServerHost::keep_older_programs_out(std::uint32_t rules) {
   if (const Status status = operators_.mark_store(rules); !status) fail(status.error());
@@ -397,12 +410,13 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
   }
 }
 
+void ServerHost::add_host_status(wire::StatusReply& status) {
+  const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
+  telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
+}
+
 void ServerHost::answer(step::ToClient answer, bool executed) {
-  if (answer.message.has_status_reply()) {
-    const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
-    telemetry_.add_status(*answer.message.mutable_status_reply(), links_->stats(), load,
-                          Telemetry::Clock::now());
-  }
+  if (answer.message.has_status_reply()) add_host_status(*answer.message.mutable_status_reply());
   const Bytes frame = answer.message.SerializeAsString();
   if (answer.message.has_reply()) {
     const wire::Reply& reply = answer.message.reply();

@@ -60,6 +60,9 @@ struct ServerHostOptions {
   // Called once, from any thread, when the server cannot go on (its disk failed). If the code is
   // kCorrupt, a new host on the same store repairs the damage or says why it cannot.
   std::function<void(const Error&)> on_fatal;
+  // Optional. The protocol thread calls it once a second, for as long as the server works, with the
+  // full status and the histograms of latency. It must not wait.
+  std::function<void(wire::StatusReply, metrics::Samples)> publish;
 };
 
 class ServerHost {
@@ -94,10 +97,12 @@ class ServerHost {
   void open_passages();                               // protocol thread
   void throttle();                                    // protocol thread
   void tell_changes();                                // protocol thread
+  void publish();                                     // protocol thread
   void keep_older_programs_out(std::uint32_t rules);  // any thread
   void transmit(std::vector<step::Outgoing> sends);   // any thread
   void run_job(site::SigningJob job);
   void answer(step::ToClient answer, bool executed = false);
+  void add_host_status(wire::StatusReply& status);
   void fail(const Error& error);
 
   ServerHostOptions options_;

@@ -41,6 +41,7 @@ class Telemetry {
   // Adds to a server's status what only its host knows.
   void add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                   Clock::time_point now);
+  metrics::Samples latencies() const { return latency_.histograms(); }
 
  private:
   Latency latency_;

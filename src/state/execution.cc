@@ -172,6 +172,8 @@ std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key, BytesVie
 
 void Execution::add_status(wire::StatusReply& reply) {
   reply.set_sequence(executed_);
+  // Only a digest that is at hand, because computing one takes time and may read records.
+  if (digest_ && digest_->first == executed_) reply.set_state_digest(digest_->second.str());
   reply.set_updates_executed(updates_);
   reply.set_sessions(table_.sessions());
   reply.set_keys(records());

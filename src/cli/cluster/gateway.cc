@@ -11,12 +11,14 @@
 #include <vector>
 
 #include "cli/client/site_client.h"
+#include "cli/cluster/gateway_monitor.h"
 #include "cli/commands.h"
 #include "client/cluster_options.h"
 #include "common/log.h"
 #include "gateway/cluster_backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
+#include "process/monitoring.h"
 #include "process/options.h"
 #include "steward/cluster_config.h"
 
@@ -34,6 +36,7 @@ struct GatewayFlags {
   bool unnamed_apart = false;
   gateway::AccessFiles access;
   process::LogFlags log;
+  std::string http;
 };
 
 // What clients need, for the log.
@@ -73,10 +76,14 @@ int run(const GatewayFlags& flags) {
   listen.may_be_open = config->open_gateways;
   auto gateway = gateway::Gateway::listen(context, listen, **backend);
   if (!gateway) return process::report(gateway.error());
+  GatewayMonitor monitor(context, **gateway, **backend);
+  const Status monitored = monitor.start(flags.http, *config, flags.client.site);
+  if (!monitored) return process::report(monitored.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}:{}{}", STEWARD_VERSION,
             config->name, listen.host, (*gateway)->port(), conditions(flags.access));
   signals.async_wait([&](const boost::system::error_code&, int) {
     signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
+    monitor.on_stop();
     (*gateway)->stop(kStopPatience, [&] { context.stop(); });
   });
   process::say_ready();
@@ -144,6 +151,7 @@ void add_gateway(process::Verb app, int& exit_code) {
                 "a separate user. Do not use this with connection pools, where a\n"
                 "program reads on one connection and writes on another");
   add_access_options(verb, flags->access);
+  process::add_http_option(verb, flags->http);
   process::add_log_options(verb, flags->log);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -1,0 +1,40 @@
+#include "cli/cluster/gateway_monitor.h"
+
+#include <utility>
+
+namespace steward::cli {
+
+Status GatewayMonitor::start(const std::string& address, const ClusterConfig& config, SiteId site) {
+  if (address.empty()) return {};
+  auto endpoint = monitor::Endpoint::open(
+      address, {STEWARD_VERSION, config.name, config.sites[site].name, "gateway", ""});
+  if (!endpoint) return endpoint.error();
+  endpoint_ = *std::move(endpoint);
+  tick();
+  return {};
+}
+
+void GatewayMonitor::on_stop() {
+  is_stopping_ = true;
+  if (endpoint_) publish();
+}
+
+void GatewayMonitor::tick() {
+  publish();
+  timer_.expires_after(1s);
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (!error) tick();
+  });
+}
+
+void GatewayMonitor::publish() {
+  monitor::Report report;
+  gateway_.measure(report.samples);
+  backend_.measure(report.samples);
+  if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";
+  if (is_stopping_) report.why_not_ready = "is stopping";
+  endpoint_->pages().publish([report = std::move(report)] { return report; },
+                             monitor::Pages::Clock::now());
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,38 @@
+// Publishes a gateway's metrics and readiness once a second, for --http. It runs on the thread of
+// the gateway's io_context.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+
+#include "gateway/cluster_backend.h"
+#include "gateway/gateway.h"
+#include "monitor/endpoint.h"
+
+namespace steward::cli {
+
+class GatewayMonitor {
+ public:
+  // `gateway` and `backend` must exist for as long as the context runs, and so must this object.
+  GatewayMonitor(boost::asio::io_context& context, const gateway::Gateway& gateway,
+                 const gateway::ClusterBackend& backend)
+      : gateway_(gateway), backend_(backend), timer_(context) {}
+
+  // Does nothing if `address` is empty.
+  Status start(const std::string& address, const ClusterConfig& config, SiteId site);
+  // The gateway takes no more clients.
+  void on_stop();
+
+ private:
+  void tick();
+  void publish();
+
+  const gateway::Gateway& gateway_;
+  const gateway::ClusterBackend& backend_;
+  boost::asio::steady_timer timer_;
+  std::unique_ptr<monitor::Endpoint> endpoint_;
+  bool is_stopping_ = false;
+};
+
+}  // namespace steward::cli

@@ -1,0 +1,58 @@
+// What a gateway exports with --http. It has no status, so these metrics have no key there.
+#pragma once
+
+#include "common/metrics.h"
+
+namespace steward::gateway::counters {
+
+using enum metrics::Unit;
+
+// clang-format off
+inline constexpr metrics::Gauge kClients{{
+    "gateway_clients", kObjects, "",
+    "The open connections of Redis clients."}};
+inline constexpr metrics::Gauge kMaxClients{{
+    "gateway_max_clients", kObjects, "",
+    "The most connections that the gateway accepts."}};
+inline constexpr metrics::Counter kConnections{{
+    "gateway_connections", kEvents, "",
+    "A Redis client has connected."}};
+inline constexpr metrics::Counter kCommands{{
+    "gateway_commands", kEvents, "",
+    "A Redis command was processed."}};
+inline constexpr metrics::Counter kRefusals{{
+    "gateway_refusals", kEvents, "",
+    "A client was refused or disconnected."}};
+inline constexpr metrics::Gauge kRequestsInFlight{{
+    "gateway_requests_in_flight", kObjects, "",
+    "The requests of clients that have been sent to the cluster and are not answered yet."}};
+inline constexpr metrics::Gauge kRequestsWaiting{{
+    "gateway_requests_waiting", kObjects, "",
+    "The requests of clients that are queued in the gateway."}};
+inline constexpr metrics::Gauge kBuffered{{
+    "gateway_buffered", kBytes, "",
+    "The shared buffer memory in use."}};
+inline constexpr metrics::Gauge kCertificateExpiry{{
+    "gateway_certificate_expiry_time", kSeconds, "",
+    "When the TLS certificate in use expires, in Unix time. It is absent without TLS."}};
+inline constexpr metrics::Histogram kRequestDuration{{
+    "gateway_request_duration", kMicroseconds, "",
+    "The time from sending a request to the cluster until its answer is accepted."}};
+inline constexpr metrics::Counter kFailedRequests{{
+    "gateway_failed_requests", kEvents, "",
+    "A request to the cluster has ended without an accepted answer."}};
+inline constexpr metrics::Gauge kServerUp{{
+    "gateway_server_up", kBoolean, "",
+    "Whether the gateway is connected to the server."}};
+inline constexpr metrics::Counter kWrongAnswers{{
+    "gateway_wrong_answers", kMessages, "",
+    "An answer of the server differed from the accepted one."}};
+inline constexpr metrics::Counter kMalformedFrames{{
+    "gateway_malformed_frames", kMessages, "",
+    "A message from a server could not be parsed."}};
+inline constexpr metrics::Gauge kSessions{{
+    "gateway_sessions", kObjects, "",
+    "The gateway's sessions with the cluster."}};
+// clang-format on
+
+}  // namespace steward::gateway::counters

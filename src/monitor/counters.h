@@ -1,0 +1,140 @@
+// The metrics of a process as a whole, and those that come from the fields of a server's status
+// or from its cluster file. They are not among the counters of a status, and so have no key there.
+#pragma once
+
+#include "common/metrics.h"
+
+namespace steward::monitor::counters {
+
+using enum metrics::Unit;
+
+// clang-format off
+inline constexpr metrics::Gauge kInfo{{
+    "info", kBoolean, "",
+    "Always 1. The labels say what this process is."}};
+inline constexpr metrics::Gauge kHealthy{{
+    "healthy", kBoolean, "",
+    "Whether /health succeeds."}};
+inline constexpr metrics::Gauge kReady{{
+    "ready", kBoolean, "",
+    "Whether /ready succeeds."}};
+inline constexpr metrics::Gauge kStartTime{{
+    "start_time", kSeconds, "",
+    "When this process started, in Unix time."}};
+inline constexpr metrics::Counter kCpu{{
+    "cpu", kMicroseconds, "",
+    "The processor time that this process has used."}};
+inline constexpr metrics::Gauge kResident{{
+    "resident_memory", kBytes, "",
+    "The resident memory of this process."}};
+inline constexpr metrics::Gauge kDiskSize{{
+    "disk_size", kBytes, "",
+    "The size of the file system that holds the data directory."}};
+inline constexpr metrics::Gauge kDiskAvailable{{
+    "disk_available", kBytes, "",
+    "The space that this process can still use on the file system of the data directory."}};
+inline constexpr metrics::Gauge kSequence{{
+    "sequence", kObjects, "",
+    "The sequence number of the last batch that was executed."}};
+inline constexpr metrics::Gauge kUpdatesExecuted{{
+    "executed_updates", kUpdates, "",
+    "The updates that the state includes, since the cluster was created."}};
+inline constexpr metrics::Gauge kStateDigest{{
+    "state_digest", kObjects, "",
+    "The first 48 bits of the state's digest. It is absent while the state keeps changing."}};
+inline constexpr metrics::Gauge kSessions{{
+    "sessions", kObjects, "",
+    "The open sessions of clients."}};
+inline constexpr metrics::Gauge kKeys{{
+    "keys", kObjects, "",
+    "The keys that the service holds."}};
+inline constexpr metrics::Gauge kStored{{
+    "stored", kBytes, "",
+    "The data that clients have stored."}};
+inline constexpr metrics::Gauge kStoredLimit{{
+    "stored_limit", kBytes, "",
+    "The most that clients may store (maxmemory), or 0 if there is no limit."}};
+inline constexpr metrics::Gauge kClusterVersion{{
+    "cluster_version", kObjects, "",
+    "The cluster version that the state follows."}};
+inline constexpr metrics::Gauge kQueuedEvents{{
+    "queued_events", kEvents, "",
+    "The updates and other events that wait to be ordered."}};
+inline constexpr metrics::Gauge kStandstill{{
+    "standstill", kMicroseconds, "",
+    "For how long updates have waited while none was executed. It is 0 in an idle cluster."}};
+inline constexpr metrics::Gauge kView{{
+    "view", kObjects, "",
+    "The view of the protocol within the site (local), or of that between sites (wide)."}};
+inline constexpr metrics::Gauge kLeads{{
+    "leads", kBoolean, "",
+    "Whether this server leads its site (local), or its site leads the others (wide)."}};
+inline constexpr metrics::Gauge kShareEpoch{{
+    "key_share_epoch", kObjects, "",
+    "The epoch of the site's key shares."}};
+inline constexpr metrics::Gauge kTransferring{{
+    "transfer_running", kBoolean, "",
+    "Whether this server is fetching a snapshot."}};
+inline constexpr metrics::Counter kTransferFetched{{
+    "transfer_fetched", kBytes, "",
+    "The contents of snapshots that this server has fetched."}};
+inline constexpr metrics::Counter kTransferGiven{{
+    "transfer_given", kBytes, "",
+    "The parts of snapshots that this server has sent to others."}};
+inline constexpr metrics::Gauge kEvidenceAgainstServer{{
+    "evidence_against_server", kBoolean, "",
+    "Whether this server holds evidence that another one of its site is faulty."}};
+inline constexpr metrics::Gauge kEvidenceAgainstSite{{
+    "evidence_against_site", kBoolean, "",
+    "Whether this server holds evidence that another site is faulty."}};
+inline constexpr metrics::Gauge kSiteStateDiffers{{
+    "site_state_differs", kBoolean, "",
+    "Whether another site holds a different state at the same checkpoint."}};
+inline constexpr metrics::Gauge kHearsSiteQuorum{{
+    "hears_site_quorum", kBoolean, "",
+    "Whether the sites that this server hears, with its own, are a quorum."}};
+inline constexpr metrics::Gauge kPeerUp{{
+    "peer_up", kBoolean, "",
+    "Whether this server is connected to the peer and hears it."}};
+inline constexpr metrics::Gauge kPeerRunsTwice{{
+    "peer_runs_twice", kBoolean, "",
+    "Whether two processes are connected with the peer's key."}};
+inline constexpr metrics::Gauge kPeerConfigDiffers{{
+    "peer_config_differs", kBoolean, "",
+    "Whether the peer's cluster file differs in a setting that must be equal."}};
+inline constexpr metrics::Gauge kPeerQueued{{
+    "peer_queued", kBytes, "",
+    "The frames that wait to be sent to the peer."}};
+inline constexpr metrics::Counter kPeerSent{{
+    "peer_sent", kBytes, "",
+    "The data that was sent to the peer."}};
+inline constexpr metrics::Counter kPeerReceived{{
+    "peer_received", kBytes, "",
+    "The data that was received from the peer."}};
+inline constexpr metrics::Gauge kGraphUpdates{{
+    "graph_updates", kUpdates, "",
+    "The updates in the Accountability Graph."}};
+inline constexpr metrics::Gauge kGraphTainted{{
+    "graph_tainted_updates", kUpdates, "",
+    "The updates that the Accountability Graph labels as corrupt or as suspect."}};
+inline constexpr metrics::Gauge kMembers{{
+    "config_members", kObjects, "",
+    "How many members of this role the site has."}};
+inline constexpr metrics::Gauge kQuorum{{
+    "config_quorum", kObjects, "",
+    "How many members of this role the site needs in order to work."}};
+inline constexpr metrics::Gauge kWitnesses{{
+    "config_witnesses", kObjects, "",
+    "How many members of this role are sure to include a correct one."}};
+inline constexpr metrics::Gauge kSites{{
+    "config_sites", kObjects, "",
+    "How many sites the cluster has."}};
+inline constexpr metrics::Gauge kSiteQuorum{{
+    "config_site_quorum", kObjects, "",
+    "How many sites the cluster needs in order to work."}};
+inline constexpr metrics::Gauge kSiteWitnesses{{
+    "config_site_witnesses", kObjects, "",
+    "How many sites are sure to include a correct one."}};
+// clang-format on
+
+}  // namespace steward::monitor::counters

@@ -1,0 +1,78 @@
+#include "monitor/pages.h"
+
+#include <gtest/gtest.h>
+
+#include "common/time.h"
+#include "monitor/counters.h"
+
+namespace steward::monitor {
+namespace {
+
+class PagesTest : public testing::Test {
+ protected:
+  void publish(const std::string& why_not_ready = "") {
+    const auto source = [this, why_not_ready] {
+      ++reports_;
+      Report report{{}, why_not_ready};
+      report.samples.add(counters::kSequence, 5);
+      return report;
+    };
+    pages_.publish(source, now_);
+  }
+  http::Response get(const std::string& path) { return pages_.answer(path, now_); }
+  bool shows(const std::string& line) {
+    return get("/metrics").body.find("\n" + line + "\n") != std::string::npos;
+  }
+
+  Pages pages_{metrics::Labels{{"own_role", "server"}}};
+  Pages::Clock::time_point now_;
+  int reports_ = 0;
+};
+
+TEST_F(PagesTest, AStartingProcessIsHealthyAndNotReady) {
+  for (int run = 0; run < 2; ++run) {
+    now_ += 100 * Pages::kStaleAfter;
+    EXPECT_EQ(get("/health").status, 200U);
+    EXPECT_EQ(get("/ready").body, "not ready: it is starting\n");
+    EXPECT_TRUE(shows("steward_info{own_role=\"server\"} 1"));
+    publish();
+    EXPECT_EQ(get("/ready").status, 200U);
+    pages_.withdraw();
+  }
+}
+
+TEST_F(PagesTest, ReadySaysWhyNot) {
+  publish("lags");
+  EXPECT_EQ(get("/ready").status, 503U);
+  EXPECT_EQ(get("/ready").body, "not ready: it lags\n");
+  EXPECT_EQ(get("/health").status, 200U);
+  EXPECT_TRUE(shows("steward_ready 0"));
+}
+
+TEST_F(PagesTest, HealthFailsWhileNothingIsPublished) {
+  publish();
+  now_ += Pages::kStaleAfter;
+  EXPECT_EQ(get("/health").status, 200U);
+  EXPECT_TRUE(shows("steward_sequence 5"));
+  now_ += 1ms;
+  EXPECT_EQ(get("/health").status, 503U);
+  EXPECT_EQ(get("/ready").status, 503U);
+  EXPECT_TRUE(shows("steward_healthy 0"));
+  EXPECT_FALSE(shows("steward_sequence 5"));
+  publish();
+  EXPECT_EQ(get("/health").status, 200U);
+  EXPECT_TRUE(shows("steward_ready 1"));
+}
+
+TEST_F(PagesTest, AReportIsMadeOnlyOnRequestAndOnlyOnce) {
+  publish();
+  publish();
+  EXPECT_EQ(reports_, 0);
+  for (int i = 0; i < 10; ++i) get("/metrics");
+  EXPECT_EQ(reports_, 1);
+}
+
+TEST_F(PagesTest, OtherPathsAreNotFound) { EXPECT_EQ(get("/metrics/").status, 404U); }
+
+}  // namespace
+}  // namespace steward::monitor
