@@ -5,6 +5,7 @@ install(TARGETS steward steward-trusted DESTINATION bin COMPONENT steward)
 install(DIRECTORY packaging/systemd/ DESTINATION lib/systemd/system COMPONENT steward)
 install(FILES packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME steward.conf
   COMPONENT steward)
+install(DIRECTORY packaging/monitoring DESTINATION share/steward COMPONENT steward)
 install(DIRECTORY docs examples DESTINATION share/doc/steward COMPONENT steward)
 install(FILES README.md DESTINATION share/doc/steward COMPONENT steward)
 

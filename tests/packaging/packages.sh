@@ -8,6 +8,7 @@ source units.sh && source /usr/share/bash-completion/completions/steward
 COMP_WORDS=(steward keys verify --pass) COMP_CWORD=3
 _steward steward --pass verify
 [[ ${COMPREPLY[*]} == --passphrase-file ]]
+grep StewardNoProgress /usr/share/steward/monitoring/alerts.yml
 zgrep repair /usr/share/man/man1/steward-server.1.gz
 zgrep executors /usr/share/man/man1/steward-trusted.1.gz
 zgrep ceremony /usr/share/man/man7/steward-operations.7.gz

@@ -1,0 +1,32 @@
+# An example for one site of four servers and its gateway; see docs/monitoring.md.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files:
+  - alerts.yml
+
+scrape_configs:
+  - job_name: steward
+    # These three settings keep a Byzantine server from speaking for another one, or from flooding
+    # Prometheus.
+    honor_labels: false
+    honor_timestamps: false
+    sample_limit: 10000
+    # This keeps it from forging `up`, ALERTS or the results of recording rules.
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        regex: steward_[a-z0-9_]+
+        action: keep
+    # The role is server, trusted, executor or gateway.
+    static_configs:
+      - targets: ["a1:9640"]
+        labels: {cluster: steward, site: amsterdam, role: server, server: "0.0"}
+      - targets: ["a2:9640"]
+        labels: {cluster: steward, site: amsterdam, role: server, server: "0.1"}
+      - targets: ["a3:9640"]
+        labels: {cluster: steward, site: amsterdam, role: server, server: "0.2"}
+      - targets: ["a4:9640"]
+        labels: {cluster: steward, site: amsterdam, role: server, server: "0.3"}
+      - targets: ["app1:9641"]
+        labels: {cluster: steward, site: amsterdam, role: gateway}
