@@ -60,10 +60,12 @@ prometheus::ClientMetric::Histogram cumulative(const metrics::Distribution& dist
 }
 
 prometheus::MetricFamily family_of(const Sample& sample) {
+  constexpr std::string_view kOtherUnit = "_percent";
+  std::string_view name = sample.metric->name;
+  if (name.ends_with(kOtherUnit)) name.remove_suffix(kOtherUnit.size());
   prometheus::MetricFamily family;
-  family.name =
-      fmt::format("steward_{}{}{}", sample.metric->name, base_unit(sample.metric->unit).suffix,
-                  sample.is_counter ? "_total" : "");
+  family.name = fmt::format("steward_{}{}{}", name, base_unit(sample.metric->unit).suffix,
+                            sample.is_counter ? "_total" : "");
   family.help = sample.metric->help;
   family.type = sample.is_counter ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
   if (sample.distribution) family.type = prometheus::MetricType::Histogram;

@@ -9,7 +9,7 @@ using enum metrics::Unit;
 
 constexpr metrics::Counter kSent{{"sent", kBytes, "", "What was sent."}};
 constexpr metrics::Gauge kWait{{"wait", kMilliseconds, "", "The wait."}};
-constexpr metrics::Gauge kDone{{"done", kPercent, "", "The progress."}};
+constexpr metrics::Gauge kDone{{"done_percent", kPercent, "", "The progress."}};
 constexpr metrics::Gauge kNumber{{"number", kObjects, "", "A number."}};
 constexpr metrics::Histogram kTook{{"took", kMicroseconds, "", "The time."}};
 
