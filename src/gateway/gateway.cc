@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "gateway/client.h"
 #include "gateway/exposure.h"
+#include "gateway/measure.h"
 #include "gateway/open_files.h"
 #include "net/address_watch.h"
 #include "net/listen.h"
@@ -121,6 +122,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
 
   std::uint16_t port() const { return common_->shared.port; }
   std::string addresses() const { return address_watch_->describe(); }
+  void measure(metrics::Samples& samples) const { measure_clients(*common_, samples); }
 
  private:
   void accept(Door& door) {
@@ -254,6 +256,8 @@ Gateway::~Gateway() { impl_->close(); }
 std::uint16_t Gateway::port() const { return impl_->port(); }
 
 std::string Gateway::addresses() const { return impl_->addresses(); }
+
+void Gateway::measure(metrics::Samples& samples) const { impl_->measure(samples); }
 
 void Gateway::stop(Duration patience, std::function<void()> done) {
   impl_->stop(patience, std::move(done));

@@ -28,6 +28,7 @@ struct ServerFlags {
   bool restored = false;
   std::string listen;
   std::uint32_t damage_exit_code = kExitError;
+  std::string http;
 };
 
 // What a program can run.
