@@ -56,6 +56,10 @@ void Incoming::call(Connection& connection) {
   if (cut_) return;
   wire::LinkWord word;
   word.set_call(++calls_);
+  if (timed_call_ == 0) {
+    timed_call_ = calls_;
+    timed_call_at_ = Clock::now();
+  }
   connection.send(make_frame(word));
 }
 
@@ -111,6 +115,13 @@ void Incoming::promote_other() {
 
 void Incoming::note_heard() { heard_at_ = std::max(heard_at_.load(), heard_->last_read()); }
 
+// The answer to a later call shows that the timed one was lost.
+void Incoming::note_answer(std::uint64_t call) {
+  if (timed_call_ == 0 || call < timed_call_) return;
+  if (std::exchange(timed_call_, 0) != call) return;
+  round_trip_ = std::chrono::ceil<Duration>(Clock::now() - timed_call_at_);
+}
+
 bool Incoming::is_silent(const Connection& connection) const {
   return !cut_ && Clock::now() - connection.last_read() >= patience_;
 }
@@ -127,6 +138,7 @@ void Incoming::on_frame(Connection& connection, Bytes frame) {
   }
   const auto word = connection.read_word(frame);
   if (!word || !heard || cut_) return;
+  note_answer(word->answer());
   if (other_ && !twins_ && word->answer() >= asked_) found_twins();
   if (word->answer() == 0) owner_.on_word(*word);
 }

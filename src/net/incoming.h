@@ -56,6 +56,7 @@ class Incoming final : private Connection::Owner {
   bool connected() const { return connected_; }
   bool hears() const { return connected_ && !cut_ && silence() < patience_; }
   Duration silence() const;  // since something was heard, or since the start
+  Duration round_trip() const { return round_trip_; }  // of a recent call; 0 before any answer
   bool twins() const { return twins_; }
   std::uint64_t times_twins() const { return times_twins_; }  // that they were found
   std::uint64_t refused() const { return refused_; }
@@ -70,6 +71,7 @@ class Incoming final : private Connection::Owner {
   void drop_other();
   void promote_other();
   void note_heard();
+  void note_answer(std::uint64_t call);
   bool is_silent(const Connection& connection) const;
 
   void on_ready(Connection&) override {}
@@ -89,12 +91,15 @@ class Incoming final : private Connection::Owner {
       0;  // the call by which `heard_` is to show that it is there beside `other_`
   Clock::time_point asked_at_;
   std::uint64_t preferred_ = 0;
+  std::uint64_t timed_call_ = 0;  // 0: the next call is timed
+  Clock::time_point timed_call_at_;
 
   std::atomic<bool> connected_ = false;
   std::atomic<bool> twins_ = false;
   std::atomic<std::uint64_t> times_twins_ = 0;
   std::atomic<std::uint64_t> refused_ = 0;
   std::atomic<bool> cut_ = false;
+  std::atomic<Duration> round_trip_ = Duration(0);
   std::atomic<Clock::time_point> heard_at_ = Clock::now();
 };
 

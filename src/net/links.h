@@ -75,6 +75,8 @@ struct PeerStats {
   std::uint64_t cut_frames = 0;      // dropped by a cut, in either direction
   bool cut = false;
   std::vector<std::string> differs;  // names of settings that it has otherwise
+  // Of a recent heartbeat, or 0 before the first answer. Heartbeats bypass the emulated links.
+  Duration round_trip{0};
 };
 
 struct LinksStats {

@@ -270,6 +270,18 @@ TEST(Links, NeitherEndHearsTheOtherOverACutLink) {
   EXPECT_TRUE(eventually(hear_each_other));
 }
 
+TEST(Links, HeartbeatsMeasureTheRoundTripToPeersThatAnswer) {
+  const TestCluster cluster({2});
+  LinksOptions options = cluster.options(kA);
+  options.call_interval = 10ms;
+  TestServer a(options);
+  EXPECT_EQ(a.peer(kB).round_trip, Duration(0));
+  const TestServer b(cluster.options(kB));
+  ASSERT_TRUE(eventually([&] { return a.peer(kB).round_trip > Duration(0); }));
+  const Duration first = a.peer(kB).round_trip;
+  EXPECT_TRUE(eventually([&] { return a.peer(kB).round_trip != first; }));
+}
+
 TEST(Links, BothEndsLearnWhatDiffersInTheirSettings) {
   const TestCluster cluster({3});
   const auto options = [&cluster](ServerId self, const Settings& settings) {

@@ -221,6 +221,7 @@ PeerStats Peer::stats() const {
   stats.connected_back = incoming_.connected();
   stats.hears = incoming_.hears();
   stats.silence = incoming_.silence();
+  stats.round_trip = incoming_.round_trip();
   stats.twin = incoming_.twins();
   stats.bytes_in = traffic_->bytes_in;
   stats.bytes_out = traffic_->bytes_out;
