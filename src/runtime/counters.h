@@ -1,5 +1,5 @@
 // What the process around a server measures. `steward status` shows rejected frames by reason, as
-// "rejected.KEY: REASON".
+// "rejected.KEY: REASON", and round trips by site, as "KEY.SITE".
 #pragma once
 
 #include "common/metrics.h"
@@ -30,6 +30,9 @@ inline constexpr metrics::Counter kRefusedConnections{{
 inline constexpr metrics::Counter kDroppedFrames{{
     "runtime_dropped_frames", kMessages, "net.dropped_frames",
     "A frame for another server was dropped before it was sent."}};
+inline constexpr metrics::Gauge kRoundTrip{{
+    "runtime_round_trip", kMicroseconds, "net.round_trip_us",
+    "The median round trip of heartbeats to the servers of one site, without emulated delay."}};
 inline constexpr metrics::Counter kTwinsFound{{
     "runtime_twins_found", kEvents, "net.servers_found_twice",
     "Two processes were found to run as the same peer."}};
@@ -48,6 +51,9 @@ inline constexpr metrics::Counter kRejectedClientFrame{{
 inline constexpr metrics::Counter kRejectedOwnFrame{{
     "runtime_rejected_own_frame", kMessages, "own frame",
     "A frame of this server failed its own validation."}};
+inline constexpr metrics::Histogram kClientUpdate{{
+    "runtime_client_update", kMicroseconds, "client_update",
+    "The time from the arrival of a client's update at this server until its execution."}};
 inline constexpr metrics::Histogram kLocalOrdering{{
     "runtime_local_ordering", kMicroseconds, "local_ordering",
     "The time from this server's proposal until its site has ordered the batch."}};

@@ -8,6 +8,7 @@ namespace {
 
 // Marks without an end (a batch that another server led) are forgotten beyond this many.
 constexpr std::size_t kMaxStarted = 1024;
+constexpr std::size_t kMaxTimedUpdates = 4096;
 
 std::uint64_t to_us(Latency::Clock::duration took) {
   return static_cast<std::uint64_t>(
@@ -15,6 +16,19 @@ std::uint64_t to_us(Latency::Clock::duration took) {
 }
 
 }  // namespace
+
+void Latency::on_update(const site::UpdateKey& key) {
+  const std::lock_guard lock(mutex_);
+  // Updates that are never answered would otherwise stay for ever.
+  if (updates_arrived_.size() >= kMaxTimedUpdates) updates_arrived_.clear();
+  updates_arrived_.try_emplace(key, Clock::now());
+}
+
+void Latency::on_answer(const site::UpdateKey& key, bool executed) {
+  const std::lock_guard lock(mutex_);
+  const auto arrived = updates_arrived_.extract(key);
+  if (arrived && executed) updates_.observe(to_us(Clock::now() - arrived.mapped()));
+}
 
 void Latency::on_mark(const step::Mark& mark) {
   const std::lock_guard lock(mutex_);
@@ -49,6 +63,7 @@ void Latency::finish(Started& started, std::uint64_t number, metrics::Distributi
 
 void Latency::fill(wire::StatusReply& reply) const {
   const std::lock_guard lock(mutex_);
+  wire::add_histogram(reply, counters::kClientUpdate, updates_);
   wire::add_histogram(reply, counters::kLocalOrdering, ordering_);
   wire::add_histogram(reply, counters::kSigning, signing_);
   wire::add_histogram(reply, counters::kDiskWrite, disk_);

@@ -1,5 +1,5 @@
-// Where a server's time goes: durations between the marks of step::Output, and of disk writes.
-// Thread-safe.
+// Where a server's time goes: durations between the marks of step::Output, of disk writes, and of
+// the updates that clients send to this server. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "site/application.h"
 #include "step/output.h"
 
 namespace steward::runtime {
@@ -18,6 +19,9 @@ class Latency {
  public:
   using Clock = std::chrono::steady_clock;
 
+  void on_update(const site::UpdateKey& key);
+  // `executed` is false for the answer to an update that was executed earlier.
+  void on_answer(const site::UpdateKey& key, bool executed);
   void on_mark(const step::Mark& mark);
   void on_disk_write(Clock::duration took);
 
@@ -31,6 +35,8 @@ class Latency {
   static void finish(Started& started, std::uint64_t number, metrics::Distribution& durations);
 
   mutable std::mutex mutex_;
+  std::map<site::UpdateKey, Clock::time_point> updates_arrived_;
+  metrics::Distribution updates_;
   Started ordering_started_;
   Started signing_started_;
   metrics::Distribution ordering_;

@@ -209,7 +209,9 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     return links_->close_client(connection);
   }
   if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
-    from_clients_.opened({key, update->session, update->timestamp}, frame.size());
+    const site::UpdateKey opened{key, update->session, update->timestamp};
+    from_clients_.opened(opened, frame.size());
+    telemetry_.on_update(opened);
   }
   from_clients_.post(
       Stage::kStep, {key, !ours.has_update()},
@@ -355,8 +357,10 @@ void ServerHost::perform(step::Output output) {
     }
   }
   for (step::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
-  for (const site::UpdateKey& key : output.settled)
+  for (const site::UpdateKey& key : output.settled) {
     from_clients_.answered(key, !output.executed.empty());
+    telemetry_.on_answer(key, !output.executed.empty());
+  }
   if (output.failure) fail(*output.failure);
 }
 
@@ -406,7 +410,9 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
   const Bytes frame = answer.message.SerializeAsString();
   if (answer.message.has_reply()) {
     const wire::Reply& reply = answer.message.reply();
-    from_clients_.answered({reply.client(), reply.session(), reply.timestamp()}, executed);
+    const site::UpdateKey key{reply.client(), reply.session(), reply.timestamp()};
+    from_clients_.answered(key, executed);
+    telemetry_.on_answer(key, executed);
   }
   const std::lock_guard lock(mutex_);
   if (answer.connection != 0) return links_->send_client(answer.connection, frame);

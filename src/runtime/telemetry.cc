@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "common/log.h"
@@ -39,6 +40,20 @@ void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
   }
 }
 
+// A faulty peer can delay its answers, so a site's figure is the median of its servers.
+void add_round_trips(const net::LinksStats& links, wire::StatusReply& reply) {
+  std::map<SiteId, std::vector<Duration>> by_site;
+  for (const net::PeerStats& peer : links.peers) {
+    if (peer.hears && peer.round_trip > Duration(0))
+      by_site[peer.id.site].push_back(peer.round_trip);
+  }
+  for (auto& [site, times] : by_site) {
+    std::ranges::sort(times);
+    wire::add_counter(reply, fmt::format("{}.{}", counters::kRoundTrip.status_key, site),
+                      static_cast<std::uint64_t>(times[times.size() / 2].count()));
+  }
+}
+
 }  // namespace
 
 void Telemetry::reject(const metrics::Counter& frames, const std::string& reason) {
@@ -69,6 +84,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   standstill_.fill(reply);
   scrub_clock_.look(reply, now);
   add_peers(links, reply);
+  add_round_trips(links, reply);
   reply.set_resident_bytes(resident_bytes());
   latency_.fill(reply);
   std::uint64_t dropped = 0;

@@ -30,7 +30,9 @@ class Telemetry {
   Telemetry(const ClusterConfig& config, Clock::time_point start)
       : chronicle_(config), standstill_(start) {}
 
-  // Any thread may call these three. Only the first rejection for each reason is logged.
+  // Any thread may call these five. Only the first rejection for each reason is logged.
+  void on_update(const site::UpdateKey& key) { latency_.on_update(key); }
+  void on_answer(const site::UpdateKey& key, bool executed) { latency_.on_answer(key, executed); }
   void on_mark(const step::Mark& mark) { latency_.on_mark(mark); }
   void on_disk_write(Clock::duration took) { latency_.on_disk_write(took); }
   void reject(const metrics::Counter& frames, const std::string& reason);

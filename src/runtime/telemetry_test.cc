@@ -8,6 +8,46 @@
 namespace steward::runtime {
 namespace {
 
+std::map<std::string, std::uint64_t> counters_of(Telemetry& telemetry,
+                                                 const net::LinksStats& links) {
+  wire::StatusReply status;
+  telemetry.add_status(status, links, {}, {});
+  std::map<std::string, std::uint64_t> values;
+  for (const wire::Counter& counter : status.counters()) values[counter.name()] = counter.value();
+  return values;
+}
+
+TEST(Telemetry, TimesAnUpdateOnceAndOnlyIfItsClientSentItHere) {
+  const ClusterConfig config;
+  Telemetry telemetry(config, {});
+  telemetry.on_update({"client", 1, 1});
+  telemetry.on_answer({"client", 1, 1}, true);
+  telemetry.on_update({"client", 1, 1});
+  telemetry.on_answer({"client", 1, 1}, false);
+  telemetry.on_answer({"client", 2, 1}, true);
+  EXPECT_EQ(counters_of(telemetry, {}).at("client_update_count"), 1U);
+}
+
+TEST(Telemetry, TheRoundTripToASiteIsTheMedianOfTheServersThatAreHeard) {
+  const ClusterConfig config;
+  Telemetry telemetry(config, {});
+  net::LinksStats links;
+  const auto add = [&links](ServerId id, bool hears, Duration round_trip) {
+    net::PeerStats& peer = links.peers.emplace_back();
+    peer.id = id;
+    peer.hears = hears;
+    peer.round_trip = round_trip;
+  };
+  add({1, 0}, true, 9s);
+  add({1, 1}, true, 70us);
+  add({1, 2}, true, 80us);
+  add({1, 3}, false, 5s);
+  add({2, 0}, false, 60us);
+  const auto values = counters_of(telemetry, links);
+  EXPECT_EQ(values.at("net.round_trip_us.1"), 80U);
+  EXPECT_FALSE(values.contains("net.round_trip_us.2"));
+}
+
 // Programs read these keys from `steward status --json`.
 TEST(Telemetry, ReportsUnderTheReleasedKeys) {
   const ClusterConfig config;
