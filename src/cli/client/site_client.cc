@@ -29,8 +29,12 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config
   auto prepared = backend_of(config, options);
   if (!prepared) return prepared.error();
   prepared->deadline = options.deadline;
+  return open(std::move(*prepared));
+}
+
+Result<std::unique_ptr<SiteClient>> SiteClient::open(gateway::ClusterBackendOptions options) {
   auto client = std::unique_ptr<SiteClient>(new SiteClient());
-  auto backend = gateway::ClusterBackend::open(client->context_, std::move(*prepared));
+  auto backend = gateway::ClusterBackend::open(client->context_, std::move(options));
   if (!backend) return backend.error();
   client->backend_ = std::move(*backend);
   return client;

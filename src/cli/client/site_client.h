@@ -30,6 +30,7 @@ class SiteClient {
  public:
   static Result<std::unique_ptr<SiteClient>> open(const ClusterConfig& config,
                                                   const SiteClientOptions& options);
+  static Result<std::unique_ptr<SiteClient>> open(gateway::ClusterBackendOptions options);
 
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);

@@ -71,6 +71,14 @@ Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
       new LiveGraph(std::make_unique<Impl>(std::move(*client), std::move(*keys))));
 }
 
+Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const gateway::ClusterBackendOptions& options) {
+  auto client = SiteClient::open(options);
+  if (!client) return client.error();
+  crypto::ClusterKeys keys{options.config.name, *options.directory};
+  return std::unique_ptr<LiveGraph>(
+      new LiveGraph(std::make_unique<Impl>(std::move(*client), std::move(keys))));
+}
+
 Result<audit::Answer> LiveGraph::ask(const audit::Question& question) {
   audit::Request request;
   *request.mutable_question() = question;

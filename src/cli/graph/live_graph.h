@@ -20,6 +20,8 @@ struct LiveOptions : SiteClientOptions {
 class LiveGraph {
  public:
   static Result<std::unique_ptr<LiveGraph>> open(const LiveOptions& options);
+  // With keys that are already loaded.
+  static Result<std::unique_ptr<LiveGraph>> open(const gateway::ClusterBackendOptions& options);
   ~LiveGraph();
 
   // Each waits for the answer; the error is the cluster's, or says that not enough servers agreed.

@@ -36,7 +36,8 @@ bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId 
 
 // Servers whose state differs from what most servers at the same sequence hold, not all of whom can
 // lie.
-std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses,
+                                       std::set<ServerId>& diverged) {
   std::map<Sequence, std::map<std::string, std::set<ServerId>>> by_state;
   for (const auto& [id, status] : statuses) {
     by_state[status.sequence()][status.state_digest()].insert(id);
@@ -49,6 +50,7 @@ std::vector<std::string> find_diverged(const ClusterConfig& config, const Status
     if (!include_correct(config, most->second)) continue;
     for (auto state = states.begin(); state != states.end(); ++state) {
       if (state == most) continue;
+      diverged.insert(state->second.begin(), state->second.end());
       for (const ServerId id : state->second) {
         problems.push_back(
             fmt::format("server {} holds another state than {} others at sequence {}",
@@ -60,7 +62,8 @@ std::vector<std::string> find_diverged(const ClusterConfig& config, const Status
 }
 
 // Servers that one correct server of their site, at least, holds to be faulty.
-std::vector<std::string> find_accused(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_accused(const ClusterConfig& config, const Statuses& statuses,
+                                      std::set<ServerId>& faulty) {
   // Who says it of each, by what they say. One that repeats itself is still one.
   std::map<ServerId, std::map<wire::Offence, std::set<ServerIndex>>> accused;
   for (const auto& [id, status] : statuses) {
@@ -78,6 +81,7 @@ std::vector<std::string> find_accused(const ClusterConfig& config, const Statuse
       if (one->second.size() > most->second.size()) most = one;
     }
     if (accusers.size() < config.sites[id.site].quorums().one_correct()) continue;
+    faulty.insert(id);
     problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; replace it",
                                    to_string(id), accusers.size(), wire::to_string(most->first)));
   }
@@ -86,7 +90,8 @@ std::vector<std::string> find_accused(const ClusterConfig& config, const Statuse
 
 // Sites that lie, say as many others as include a correct one; each of these by the word of servers
 // that include a correct one.
-std::vector<std::string> find_accused_sites(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_accused_sites(const ClusterConfig& config, const Statuses& statuses,
+                                            std::set<SiteId>& faulty) {
   std::map<SiteId, std::map<SiteId, std::set<ServerIndex>>> accused;
   for (const auto& [id, status] : statuses) {
     for (const wire::Evidence& evidence : status.evidence()) {
@@ -100,6 +105,7 @@ std::vector<std::string> find_accused_sites(const ClusterConfig& config, const S
       return one.second.size() >= config.sites[one.first].quorums().one_correct();
     });
     if (sites < config.quorums().one_correct()) continue;
+    faulty.insert(site);
     problems.push_back(fmt::format(
         "site {} lies, by the word of {} other site{}: it {}; more of its servers are in the wrong "
         "hands than it tolerates",
@@ -387,14 +393,16 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const std::vector<std::string> unanswered = find_unanswered(config, holders, reach);
   const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
+  health.orders = orders;
   health.healthy = orders && unanswered.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
   for (auto&& more :
        {standstill.problems, unanswered, reach.problems(), std::move(sites),
         find_twins(config, statuses), find_different(config, statuses),
-        find_diverged(config, holders), find_accused(config, voters),
-        find_accused_sites(config, voters), find_shareless(voters),
+        find_diverged(config, holders, health.diverged),
+        find_accused(config, voters, health.faulty),
+        find_accused_sites(config, voters, health.faulty_sites), find_shareless(voters),
         find_paused_renewals(config, voters), find_dealt_apart(config, voters),
         find_silent(statuses), find_damaged(config, holders), find_stalled_transfers(statuses),
         find_waiting(config, voters), find_forks(config, voters)}) {

@@ -1,6 +1,7 @@
 // From what the servers say: is the cluster well, and what can it still lose?
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,11 @@ struct Health {
   bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting
   std::vector<std::string> problems;  // a line each
   std::string can_lose;               // one sentence
+  bool orders = false;                // updates, even if the clients of some site wait
+  // Those whom the problems name, each on the word of at least one correct server.
+  std::set<ServerId> faulty;
+  std::set<ServerId> diverged;
+  std::set<SiteId> faulty_sites;
 };
 
 Health judge(const ClusterConfig& config, const Statuses& statuses);

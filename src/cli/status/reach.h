@@ -30,6 +30,7 @@ class Reach {
   std::int64_t spare_executors(SiteId site) const;
   // Sites that can order updates; empty when too few can.
   const Group& able_sites() const { return able_sites_; }
+  bool sites_hear_each_other(SiteId one, SiteId other) const;
 
   // Who does not hear whom, of those that answer, and for how long: a line each, as few as tell
   // all.
@@ -48,7 +49,6 @@ class Reach {
 
   const wire::PeerStatus* view(ServerId server, ServerId other) const;
   bool hear_each_other(ServerId one, ServerId other) const;
-  bool sites_hear_each_other(SiteId one, SiteId other) const;
   bool joins(SiteId one, SiteId other) const;
   std::vector<Deafness> find_deafness() const;
   void tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>& problems) const;
