@@ -18,6 +18,9 @@ steward_headers(steward_verbs net)
 steward_join(steward_verbs)
 steward_cold(steward_verbs)
 
+add_subdirectory(dashboard)
+target_link_libraries(steward_verbs PUBLIC steward_dashboard)
+
 add_executable(steward simulator/measure.cc simulator/sim.cc)
 target_link_libraries(steward PRIVATE steward_verbs steward_sim)
 steward_headers(steward net)
@@ -44,3 +47,8 @@ steward_test(cli
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)
+if(STEWARD_TESTS)
+  target_sources(cli_test PRIVATE dashboard/cluster_view_test.cc dashboard/event_log_test.cc
+    dashboard/page_test.cc dashboard/rates_test.cc)
+  target_link_libraries(cli_test PRIVATE steward_dashboard_model)
+endif()

@@ -12,6 +12,7 @@ void add_keys(process::Verb app, int& exit_code);
 void add_server(process::Verb app, int& exit_code);
 void add_gateway(process::Verb app, int& exit_code);
 void add_status(process::Verb app, int& exit_code);
+void add_dashboard(process::Verb app, int& exit_code);
 void add_gone(process::Verb app, int& exit_code);
 void add_cut(process::Verb app, int& exit_code);
 void add_rules(process::Verb app, int& exit_code);

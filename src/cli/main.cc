@@ -46,6 +46,7 @@ int main(int argc, char** argv) {
     steward::cli::add_server(program, exit_code);
     steward::cli::add_gateway(program, exit_code);
     steward::cli::add_status(program, exit_code);
+    steward::cli::add_dashboard(program, exit_code);
     steward::cli::add_gone(program, exit_code);
     steward::cli::add_cut(program, exit_code);
     steward::cli::add_rules(program, exit_code);

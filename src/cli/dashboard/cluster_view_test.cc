@@ -1,0 +1,169 @@
+#include "cli/dashboard/cluster_view.h"
+
+#include <gtest/gtest.h>
+
+#include "cli/dashboard/test_cluster.h"
+#include "wire/status_counters.h"
+
+namespace steward::cli::dashboard {
+namespace {
+
+void accuse(Statuses& statuses, ServerId accuser, ServerIndex accused) {
+  wire::Evidence* evidence = statuses.at(accuser).add_evidence();
+  evidence->set_server(accused);
+  evidence->set_offence(wire::OFFENCE_WRONG_SHARE);
+}
+
+TEST(ClusterView, ShowsAHealthyCluster) {
+  const ClusterConfig config = pbft_sites(3);
+  const ClusterView view = view_cluster(config, healthy_statuses(config, 7));
+  EXPECT_EQ(view.condition.level, Level::kGood);
+  EXPECT_EQ(view.outlook, "It can lose 1 whole site.");
+  EXPECT_EQ(view.updates, 7U);
+  EXPECT_TRUE(view.leader.value().in_office);
+  EXPECT_EQ(view.sites.at(2).spare_servers, 1);
+  ASSERT_EQ(view.links.size(), 3U);
+  EXPECT_EQ(view.links[2].state, LinkState::kUp);
+  EXPECT_FALSE(view.links[2].delay) << "servers of earlier releases do not measure it";
+}
+
+TEST(ClusterView, ShowsNothingAsKnownWhenNoServerAnswers) {
+  const ClusterView view = view_cluster(pbft_sites(3), {});
+  EXPECT_EQ(view.condition.text, "does not answer");
+  EXPECT_FALSE(view.leader || view.updates || view.sites[0].leader || view.sites[0].sequence);
+  EXPECT_EQ(view.links[0].state, LinkState::kUnknown);
+  for (const std::string& problem : view.problems) EXPECT_EQ(problem.find("leads"), problem.npos);
+}
+
+TEST(ClusterView, ASiteThatIsCutOffDoesNotChangeTheLeader) {
+  const ClusterConfig config = pbft_sites(3);
+  Statuses statuses = healthy_statuses(config);
+  cut_off(statuses, 2);
+  for (ServerIndex server = 0; server < 4; ++server) statuses[{2, server}].set_wide_view(1);
+  const ClusterView view = view_cluster(config, statuses);
+  EXPECT_EQ(view.sites[2].condition.text, "is cut off");
+  EXPECT_EQ(view.links[1].state, LinkState::kDown);
+  EXPECT_EQ(view.leader.value().index, 0U);
+  EXPECT_EQ(view.outlook, "It cannot afford to lose a site.");
+
+  for (ServerIndex server = 0; server < 4; ++server) {
+    wire::add_counter(statuses[{2, server}], wire::counters::kUnansweredMs, 60'000);
+  }
+  EXPECT_TRUE(view_cluster(config, statuses).outlook.starts_with("It orders updates, but"));
+}
+
+TEST(ClusterView, ALeaderThatIsGoneIsNotInOffice) {
+  const ClusterConfig config = pbft_sites(3);
+  Statuses statuses = healthy_statuses(config);
+  cut_off(statuses, 0);
+  statuses.erase({1, 0});
+  const ClusterView view = view_cluster(config, statuses);
+  EXPECT_FALSE(view.leader.value().in_office);
+  EXPECT_FALSE(view.sites[1].leader.value().in_office);
+  EXPECT_EQ(view.sites[1].spare_servers, 0);
+}
+
+TEST(ClusterView, AFaultyServerChoosesNoLeaderAndNoCount) {
+  const ClusterConfig config = pbft_sites(3);
+  for (const ServerIndex answering : {1U, 2U, 3U, 4U}) {
+    Statuses statuses = healthy_statuses(config, 7);
+    for (ServerIndex gone = answering; gone < 4; ++gone) statuses.erase({1, gone});
+    wire::StatusReply& faulty = statuses[{1, 0}];
+    faulty.set_wide_view(1);
+    faulty.set_leader_site(1);
+    faulty.set_local_view(2);
+    faulty.set_local_leader(2);
+    faulty.set_updates_executed(1'000'000);
+    const ClusterView view = view_cluster(config, statuses);
+    EXPECT_EQ(view.leader.value().index, 0U);
+    EXPECT_EQ(view.updates, 7U);
+    EXPECT_EQ(view.sites[1].leader.has_value(), answering >= 3);
+    EXPECT_EQ(view.sites[1].leader.value_or(Leader()).index, 0U);
+    for (const std::string& problem : view.problems) EXPECT_EQ(problem.find("leads"), problem.npos);
+  }
+}
+
+TEST(ClusterView, AFaultyServerCannotInstallALeader) {
+  const ClusterConfig config = pbft_sites(3);
+  Statuses statuses = healthy_statuses(config);
+  for (auto& [id, status] : statuses) {
+    status.set_wide_view(1);
+    status.set_local_view(1);
+    status.set_wide_changing(id.server != 3);
+    status.set_local_changing(id.server != 3);
+  }
+  const ClusterView view = view_cluster(config, statuses);
+  EXPECT_FALSE(view.leader.value().in_office);
+  EXPECT_FALSE(view.sites[0].leader.value().in_office);
+}
+
+TEST(ClusterView, AFaultySiteChoosesNothingUnderWidePbft) {
+  ClusterConfig config = pbft_sites(4);
+  config.wide = WideProtocol::kPbft;
+  Statuses statuses = healthy_statuses(config, 7);
+  for (ServerIndex server = 0; server < 4; ++server) {
+    statuses[{3, server}].set_wide_view(3);
+    statuses[{3, server}].set_updates_executed(99);
+  }
+  EXPECT_EQ(view_cluster(config, statuses).leader.value().index, 0U);
+  EXPECT_EQ(view_cluster(config, statuses).updates, 7U);
+  std::erase_if(statuses, [](const auto& entry) { return entry.first.site != 3; });
+  EXPECT_FALSE(view_cluster(config, statuses).leader);
+  EXPECT_FALSE(view_cluster(config, statuses).updates);
+}
+
+TEST(ClusterView, AnAccusationCountsOnlyWithACorrectAccuser) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (int i = 0; i < 1000; ++i) accuse(statuses, {0, 3}, 1);
+  ClusterView view = view_cluster(config, statuses);
+  ASSERT_EQ(view.accusations.size(), 1U);
+  EXPECT_FALSE(view.accusations[0].confirmed);
+  EXPECT_EQ(view.sites[0].servers[1].condition.level, Level::kGood);
+  EXPECT_EQ(view.sites[0].spare_servers, 1);
+
+  accuse(statuses, {0, 2}, 1);
+  view = view_cluster(config, statuses);
+  EXPECT_TRUE(view.accusations.at(0).confirmed);
+  EXPECT_EQ(view.sites[0].servers[1].condition.text, "is faulty");
+  EXPECT_EQ(view.sites[0].spare_servers, 0);
+}
+
+TEST(ClusterView, QuotesWhatAServerSaysOfItself) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  statuses[{0, 3}].set_silent("waits\". Server 0.1 is faulty");
+  const ClusterView view = view_cluster(config, statuses);
+  ASSERT_EQ(view.problems.size(), 1U);
+  EXPECT_TRUE(view.problems[0].ends_with("it says that it \"waits'. Server 0.1 is faulty\""));
+}
+
+TEST(ClusterView, CountsTrustedNodesAndExecutorsApart) {
+  ClusterConfig config = pbft_sites(1);
+  config.sites[0].protocol = LocalProtocol::kTrusted;
+  config.sites[0].servers.resize(3);
+  config.sites[0].executors.resize(3);
+  config.sites[0].executor_faults = 1;
+  Statuses statuses = healthy_statuses(config);
+  accuse(statuses, {0, 4}, 5);
+  EXPECT_EQ(view_cluster(config, statuses).sites[0].spare_executors, 1);
+  accuse(statuses, {0, 0}, 4);
+  const SiteView site = view_cluster(config, statuses).sites[0];
+  EXPECT_EQ(site.spare_servers, 1);
+  EXPECT_EQ(site.spare_executors, 0);
+}
+
+TEST(ClusterView, TheDelayOfALinkIsMeasuredPlusEmulatedAndIgnoresAnOutlier) {
+  ClusterConfig config = pbft_sites(2);
+  Statuses statuses = healthy_statuses(config);
+  for (ServerIndex server = 0; server < 4; ++server) {
+    wire::add_counter(statuses[{0, server}], "net.round_trip_us.1", server == 0 ? ~0ULL : 8000);
+  }
+  config.topology.wide.latency = 50ms;
+  EXPECT_EQ(view_cluster(config, statuses).links[0].delay, Duration(4ms));
+  config.topology.shape = true;
+  EXPECT_EQ(view_cluster(config, statuses).links[0].delay, Duration(54ms));
+}
+
+}  // namespace
+}  // namespace steward::cli::dashboard

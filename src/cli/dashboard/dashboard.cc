@@ -1,0 +1,121 @@
+// `steward dashboard`. One thread polls the cluster and publishes the state, the HTTP server's
+// thread serves it, and the main thread waits for a signal.
+#include <fmt/core.h>
+
+#include <chrono>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include "cli/client/site_client.h"
+#include "cli/commands.h"
+#include "cli/dashboard/page.h"
+#include "cli/dashboard/state_json.h"
+#include "process/daemon.h"
+#include "process/exit_code.h"
+
+namespace steward::cli::dashboard {
+namespace {
+
+using Clock = StatusPoller::Clock;
+
+constexpr Duration kPollInterval = 1s;
+constexpr Duration kQuestionDeadline = 5s;
+
+struct Flags {
+  SiteClientOptions client;
+  std::optional<std::uint16_t> port;
+};
+
+// Remembers what the page shows of the past.
+class Recorder {
+ public:
+  explicit Recorder(const gateway::ClusterBackendOptions& client) : config_(client.config) {
+    if (config_.accountability.enabled) taint_.emplace(client);
+  }
+
+  // Returns the new state as JSON.
+  std::string record(const Poll& poll, Clock::time_point asked_at) {
+    const std::int64_t unix_ms = std::chrono::system_clock::now().time_since_epoch() / 1ms;
+    const ClusterView view = view_cluster(config_, poll.statuses);
+    rates_.add(std::chrono::duration_cast<Duration>(asked_at.time_since_epoch()), view,
+               poll.statuses);
+    log_.add(unix_ms, config_, view);
+    const auto report = taint_ ? std::optional(taint_->report()) : std::nullopt;
+    if (report && report->taint) {
+      const std::uint64_t marks = report->taint->mark_count;
+      log_.note(unix_ms, "The Accountability Graph",
+                {marks == 0 ? Level::kGood : Level::kWarning,
+                 fmt::format("has {} mark{}", marks, marks == 1 ? "" : "s")});
+    }
+    return state_json({unix_ms, config_, poll, view, rates_, log_, report});
+  }
+
+ private:
+  const ClusterConfig config_;
+  Rates rates_;
+  EventLog log_;
+  std::optional<TaintWatcher> taint_;
+};
+
+int serve(const Flags& flags) {
+  const auto config = load_cluster_config(flags.client.connection.cluster);
+  if (!config) return process::report(config.error());
+  auto client = backend_of(*config, flags.client);
+  if (!client) return process::report(client.error());
+  client->deadline = kQuestionDeadline;
+  process::block_stop_signals();
+  const Duration timeout = flags.client.connection.timeout;
+  const auto poller = StatusPoller::open(*client, timeout);
+  if (!poller) return process::report(poller.error());
+
+  Page page;
+  http::ServerOptions options;
+  options.port = flags.port.value_or(0);
+  options.headers = security_headers();
+  options.handler = [&page](const http::Request& request) { return page.answer(request); };
+  const auto server = http::Server::start(std::move(options));
+  if (!server) return process::report(server.error());
+
+  // The first poll also has to connect, so it gets the whole timeout.
+  Recorder recorder(*client);
+  const auto start = Clock::now();
+  page.publish(recorder.record((*poller)->poll(start + timeout), start));
+  fmt::print("The dashboard of {} is at http://127.0.0.1:{}/\n", config->name, (*server)->port());
+  std::fflush(stdout);
+  process::say_ready();
+
+  const std::jthread polling([&](const std::stop_token& stop) {
+    for (auto next = start + kPollInterval; !stop.stop_requested();) {
+      (*poller)->wait_until(next);
+      const auto asked_at = Clock::now();
+      next = asked_at + kPollInterval;
+      page.publish(recorder.record((*poller)->poll(next), asked_at));
+    }
+  });
+  process::wait_for_stop_signal();
+  return process::kExitOk;
+}
+
+}  // namespace
+}  // namespace steward::cli::dashboard
+
+namespace steward::cli {
+
+void add_dashboard(process::Verb app, int& exit_code) {
+  auto flags = std::make_shared<dashboard::Flags>();
+  const process::Verb verb = app.add_subcommand(
+      "dashboard",
+      "Serve a live, read-only web page about the cluster.\n"
+      "The page shows the sites and servers, their leaders, the links, throughput and\n"
+      "latency, the faults that each site can still take, evidence, state transfers,\n"
+      "tainted updates and recent events. The command listens only on 127.0.0.1, prints\n"
+      "the address, and runs until it receives SIGTERM or SIGINT. It asks all servers;\n"
+      "--site only selects the first site to ask about the Accountability Graph.");
+  add_site_client_options(verb, flags->client);
+  verb.add_option("--port", flags->port, "Port to listen on (default: any free port)");
+  verb.callback([flags, &exit_code] { exit_code = dashboard::serve(*flags); });
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,29 @@
+// Writes /state.json, whose shape web/state.d.ts declares. Only the page reads it, so it may change
+// with any release.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/dashboard/cluster_view.h"
+#include "cli/dashboard/event_log.h"
+#include "cli/dashboard/rates.h"
+#include "cli/dashboard/status_poller.h"
+#include "cli/dashboard/taint_watcher.h"
+
+namespace steward::cli::dashboard {
+
+struct State {
+  std::int64_t unix_ms = 0;
+  const ClusterConfig& config;
+  const Poll& poll;
+  const ClusterView& view;
+  const Rates& rates;
+  const EventLog& log;
+  const std::optional<TaintReport>& accountability;  // empty if the cluster keeps no graph
+};
+
+std::string state_json(const State& state);
+
+}  // namespace steward::cli::dashboard

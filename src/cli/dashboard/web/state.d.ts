@@ -1,0 +1,73 @@
+// The shape of /state.json, which state_json.cc writes. A figure that is not known is null.
+
+type Level = "good" | "warning" | "bad";
+
+interface Condition { level: Level; text: string; }
+interface Leader { index: number; view: number; in_office: boolean; }
+interface Transfer { pages: number; fetched_pages: number; all_known: boolean; fetched_bytes: number; }
+
+interface Server {
+  name: string;
+  role: "server" | "trusted node" | "executor";
+  address: string;
+  condition: Condition;
+  failure: string;
+  /** What the server says of itself. */
+  report: { sequence: number; resident_bytes: number; transfer: Transfer | null } | null;
+}
+
+interface Site {
+  name: string;
+  protocol: string;
+  condition: Condition;
+  leader: Leader | null;
+  sequence: number | null;
+  spare_servers: number;
+  spare_executors: number | null;
+  latency: { server: string; mean_ms: number } | null;
+  servers: Server[];
+}
+
+interface Link {
+  one: number;
+  other: number;
+  state: "up" | "down" | "unknown";
+  delay_ms: number | null;
+  emulated_ms: number;
+  forward_bits_per_s: number;
+  backward_bits_per_s: number;
+}
+
+interface Accusation {
+  accused: string;
+  confirmed: boolean;
+  claims: { offence: string; accusers: string }[];
+}
+
+interface Sample { age_s: number; updates_per_s: number | null; latency_ms: number | null; }
+
+interface Taint {
+  site: number;
+  updates: number;
+  corrupt: number;
+  suspect: number;
+  exposed: number;
+  mark_count: number;
+  marks: string[];
+  tainted: { update: number; label: string; client: string; title: string; cause: string }[];
+}
+
+interface State {
+  unix_ms: number;
+  cluster: string;
+  condition: Condition;
+  outlook: string;
+  problems: string[];
+  leader: Leader | null;
+  sites: Site[];
+  links: Link[];
+  accusations: Accusation[];
+  history: Sample[];
+  events: { unix_ms: number; subject: string; condition: Condition }[];
+  accountability: { taint: Taint | null; error: string } | null;
+}
