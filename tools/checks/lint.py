@@ -3,6 +3,7 @@
 import concurrent.futures
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -56,6 +57,23 @@ def check_scripts(problems: Problems) -> None:
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
         if done.returncode != 0:
             problems.add(command[0], 1, (done.stdout + done.stderr).strip())
+
+
+def check_javascript(files: list[Path], problems: Problems) -> None:
+    """Each folder with JavaScript has an .eslintrc.json and a tsconfig.json. Only CI insists on the
+    tools, because `tools/setup` installs them only with --ci."""
+    if not (shutil.which("eslint") and shutil.which("tsc")):
+        if os.environ.get("CI"):
+            problems.add("tools/setup", 1, "eslint or tsc is missing: run tools/setup --ci")
+        print("check: JavaScript was not checked; tools/setup --ci installs eslint and tsc")
+        return
+    # A Node.js that is not Debian's does not look for Debian's modules by itself.
+    environment = {**os.environ, "NODE_PATH": "/usr/share/nodejs:/usr/lib/nodejs"}
+    for folder in sorted({str(path.parent) for path in files if path.suffix == ".js"}):
+        for command in (["eslint", "--format=unix", folder], ["tsc", "--project", folder]):
+            done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True)
+            if done.returncode != 0:
+                problems.add(command[0], 1, (done.stdout + done.stderr).strip())
 
 
 def prepare_alone() -> None:
