@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 
 from demolib.cluster import CROSSINGS, LATENCY_MS, SERVERS, Cluster, ClusterError
+from demolib.dashboard import Dashboard
 from demolib.load import Load
 from demolib.lying_executors import LyingExecutors
 from demolib.packages import read_packages
@@ -110,6 +111,8 @@ class Demo:
         for site, port in enumerate(cluster.gateway_ports):
             self.write_one(port, f"steward-demo:ready:{site}", deadline)
         self.screen.step("every server is connected, every gateway answers")
+        self.dashboard = Dashboard(cluster)
+        self.screen.step(f"watch the cluster in a browser: {self.dashboard.url}")
 
     def is_up(self):
         try:
@@ -165,7 +168,7 @@ class Demo:
         old, new = before[leader].counters, after[leader].counters
         parts = []
         for name in sorted(new):
-            if not name.endswith("_us"):
+            if not name.endswith("_us") or name == "client_update_us":  # the whole, not a step
                 continue
             count_name = name[:-len("_us")] + "_count"
             count = new.get(count_name, 0) - old.get(count_name, 0)
@@ -487,12 +490,13 @@ class Demo:
         return total
 
 
-def keep_running(cluster, screen):
+def keep_running(cluster, screen, dashboard):
     steward = cluster.steward
     files = f"--cluster {cluster.file} --keys {cluster.folder('client-operator')}"
     last = len(cluster.sites) - 1
     screen.say()
-    screen.say("The cluster stays up until Ctrl-C. From another terminal:")
+    screen.say(f"The cluster stays up until Ctrl-C. Watch it at {dashboard.url}")
+    screen.say("From another terminal:")
     screen.say()
     for site, port in zip(cluster.sites, cluster.gateway_ports):
         screen.say(f"  redis-cli -p {port}    # the gateway in {site}")
@@ -557,9 +561,10 @@ def main():
     held = False
     interrupted = False
     try:
-        held = Demo(options, cluster, screen).run()
+        demo = Demo(options, cluster, screen)
+        held = demo.run()
         if held and options.keep:
-            keep_running(cluster, screen)
+            keep_running(cluster, screen, demo.dashboard)
     except (ClusterError, ReplyError, OSError) as error:
         held = False
         screen.say()

@@ -70,6 +70,12 @@ cluster_test(overload soak ALONE)
 cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
 
+# Selenium is installed for Debian's Python, which may not be the first on the PATH.
+block()
+  set(Python3_EXECUTABLE /usr/bin/python3)
+  cluster_test(dashboard ci ALONE)
+endblock()
+
 # Starts no process.
 add_test(NAME cluster.history
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/history_test.py -v)

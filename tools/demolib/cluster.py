@@ -219,6 +219,12 @@ class Cluster:
                     "--port", str(port), *more)
         return port
 
+    def start_dashboard(self) -> int:
+        """Returns its port."""
+        port: int = free_ports(1)[0]
+        self._spawn("dashboard", "dashboard", *self._operator(), "--port", str(port))
+        return port
+
     def data(self, site, server):
         return self.directory / "data" / f"{site}.{server}"
 

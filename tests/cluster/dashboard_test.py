@@ -1,0 +1,234 @@
+"""`steward dashboard` beside real clusters, seen through headless Chromium."""
+
+import copy
+import http.client
+import itertools
+import json
+import os
+import re
+import subprocess
+import unittest
+
+from selenium.webdriver import ActionChains, Keys
+
+from cluster_case import PATIENCE_S, LoadedCase, wait_for
+from demolib.browser import DESKTOP, PHONE, Browser
+from demolib.dashboard import Dashboard
+
+MARKUP = "<img/src=x/onerror=alert(1)>"
+
+
+class DashboardCase(LoadedCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.dashboard = Dashboard(cls.cluster)
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+
+    def setUp(self):
+        self.browser.resize(DESKTOP)
+        self.browser.driver.get(self.dashboard.url)
+        self.browser.errors()
+        self.see("#verdict", "The cluster")
+
+    def see(self, selector, pattern):
+        try:
+            wait_for(f"{selector} shows {pattern}",
+                     lambda: re.search(pattern, self.browser.text(selector)))
+        except AssertionError as error:
+            self.fail(f"{error}; the page shows:\n{self.browser.text('body')}")
+
+    def script(self, code, *arguments):
+        return self.browser.driver.execute_script(code, *arguments)
+
+    def show(self, state):
+        """From now on the page gets this state in place of the cluster's."""
+        self.script("const text = arguments[0]; window.fetch = async () => new Response(text)",
+                    json.dumps(state))
+        self.see("#cluster", re.escape(state["cluster"]))
+
+    def assert_fits(self, size):
+        self.browser.resize(size)
+        wait_for(f"the page fits {size[0]} pixels",
+                 lambda: self.script("return document.documentElement.scrollWidth") <= size[0])
+
+
+class ThreeSites(DashboardCase):
+    local = "pbft+paxos+single"
+    shaped = True
+
+    def get(self, path, host, method="GET"):
+        connection = http.client.HTTPConnection("127.0.0.1", self.dashboard.port, timeout=PATIENCE_S)
+        self.addCleanup(connection.close)
+        connection.request(method, path, headers={"Host": host})
+        return connection.getresponse()
+
+    def test_it_follows_faults_and_their_repair(self):
+        self.write_at([0])
+        self.see("#verdict", "is healthy. It can lose 1 whole site")
+        self.see("#leader", "(amsterdam|boston|chennai) leads")
+        self.see("#throughput-now", r"[1-9].* updates/s")
+        self.see("#latency-now", r"\d m?s")
+        self.see("#diagram .tag", r"\d m?s[\d.]+ [kM]bit/s")
+        self.assertEqual(self.browser.count("#diagram .server"), 8)
+        delays = wait_for("every link is measured", self.delays)
+        self.assertTrue(all(delay > 50 for delay in delays), "emulated plus measured")
+
+        leader = wait_for("amsterdam has a leader", lambda: self.cluster.leaders()[0])[1]
+        self.cluster.kill_server(0, leader)
+        self.see("#events", f"Server 0.{leader} in amsterdam does not answer")
+        self.see("#sites article:first-child", r"can take\s+no more")
+        self.see("#sites article:first-child", rf"Leader \(view \d+\)\s+server 0\.[^{leader}]")
+        self.see("#problems", "Site amsterdam: 3 of 4 servers answer")
+
+        self.cluster.cut(2)
+        self.see("#sites article:last-child", "cut off")
+        self.see("#events", "The link between boston and chennai is down")
+        self.see("#verdict", "cannot afford to lose a site")
+
+        self.cluster.cut(2, heal=True)
+        self.cluster.start_server(0, leader)
+        self.see("#events", f"Server 0.{leader} in amsterdam is up")
+        self.see("#verdict", "is healthy")
+        self.assertEqual(self.browser.errors(), [])
+
+    def delays(self):
+        delays = [link["delay_ms"] for link in self.dashboard.state()["links"]]
+        return all(delays) and delays
+
+    def test_a_server_that_hangs_does_not_stop_the_page(self):
+        self.cluster.pause_server(1, 2)
+        try:
+            self.see("#problems", "Site boston: 2 of 3 servers answer")
+            self.assertEqual(self.dashboard.state()["sites"][1]["servers"][2]["failure"],
+                             "it says nothing")
+        finally:
+            self.cluster.resume_server(1, 2)
+        self.see("#verdict", "is healthy")
+
+    def test_it_is_read_only_and_checks_the_host(self):
+        self.assertEqual(self.get("/state.json", "localhost:1").status, 200)
+        self.assertEqual(self.get("/state.json", f"other.test:{self.dashboard.port}").status, 403)
+        self.assertEqual(self.get("/", "localhost", "POST").status, 405)
+
+    def test_it_loads_only_its_own_files_and_refuses_markup(self):
+        self.assertIn("default-src 'none'", self.get("/", "localhost").getheader(
+            "Content-Security-Policy"))
+        loaded = self.script("return performance.getEntriesByType('resource').map((e) => e.name)")
+        self.assertIn(self.dashboard.url + "main.js", loaded)
+        self.assertEqual([name for name in loaded if not name.startswith(self.dashboard.url)], [])
+        self.assertEqual(self.script("try { document.body.innerHTML = '<b>'; }"
+                                     "catch (error) { return error.name; }"), "TypeError")
+
+    def test_it_works_by_keyboard(self):
+        def press(*keys):
+            ActionChains(self.browser.driver).send_keys(*keys).perform()
+
+        press(Keys.TAB, Keys.ENTER)
+        self.see("#updated", "Paused")
+        press(Keys.SPACE)
+        self.see("#updated", "Updated")
+        wait_for("Tab reaches the table of servers", lambda: press(Keys.TAB) or self.script(
+            "return document.activeElement.textContent === 'All servers'"))
+        press(Keys.ENTER)
+        self.see("#servers", f"127.0.0.1:{self.cluster.server_ports[0, 0]}")
+        before = self.browser.text("#updated")
+        wait_for("the page is updated", lambda: self.browser.text("#updated") != before)
+        self.assertEqual(self.script("return document.activeElement.textContent"), "All servers")
+
+    def test_any_number_of_sites_fits_a_desktop_and_a_phone(self):
+        real = self.dashboard.state()
+        for count in (1, 2, 4, 7, 32):
+            links = [{**real["links"][0], "one": one, "other": other}
+                     for one, other in itertools.combinations(range(count), 2)]
+            self.show({**real, "cluster": f"{count} sites", "sites": real["sites"][:1] * count,
+                       "links": links, "leader": None})
+            for size in (DESKTOP, PHONE):
+                self.assert_fits(size)
+                self.assertEqual(self.browser.count("#diagram .site"), count)
+                self.assertEqual(self.browser.count("#diagram .link"), len(links))
+        self.assertEqual(self.browser.errors(), [])
+
+    def test_what_servers_say_is_text(self):
+        state = copy.deepcopy(self.dashboard.state())
+        state.update(cluster="altered", problems=[MARKUP + "x" * 500], accusations=[
+            {"accused": "server 0.1", "confirmed": False,
+             "claims": [{"offence": MARKUP, "accusers": "0.3"}]}])
+        state["sites"][0]["servers"][0].update(failure=MARKUP, report={
+            "sequence": 2**64 - 1, "resident_bytes": 0,
+            "transfer": {"pages": 8, "fetched_pages": 2, "all_known": True, "fetched_bytes": 3000}})
+        self.show(state)
+        self.see("#problems", re.escape(MARKUP))
+        self.see("#evidence", "unconfirmed A claim against server 0.1")
+        self.see("#transfers", r"Server 0.0 says it has fetched 2 of 8 pages \(3 kB\)")
+        self.assertEqual(self.browser.count("img"), 0)
+        self.assert_fits(PHONE)
+
+    def test_the_command_prints_its_address_and_the_page_notices_its_end(self):
+        command = [self.cluster.steward, "dashboard", "--cluster", str(self.cluster.file),
+                   "--keys", str(self.cluster.folder("client-operator"))]
+        taken = subprocess.run([*command, "--port", str(self.dashboard.port)], text=True,
+                               capture_output=True, timeout=PATIENCE_S)
+        self.assertNotEqual(taken.returncode, 0)
+        self.assertIn("cannot serve HTTP", taken.stderr)
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                address = re.search(r"http://127\.0\.0\.1:\d+/", process.stdout.readline())[0]
+                self.browser.driver.get(address)
+                self.see("#verdict", "The cluster")
+            finally:
+                process.terminate()
+            self.assertEqual(process.wait(PATIENCE_S), 0)
+        self.see("#stale", "out of date")
+
+
+class LyingExecutor(DashboardCase):
+    local = "trusted"
+    sites = 1
+    ordering = ("checkpoint_interval = 16",)
+
+    @classmethod
+    def start(cls):
+        cls.cluster.start({(0, 3): [os.environ["LYING_SERVER"]]})
+
+    def test_it_is_named_and_uses_up_the_fault_of_the_executors(self):
+        self.write_at([0])
+        self.see("#evidence", "^confirmed Server 0.3 in amsterdam is faulty")
+        self.see("#sites", r"Spare trusted nodes\s+1 more\s+Spare executors\s+no more")
+        self.see("#legend", "trusted node\nexecutor")
+        self.see("#throughput-now", r"[1-9].* updates/s")
+        self.see("#latency-now", r"\d m?s")
+        self.assertEqual(self.browser.errors(), [])
+
+
+class Accountability(DashboardCase):
+    top = ("accountability = true",)
+
+    def test_marks_and_what_they_taint_are_shown_as_text(self):
+        self.see("#marks", "Nothing is marked")
+        with self.redis(1) as bad, self.redis(1) as good:
+            bad.command("CLIENT", "SETNAME", "<b>intruder</b>")
+            good.command("CLIENT", "SETNAME", "planner")
+            bad.command("SET", MARKUP, "there")
+            good.command("GET", MARKUP)
+            good.command("SET", "plan", "go there")
+        mark = "client:gateway-boston/<b>intruder</b>"
+        self.cluster.graph("mark", "--site", "1", mark)
+        self.see("#marks", "1 corrupt, 1 suspect")
+        self.see("#marks", "Client gateway-boston/<b>intruder</b> is malicious")
+        self.see("#tainted", rf"corrupt\s+SET {re.escape(MARKUP)}")
+        self.see("#tainted", r"suspect\s+SET plan\s+gateway-boston/planner\s+rests on \d")
+        self.see("#events", "The Accountability Graph has 1 mark")
+        self.assertEqual(self.browser.count("img, b"), 0)
+        self.assert_fits(PHONE)
+
+        self.cluster.kill_server(0, 0)
+        self.cluster.graph("unmark", "--site", "1", mark)
+        self.see("#marks", r"according to (boston|chennai)\.\s+Nothing is marked")
+        self.assertEqual(self.browser.text("#tainted"), "")
+        self.assertEqual(self.browser.errors(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
