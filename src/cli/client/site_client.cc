@@ -28,12 +28,11 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config
                                                      const SiteClientOptions& options) {
   auto prepared = backend_of(config, options);
   if (!prepared) return prepared.error();
-  return open(*std::move(prepared), options.deadline);
+  prepared->deadline = options.deadline;
+  return open(std::move(*prepared));
 }
 
-Result<std::unique_ptr<SiteClient>> SiteClient::open(gateway::ClusterBackendOptions options,
-                                                     Duration deadline) {
-  options.deadline = deadline;
+Result<std::unique_ptr<SiteClient>> SiteClient::open(gateway::ClusterBackendOptions options) {
   auto client = std::unique_ptr<SiteClient>(new SiteClient());
   auto backend = gateway::ClusterBackend::open(client->context_, std::move(options));
   if (!backend) return backend.error();

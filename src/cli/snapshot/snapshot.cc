@@ -94,9 +94,10 @@ Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& optio
                      const std::string& directory, bool never_stale) {
   const OperatorOptions& connection = options.connection;
   if (Status allowed = check_operator(connection, config); !allowed) return allowed;
-  const auto own = backend_of(config, options);
+  auto own = backend_of(config, options);
   if (!own) return own.error();
-  const auto client = SiteClient::open(*own, options.deadline);
+  own->deadline = options.deadline;
+  const auto client = SiteClient::open(*own);
   if (!client) return client.error();
   const auto writer = SnapshotWriter::create(directory);
   if (!writer) return writer.error();
