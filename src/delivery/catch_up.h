@@ -13,7 +13,7 @@ namespace steward::delivery {
 
 // The trusted node that delivers to this executor until it chooses another one.
 inline ServerIndex first_source(const SiteConfig& site, ServerIndex executor) {
-  return executor % site.first_holder();
+  return executor % static_cast<ServerIndex>(site.servers.size());
 }
 
 class CatchUp {

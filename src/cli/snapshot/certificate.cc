@@ -1,5 +1,6 @@
 #include "cli/snapshot/certificate.h"
 
+#include "cli/client/witnesses.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
@@ -9,14 +10,9 @@ bool needs_several_sites(const ClusterConfig& config) {
 }
 
 bool has_enough_signers(const ClusterConfig& config, const SnapshotCertificate& certificate) {
-  std::map<SiteId, std::uint32_t> signers;
-  std::uint32_t sites = 0;
-  for (const auto& [server, signature] : certificate.signatures) {
-    if (++signers[server.site] == config.sites.at(server.site).holders().one_correct()) ++sites;
-  }
-  const Quorums among_sites{static_cast<std::uint32_t>(config.sites.size()), config.site_faults,
-                            needs_several_sites(config)};
-  return sites >= among_sites.one_correct();
+  std::set<ServerId> signers;
+  for (const auto& [server, signature] : certificate.signatures) signers.insert(server);
+  return include_correct(config, signers);
 }
 
 bool is_signed_by(const ClusterConfig& config, const crypto::KeyDirectory& keys,

@@ -372,6 +372,17 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
   return problems;
 }
 
+std::vector<std::string> find_restore(const ClusterConfig& config, const Statuses& holders) {
+  std::set<ServerId> restoring;
+  for (const auto& [id, status] : holders) {
+    if (status.restoring()) restoring.insert(id);
+  }
+  if (!include_correct(config, restoring)) return {};
+  return {
+      "a restore is under way, and clients wait for it: if `steward restore` has stopped, run it "
+      "again"};
+}
+
 }  // namespace
 
 Lead leader_site(const ClusterConfig& config, const Statuses& all) {
@@ -413,7 +424,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
         find_accused_sites(config, voters, health.faulty_sites), find_shareless(voters),
         find_paused_renewals(config, voters), find_dealt_apart(config, voters),
         find_silent(statuses), find_damaged(config, holders), find_stalled_transfers(statuses),
-        find_waiting(config, voters), find_forks(config, voters)}) {
+        find_waiting(config, voters), find_forks(config, voters), find_restore(config, holders)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {

@@ -94,6 +94,14 @@ TEST(Health, OnlyAQuorumOfSitesReplacesTheLeaderSite) {
   EXPECT_FALSE(takes_over_without(1));
 }
 
+TEST(Health, ARestoreIsAProblemOnTheWordOfACorrectServer) {
+  Statuses statuses = all_well(cluster());
+  statuses.at({0, 0}).set_restoring(true);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  statuses.at({0, 1}).set_restoring(true);
+  EXPECT_TRUE(judge(cluster(), statuses).problems.at(0).starts_with("a restore is under way"));
+}
+
 TEST(Health, AllWell) {
   const Health health = judge(cluster(), all_well(cluster()));
   EXPECT_TRUE(health.healthy);

@@ -102,6 +102,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"sessions", status.sessions()},
                         {"queued_events", status.queued_events()},
                         {"rules", status.rules()},
+                        {"restoring", status.restoring()},
                         {"updates_wait", status.updates_wait()},
                         {"standstill_s", seconds(status.standstill_us())},
                         {"idle_s", seconds(status.idle_us())},
