@@ -57,7 +57,7 @@ class ClusterBackend::Impl {
   }
 
   void restore(Bytes step, Callback done) {
-    callbacks_[++last_token_] = std::move(done);
+    begin(updates_, std::move(done));
     client::Output out;
     client_.restore(std::move(step), last_token_, options_.deadline, out);
     perform(std::move(out));

@@ -279,7 +279,10 @@ void WiredServer::on_update(step::ConnectionId connection, const verify::Checked
 
 void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {
   if (!wire::is_probe(query)) {
-    if (execution_.is_restoring()) return box_.count(state::counters::kHeldBackByRestore);
+    // Trusted nodes would order a read that gets no answer, which would end the restore.
+    if (execution_.is_restoring() && !epoch_.site().has_executors()) {
+      return box_.count(state::counters::kHeldBackByRestore);
+    }
     if (!ordering_->may_read()) return box_.count(ordering::counters::kReadRefused);
   }
   answers_.read(connection, query);

@@ -302,6 +302,8 @@ bool Execution::load(const Pages* before) {
   if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
   if (restore == Restore::Loaded::kOtherKey) before = nullptr;
   if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
+  // The service is still in its first state, whose pages it may not be able to load.
+  if (restore_.has_spared_service(updates_)) return true;
   const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
     return true;

@@ -41,6 +41,7 @@ Bytes Restore::execute(BytesView step, std::uint64_t updates) {
   }
   Progress result = state_;
   if (!is_unused && result.phase() != Progress::DONE) result.set_phase(Progress::USED);
+  result.set_is_used(!is_unused);
   result.clear_hash_key();
   result.set_error(failure.value_or(""));
   result.set_mark(kRestoreMark);

@@ -33,6 +33,12 @@ class Restore {
   void abandon();
   bool is_under_way() const { return state_.phase() == wire::RestoreProgress::UNDER_WAY; }
 
+  // Whether these updates were all steps that have left the service in its first state.
+  bool has_spared_service(std::uint64_t updates) const {
+    return updates > 0 && updates == state_.updates() &&
+           state_.phase() != wire::RestoreProgress::DONE;
+  }
+
   // The trees that hold what has arrived. They are numbered after those of the service.
   std::vector<Records*> staged();
   // Its page, if that has changed.

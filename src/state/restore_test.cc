@@ -149,5 +149,30 @@ TEST_P(RestoreTest, RefusesARecordBeyondTheLimit) {
   EXPECT_NE(new_.restore(step).error(), "");
 }
 
+// Has no pages before its first update, and cannot load that state.
+class Register : public StateMachine {
+ public:
+  Bytes apply(BytesView payload) override { return *(changed_[0] = Bytes(payload)); }
+  Bytes query(BytesView /*payload*/) const override { return {}; }
+  PageChanges collect() override { return std::exchange(changed_, {}); }
+  bool load(const std::map<PageKey, Bytes>& pages) override { return pages.contains(0); }
+  std::uint64_t size() const override { return 0; }
+
+ private:
+  PageChanges changed_;
+};
+
+TEST(RestoreOfOwnService, ItsFirstStateIsNotLoadedDuringARestore) {
+  KvState source(1);
+  source.set("key", Bytes(9000, 'v'));
+  KvState restoring(2);
+  restoring.restore(source.steps().front());
+  PageSet pages(restoring.pages.forest());
+  pages.replace(restoring.execution.shared_pages());
+  Execution restarted(std::make_unique<Register>(), pages, KvState::make_keys());
+  EXPECT_TRUE(restarted.load());
+  EXPECT_TRUE(restarted.is_restoring());
+}
+
 }  // namespace
 }  // namespace steward::state

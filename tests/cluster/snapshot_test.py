@@ -3,11 +3,15 @@
 import json
 import os
 import random
+import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cluster_case import PATIENCE_S, Cluster, Redis, ReplyError, wait_for
@@ -79,6 +83,21 @@ class SnapshotCase(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
+    def interrupt_restore(self, cluster):
+        """The command runs in short turns, so that it cannot finish before it is killed."""
+        with subprocess.Popen(self.command(cluster, "restore", self.snapshot),
+                              stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as restore:
+            def has_begun():
+                restore.send_signal(signal.SIGCONT)
+                time.sleep(0.01)
+                restore.send_signal(signal.SIGSTOP)
+                return all("a restore begins" in cluster.log(*one) for one in cluster.live_servers()
+                           if not cluster.is_trusted_node(*one))
+            try:
+                wait_for("the restore begins", has_begun)
+            finally:
+                restore.kill()
+
     def assert_equal_states(self, cluster):
         def equal():
             states = [(one.sequence, one.digest) for one in cluster.status().values()
@@ -131,8 +150,9 @@ class Restoring(SnapshotCase):
 
         new = self.cluster("paxos", "trusted", 1)
         self.assertIn("is restored", self.steward(new, "restore", self.snapshot))
-        self.check_bank(new, transfers)
         self.assertIn("is restored", self.steward(new, "restore", self.snapshot))
+        self.check_bank(new, transfers)
+        self.assertIn("updates since", self.steward(new, "restore", self.snapshot, code=3))
         self.assertIn("a snapshot is restored", new.log(0, 3))
 
         # An executor that has lost its disk needs no snapshot, and the next cluster gets the hash
@@ -159,16 +179,17 @@ class Restoring(SnapshotCase):
                                                        "restore", self.snapshot, code=3))
 
         new = self.cluster("paxos", "pbft", 1, accountability)
-        with subprocess.Popen(self.command(new, "restore", self.snapshot),
-                              stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as restore:
-            wait_for("the restore begins", lambda: "a restore begins" in new.log(0, 0))
-            restore.kill()
+        self.interrupt_restore(new)
         new.kill_servers(new.live_servers())
         for server in range(4):
             new.start_server(0, server)
         self.steward(new, "restore", self.snapshot)
         self.check_bank(new, transfers)
-        self.assertGreater(new.status()[0, 0].graph["updates"], len(LARGE))
+        why = self.steward(new, "graph", "why", "key:large:0")
+        old_gateway = re.search("[0-9a-f]{64}", why)[0]
+        self.steward(new, "graph", "mark", f"client:{old_gateway}")
+        wait_for("the old gateway's updates are corrupt",
+                 lambda: new.status()[0, 0].graph["corrupt"] > len(LARGE))
 
     def test_a_service_of_ones_own(self):
         counter = os.environ["COUNTER"]
@@ -229,15 +250,18 @@ class Refusing(SnapshotCase):
         self.small_snapshot(cluster)
         self.assertIn("is there already",
                       self.steward(cluster, "backup", "--snapshot", self.snapshot, code=3))
-        self.assertIn("already executed", self.steward(cluster, "restore", self.snapshot, code=3))
-        self.assertIn("no complete snapshot",
-                      self.steward(cluster, "restore", self.directory, code=3))
+        self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        used = self.cluster("paxos", "single", 1)
+        with self.redis(used) as redis:
+            redis.command("SET", "own", "write")
+        self.assertIn("already executed", self.steward(used, "restore", self.snapshot, code=3))
+        self.assertIn("no complete snapshot", self.steward(used, "restore", self.directory, code=1))
 
         older = self.cluster("paxos", "single", 1, keygen=("--rules=6",))
         self.assertIn("too old", self.steward(older, "restore", self.snapshot, code=3))
         self.assertIn("rules --raise",
                       self.steward(older, "backup", "--snapshot", self.directory / "old", code=3))
-        self.assertFalse((self.directory / "old").exists())
+        self.assertEqual(list(self.directory.glob("old*")), [])
 
     def test_a_site_that_cannot_order_warns(self):
         cluster = self.cluster("paxos", "pbft", 1)
@@ -246,7 +270,40 @@ class Refusing(SnapshotCase):
         cluster.kill_servers([(0, 0), (0, 1)])
         self.assertIn("may be stale",
                       self.steward(cluster, "backup", "--snapshot", self.directory / "stale"))
-        self.steward(cluster, "backup", "--verify", self.directory / "stale")
+        self.assertIn("may be stale",
+                      self.steward(cluster, "backup", "--verify", self.directory / "stale"))
+
+    def test_a_site_that_has_lost_its_data_gives_no_snapshot(self):
+        cluster = self.cluster("paxos", "single", 3)
+        self.small_snapshot(cluster)
+        cluster.kill_servers(cluster.live_servers())
+        cluster.wipe_server(0, 0)
+        cluster.start_server(0, 0)
+        self.assertIn("executed nothing", self.steward(cluster, "backup", "--snapshot",
+                                                       self.directory / "empty", code=2))
+
+    def test_clients_do_not_end_an_interrupted_restore(self):
+        old = self.cluster("paxos", "single", 1)
+        with self.redis(old) as redis:
+            for key, value in LARGE.items():
+                redis.command("SET", key, value)
+        self.steward(old, "backup", "--snapshot", self.snapshot)
+        for local in ("pbft", "trusted"):
+            new = self.cluster("paxos", local, 1)
+            self.interrupt_restore(new)
+            code, health = new.health()
+            self.assertEqual(code, 5)
+            self.assertIn("a restore is under way", json.dumps(health))
+            with self.redis(new) as redis, ThreadPoolExecutor() as pool:
+                if local == "trusted":
+                    self.assertIsNone(redis.command("GET", "large:0"))
+                else:
+                    write = pool.submit(redis.command, "APPEND", "large:0", "x")
+                    wait_for("the write is held back", lambda: "under way" in json.dumps(
+                        [one.counters for one in new.status().values()]))
+                self.assertIn("continuing", self.steward(new, "restore", self.snapshot))
+                if local == "pbft":
+                    self.assertEqual(write.result(), len(LARGE["large:0"]) + 1)
 
 
 if __name__ == "__main__":

@@ -137,12 +137,14 @@ Result<Bytes> LiveGraph::find_client(const std::string& name) const {
   const std::string key = name.substr(0, slash);
   const std::vector<std::string>& names = impl_->keys_.directory.client_names;
   const auto found = std::find(names.begin(), names.end(), key);
-  if (found == names.end()) {
-    return Error{ErrorCode::kNotFound,
-                 fmt::format("there is no client '{}'; there are {}", key, fmt::join(names, ", "))};
-  }
-  return impl_->keys_.directory.clients[static_cast<std::size_t>(found - names.begin())] +
-         name.substr(std::min(name.size(), slash + 1));
+  const std::string user = name.substr(std::min(name.size(), slash + 1));
+  const std::vector<Bytes>& clients = impl_->keys_.directory.clients;
+  if (found != names.end()) return clients[static_cast<std::size_t>(found - names.begin())] + user;
+  // The clients of a cluster from which this one was restored are known only by their keys.
+  const std::optional<Bytes> bytes = from_hex(key);
+  if (bytes && bytes->size() == clients.front().size()) return *bytes + user;
+  return Error{ErrorCode::kNotFound,
+               fmt::format("there is no client '{}'; there are {}", key, fmt::join(names, ", "))};
 }
 
 Result<std::uint64_t> LiveGraph::find_update(const std::string& text) {

@@ -27,6 +27,7 @@ std::string to_text(const SnapshotManifest& manifest) {
                                        {"sequence", manifest.certificate.sequence},
                                        {"digest", manifest.certificate.digest.hex()},
                                        {"signatures", signatures},
+                                       {"may_be_stale", manifest.may_be_stale},
                                        {"cluster_file_sha256", manifest.cluster_file.hex()},
                                        {"keys_file_sha256", manifest.keys_file.hex()}};
   return json.dump(2) + "\n";
@@ -44,6 +45,7 @@ std::optional<SnapshotManifest> parse_manifest(std::string_view text) try {
     const ServerId signer{one.at("site"), one.at("server")};
     manifest.certificate.signatures[signer] = manifest_bytes(one.at("signature"));
   }
+  manifest.may_be_stale = json.at("may_be_stale");
   manifest.cluster_file = manifest_digest(json.at("cluster_file_sha256"));
   manifest.keys_file = manifest_digest(json.at("keys_file_sha256"));
   return to_text(manifest) == text ? std::optional(manifest) : std::nullopt;

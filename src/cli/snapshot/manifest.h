@@ -16,6 +16,7 @@ struct SnapshotManifest {
   // Of the copies of the cluster file and of the public keys.
   crypto::Digest cluster_file;
   crypto::Digest keys_file;
+  bool may_be_stale = false;  // The cluster could not order updates.
 };
 
 std::string to_text(const SnapshotManifest& manifest);

@@ -42,6 +42,11 @@ class StepSender {
     if (progress_.phase() == RestoreProgress::DONE && progress_.id() != id_) {
       return bad_input("this cluster was already restored from another snapshot: create a new one");
     }
+    if (progress_.is_used()) {
+      return bad_input(
+          "this cluster was restored from this snapshot earlier, and has executed updates since: "
+          "to go back to the snapshot, create a new cluster");
+    }
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
@@ -95,6 +100,14 @@ Status check_accountability(const Snapshot& snapshot, const ClusterConfig& confi
       snapshot.directory));
 }
 
+// The snapshot has no sessions, so updates that were signed for the old cluster could run again.
+Status check_new_keys(const Snapshot& snapshot, const crypto::KeyDirectory& keys) {
+  if (keys.cluster_id() != snapshot.keys.cluster_id()) return {};
+  return bad_input(
+      "--keys are those of the cluster that the snapshot was taken of, and a restore needs a new "
+      "cluster with new keys: see `steward restore --help`");
+}
+
 Status send_snapshot(const Snapshot& snapshot, SiteClient& client) {
   const kv::HashKey hash_key = process::hash_key(snapshot.keys);
   state::RestoreSteps steps(snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()),
@@ -115,11 +128,17 @@ Status restore(const RestoreFlags& flags) {
   const auto snapshot = Snapshot::open(flags.snapshot);
   if (!snapshot) return snapshot.error();
   if (Status fits = check_accountability(*snapshot, *config); !fits) return fits;
+  auto own = backend_of(*config, flags.client);
+  if (!own) return own.error();
+  if (Status fresh = check_new_keys(*snapshot, *own->directory); !fresh) return fresh;
   if (Status whole = snapshot->read("checking"); !whole) return whole;
+  warn_if_stale(snapshot->may_be_stale);
   process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n",
                   snapshot->certificate.sequence, snapshot->config.name,
                   snapshot->keys.cluster_id().hex());
-  const auto client = SiteClient::open(*config, flags.client);
+  own->deadline = flags.client.deadline;
+  own->config.cross_site_answers |= needs_several_sites(*config);
+  const auto client = SiteClient::open(*std::move(own));
   if (!client) return client.error();
   if (Status sent = send_snapshot(*snapshot, **client); !sent) return sent;
   fmt::print("Cluster '{}' is restored from {}. You can start its gateways now.\n", config->name,
@@ -134,7 +153,7 @@ void add_restore(process::Verb app, int& exit_code) {
   const process::Verb verb = app.add_subcommand(
       "restore",
       "Restore a snapshot (steward backup --snapshot) into a new cluster.\n"
-      "The new cluster may have other sites, sizes, protocols and keys, but needs the\n"
+      "The new cluster may have other sites, sizes and protocols. It needs new keys, the\n"
       "same service and the same settings of [accountability].\n"
       "  1. Create the cluster (steward init), and start its servers but no gateway.\n"
       "  2. Run this command with the new cluster's --cluster and --keys.\n"

@@ -51,12 +51,12 @@ Result<SnapshotCertificate> certify_recent(const ClusterConfig& config, SiteClie
 
 Result<SnapshotCertificate> certify_present(const ClusterConfig& config, SnapshotServers& servers) {
   servers.hold(0);
-  const auto certificate = servers.certificate(kPatienceWithSigners);
+  const auto certificate = servers.newest_certificate(kPatienceWithSigners);
   if (!certificate) return uncertified(config);
-  process::remark(
-      "warning: the cluster cannot order updates. Enough servers certify the snapshot, but it may "
-      "be stale: it may lack the newest writes\n");
-  return *certificate;
+  if (certificate->sequence > 0) return *certificate;
+  return Error{ErrorCode::kUnavailable,
+               "the cluster cannot order updates, and the servers that answer have executed "
+               "nothing: try another --site"};
 }
 
 // Returns the size of the state.
@@ -97,6 +97,7 @@ Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& optio
   auto own = backend_of(config, options);
   if (!own) return own.error();
   own->deadline = options.deadline;
+  own->config.cross_site_answers |= needs_several_sites(config);
   const auto client = SiteClient::open(*own);
   if (!client) return client.error();
   const auto writer = SnapshotWriter::create(directory);
@@ -113,8 +114,9 @@ Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& optio
   process::remark("copying the state at sequence {}\n", certificate->sequence);
   const auto bytes = download(*certificate, **servers, **writer);
   if (!bytes) return bytes.error();
-  const SnapshotManifest manifest{own->directory->cluster_id(), *certificate, {}, {}};
+  const SnapshotManifest manifest{own->directory->cluster_id(), *certificate, {}, {}, !ordered};
   if (Status done = (*writer)->finish(config, connection.keys, manifest); !done) return done;
+  warn_if_stale(manifest.may_be_stale);
   fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
              directory, config.name, certificate->sequence, static_cast<double>(*bytes) / 1e6,
              signers_of(*certificate));
@@ -130,6 +132,7 @@ Status verify_snapshot(const ClusterConfig& config, const std::string& keys,
   if (Status genuine = snapshot->check_against(config, trusted->directory); !genuine)
     return genuine;
   if (Status whole = snapshot->read("checking"); !whole) return whole;
+  warn_if_stale(snapshot->may_be_stale);
   fmt::print(
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
       "The cluster's id is {}.\n",

@@ -13,6 +13,7 @@
 #include "process/cluster_keys.h"
 #include "process/output.h"
 #include "state/page_keys.h"
+#include "storage/files.h"
 #include "wire/limits.h"
 #include "wire/restore.pb.h"
 
@@ -29,12 +30,16 @@ Error damaged_snapshot(const std::string& directory, const std::string& what) {
                                            directory, what)};
 }
 
+Error unreadable_file(const std::string& directory, const Error& error) {
+  std::error_code ignored;
+  const bool exists = std::filesystem::is_directory(directory, ignored);
+  return {exists ? ErrorCode::kCorrupt : error.code,
+          directory + " is no complete snapshot: " + error.message};
+}
+
 Result<SnapshotManifest> read_manifest(const std::string& directory) {
   const auto text = crypto::read_public_file(directory + kManifestFile);
-  if (!text) {
-    return Error{text.error().code,
-                 directory + " is no complete snapshot: " + text.error().message};
-  }
+  if (!text) return unreadable_file(directory, text.error());
   if (auto manifest = parse_manifest(text->view())) return *manifest;
   return damaged_snapshot(directory,
                           fmt::format("manifest.json is not in the format {}", kSnapshotFormat));
@@ -43,7 +48,7 @@ Result<SnapshotManifest> read_manifest(const std::string& directory) {
 Status check_copy(const std::string& directory, const std::string& path,
                   const crypto::Digest& digest) {
   const auto content = crypto::read_public_file(path);
-  if (!content) return content.error();
+  if (!content) return unreadable_file(directory, content.error());
   if (crypto::sha256(content->view()) == digest) return {};
   return damaged_snapshot(directory, path + " does not match its digest");
 }
@@ -79,6 +84,13 @@ Status check_restorable(PageKey key, BytesView content) {
   return {};
 }
 
+void warn_if_stale(bool may_be_stale) {
+  if (!may_be_stale) return;
+  process::remark(
+      "warning: the cluster could not order updates when this snapshot was taken, so it may be "
+      "stale: it may lack the newest writes\n");
+}
+
 bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other) {
   const AccountabilityConfig& a = one.accountability;
   const AccountabilityConfig& b = other.accountability;
@@ -89,13 +101,16 @@ bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other)
 // --- writing
 
 Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::create(const std::string& directory) {
+  const std::string target = directory.substr(0, directory.find_last_not_of('/') + 1);
   std::error_code ignored;
-  if (std::filesystem::exists(std::filesystem::symlink_status(directory, ignored))) {
+  if (target.empty() || std::filesystem::exists(std::filesystem::symlink_status(target, ignored))) {
     return bad_input(directory + " is there already, and is left as it is: name a new directory");
   }
-  if (Status made = crypto::make_new_directory(directory); !made) return made.error();
-  std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(directory));
-  const std::string path = directory + kStateFile;
+  const std::string partial =
+      fmt::format("{}.partial-{}", target, to_hex(crypto::SecretBytes::random(4).view()));
+  if (Status made = crypto::make_new_directory(partial); !made) return made.error();
+  std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(target, partial));
+  const std::string path = partial + kStateFile;
   if (Status made = crypto::write_new_file(path, "", crypto::kSecretFileMode); !made) {
     return made.error();
   }
@@ -107,7 +122,7 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::create(const std::string
 SnapshotWriter::~SnapshotWriter() {
   if (state_ != nullptr) (void)std::fclose(state_);
   std::error_code ignored;
-  if (!is_finished_) std::filesystem::remove_all(directory_, ignored);
+  std::filesystem::remove_all(directory_, ignored);
 }
 
 Status SnapshotWriter::add(BytesView piece) {
@@ -117,7 +132,6 @@ Status SnapshotWriter::add(BytesView piece) {
   return process::cannot_write(directory_ + kStateFile, errno);
 }
 
-// The manifest comes last, so a snapshot that has one is complete.
 Status SnapshotWriter::finish(const ClusterConfig& config, const std::string& keys,
                               SnapshotManifest manifest) {
   if (std::fflush(state_) != 0 || ::fsync(fileno(state_)) != 0) {
@@ -136,8 +150,9 @@ Status SnapshotWriter::finish(const ClusterConfig& config, const std::string& ke
     Status written = crypto::write_new_file(path, content, crypto::kSecretFileMode);
     if (!written) return written;
   }
-  is_finished_ = true;
-  return {};
+  if (std::rename(directory_.c_str(), target_.c_str()) != 0)
+    return process::cannot_write(target_, errno);
+  return storage::sync_directory(target_ + "/..");
 }
 
 // --- reading
@@ -158,7 +173,7 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
     return damaged_snapshot(directory, "its keys are not those of its cluster");
   }
   Snapshot snapshot{directory, manifest->certificate, *std::move(config),
-                    std::move(keys->directory)};
+                    std::move(keys->directory), manifest->may_be_stale};
   const Status certified = snapshot.check_against(snapshot.config, snapshot.keys);
   if (!certified) return certified.error();
   return snapshot;

@@ -15,7 +15,7 @@ namespace steward::cli {
 // Fails for a page which shows that the state could not be restored.
 Status check_restorable(PageKey key, BytesView content);
 
-// Removes the directory again unless finish() has succeeded.
+// Writes into another directory beside it, which finish() renames and the destructor removes.
 class SnapshotWriter {
  public:
   // Fails if the directory exists.
@@ -29,11 +29,12 @@ class SnapshotWriter {
   Status finish(const ClusterConfig& config, const std::string& keys, SnapshotManifest manifest);
 
  private:
-  explicit SnapshotWriter(std::string directory) : directory_(std::move(directory)) {}
+  SnapshotWriter(std::string target, std::string directory)
+      : target_(std::move(target)), directory_(std::move(directory)) {}
 
+  const std::string target_;
   const std::string directory_;
   std::FILE* state_ = nullptr;
-  bool is_finished_ = false;
 };
 
 struct Snapshot {
@@ -41,6 +42,7 @@ struct Snapshot {
   SnapshotCertificate certificate;
   ClusterConfig config;  // of the cluster that it was taken of
   crypto::KeyDirectory keys;
+  bool may_be_stale = false;
 
   // Checks all but the state against the snapshot's own copies of the cluster file and keys.
   static Result<Snapshot> open(const std::string& directory);
@@ -50,6 +52,8 @@ struct Snapshot {
   Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
               const std::function<Status()>& after_piece = {}) const;
 };
+
+void warn_if_stale(bool may_be_stale);
 
 // Whether the state of one cluster can be that of the other.
 bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other);

@@ -9,6 +9,8 @@ namespace {
 constexpr Duration kPatienceWithSource = 20s;
 constexpr Duration kPatienceWithConnection = 3s;
 constexpr std::uint32_t kMostSourceFailures = 3;
+constexpr int kMostReadyHandlers = 1024;
+constexpr int kWeightOfFarTime = 16;
 
 }  // namespace
 
@@ -69,7 +71,9 @@ std::shared_ptr<const Bytes> SnapshotServers::new_request(Sequence sequence,
 void SnapshotServers::run_until(const std::function<bool()>& is_done, Duration patience) {
   const auto end = std::chrono::steady_clock::now() + patience;
   context_.restart();
-  context_.poll();
+  // A server that floods the connection always has something ready.
+  for (int i = 0; i < kMostReadyHandlers && context_.poll_one() > 0; ++i) {
+  }
   while (!is_done() && context_.run_one_until(end) > 0) {
   }
 }
@@ -83,12 +87,18 @@ void SnapshotServers::hold(Sequence sequence) {
   run_until([] { return true; }, Duration(0));
 }
 
+bool SnapshotServers::have_all_answered() const {
+  return std::ranges::all_of(
+      sources_, [](const auto& entry) { return entry.second.reply || entry.second.is_down; });
+}
+
 std::optional<SnapshotCertificate> SnapshotServers::certificate(Duration patience) {
-  const auto has_ended = [](const auto& entry) {
-    return entry.second.reply || entry.second.is_down;
-  };
-  run_until([&] { return best_certificate() || std::ranges::all_of(sources_, has_ended); },
-            patience);
+  run_until([this] { return best_certificate() || have_all_answered(); }, patience);
+  return best_certificate();
+}
+
+std::optional<SnapshotCertificate> SnapshotServers::newest_certificate(Duration patience) {
+  run_until([this] { return have_all_answered(); }, patience);
   return best_certificate();
 }
 
@@ -113,13 +123,13 @@ std::optional<SnapshotCertificate> SnapshotServers::best_certificate() {
 
 // --- fetching
 
-// The servers of the own site come first. They share the time, so that a slow one gets few requests
-// and all keep holding the state.
+// The servers share the time, so that a slow one gets few requests and all keep holding the state.
+// Those of other sites get a smaller share.
 SnapshotServers::Source* SnapshotServers::next_source() {
   Source* best = nullptr;
-  std::pair<bool, Duration> best_rank;
+  Duration best_rank{0};
   for (auto& [id, source] : sources_) {
-    const std::pair rank{id.site != site_, source.spent};
+    const Duration rank = source.spent * (id.site == site_ ? 1 : kWeightOfFarTime);
     if (source.failures >= kMostSourceFailures || (best != nullptr && best_rank <= rank)) continue;
     best = &source;
     best_rank = rank;

@@ -27,6 +27,8 @@ class SnapshotServers {
   void hold(Sequence sequence);
   // Waits at most so long for enough of them to have signed one state since then.
   std::optional<SnapshotCertificate> certificate(Duration patience);
+  // The same, but it also waits for the others, who may have signed a newer state.
+  std::optional<SnapshotCertificate> newest_certificate(Duration patience);
   // Fetches the next pieces of the state that they hold at `sequence`.
   Status advance(Sequence sequence, state::SnapshotWalk& walk);
 
@@ -45,6 +47,7 @@ class SnapshotServers {
   Status connect(ServerId id, const Bytes& seed);
   std::shared_ptr<const Bytes> new_request(Sequence sequence, const wire::StateRequest* part);
   void run_until(const std::function<bool()>& is_done, Duration patience);
+  bool have_all_answered() const;
   std::optional<SnapshotCertificate> best_certificate();
   Source* next_source();
 

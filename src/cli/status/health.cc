@@ -413,7 +413,8 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
   health.orders = orders;
-  health.healthy = orders && unanswered.empty();
+  const std::vector<std::string> restore = find_restore(config, holders);
+  health.healthy = orders && unanswered.empty() && restore.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
   for (auto&& more :
@@ -424,7 +425,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
         find_accused_sites(config, voters, health.faulty_sites), find_shareless(voters),
         find_paused_renewals(config, voters), find_dealt_apart(config, voters),
         find_silent(statuses), find_damaged(config, holders), find_stalled_transfers(statuses),
-        find_waiting(config, voters), find_forks(config, voters), find_restore(config, holders)}) {
+        find_waiting(config, voters), find_forks(config, voters), restore}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {

@@ -100,6 +100,7 @@ TEST(Health, ARestoreIsAProblemOnTheWordOfACorrectServer) {
   EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
   statuses.at({0, 1}).set_restoring(true);
   EXPECT_TRUE(judge(cluster(), statuses).problems.at(0).starts_with("a restore is under way"));
+  EXPECT_FALSE(judge(cluster(), statuses).healthy);
 }
 
 TEST(Health, AllWell) {
