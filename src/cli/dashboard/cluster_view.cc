@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "cli/client/presentable.h"
@@ -203,17 +204,14 @@ std::vector<Accusation> find_accusations(const Findings& found) {
   std::vector<Accusation> accusations;
   accusations.reserve(by_accused.size());
   for (auto& [accused, one] : by_accused) accusations.push_back(std::move(one));
-  std::ranges::stable_partition(accusations, &Accusation::confirmed);
+  std::ranges::stable_sort(accusations, std::greater(), &Accusation::confirmed);
   return accusations;
 }
 
 void summarize(const Findings& found, ClusterView& view) {
   const Health& health = found.health;
   for (const std::string& problem : health.problems) {
-    if (view.problems.size() == kMaxProblems) break;
-    // `judge` names a leader site even when too few servers answer to tell.
-    const std::size_t end = view.leader ? std::string::npos : problem.find("; it leads");
-    view.problems.push_back(presentable(problem.substr(0, end)));
+    if (view.problems.size() < kMaxProblems) view.problems.push_back(presentable(problem));
   }
   if (found.statuses.empty()) {
     view.condition = {Level::kBad, "does not answer"};

@@ -336,7 +336,7 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
     const char* const after =
-        leads == site && config.sites.size() > 1 ? "; it leads, and another takes over" : "";
+        leads == site && !reach.able_sites().empty() ? "; it leads, and another takes over" : "";
     if (able == 0) {
       const std::size_t answering =
           one.servers.size() -
