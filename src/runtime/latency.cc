@@ -75,6 +75,7 @@ metrics::Samples Latency::histograms() const {
   samples.add(counters::kLocalOrdering, ordering_);
   samples.add(counters::kSigning, signing_);
   samples.add(counters::kDiskWrite, disk_);
+  samples.add(counters::kClientUpdate, updates_);
   return samples;
 }
 

@@ -32,7 +32,6 @@ class SiteClient {
                                                   const SiteClientOptions& options);
   static Result<std::unique_ptr<SiteClient>> open(gateway::ClusterBackendOptions options);
 
-
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
   Result<Bytes> raise_rules(std::uint32_t rules);
