@@ -24,12 +24,12 @@ void ReadGate::on_outdated(ServerIndex node, Sequence delivered) {
 // A node that lags or is cut off may not have heard of the loss.
 void ReadGate::on_allowed(ServerIndex node, Sequence delivered) {
   outdated_.erase(node);
-  if (floor_ || delivered < furthest_ || outdated_.size() >= majority_) return;
+  const bool is_outvoted = outdated_.size() >= majority_ && delivered <= lost_at_;
+  if (floor_ || delivered < furthest_ || is_outvoted) return;
   denying_.insert(node);
   const bool is_informed = knowing_.empty() || knowing_.contains(node) || delivered > lost_at_;
   if (!is_informed && denying_.size() < majority_) return;
   floor_ = delivered;
-  outdated_.clear();
   knowing_.clear();
   denying_.clear();
 }

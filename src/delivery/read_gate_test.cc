@@ -85,6 +85,21 @@ TEST_F(ReadGateTest, AMajorityOpensItWhenTheNodeThatAnnouncedALossIsGone) {
   EXPECT_TRUE(gate_.is_open(3));
 }
 
+TEST_F(ReadGateTest, AMajorityClosesItAlthoughACutOffNodeHasOpenedItInBetween) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED, 0);
+  hear(4, wire::READS_ALLOWED, 2);
+  hear(3, wire::READS_OUTDATED, 1);
+  EXPECT_FALSE(gate_.is_open(4));
+}
+
+TEST_F(ReadGateTest, NodesThatHaveFallenSilentDoNotKeepItClosed) {
+  gate_.start(3);
+  for (ServerIndex node = 0; node < 3; ++node) hear(3, wire::READS_OUTDATED, node);
+  hear(20, wire::READS_ALLOWED, 2);
+  EXPECT_TRUE(gate_.is_open(20));
+}
+
 TEST_F(ReadGateTest, StaysClosedOnceTheSiteHasStopped) {
   gate_.start(3);
   hear(20, wire::READS_ALLOWED);

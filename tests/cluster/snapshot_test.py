@@ -185,8 +185,8 @@ class Restoring(SnapshotCase):
             new.start_server(0, server)
         self.steward(new, "restore", self.snapshot)
         self.check_bank(new, transfers)
-        why = self.steward(new, "graph", "why", "key:large:0")
-        old_gateway = re.search("[0-9a-f]{64}", why)[0]
+        writer = self.steward(new, "graph", "explain", "large:0")
+        old_gateway = re.search("[0-9a-f]{64}", writer)[0]
         self.steward(new, "graph", "mark", f"client:{old_gateway}")
         wait_for("the old gateway's updates are corrupt",
                  lambda: new.status()[0, 0].graph["corrupt"] > len(LARGE))

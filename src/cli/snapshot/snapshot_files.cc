@@ -32,8 +32,10 @@ Error damaged_snapshot(const std::string& directory, const std::string& what) {
 
 Error unreadable_file(const std::string& directory, const Error& error) {
   std::error_code ignored;
-  const bool exists = std::filesystem::is_directory(directory, ignored);
-  return {exists ? ErrorCode::kCorrupt : error.code,
+  const bool is_missing =
+      error.code == ErrorCode::kNotFound && std::filesystem::is_directory(directory, ignored);
+  if (error.code == ErrorCode::kPermission) return error;
+  return {is_missing ? ErrorCode::kCorrupt : error.code,
           directory + " is no complete snapshot: " + error.message};
 }
 
