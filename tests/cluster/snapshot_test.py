@@ -198,10 +198,10 @@ class Restoring(SnapshotCase):
             return subprocess.run([counter, "add", cluster.file, cluster.keys, str(number)],
                                   capture_output=True, text=True, timeout=PATIENCE_S).stdout
 
-        old = self.cluster("paxos", "single", 1, program=[counter])
+        old = self.cluster("paxos", "single", 1, program=[counter, "server"])
         add(old, 40)
         self.steward(old, "backup", "--snapshot", self.snapshot)
-        new = self.cluster("paxos", "paxos", 1, program=[counter])
+        new = self.cluster("paxos", "paxos", 1, program=[counter, "server"])
         self.steward(new, "restore", self.snapshot)
         self.assertEqual(add(new, 2), "42\n")
 
