@@ -9,7 +9,9 @@
 #include <array>
 #include <csignal>
 #include <functional>
+#include <string_view>
 
+#include "common/log.h"
 #include "crypto/key_file_io.h"
 #include "gateway/revocation.h"
 
@@ -39,6 +41,12 @@ Error unusable(const std::string& path, const std::string& what) {
 
 Bio memory_of(BytesView content) {
   return Bio(BIO_new_mem_buf(content.data(), static_cast<int>(content.size())));
+}
+
+std::string text_of(const X509_NAME* name) {
+  std::array<char, 256> text{};
+  X509_NAME_oneline(name, text.data(), text.size());
+  return text.data();
 }
 
 // Instead of asking on the terminal.
@@ -110,27 +118,109 @@ Status use_key(SSL_CTX* context, const TlsFiles& files) {
                    "before those of its issuers");
 }
 
-Status read_authority(SSL_CTX* context, const std::string& path) {
-  const auto content = crypto::read_public_file(path);
-  if (!content) return content.error();
-  const Bio bio = memory_of(content->view());
-  int count = 0;
-  const Status authorities = use_each(bio.get(), path, [context, &count](X509* one) {
-    ++count;
-    return X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one) == 1 &&
-           SSL_CTX_add_client_CA(context, one) == 1;
-  });
-  if (!authorities) return authorities.error();
-  if (count == 0) {
-    return bad_input(path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
+constexpr std::string_view kListBegin = "-----BEGIN X509 CRL-----";
+constexpr std::string_view kListEnd = "-----END X509 CRL-----";
+
+// Removes a list in PEM or DER form from the start of `text`. Null if there is none.
+RevocationList take_list(std::string_view& text) {
+  RevocationList list;
+  std::size_t size = 0;
+  if (text.starts_with(kListBegin)) {
+    const std::size_t end = text.find(kListEnd);
+    if (end == std::string_view::npos) return list;
+    size = end + kListEnd.size();
+    const Bio bio = memory_of(text.substr(0, size));
+    list.reset(PEM_read_bio_X509_CRL(bio.get(), nullptr, nullptr, nullptr));
+  } else if (text.starts_with(char{V_ASN1_CONSTRUCTED | V_ASN1_SEQUENCE})) {
+    const auto* start = reinterpret_cast<const unsigned char*>(text.data());
+    const unsigned char* end = start;
+    list.reset(d2i_X509_CRL(nullptr, &end, static_cast<long>(text.size())));
+    size = static_cast<std::size_t>(end - start);
   }
-  const Bio lists = memory_of(content->view());
-  while (const RevocationList list{PEM_read_bio_X509_CRL(lists.get(), nullptr, nullptr, nullptr)}) {
-    if (X509_STORE_add_crl(SSL_CTX_get_cert_store(context), list.get()) != 1) {
-      return unusable(path, "holds a revocation list that is not accepted");
+  if (list) text.remove_prefix(size);
+  return list;
+}
+
+struct AuthorityFile {
+  std::vector<RevocationList> lists;
+  std::string rest;  // with a line break in the place of each list
+};
+
+// Finds lists wherever they start. OpenSSL's reader silently skips a list in DER form, and one
+// that starts in the middle of a line.
+AuthorityFile separate_lists(std::string_view text) {
+  AuthorityFile file;
+  while (!text.empty()) {
+    if (RevocationList list = take_list(text)) {
+      file.lists.push_back(std::move(list));
+      file.rest += '\n';
+    } else {
+      file.rest += text.front();
+      text.remove_prefix(1);
     }
   }
-  return check_end(path, "a revocation list");
+  ERR_clear_error();
+  return file;
+}
+
+// Everything in DER form has bytes below the tab, and no text has.
+bool may_hold_damaged_list(std::string_view rest) {
+  return rest.find("X509 CRL-----") != std::string_view::npos ||
+         std::ranges::any_of(rest, [](unsigned char byte) { return byte < '\t'; });
+}
+
+void warn_if_signed_by_other(X509_CRL* list, const std::vector<Certificate>& authorities,
+                             const std::string& path) {
+  const X509_NAME* issuer = X509_CRL_get_issuer(list);
+  bool named = false;
+  bool verified = false;
+  for (const Certificate& one : authorities) {
+    if (X509_NAME_cmp(X509_get_subject_name(one.get()), issuer) != 0) continue;
+    named = true;
+    verified = verified || X509_CRL_verify(list, X509_get0_pubkey(one.get())) == 1;
+  }
+  ERR_clear_error();
+  if (!named || verified) return;
+  log::warning(
+      "a revocation list of {} in {} does not apply to the authority of that name in the file, "
+      "whose key has not signed it: get a list from that authority",
+      text_of(issuer), path);
+}
+
+// A damaged list is an error only if `is_reload`, because earlier releases started with such a
+// file.
+Status read_authority(SSL_CTX* context, const std::string& path, bool is_reload) {
+  const auto content = crypto::read_public_file(path);
+  if (!content) return content.error();
+  const AuthorityFile file = separate_lists(content->view());
+  X509_STORE* store = SSL_CTX_get_cert_store(context);
+  std::vector<Certificate> authorities;
+  const Status status = use_each(memory_of(file.rest).get(), path, [&](X509* one) {
+    if (X509_up_ref(one) != 1) return false;
+    authorities.emplace_back(one);
+    return X509_STORE_add_cert(store, one) == 1 && SSL_CTX_add_client_CA(context, one) == 1;
+  });
+  if (!status) return status.error();
+  if (authorities.empty()) {
+    return bad_input(path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
+  }
+  if (may_hold_damaged_list(file.rest)) {
+    const std::string problem =
+        path +
+        " holds a damaged revocation list or other data that cannot be read, which revokes nobody: "
+        "remove it, and append the output of `openssl crl -in LIST`";
+    if (is_reload) return bad_input(problem);
+    log::warning("{}", problem);
+  }
+  for (const RevocationList& list : file.lists) {
+    if (X509_STORE_add_crl(store, list.get()) != 1) {
+      return unusable(path, "holds a revocation list that is not accepted");
+    }
+    warn_if_signed_by_other(list.get(), authorities, path);
+  }
+  log::info("read {} (certificates: {}, revocation lists: {})", path, authorities.size(),
+            file.lists.size());
+  return {};
 }
 
 Status read_certificate(SSL_CTX* context, const TlsFiles& files) {
@@ -154,12 +244,6 @@ Status copy_authority(SSL_CTX* context, SSL_CTX* from) {
   SSL_CTX_set_client_CA_list(context, names);
   SSL_CTX_set1_cert_store(context, SSL_CTX_get_cert_store(from));
   return {};
-}
-
-std::string text_of(const X509_NAME* name) {
-  std::array<char, 256> text{};
-  X509_NAME_oneline(name, text.data(), text.size());
-  return text.data();
 }
 
 std::string text_of(const ASN1_TIME* time) {
@@ -232,11 +316,13 @@ Result<TlsServer> TlsServer::make(const TlsFiles& files, SSL_CTX* certificate_of
                                             : read_certificate(context, files);
   if (!status) return status.error();
   if (files.authority.empty()) return server;
-  status = authority_of != nullptr ? copy_authority(context, authority_of)
-                                   : read_authority(context, files.authority);
+  status = authority_of != nullptr
+               ? copy_authority(context, authority_of)
+               : read_authority(context, files.authority, certificate_of != nullptr);
   if (!status) return status.error();
-  // Every certificate in the file is trusted, whether or not it is a root.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+  // A resumed session skips the check of the client's certificate, which may have expired since.
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_cert_verify_callback(context, verify_unless_revoked, nullptr);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   return server;

@@ -28,6 +28,14 @@ default_ca = own
 database = index
 default_md = sha256
 default_crl_days = 30
+new_certs_dir = .
+rand_serial = yes
+policy = policy
+x509_extensions = extensions
+[policy]
+commonName = supplied
+[extensions]
+basicConstraints = CA:TRUE
 """
 
 
@@ -51,11 +59,20 @@ class GatewayFiles(unittest.TestCase):
         subprocess.run(["openssl", *line.split()], cwd=self.files, check=True, capture_output=True,
                        timeout=PATIENCE_S)
 
-    def certify(self, name, issuer=None, days=365):
+    def certify(self, name, issuer=None, days=365, more=""):
         self.openssl(f"req -x509 -newkey ed25519 -noenc -days {days} -subj /CN={name} -keyout "
-                     f"{name}.key -out {name}.crt"
+                     f"{name}.key -out {name}.crt {more}"
                      + (f" -CA {issuer}.crt -CAkey {issuer}.key" if issuer else ""))
         self.write(f"{name}.chain", f"{name}.crt", *([f"{issuer}.crt"] if issuer else []))
+
+    def expire(self, name, issuer):
+        """Replaces an authority's certificate with an expired one for the same key."""
+        self.put("ca.cnf", AUTHORITY_CONFIGURATION)
+        self.put("index", "")
+        self.openssl(f"req -new -key {name}.key -subj /CN={name} -out request")
+        signer = "-selfsign" if name == issuer else f"-cert {issuer}.crt"
+        self.openssl(f"ca -batch -notext -config ca.cnf {signer} -keyfile {issuer}.key -in request "
+                     f"-startdate 20200101000000Z -enddate 20200201000000Z -out {name}.crt")
 
     def revoke(self, issuer, name, more=""):
         self.put("ca.cnf", AUTHORITY_CONFIGURATION)
@@ -72,6 +89,15 @@ class GatewayFiles(unittest.TestCase):
 
     def write(self, name, *parts):
         self.put(name, "".join((self.files / part).read_text() for part in parts))
+
+    def append(self, data):
+        with open(self.files / "ca", "ab") as file:
+            file.write(data)
+
+    def list_revoking(self, issuer, name, form):
+        self.revoke(issuer, name)
+        self.openssl(f"crl -in {issuer}.crl -outform {form} -out list")
+        return (self.files / "list").read_bytes()
 
     def start(self, *more):
         options = ("--tls-cert", "gateway.crt", "--tls-key", "gateway.key", "--tls-ca", "ca", *more)
@@ -105,8 +131,8 @@ class GatewayFiles(unittest.TestCase):
         except OSError as error:
             return getattr(error, "reason", "closed")
 
-    def admitted(self):
-        return [name for name in ("ann", "bob", "eve") if self.ask(self.client(name)) == "+PONG"]
+    def admitted(self, names=("ann", "bob", "eve")):
+        return [name for name in names if self.ask(self.client(name)) == "+PONG"]
 
     def test_comments_and_blank_lines_are_no_passwords(self):
         self.put("passwords", "#\n \nsecret \n")
@@ -171,6 +197,111 @@ class GatewayFiles(unittest.TestCase):
         self.write("ca", "intermediate.crt")
         self.start()
         self.assertEqual(self.admitted(), ["bob", "eve"])
+
+    def test_a_session_with_a_client_certificate_is_not_resumed(self):
+        self.start()
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            self.assertEqual(self.ask(self.client("ann", version)), "+PONG")
+            self.assertFalse(self.session.has_ticket)
+            self.assertEqual(self.session.id, b"")
+
+    def test_an_expired_root_shuts_out_the_clients_of_its_intermediate(self):
+        self.certify("old")
+        self.certify("issuing", "old")
+        self.certify("tim", "issuing")
+        self.expire("old", "old")
+        self.write("ca", "old.crt", "issuing.crt", "root.crt")
+        self.start()
+        self.assertEqual(self.admitted(["ann", "tim"]), ["ann"])
+        self.wait_for_log("certificate has expired")
+
+    def test_an_expired_intermediate_without_its_root_shuts_out_all_below_it(self):
+        self.certify("issuing", "intermediate")
+        self.certify("tim", "issuing")
+        self.expire("intermediate", "root")
+        self.write("ca", "intermediate.crt", "issuing.crt")
+        self.start()
+        self.assertEqual(self.admitted(["bob", "tim"]), [])
+        self.wait_for_log("certificate has expired")
+
+    def test_the_constraints_of_a_root_apply_below_its_intermediate(self):
+        self.certify("narrow", more="-addext nameConstraints=permitted;DNS:inside.test")
+        self.certify("issuing", "narrow")
+        for name in "inside", "outside":
+            self.certify(name, "issuing", more=f"-addext subjectAltName=DNS:{name}.test")
+        self.write("ca", "narrow.crt", "issuing.crt")
+        self.start()
+        self.assertEqual(self.admitted(["inside", "outside"]), ["inside"])
+
+    def test_a_client_certificate_alone_admits_only_that_client(self):
+        self.write("ca", "bob.crt")
+        self.start()
+        self.assertEqual(self.admitted(), ["bob"])
+
+    def test_an_intermediate_alone_applies_the_list_of_its_root(self):
+        self.revoke("root", "intermediate")
+        self.write("ca", "intermediate.crt", "root.crl")
+        self.start()
+        self.assertEqual(self.admitted(), [])
+
+    def test_a_list_in_der_form_applies_and_hides_no_later_one(self):
+        self.start()
+        self.assertIn("(certificates: 1, revocation lists: 0)", self.log())
+        self.append(self.list_revoking("root", "ann", "der")
+                    + self.list_revoking("intermediate", "eve", "pem"))
+        self.wait_for_log("took up the changed authorities")
+        self.assertIn("(certificates: 1, revocation lists: 2)", self.log())
+        self.assertEqual(self.admitted(), ["bob"])
+
+    def test_a_list_that_starts_in_the_middle_of_a_line_applies(self):
+        self.put("ca", (self.files / "root.crt").read_text().rstrip())
+        self.append(self.list_revoking("root", "ann", "pem") + b"# no line break"
+                    + self.list_revoking("intermediate", "eve", "pem"))
+        self.start()
+        self.assertEqual(self.admitted(), ["bob"])
+
+    def test_a_damaged_list_allows_a_start_but_no_reload(self):
+        self.append(self.list_revoking("root", "ann", "pem")
+                    + self.list_revoking("intermediate", "eve", "der")[:-9])
+        self.start()
+        self.assertRegex(self.log(), r" W .*damaged revocation list.*openssl crl -in")
+        self.assertEqual(self.admitted(), ["bob", "eve"])
+        self.put("ca", (self.files / "root.crt").read_text()
+                 + (self.files / "root.crl").read_text().replace("BEGIN", "BEG"))
+        self.wait_for_log("goes on with the authorities")
+        self.assertEqual(self.admitted(), ["bob", "eve"])
+
+    def test_a_revoked_intermediate_that_only_the_client_presents_shuts_it_out(self):
+        self.certify("issuing", "intermediate")
+        self.certify("tim", "issuing")
+        self.write("tim.chain", "tim.crt", "issuing.crt", "intermediate.crt")
+        self.write("ca", "root.crt", "issuing.crt")
+        self.start()
+        self.assertEqual(self.admitted(["ann", "tim"]), ["ann", "tim"])
+        self.append(self.list_revoking("root", "intermediate", "pem"))
+        self.wait_for_log("took up the changed authorities")
+        self.assertEqual(self.admitted(["ann", "tim"]), ["ann"])
+
+    def test_a_list_does_not_apply_to_another_authority_of_the_same_name(self):
+        for authority, client in ("first", "tim"), ("second", "tom"):
+            self.certify(authority, more="-subj /CN=same")
+            self.certify(client, authority, more="-set_serial 2")
+        self.revoke("first", "tim")
+        self.write("ca", "first.crt", "second.crt", "first.crl")
+        self.start()
+        self.assertEqual(self.admitted(["tim", "tom"]), ["tom"])
+        self.assertNotIn("has not signed it", self.log())
+        self.write("ca", "second.crt", "first.crl")
+        self.wait_for_log("has not signed it")
+
+    def test_a_root_is_not_looked_up_in_its_own_list(self):
+        self.certify("own", more="-set_serial 1")
+        self.certify("tim", "own", more="-set_serial 1")
+        self.certify("tom", "own")
+        self.revoke("own", "tim")
+        self.write("ca", "own.crt", "own.crl")
+        self.start()
+        self.assertEqual(self.admitted(["tim", "tom"]), ["tom"])
 
     def test_the_stricter_minimum_of_tls_applies(self):
         for minimum, answer in ("TLSv1.3", "TLSV1_ALERT_PROTOCOL_VERSION"), ("TLSv1", "+PONG"):
