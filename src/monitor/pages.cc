@@ -10,6 +10,7 @@ namespace steward::monitor {
 namespace {
 
 constexpr const char* kStarting = "is starting";
+constexpr const char* kStopping = "is stopping";
 constexpr const char* kStuck = "is stuck: its main thread has stopped reporting";
 
 http::Response plain(unsigned status, std::string body) {
@@ -34,13 +35,21 @@ Pages::Pages(metrics::Labels identity)
 }
 
 void Pages::publish(Source source, Clock::time_point now) {
-  replace(std::make_shared<const Publication>(Publication{std::move(source), now}));
+  replace(std::make_shared<const Publication>(Publication{std::move(source), now}),
+          Change::kPublish);
 }
 
-void Pages::withdraw() { replace(nullptr); }
+void Pages::withdraw() { replace(nullptr, Change::kWithdraw); }
 
-void Pages::replace(std::shared_ptr<const Publication> publication) {
+void Pages::announce_stop(Clock::time_point now) {
+  const auto source = [] { return Report{{}, kStopping}; };
+  replace(std::make_shared<const Publication>(Publication{source, now}), Change::kStop);
+}
+
+void Pages::replace(std::shared_ptr<const Publication> publication, Change change) {
   const std::lock_guard lock(mutex_);
+  if (is_stopping_ && change == Change::kPublish) return;
+  is_stopping_ = change == Change::kStop;
   latest_.swap(publication);
 }
 
@@ -65,7 +74,8 @@ void Pages::refresh(Clock::time_point now) {
     latest = latest_;
   }
   const bool is_stale = latest && now - latest->time > kStaleAfter;
-  if (latest == shown_ && is_stale != is_healthy_) return;
+  // Without a current publication the page is short, and is made anew for its processor time.
+  if (latest && latest == shown_ && !is_stale) return;
   shown_ = std::move(latest);
   // Old figures are left out, because they would pass for current ones.
   if (is_stale) return render({{}, kStuck}, false);

@@ -28,10 +28,12 @@ class Pages {
   // `identity` has the labels of steward_info.
   explicit Pages(metrics::Labels identity);
 
-  // Any thread may call these two. Before the first publication, and after a withdrawal, the
+  // Any thread may call these three. Before the first publication, and after a withdrawal, the
   // process is starting: it is healthy for however long that takes, and not ready.
   void publish(Source source, Clock::time_point now);
   void withdraw();
+  // The process is not ready, and publications are ignored until the next withdrawal.
+  void announce_stop(Clock::time_point now);
 
   // Only one thread may call this.
   http::Response answer(const std::string& path, Clock::time_point now);
@@ -42,15 +44,18 @@ class Pages {
     Clock::time_point time;
   };
 
-  void replace(std::shared_ptr<const Publication> publication);
+  enum class Change { kPublish, kStop, kWithdraw };
+
+  void replace(std::shared_ptr<const Publication> publication, Change change);
   void refresh(Clock::time_point now);
   void render(Report report, bool is_healthy);
 
   const metrics::Labels identity_;
   const std::uint64_t start_unix_s_;
 
-  std::mutex mutex_;  // guards `latest_`
+  std::mutex mutex_;  // guards the next two
   std::shared_ptr<const Publication> latest_;
+  bool is_stopping_ = false;
 
   // What `answer` has made of a publication.
   std::shared_ptr<const Publication> shown_;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "common/time.h"
 #include "monitor/counters.h"
 
@@ -22,6 +24,19 @@ class PagesTest : public testing::Test {
   http::Response get(const std::string& path) { return pages_.answer(path, now_); }
   bool shows(const std::string& line) {
     return get("/metrics").body.find("\n" + line + "\n") != std::string::npos;
+  }
+  double processor_seconds() {
+    const std::string text = get("/metrics").body;
+    const std::string name = "\nsteward_cpu_seconds_total ";
+    return std::stod(text.substr(text.find(name) + name.size()));
+  }
+  // By how much the exported time rises while the process computes for 20 ms.
+  double rise_of_processor_seconds() {
+    const double before = processor_seconds();
+    const std::clock_t end = std::clock() + CLOCKS_PER_SEC / 50;
+    while (std::clock() < end) {
+    }
+    return processor_seconds() - before;
   }
 
   Pages pages_{metrics::Labels{{"own_role", "server"}}};
@@ -62,6 +77,26 @@ TEST_F(PagesTest, HealthFailsWhileNothingIsPublished) {
   publish();
   EXPECT_EQ(get("/health").status, 200U);
   EXPECT_TRUE(shows("steward_ready 1"));
+}
+
+TEST_F(PagesTest, ProcessorTimeRisesWhileStartingOrStuck) {
+  EXPECT_GT(rise_of_processor_seconds(), 0.019);
+  publish();
+  now_ += 2 * Pages::kStaleAfter;
+  EXPECT_GT(rise_of_processor_seconds(), 0.019);
+}
+
+TEST_F(PagesTest, AStoppingProcessIsNotReadyWhateverItStillPublishes) {
+  publish();
+  EXPECT_EQ(get("/ready").status, 200U);
+  pages_.announce_stop(now_);
+  publish();
+  EXPECT_EQ(get("/ready").body, "not ready: it is stopping\n");
+  EXPECT_EQ(get("/health").status, 200U);
+  EXPECT_TRUE(shows("steward_ready 0"));
+  pages_.withdraw();
+  publish();
+  EXPECT_EQ(get("/ready").status, 200U);
 }
 
 TEST_F(PagesTest, AReportIsMadeOnlyOnRequestAndOnlyOnce) {

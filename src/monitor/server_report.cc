@@ -19,10 +19,12 @@ constexpr std::size_t kDigestBytes = 6;
 
 bool is_up(const wire::PeerStatus& peer) { return peer.connected() && peer.hears(); }
 
-// The other members of a site that order updates and that this server hears.
+// The other members of a site that order updates and that this server hears. One with another
+// cluster file does not count, because the two cannot work together.
 std::uint32_t voters_heard(const ClusterConfig& config, const StatusReply& status, SiteId site) {
   const auto counts = [&](const wire::PeerStatus& peer) {
-    return peer.site() == site && !config.sites[site].is_executor(peer.server()) && is_up(peer);
+    return peer.site() == site && !config.sites[site].is_executor(peer.server()) && is_up(peer) &&
+           peer.differs().empty();
   };
   return static_cast<std::uint32_t>(std::ranges::count_if(status.peers(), counts));
 }

@@ -51,6 +51,17 @@ TEST_F(ServerReport, AServerIsReadyWithAQuorumOfItsSite) {
   EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
 }
 
+TEST_F(ServerReport, APeerWithAnotherClusterFileDoesNotCount) {
+  become({0, 0}, {{0, 1}, {0, 2}, {0, 3}, {1, 0}, {1, 1}});
+  status_.mutable_peers(0)->add_differs("checkpoint_interval");
+  EXPECT_EQ(why_not_ready(), "");
+  status_.mutable_peers(1)->add_differs("checkpoint_interval");
+  EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 1\n"));
+  status_.mutable_peers(3)->add_differs("checkpoint_interval");
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 0\n"));
+}
+
 TEST_F(ServerReport, AServerThatTakesNoPartIsNotReady) {
   become({0, 0}, {{0, 1}, {0, 2}});
   status_.set_share_epoch(1);

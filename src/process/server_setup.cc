@@ -196,11 +196,12 @@ class Run {
     }
     say_ready();
     const bool told_to_stop = wait_for_stop_signal();
+    if (endpoint_ != nullptr) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     host->reset();
-    if (endpoint_ != nullptr) endpoint_->pages().withdraw();
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
       if (config_.sites.size() > 1 || copies_in_site(config_, flags_) > 1) {
         log::warning("loading the state again");
+        if (endpoint_ != nullptr) endpoint_->pages().withdraw();
         return std::nullopt;
       }
       log::error(
