@@ -230,5 +230,21 @@ class Accountability(DashboardCase):
         self.assertEqual(self.browser.errors(), [])
 
 
+class AccountabilityWithACut(DashboardCase):
+    top = ("accountability = true",)
+    shaped = True
+
+    def test_marks_come_from_the_working_quorum_or_are_called_not_current(self):
+        self.see("#marks", r"according to amsterdam\.\s+Nothing is marked")
+        self.cluster.cut(0)
+        with self.redis(1) as bad:
+            bad.command("CLIENT", "SETNAME", "intruder")
+            bad.command("SET", "key", "value")
+        self.cluster.graph("mark", "--site", "1", "client:gateway-boston/intruder")
+        self.see("#marks", r"^Of .* according to (boston|chennai)\.\s+Client .*intruder is malicious")
+        self.cluster.cut(1)
+        self.see("#marks", r"not current Site \w+ is not in a working quorum")
+
+
 if __name__ == "__main__":
     unittest.main()

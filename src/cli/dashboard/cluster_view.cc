@@ -74,11 +74,8 @@ struct Findings {
   const Statuses& statuses;
   const Statuses& witnesses;
   const Reach& reach;
+  const Reach& sound_reach;  // without the convicted servers
   const Health& health;
-
-  bool is_convicted(ServerId id) const {
-    return health.faulty.contains(id) || health.diverged.contains(id);
-  }
 };
 
 Condition condition_of_server(const Findings& found, ServerId id) {
@@ -91,17 +88,18 @@ Condition condition_of_server(const Findings& found, ServerId id) {
   return {Level::kGood, "is up"};
 }
 
+Statuses without_convicted(Statuses statuses, const Health& health) {
+  std::erase_if(statuses, [&health](const auto& entry) {
+    return health.faulty.contains(entry.first) || health.diverged.contains(entry.first);
+  });
+  return statuses;
+}
+
 void count_spares(const Findings& found, SiteId site, SiteView& view) {
-  const SiteConfig& config = found.config.sites[site];
-  const Group& able = found.reach.able(site);
-  view.spare_servers = able.empty() ? -1 : std::ssize(able) - config.quorums().quorum();
-  view.spare_executors = found.reach.spare_executors(site);
-  for (const auto& [id, status] : found.statuses) {
-    if (id.site != site || !found.is_convicted(id)) continue;
-    if (able.contains(id.server)) --view.spare_servers;
-    const bool has_state = status.silent().empty() && status.transfer().sequence() == 0;
-    if (config.is_executor(id.server) && has_state) --view.spare_executors;
-  }
+  const Group& able = found.sound_reach.able(site);
+  const std::uint32_t quorum = found.config.sites[site].quorums().quorum();
+  view.spare_servers = able.empty() ? -1 : std::ssize(able) - quorum;
+  view.spare_executors = found.sound_reach.spare_executors(site);
 }
 
 bool is_cut_off(const std::vector<LinkView>& links, SiteId site) {
@@ -244,13 +242,16 @@ ClusterView view_cluster(const ClusterConfig& config, Statuses statuses) {
   const Reach reach(config, statuses);
   ClusterView view;
   view.has_quorum = !reach.able_sites().empty();
+  view.working_sites = reach.able_sites();
   view.leader = find_leader_site(config, witnesses, reach.able_sites());
   if (speak_for_cluster(config, witnesses)) {
     view.updates = reached(config, witnesses, &wire::StatusReply::updates_executed);
   }
   attribute_claims(statuses, view.leader);
   const Health health = judge(config, statuses);
-  const Findings found{config, statuses, witnesses, reach, health};
+  const Statuses sound = without_convicted(statuses, health);
+  const Reach sound_reach(config, sound);
+  const Findings found{config, statuses, witnesses, reach, sound_reach, health};
   const auto sites = static_cast<SiteId>(config.sites.size());
   for (SiteId one = 0; one < sites; ++one) {
     for (SiteId other = one + 1; other < sites; ++other) {

@@ -70,6 +70,7 @@ struct ClusterView {
   std::optional<Leader> leader;
   std::optional<std::uint64_t> updates;  // executed so far
   bool has_quorum = false;               // so no site that is out of sight has executed many more
+  std::set<SiteId> working_sites;        // that order updates together; empty without a quorum
   std::vector<SiteView> sites;
   std::vector<LinkView> links;
   std::vector<Accusation> accusations;

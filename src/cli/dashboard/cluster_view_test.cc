@@ -42,6 +42,7 @@ TEST(ClusterView, ASiteThatIsCutOffDoesNotChangeTheLeader) {
   for (ServerIndex server = 0; server < 4; ++server) statuses[{2, server}].set_wide_view(1);
   const ClusterView view = view_cluster(config, statuses);
   EXPECT_EQ(view.sites[2].condition.text, "is cut off");
+  EXPECT_EQ(view.working_sites, (std::set<SiteId>{0, 1}));
   EXPECT_EQ(view.links[1].state, LinkState::kDown);
   EXPECT_EQ(view.leader.value().index, 0U);
   EXPECT_EQ(view.outlook, "It cannot afford to lose a site.");
@@ -127,6 +128,23 @@ TEST(ClusterView, AnAccusationCountsOnlyWithACorrectAccuser) {
   EXPECT_TRUE(view.accusations.at(0).confirmed);
   EXPECT_EQ(view.sites[0].servers[1].condition.text, "is faulty");
   EXPECT_EQ(view.sites[0].spare_servers, 0);
+}
+
+TEST(ClusterView, AFaultyServerThatLacksALinkIsOneFault) {
+  const ClusterConfig config = pbft_sites(1);
+  for (const ServerIndex unheard : {0U, 1U, 2U}) {
+    Statuses statuses = healthy_statuses(config);
+    accuse(statuses, {0, 1}, 3);
+    accuse(statuses, {0, 2}, 3);
+    for (wire::PeerStatus& peer : *statuses[{0, 3}].mutable_peers()) {
+      peer.set_hears(peer.server() != unheard);
+    }
+    const SiteView site = view_cluster(config, statuses).sites[0];
+    EXPECT_EQ(site.spare_servers, 0);
+    EXPECT_EQ(site.condition.text, "is degraded");
+    statuses.erase({0, 0});
+    EXPECT_EQ(view_cluster(config, statuses).sites[0].spare_servers, -1);
+  }
 }
 
 TEST(ClusterView, QuotesWhatAServerSaysOfItself) {

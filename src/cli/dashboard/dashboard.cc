@@ -42,7 +42,7 @@ class Recorder {
     rates_.add(std::chrono::duration_cast<Duration>(asked_at.time_since_epoch()), view,
                poll.statuses);
     log_.add(unix_ms, config_, view);
-    const auto report = taint_ ? std::optional(taint_->report()) : std::nullopt;
+    const auto report = follow_taint(view);
     if (report && report->taint) {
       const std::uint64_t marks = report->taint->mark_count;
       log_.note(unix_ms, "The Accountability Graph",
@@ -53,6 +53,17 @@ class Recorder {
   }
 
  private:
+  std::optional<TaintReport> follow_taint(const ClusterView& view) {
+    if (!taint_) return std::nullopt;
+    taint_->set_working_sites(view.working_sites);
+    TaintReport report = taint_->report();
+    if (report.error.empty() && report.taint && !view.working_sites.contains(report.taint->site)) {
+      report.error = fmt::format("site {} is not in a working quorum, so it may lack later marks",
+                                 config_.sites[report.taint->site].name);
+    }
+    return report;
+  }
+
   const ClusterConfig config_;
   Rates rates_;
   EventLog log_;

@@ -85,6 +85,11 @@ TaintWatcher::~TaintWatcher() {
   thread_.join();
 }
 
+void TaintWatcher::set_working_sites(std::set<SiteId> sites) {
+  const std::lock_guard lock(mutex_);
+  working_sites_ = std::move(sites);
+}
+
 TaintReport TaintWatcher::report() const {
   const std::lock_guard lock(mutex_);
   return report_;
@@ -92,6 +97,7 @@ TaintReport TaintWatcher::report() const {
 
 void TaintWatcher::run() {
   while (true) {
+    turn_to_working_site();
     Result<Taint> taint = ask();
     if (!taint) {
       graph_.reset();
@@ -102,6 +108,16 @@ void TaintWatcher::run() {
     if (taint) report_.taint = std::move(*taint);
     if (stop_requested_.wait_for(lock, kAskInterval, [this] { return is_stopping_; })) return;
   }
+}
+
+void TaintWatcher::turn_to_working_site() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (working_sites_.empty() || working_sites_.contains(client_.site)) return;
+    const auto next = working_sites_.upper_bound(client_.site);
+    client_.site = next == working_sites_.end() ? *working_sites_.begin() : *next;
+  }
+  graph_.reset();
 }
 
 Result<Taint> TaintWatcher::ask() {

@@ -1,6 +1,7 @@
 // Follows the marks of the Accountability Graph and the updates that they taint. Like `steward
 // graph affected`, it believes what enough servers of one site answer. Such a question can take
 // seconds, so the watcher owns a thread. When a site fails to answer, it asks the next one.
+// It also leaves a site outside the working quorum, whose answers may be old.
 #pragma once
 
 #include <condition_variable>
@@ -8,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -48,10 +50,13 @@ class TaintWatcher {
   TaintWatcher(const TaintWatcher&) = delete;
   TaintWatcher& operator=(const TaintWatcher&) = delete;
 
-  TaintReport report() const;  // any thread
+  // Any thread may call these two. With no working sites, the watcher asks any site.
+  void set_working_sites(std::set<SiteId> sites);
+  TaintReport report() const;
 
  private:
   void run();
+  void turn_to_working_site();
   Result<Taint> ask();
 
   // Of the watcher's thread.
@@ -63,6 +68,7 @@ class TaintWatcher {
   mutable std::mutex mutex_;  // guards what follows
   std::condition_variable stop_requested_;
   bool is_stopping_ = false;
+  std::set<SiteId> working_sites_;
   TaintReport report_;
 
   std::thread thread_;
