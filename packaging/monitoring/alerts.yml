@@ -10,7 +10,8 @@
 #   a correct one (steward:group:witnesses).
 # - Quorum sizes are the median of what all servers of the cluster report.
 #
-# A group is the members of one site that have the same role. The rules are evaluated in order.
+# A group is the members of one site that have the same role. Gateways form no group and are
+# no witnesses. The rules are evaluated in order.
 groups:
   - name: steward
     rules:
@@ -21,21 +22,21 @@ groups:
           max by (cluster, site, role) (label_replace(label_replace(
             quantile by (cluster, for_site, for_role) (0.5,
               max by (cluster, instance, for_site, for_role) (
-                steward_config_members{role!="gateway"} > 0 < 1000)),
+                steward_config_members{role!="gateway", for_role!="gateway"} > 0 < 1000)),
             "site", "$1", "for_site", "(.*)"), "role", "$1", "for_role", "(.*)"))
       - record: steward:group:quorum
         expr: |
           max by (cluster, site, role) (label_replace(label_replace(
             quantile by (cluster, for_site, for_role) (0.5,
               max by (cluster, instance, for_site, for_role) (
-                steward_config_quorum{role!="gateway"} > 0 < 1000)),
+                steward_config_quorum{role!="gateway", for_role!="gateway"} > 0 < 1000)),
             "site", "$1", "for_site", "(.*)"), "role", "$1", "for_role", "(.*)"))
       - record: steward:group:witnesses
         expr: |
           max by (cluster, site, role) (label_replace(label_replace(
             quantile by (cluster, for_site, for_role) (0.5,
               max by (cluster, instance, for_site, for_role) (
-                steward_config_witnesses{role!="gateway"} > 0 < 1000)),
+                steward_config_witnesses{role!="gateway", for_role!="gateway"} > 0 < 1000)),
             "site", "$1", "for_site", "(.*)"), "role", "$1", "for_role", "(.*)"))
       - record: steward:cluster:sites
         expr: |
@@ -219,7 +220,8 @@ groups:
             and on (cluster, site, server)
           label_replace(
             count by (cluster, site, role, peer) (
-              max by (cluster, site, role, instance, peer) (steward_evidence_against_server == 1)
+              max by (cluster, site, role, instance, peer) (
+                steward_evidence_against_server{role!="gateway"} == 1)
             ) >= on (cluster, site, role) group_left steward:group:witnesses,
             "server", "$1", "peer", "(.*)")
         labels: {severity: critical}
@@ -236,7 +238,8 @@ groups:
           label_replace(
             count by (cluster, peer_site) (max by (cluster, site, peer_site) (
               count by (cluster, site, role, peer_site) (
-                max by (cluster, site, role, instance, peer_site) (steward_evidence_against_site == 1)
+                max by (cluster, site, role, instance, peer_site) (
+                  steward_evidence_against_site{role!="gateway"} == 1)
               ) >= on (cluster, site, role) group_left steward:group:witnesses
             )) >= on (cluster) group_left steward:cluster:witnesses,
             "site", "$1", "peer_site", "(.*)")
@@ -303,7 +306,7 @@ groups:
         expr: |
           max by (cluster, site) (
             count by (cluster, site, role) (
-              max by (cluster, site, role, instance) (steward_site_state_differs == 1)
+              max by (cluster, site, role, instance) (steward_site_state_differs{role!="gateway"} == 1)
             ) >= steward:group:witnesses)
         labels: {severity: critical}
         annotations:
@@ -368,7 +371,7 @@ groups:
         expr: |
           count by (cluster) (max by (cluster, site) (
             count by (cluster, site, role) (
-              max by (cluster, site, role, instance) (steward_stored_bytes)
+              max by (cluster, site, role, instance) (steward_stored_bytes{role!="gateway"})
                 / max by (cluster, site, role, instance) (steward_stored_limit_bytes > 0) > 0.9
             ) >= steward:group:witnesses
           )) >= steward:cluster:witnesses

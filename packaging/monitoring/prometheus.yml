@@ -8,11 +8,16 @@ rule_files:
 
 scrape_configs:
   - job_name: steward
-    # These three settings keep a Byzantine server from speaking for another one, or from flooding
-    # Prometheus.
+    # These settings keep a Byzantine server from speaking for another one or sending Prometheus
+    # elsewhere, and bound the size of each answer.
     honor_labels: false
     honor_timestamps: false
+    follow_redirects: false
+    body_size_limit: 4MB
     sample_limit: 10000
+    label_limit: 30
+    label_name_length_limit: 100
+    label_value_length_limit: 300
     # This keeps it from forging `up`, ALERTS or the results of recording rules.
     metric_relabel_configs:
       - source_labels: [__name__]

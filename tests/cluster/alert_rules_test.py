@@ -1,14 +1,19 @@
 """The alert rules under `promtool test rules`. Each case changes the series of a healthy, idle
 cluster, and lists all alerts that then fire. monitoring_test.py has the real processes."""
 
+import contextlib
+import http.server
 import json
 import re
 import subprocess
 import tempfile
+import threading
 import unittest
 from pathlib import Path
 
-from monitored_case import PATIENCE_S, RULES, SHIPPED
+from cluster_case import wait_for
+from demolib.cluster import die_with_parent, free_ports
+from monitored_case import PATIENCE_S, RULES, SHIPPED, fetch
 
 # Longer than every `for` of the rules.
 MINUTES = 14
@@ -236,11 +241,73 @@ class AlertRules(unittest.TestCase):
                      for liar, values in (("0.0", 0), ("0.0", 1), ("0.0", rising(99)),
                                           ("2.3", 1), ("2.3", "Inf " * 15), ("2.3", "NaN " * 15))])
 
+    def test_a_server_cannot_make_a_gateway_a_witness(self):
+        model = Model().set("a", "evidence_against_server", 1, peer="0.1")
+        for metric in "evidence_against_site", "site_state_differs":
+            model.set("a", metric, 1, peer_site="b")
+        model.set("a", "stored_bytes", 1).set("a", "stored_limit_bytes", 1)
+        for name, value in ("members", 2), ("quorum", 1), ("witnesses", 1):
+            model.set("0.0", f"config_{name}", value, for_site="a", for_role="gateway")
+        case = promtool_case("a server and a gateway", model, [])
+        case["promql_expr_test"].append({"expr": '{__name__=~"steward:group:.*", role="gateway"}',
+                                         "eval_time": f"{MINUTES}m", "exp_samples": []})
+        self.expect([case])
+
     def test_a_byzantine_server_hides_no_fault_of_the_others(self):
         self.expect([promtool_case(
             f"it says {value}", Model().lie("0.0", value).down("0.1 0.2"),
             [*each("ProcessDown", "0.1 0.2"), "SiteDown a", "NoSiteToSpare x"],
             among='instance!="0.0"') for value in (1, 999)])
+
+
+class Answers(http.server.BaseHTTPRequestHandler):
+    """One good page, and one for each limit of prometheus.yml."""
+
+    GOOD = "steward_ready 1\n"
+    PAGES = {"/good": GOOD, "/redirect": GOOD, "/body": "# padding\n" * 500_000 + GOOD,
+             "/samples": "".join(f'steward_x{{a="{n}"}} 1\n' for n in range(10_001)),
+             "/labels": selector("steward_x", {f"a{n}": 1 for n in range(31)}) + " 1\n",
+             "/name": selector("steward_x", {"a" * 101: 1}) + " 1\n",
+             "/value": selector("steward_x", {"a": "x" * 301}) + " 1\n"}
+
+    def do_GET(self):
+        self.send_response(302 if self.path == "/redirect" else 200)
+        self.send_header("Location", "/good")
+        self.send_header("Content-Type", "text/plain; version=0.0.4")
+        self.end_headers()
+        with contextlib.suppress(ConnectionError):
+            self.wfile.write(self.PAGES[self.path].encode())
+
+    def log_message(self, *_):
+        pass
+
+
+class ScrapeLimits(unittest.TestCase):
+    def test_prometheus_refuses_redirects_and_oversized_answers(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Answers))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        targets = [{"targets": [f"127.0.0.1:{server.server_port}"],
+                    "labels": {"__metrics_path__": path, "instance": path}}
+                   for path in Answers.PAGES]
+        example = (SHIPPED / "prometheus.yml").read_text().replace("15s", "2s")
+        (folder / "prometheus.yml").write_text(
+            f"{example[:example.index('static_configs:')]}static_configs: {json.dumps(targets)}\n")
+        port = free_ports(1)[0]
+        prometheus = self.enterContext(subprocess.Popen(
+            ["prometheus", "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}"],
+            cwd=folder, stderr=subprocess.DEVNULL, preexec_fn=die_with_parent))
+        self.addCleanup(prometheus.kill)
+
+        def scraped():
+            status, body = fetch(port, "/api/v1/query?query=up")
+            found = json.loads(body)["data"]["result"] if status == 200 else []
+            return len(found) == len(targets) and found
+
+        up = wait_for("every page is scraped", scraped)
+        self.assertEqual([one["metric"]["instance"] for one in up if one["value"][1] == "1"],
+                         ["/good"])
 
 
 if __name__ == "__main__":
