@@ -225,9 +225,11 @@ class MechanismDraw {
     }
     run_.config.accountability.enabled =
         run_.config.accountability.enabled || chosen("accountability", 6);
-    // The history would grow faster than a lost site could fetch it over the same full links.
+    // The history would grow faster than a lost or late site could fetch it over the same full
+    // links (docs/protocols/site-state-transfer.md, "Limits").
     const auto loses_site = [](const Episode& one) {
-      return std::holds_alternative<LoseSite>(one.fault);
+      return std::holds_alternative<LoseSite>(one.fault) ||
+             std::holds_alternative<DeclareGone>(one.fault);
     };
     if (run_.config.accountability.enabled && std::ranges::any_of(run_.episodes, loses_site)) {
       workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
