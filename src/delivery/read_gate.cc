@@ -24,11 +24,12 @@ void ReadGate::on_outdated(ServerIndex node, Sequence delivered) {
 // A node that lags or is cut off may not have heard of the loss.
 void ReadGate::on_allowed(ServerIndex node, Sequence delivered) {
   outdated_.erase(node);
-  const bool is_outvoted = outdated_.size() >= majority_ && delivered <= lost_at_;
+  const bool knows = knowing_.empty() || knowing_.contains(node);
+  const bool is_beyond = delivered > lost_at_;
+  const bool is_outvoted = outdated_.size() >= majority_ && !(knows && is_beyond);
   if (floor_ || delivered < furthest_ || is_outvoted) return;
   denying_.insert(node);
-  const bool is_informed = knowing_.empty() || knowing_.contains(node) || delivered > lost_at_;
-  if (!is_informed && denying_.size() < majority_) return;
+  if (!knows && !is_beyond && denying_.size() < majority_) return;
   floor_ = delivered;
   knowing_.clear();
   denying_.clear();

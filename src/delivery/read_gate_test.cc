@@ -93,6 +93,14 @@ TEST_F(ReadGateTest, AMajorityClosesItAlthoughACutOffNodeHasOpenedItInBetween) {
   EXPECT_FALSE(gate_.is_open(4));
 }
 
+TEST_F(ReadGateTest, ACutOffNodeThatIsHeardLastDoesNotOutvoteAMajority) {
+  gate_.start(3);
+  hear(3, wire::READS_OUTDATED, 0);
+  hear(3, wire::READS_OUTDATED, 1);
+  hear(4, wire::READS_ALLOWED, 2);
+  EXPECT_FALSE(gate_.is_open(4));
+}
+
 TEST_F(ReadGateTest, NodesThatHaveFallenSilentDoNotKeepItClosed) {
   gate_.start(3);
   for (ServerIndex node = 0; node < 3; ++node) hear(3, wire::READS_OUTDATED, node);

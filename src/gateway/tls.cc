@@ -126,8 +126,8 @@ RevocationList take_list(std::string_view& text) {
   RevocationList list;
   std::size_t size = 0;
   if (text.starts_with(kListBegin)) {
-    const std::size_t end = text.find(kListEnd);
-    if (end == std::string_view::npos) return list;
+    const std::size_t end = text.find("-----", kListBegin.size());
+    if (end == std::string_view::npos || !text.substr(end).starts_with(kListEnd)) return list;
     size = end + kListEnd.size();
     const Bio bio = memory_of(text.substr(0, size));
     list.reset(PEM_read_bio_X509_CRL(bio.get(), nullptr, nullptr, nullptr));
@@ -198,9 +198,16 @@ Status read_authority(SSL_CTX* context, const std::string& path, bool is_reload)
   const Status status = use_each(memory_of(file.rest).get(), path, [&](X509* one) {
     if (X509_up_ref(one) != 1) return false;
     authorities.emplace_back(one);
-    return X509_STORE_add_cert(store, one) == 1 && SSL_CTX_add_client_CA(context, one) == 1;
+    return SSL_CTX_add_client_CA(context, one) == 1;
   });
   if (!status) return status.error();
+  // OpenSSL follows the first issuer that fits, and cross-signed ones may lead to no root.
+  std::ranges::stable_partition(
+      authorities, [](const Certificate& one) { return X509_self_signed(one.get(), 0) == 1; });
+  for (const Certificate& one : authorities) {
+    if (X509_STORE_add_cert(store, one.get()) == 1) continue;
+    return unusable(path, "holds a certificate that is not accepted");
+  }
   if (authorities.empty()) {
     return bad_input(path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
   }

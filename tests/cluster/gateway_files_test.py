@@ -271,6 +271,24 @@ class GatewayFiles(unittest.TestCase):
         self.wait_for_log("goes on with the authorities")
         self.assertEqual(self.admitted(), ["bob", "eve"])
 
+    def test_a_list_without_its_last_line_does_not_swallow_the_next_one(self):
+        first = self.list_revoking("root", "ann", "pem")
+        self.append(first[:first.index(b"-----END")]
+                    + self.list_revoking("intermediate", "eve", "pem"))
+        self.assertRaises(Exception, self.start)
+        self.assertIn("PEM", self.log())
+
+    def test_roots_that_have_signed_each_other_admit_the_clients_of_both(self):
+        self.certify("new")
+        self.certify("tim", "new")
+        self.write("tim.chain", "tim.crt")
+        for name, issuer in (("new", "root"), ("root", "new")):
+            self.openssl(f"req -x509 -key {name}.key -subj /CN={name} -CA {issuer}.crt "
+                         f"-CAkey {issuer}.key -days 300 -out {name}-crossed.crt")
+        self.write("ca", "new-crossed.crt", "root-crossed.crt", "root.crt", "new.crt")
+        self.start()
+        self.assertEqual(self.admitted(("ann", "tim")), ["ann", "tim"])
+
     def test_a_revoked_intermediate_that_only_the_client_presents_shuts_it_out(self):
         self.certify("issuing", "intermediate")
         self.certify("tim", "issuing")

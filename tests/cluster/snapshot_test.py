@@ -222,7 +222,7 @@ class Refusing(SnapshotCase):
             content = path.read_bytes()
             places = [0, len(content) - 1, *random.Random(1).sample(range(len(content)), 8)]
             changes = [content[:at] + bytes([content[at] ^ 1]) + content[at + 1:] for at in places]
-            for changed in (*changes, content[:-1], content + b"\n", b""):
+            for changed in (*changes, content[:-1], content + b"\n", b"", bytes(64 << 20)):
                 path.write_bytes(changed)
                 self.assertIn("damaged", self.steward(cluster, "backup", "--verify", self.snapshot,
                                                       code=1))

@@ -31,11 +31,11 @@ Error damaged_snapshot(const std::string& directory, const std::string& what) {
 }
 
 Error unreadable_file(const std::string& directory, const Error& error) {
-  std::error_code ignored;
-  const bool is_missing =
-      error.code == ErrorCode::kNotFound && std::filesystem::is_directory(directory, ignored);
   if (error.code == ErrorCode::kPermission) return error;
-  return {is_missing ? ErrorCode::kCorrupt : error.code,
+  std::error_code ignored;
+  const bool is_damaged =
+      error.code != ErrorCode::kIo && std::filesystem::is_directory(directory, ignored);
+  return {is_damaged ? ErrorCode::kCorrupt : error.code,
           directory + " is no complete snapshot: " + error.message};
 }
 
