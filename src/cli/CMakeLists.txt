@@ -9,8 +9,11 @@ add_library(steward_verbs OBJECT
   graph/graph_input.cc graph/graph_live.cc graph/graph_names.cc graph/graph_picture.cc
   graph/graph_progress.cc graph/graph_risk.cc graph/graph_why.cc graph/graph_wrote.cc
   graph/live_graph.cc graph/memory_limit.cc graph/time_of_day.cc keys/keygen.cc keys/keys.cc
-  keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc keys/keys_verify.cc main.cc
-  out_file.cc snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
+  keys/keys_new.cc keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc
+  keys/keys_verify.cc main.cc out_file.cc reconfigure/change.cc reconfigure/change_run.cc
+  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/new_keys.cc
+  reconfigure/show.cc
+  snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc)

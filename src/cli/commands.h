@@ -13,6 +13,8 @@ void add_server(process::Verb app, int& exit_code);
 void add_gateway(process::Verb app, int& exit_code);
 void add_status(process::Verb app, int& exit_code);
 void add_dashboard(process::Verb app, int& exit_code);
+void add_cluster(process::Verb app, int& exit_code);
+void add_client(process::Verb app, int& exit_code);
 void add_gone(process::Verb app, int& exit_code);
 void add_cut(process::Verb app, int& exit_code);
 void add_rules(process::Verb app, int& exit_code);

@@ -47,6 +47,8 @@ int main(int argc, char** argv) {
     steward::cli::add_gateway(program, exit_code);
     steward::cli::add_status(program, exit_code);
     steward::cli::add_dashboard(program, exit_code);
+    steward::cli::add_cluster(program, exit_code);
+    steward::cli::add_client(program, exit_code);
     steward::cli::add_gone(program, exit_code);
     steward::cli::add_cut(program, exit_code);
     steward::cli::add_rules(program, exit_code);

@@ -78,6 +78,13 @@ void Client::restore(Bytes step, Token token, Duration deadline, Output& out) {
   order(*id, requests_.at(*id), out);
 }
 
+void Client::reconfigure(Bytes step, Token token, Duration deadline, Output& out) {
+  const auto id = admit(std::move(step), token, deadline, out);
+  if (!id) return;
+  requests_.at(*id).reconfigures = true;
+  order(*id, requests_.at(*id), out);
+}
+
 void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                    Output& out, bool packed) {
   const auto id = admit(std::move(payload), token, deadline, out);
@@ -153,6 +160,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_packed(request.packed);
   update.set_raise_rules(request.raise_rules);
   update.set_restores(request.restores);
+  update.set_reconfigures(request.reconfigures);
   update.set_origin(options_.origin);
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
@@ -524,6 +532,32 @@ void Client::connected(ServerIndex server, Output& out) {
       note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});
     }
+  }
+}
+
+void Client::change_servers(const Options& cluster) {
+  options_.trust = cluster.trust;
+  options_.retry = cluster.retry;
+  options_.query_timeout = cluster.query_timeout;
+  if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
+  servers_ = Servers(options_.trust);
+  floor_.change_servers(options_.trust);
+  receipts_ = Receipts(options_.trust, cluster.read_receipt);
+  lies_.assign(options_.trust.servers(), 0);
+  probed_.assign(options_.trust.servers(), 0);
+  said_rules_.clear();
+  standings_.clear();
+  for (auto& [id, request] : requests_) {
+    request.answers.clear();
+    request.few.clear();
+    request.giver.reset();
+    request.given.reset();
+    request.sent_to.clear();
+    request.tried.clear();
+    request.chosen.reset();
+    request.refusals.clear();
+    request.refuser.reset();
+    request.looked = 0;
   }
 }
 

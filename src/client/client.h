@@ -103,6 +103,8 @@ class Client {
   void raise_rules(std::uint32_t rules, Token token, Duration deadline, Output& out);
   // An operator's: `step` is a RestoreStep.
   void restore(Bytes step, Token token, Duration deadline, Output& out);
+  // An operator's: `step` is a ChangeStep.
+  void reconfigure(Bytes step, Token token, Duration deadline, Output& out);
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
 
@@ -120,6 +122,10 @@ class Client {
   // All servers count as disconnected until said otherwise.
   void connected(ServerIndex server, Output& out);
   void disconnected(ServerIndex server, Output& out);
+
+  // The configuration has changed. It takes from `cluster` what options_for() sets, and all servers
+  // count as disconnected. Updates stay as they were signed, and no earlier answer counts.
+  void change_servers(const Options& cluster);
 
   std::size_t outstanding() const { return requests_.size(); }
   std::size_t sessions() const { return sessions_.size(); }
@@ -146,6 +152,7 @@ class Client {
     bool packed = false;
     std::uint32_t raise_rules = 0;
     bool restores = false;
+    bool reconfigures = false;
     Answers answers;  // with wire::brief_of each result, which bounds what Byzantine servers cost
     std::uint32_t attempts = 0;
     std::uint32_t waits = 0;  // time-outs that this attempt has sat out
@@ -212,7 +219,7 @@ class Client {
   void look_if_idle(Output& out);
   void forgive_own_site(Output& out);
 
-  const Options options_;
+  Options options_;
   Servers servers_;
   ObservedDelay delay_;  // of the answers to updates, in T0
   ReadFloor floor_;      // reads wait until it is known

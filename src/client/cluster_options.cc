@@ -61,7 +61,7 @@ Options options_for(const ClusterConfig& config, SiteId site) {
 
 ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
                            std::shared_ptr<const crypto::KeyDirectory> keys) {
-  wire::Domain domain{keys->cluster_id().str(), config.epoch};
+  wire::Domain domain = wire::domain_of(*keys, config.epoch);
   return [servers = servers_for(config, site), keys = std::move(keys), domain = std::move(domain)](
              ServerIndex executor, const Bytes& receipt) -> std::optional<Sequence> {
     const SiteId own = servers.at(executor).site;

@@ -21,6 +21,11 @@ class ReadFloor {
   const std::optional<Sequence>& sequence() const { return floor_; }
   std::size_t heard() const { return reached_.size(); }
 
+  void change_servers(Trust trust) {
+    trust_ = std::move(trust);
+    reached_.clear();
+  }
+
   // A server has answered a probe.
   void hear(ServerIndex server, Sequence sequence) {
     if (floor_) return;
@@ -35,7 +40,7 @@ class ReadFloor {
   }
 
  private:
-  const Trust trust_;
+  Trust trust_;
   Claims reached_;
   std::optional<Sequence> floor_;
 };

@@ -25,8 +25,8 @@ class Receipts {
   bool covers(ServerIndex from, const wire::QueryReply& reply);
 
  private:
-  const Trust trust_;
-  const ReadReceipt read_;
+  Trust trust_;
+  ReadReceipt read_;
   std::map<std::size_t, Sequence> proven_;  // by site, because a whole site may be Byzantine
   std::set<ServerIndex> forgers_;           // Their receipts are not verified again.
 };

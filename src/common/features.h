@@ -47,6 +47,7 @@ enum class Feature : std::uint8_t {
   kComparedCheckpoints,
   kShareRecovery,
   kRestore,
+  kReconfiguration,
   kCount,
 };
 
@@ -116,6 +117,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A server gets a lost key share from its peers, and scheduled renewals pause before they "
      "forget a deal that a server needs."},
     {Feature::kRestore, 7, "An operator can restore a snapshot into a new cluster."},
+    {Feature::kReconfiguration, 7, "Operators can change the configuration of a running cluster."},
 }};
 
 // New clusters begin with these rules.

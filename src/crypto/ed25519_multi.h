@@ -4,8 +4,9 @@
 // their own proof; but signatures, and the work to verify them, grow with the threshold, and they
 // tell who signed.
 //
-// Each server has a signing key for this purpose alone, not its identity key: the message is signed
-// as it is, with no tag of this scheme, so that any tool can check the parts.
+// The ceremony gives each server a signing key for this purpose alone. A site whose servers have
+// changed uses their identity keys, which is safe because every signed statement has its own tag.
+// The message is signed as it is, with no tag of this scheme, so that any tool can check the parts.
 //
 // Canonical signature: exactly `threshold` times (index of the signer, 1 byte ‖ Ed25519 signature,
 // 64 bytes), signers strictly ascending. Verified one by one: the library has no batch

@@ -41,6 +41,7 @@ Status KeyDirectory::redealt(SiteId site, SitePublicKeyPtr key,
 }
 
 Digest KeyDirectory::cluster_id() const {
+  if (first_id) return *first_id;
   Bytes keys;
   append_u32(keys, static_cast<std::uint32_t>(sites.size()));
   for (const SiteKeys& site : sites) {

@@ -38,9 +38,13 @@ struct KeyDirectory {
   std::vector<Bytes> clients;  // public keys of clients (gateways, operators) that may connect
   std::vector<std::string> client_names;  // parallel to them, where they have names
   std::vector<Bytes> operators;  // those of `clients` that may also give orders about the cluster
-  std::uint32_t rules = 0;       // with which the cluster began (common/features.h)
+  std::uint32_t rules = 0;       // with which the cluster or epoch began (common/features.h)
   std::shared_ptr<const SignatureVerifier> signatures;
   std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
+  // These three are set once the configuration has changed (docs/protocols/reconfiguration.md).
+  std::optional<Digest> first_id = {};  // It remains the cluster's id.
+  Bytes epoch_id = {};
+  std::uint32_t operators_needed = 1;  // to sign the next change
 
   // The cluster's id: digest over every key in canonical order, and over who is an operator. Since
   // there are rules, over these and the names of clients, too. With `covered_name`, over that and

@@ -21,6 +21,8 @@ constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
 constexpr char kClusterFormatWithExecutors[] = "steward cluster keys 5";
 constexpr char kServerFormat[] = "steward server key 2";
 constexpr char kClientFormat[] = "steward client key 2";
+constexpr char kJoiningServerFormat[] = "steward joining server key 1";
+constexpr char kJoiningClientFormat[] = "steward joining client key 1";
 
 Status read_public_keys(const json& list, std::vector<Bytes>& keys) {
   for (const json& server : list) {
@@ -104,12 +106,13 @@ Result<std::unique_ptr<KeyDocument>> open_identity(const std::string& path, cons
 }
 
 Result<std::unique_ptr<Ed25519Signer>> read_signer(const KeyDocument& document,
-                                                   const std::string& path, BytesView public_key) {
+                                                   const std::string& path,
+                                                   std::optional<BytesView> public_key) {
   const std::optional<SecretBytes> seed = secret_at(document.value(), "seed");
   if (!seed) return malformed(path, "its \"seed\" is missing or not hexadecimal");
   Result<std::unique_ptr<Ed25519Signer>> signer = Ed25519Signer::from_seed(seed->view());
   if (!signer) return malformed(path, signer.error().message);
-  if ((*signer)->public_key() != public_key) {
+  if (public_key && (*signer)->public_key() != *public_key) {
     return malformed(path, "its secret does not match the public key of the cluster");
   }
   return signer;
@@ -155,6 +158,10 @@ bool is_key_name(const std::string& name) {
 std::string cluster_keys_path(const std::string& folder) { return folder + "/cluster.pub"; }
 std::string server_key_path(const std::string& folder) { return folder + "/server.key"; }
 std::string share_path(const std::string& folder) { return folder + "/site.share"; }
+std::string share_path(const std::string& folder, const SitePublicKey& key) {
+  constexpr std::size_t kDigits = 16;
+  return folder + "/site-" + sha256(key.identity()).hex().substr(0, kDigits) + ".share";
+}
 std::string client_key_path(const std::string& folder) { return folder + "/client.key"; }
 std::string site_pem_path(const std::string& directory, SiteId site) {
   return directory + "/site-" + std::to_string(site) + ".pem";
@@ -226,24 +233,46 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   return keys;
 }
 
-Result<ServerKeys> load_server_keys(const std::string& folder, const ClusterKeys& cluster,
-                                    const Unlock& unlock) {
+bool is_joining_key(const std::string& path) {
+  Result<KeyFileFacts> facts = read_key_file_facts(path);
+  if (!facts) return false;
+  const std::string& format = facts->label["format"];
+  return format == kJoiningServerFormat || format == kJoiningClientFormat;
+}
+
+Result<ServerIdentity> load_server_identity(const std::string& folder, const ClusterKeys& cluster,
+                                            const Unlock& unlock) {
   const std::string path = server_key_path(folder);
-  const auto document = open_identity(path, kServerFormat, cluster, unlock);
+  const bool joins = is_joining_key(path);
+  const auto document =
+      open_identity(path, joins ? kJoiningServerFormat : kServerFormat, cluster, unlock);
   if (!document) return document.error();
   const json& value = (*document)->value();
   const std::optional<std::uint32_t> site = number_at(value, "site");
   const std::optional<std::uint32_t> server = number_at(value, "server");
   const std::vector<SiteKeys>& sites = cluster.directory.sites;
-  if (!site || !server || *site >= sites.size() || *server >= sites[*site].members()) {
+  if (!site || !server ||
+      (!joins && (*site >= sites.size() || *server >= sites[*site].members()))) {
     return malformed(path, "it names a server that the cluster does not have");
   }
-  const ServerId id{*site, *server};
-  Result<std::unique_ptr<Ed25519Signer>> signer =
-      read_signer(**document, path, sites[*site].member(*server));
+  std::optional<BytesView> listed;
+  if (!joins) listed = sites[*site].member(*server);
+  Result<std::unique_ptr<Ed25519Signer>> signer = read_signer(**document, path, listed);
   if (!signer) return signer.error();
-  if (id.server >= sites[id.site].servers.size()) {
-    return ServerKeys{id, std::move(*signer), nullptr, nullptr};
+  return ServerIdentity{{*site, *server}, std::move(*signer)};
+}
+
+Result<ServerKeys> load_server_keys(const std::string& folder, const ClusterKeys& cluster,
+                                    const Unlock& unlock) {
+  const std::string path = server_key_path(folder);
+  Result<ServerIdentity> identity = load_server_identity(folder, cluster, unlock);
+  if (!identity) return identity.error();
+  auto& [id, signer] = *identity;
+  if (cluster.directory.find_server(signer->public_key()) != id) {
+    return malformed(path, "it was made for a change of the cluster, so cluster.pub lacks it");
+  }
+  if (id.server >= cluster.directory.sites[id.site].servers.size()) {
+    return ServerKeys{id, std::move(signer), nullptr, nullptr};
   }
   auto share_file = ShareFile::open(share_path(folder), cluster, unlock);
   if (!share_file) return share_file.error();
@@ -253,23 +282,27 @@ Result<ServerKeys> load_server_keys(const std::string& folder, const ClusterKeys
                                              path + " that of server " + to_string(id));
   }
   SiteKeySharePtr share = (*share_file)->share();
-  return ServerKeys{id, std::move(*signer), std::move(share), *share_file};
+  return ServerKeys{id, std::move(signer), std::move(share), *share_file};
 }
 
 Result<ClientKey> load_client_key(const std::string& folder, const ClusterKeys& cluster,
                                   const Unlock& unlock) {
   const std::string path = client_key_path(folder);
-  const auto document = open_identity(path, kClientFormat, cluster, unlock);
+  const bool joins = is_joining_key(path);
+  const auto document =
+      open_identity(path, joins ? kJoiningClientFormat : kClientFormat, cluster, unlock);
   if (!document) return document.error();
   const std::string* name = text_at((*document)->value(), "name");
   const std::vector<std::string>& names = cluster.directory.client_names;
-  const auto found = name == nullptr ? names.end() : std::find(names.begin(), names.end(), *name);
-  if (found == names.end()) {
+  const auto found =
+      name == nullptr || joins ? names.end() : std::find(names.begin(), names.end(), *name);
+  if (name == nullptr || (found == names.end() && !joins)) {
     return malformed(path, "it names a client that the cluster does not have");
   }
   const auto index = static_cast<std::size_t>(found - names.begin());
-  Result<std::unique_ptr<Ed25519Signer>> signer =
-      read_signer(**document, path, cluster.directory.clients[index]);
+  std::optional<BytesView> listed;
+  if (!joins) listed = cluster.directory.clients[index];
+  Result<std::unique_ptr<Ed25519Signer>> signer = read_signer(**document, path, listed);
   if (!signer) return signer.error();
   return ClientKey{*name, index, std::move(*signer)};
 }
@@ -307,7 +340,8 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
 
 Status write_server_key(const std::string& path, const ClusterKeys& cluster, ServerId id,
                         const Ed25519Signer& signer, const SealingKeyPtr& protection) {
-  json object = secret_header(kServerFormat, cluster, signer);
+  const bool is_listed = cluster.directory.find_server(signer.public_key()).has_value();
+  json object = secret_header(is_listed ? kServerFormat : kJoiningServerFormat, cluster, signer);
   object["site"] = id.site;
   object["server"] = id.server;
   return write_secret(path, std::move(object), protection);
@@ -316,7 +350,8 @@ Status write_server_key(const std::string& path, const ClusterKeys& cluster, Ser
 Status write_client_key(const std::string& path, const ClusterKeys& cluster,
                         const std::string& name, const Ed25519Signer& signer,
                         const SealingKeyPtr& protection) {
-  json object = secret_header(kClientFormat, cluster, signer);
+  const bool is_listed = cluster.directory.is_client(signer.public_key());
+  json object = secret_header(is_listed ? kClientFormat : kJoiningClientFormat, cluster, signer);
   object["name"] = name;
   return write_secret(path, std::move(object), protection);
 }

@@ -29,9 +29,14 @@ struct ServerKeys {
   std::shared_ptr<const ShareFile> share_file;
 };
 
+struct ServerIdentity {
+  ServerId id;  // when the key was made; a later change may give the server another one
+  std::unique_ptr<Ed25519Signer> signer;
+};
+
 struct ClientKey {
   std::string name;
-  std::size_t index = 0;  // in directory.clients
+  std::size_t index = 0;  // in directory.clients; their number if it was made for a change
   std::unique_ptr<Ed25519Signer> signer;
 };
 
@@ -39,9 +44,11 @@ struct ClientKey {
 bool is_key_name(const std::string& name);
 
 // Names within a party's folder, or in the ceremony's directory.
-std::string cluster_keys_path(const std::string& folder);              // cluster.pub
-std::string server_key_path(const std::string& folder);                // server.key
-std::string share_path(const std::string& folder);                     // site.share
+std::string cluster_keys_path(const std::string& folder);  // cluster.pub
+std::string server_key_path(const std::string& folder);    // server.key
+std::string share_path(const std::string& folder);         // site.share
+// site-DIGITS.share, of a key that was dealt for a change of the configuration
+std::string share_path(const std::string& folder, const SitePublicKey& key);
 std::string client_key_path(const std::string& folder);                // client.key
 std::string site_pem_path(const std::string& directory, SiteId site);  // site-S.pem
 std::string fingerprints_path(const std::string& directory);           // fingerprints.txt
@@ -53,13 +60,20 @@ Result<std::string> find_server_folder(const std::string& directory, ServerId id
 Result<std::string> find_client_folder(const std::string& directory, const std::string& name);
 
 Result<ClusterKeys> load_cluster_keys(const std::string& path);
-// The folder's server and client, whoever it is.
+// The folder's server and client, whoever it is. `cluster` need not list a key that was made for a
+// change of the configuration, except in load_server_keys.
+Result<ServerIdentity> load_server_identity(const std::string& folder, const ClusterKeys& cluster,
+                                            const Unlock& unlock);
 Result<ServerKeys> load_server_keys(const std::string& folder, const ClusterKeys& cluster,
                                     const Unlock& unlock);
 Result<ClientKey> load_client_key(const std::string& folder, const ClusterKeys& cluster,
                                   const Unlock& unlock);
 
-// None of these replaces a file. `protection` may be null.
+// Whether the file says that its key was made for such a change.
+bool is_joining_key(const std::string& path);
+
+// None of these replaces a file. `protection` may be null. A key that `cluster` does not list is
+// written as one for a change.
 Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster);
 Status write_server_key(const std::string& path, const ClusterKeys& cluster, ServerId id,
                         const Ed25519Signer& signer, const SealingKeyPtr& protection);

@@ -39,7 +39,8 @@ json share_document(const std::string& cluster, const std::string& cluster_id, S
 
 Result<std::shared_ptr<const ShareFile>> ShareFile::open(const std::string& path,
                                                          const ClusterKeys& cluster,
-                                                         const Unlock& unlock) {
+                                                         const Unlock& unlock,
+                                                         std::optional<ServerId> now) {
   remove_interrupted_replacement(path);
   Result<OpenedDocument> opened = open_document(path, kShareFormat, unlock);
   if (!opened) return opened.error();
@@ -53,8 +54,8 @@ Result<std::shared_ptr<const ShareFile>> ShareFile::open(const std::string& path
   if (cluster_id == nullptr || *cluster_id != file->cluster_id_) {
     return malformed(path, "it belongs to another cluster than \"" + cluster.cluster + "\"");
   }
-  const std::optional<std::uint32_t> site = number_at(value, "site");
-  const std::optional<std::uint32_t> server = number_at(value, "server");
+  const std::optional<std::uint32_t> site = now ? now->site : number_at(value, "site");
+  const std::optional<std::uint32_t> server = now ? now->server : number_at(value, "server");
   const std::vector<SiteKeys>& sites = cluster.directory.sites;
   if (!site || !server || *site >= sites.size() || *server >= sites[*site].servers.size()) {
     return malformed(path, "it names a server that the cluster does not have");

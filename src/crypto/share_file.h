@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/ids.h"
@@ -18,10 +19,12 @@ class ShareFile {
  public:
   // Removes what an interrupted replacement left. Refuses a share that is not of the cluster and of
   // the server it names. One that was renewed since cluster.pub was made is checked as far as that
-  // key allows (BlsKeyShare::decode_any_epoch).
+  // key allows (BlsKeyShare::decode_any_epoch). `now` is the server's place in `cluster` if a
+  // change of the configuration may have moved it.
   static Result<std::shared_ptr<const ShareFile>> open(const std::string& path,
                                                        const ClusterKeys& cluster,
-                                                       const Unlock& unlock);
+                                                       const Unlock& unlock,
+                                                       std::optional<ServerId> now = {});
 
   ServerId server() const { return id_; }
   // As it was when the file was opened.

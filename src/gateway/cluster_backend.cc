@@ -9,15 +9,24 @@
 #include <set>
 
 #include "client/cluster_options.h"
+#include "client/epoch_watch.h"
 #include "common/log.h"
 #include "crypto/secret.h"
 #include "gateway/counters.h"
+#include "net/asker.h"
 #include "net/client_channel.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
 
 namespace steward::gateway {
 namespace {
+
+ClusterBackendOptions with_chain(ClusterBackendOptions options) {
+  if (!options.chain) options.chain.emplace(options.config, options.directory);
+  options.config.cross_site_answers |=
+      options.needs_several_sites && options.config.wide == WideProtocol::kPbft;
+  return options;
+}
 
 client::Options client_options(const ClusterBackendOptions& options) {
   client::Options out = client::options_for(options.config, options.site);
@@ -35,12 +44,17 @@ class ClusterBackend::Impl {
  public:
   Impl(boost::asio::io_context& context, ClusterBackendOptions options)
       : context_(context),
-        options_(std::move(options)),
-        domain_{options_.directory->cluster_id().str(), options_.config.epoch},
+        options_(with_chain(std::move(options))),
+        domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
         servers_(client::servers_for(options_.config, options_.site)),
-        client_(client_options(options_)) {}
+        client_(client_options(options_)),
+        watch_(*options_.chain, options_.config.sites.at(options_.site).name),
+        asker_(context, {options_.seed, false,
+                         [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); }}),
+        watch_timer_(std::make_shared<boost::asio::steady_timer>(context)) {}
 
   Status connect();
+  void watch_later();
 
   void submit(Bytes payload, bool packed, Callback done) {
     begin(updates_, std::move(done));
@@ -60,6 +74,13 @@ class ClusterBackend::Impl {
     begin(updates_, std::move(done));
     client::Output out;
     client_.restore(std::move(step), last_token_, options_.deadline, out);
+    perform(std::move(out));
+  }
+
+  void reconfigure(Bytes step, Callback done) {
+    begin(updates_, std::move(done));
+    client::Output out;
+    client_.reconfigure(std::move(step), last_token_, options_.deadline, out);
     perform(std::move(out));
   }
 
@@ -104,16 +125,21 @@ class ClusterBackend::Impl {
   void note_reach(ServerIndex server, bool reached, const std::string& reason);
   void note_lies();
   void on_frame(ServerIndex server, const Bytes& frame);
+  void ask(const std::vector<epochs::Member>& members);
+  void on_epoch_answer(const Bytes& frame);
   void perform(client::Output out);
   void send(const client::Send& send);
   void set_timer(const client::TimerChange& change);
   void complete(client::Completion completion);
 
   boost::asio::io_context& context_;
-  const ClusterBackendOptions options_;
+  ClusterBackendOptions options_;
   const wire::Domain domain_;
-  const std::vector<ServerId> servers_;  // by their index in the client
+  std::vector<ServerId> servers_;  // by their index in the client
   client::Client client_;
+  client::EpochWatch watch_;
+  net::Asker asker_;
+  const std::shared_ptr<boost::asio::steady_timer> watch_timer_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
   std::map<client::Token, Pending> pending_;
@@ -139,12 +165,14 @@ Status ClusterBackend::Impl::connect() {
     callbacks.on_up = [this, server] {
       note_reach(server, true, "");
       client::Output out;
+      out.sends.push_back({{server}, client::EpochWatch::probe()});
       client_.connected(server, out);
       perform(std::move(out));
     };
     callbacks.on_frame = [this, server](const Bytes& frame) { on_frame(server, frame); };
     callbacks.on_down = [this, server](const std::string& reason) {
       note_reach(server, false, reason);
+      watch_.disconnected(servers_[server]);
       client::Output out;
       client_.disconnected(server, out);
       perform(std::move(out));
@@ -172,10 +200,46 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
     ++malformed_;
     return;
   }
+  ask(watch_.on_message(servers_[server], message));
   client::Output out;
   client_.received(server, message, out);
   note_lies();
   perform(std::move(out));
+}
+
+void ClusterBackend::Impl::watch_later() {
+  watch_timer_->expires_after(client::EpochWatch::kTick);
+  watch_timer_->async_wait(
+      [this, alive = std::weak_ptr(watch_timer_)](const boost::system::error_code& error) {
+        if (error || alive.expired()) return;
+        ask(watch_.on_tick());
+        watch_later();
+      });
+}
+
+void ClusterBackend::Impl::ask(const std::vector<epochs::Member>& members) {
+  for (const epochs::Member& member : members) {
+    asker_.ask(member.key, member.address, watch_.question().SerializeAsString());
+  }
+}
+
+void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
+  wire::ClientMessage message;
+  if (!message.ParseFromString(frame) || !watch_.on_answer(message)) return;
+  const epochs::Epoch& now = watch_.chain().current();
+  options_.config = now.config;
+  options_.directory = now.keys;
+  options_.site = watch_.site();
+  options_ = with_chain(std::move(options_));
+  log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
+            now.config.sites[options_.site].name);
+  channels_.clear();
+  reached_.clear();
+  accused_.clear();
+  servers_ = client::servers_for(options_.config, options_.site);
+  client_.change_servers(client_options(options_));
+  if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
+  if (options_.on_new_epoch) options_.on_new_epoch(watch_.chain());
 }
 
 void ClusterBackend::Impl::note_lies() {
@@ -258,6 +322,7 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_site", options_.config.sites.at(options_.site).name},
           {"steward_servers", std::to_string(channels_.size())},
           {"steward_servers_connected", std::to_string(connected)},
+          {"steward_epoch", std::to_string(watch_.chain().current().number)},
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},
           {"steward_malformed_frames", std::to_string(malformed_)}};
@@ -295,6 +360,7 @@ Result<std::unique_ptr<ClusterBackend>> ClusterBackend::open(boost::asio::io_con
   auto impl = std::make_unique<Impl>(context, std::move(options));
   const Status status = impl->connect();
   if (!status) return status.error();
+  impl->watch_later();
   return std::unique_ptr<ClusterBackend>(new ClusterBackend(std::move(impl)));
 }
 
@@ -311,6 +377,10 @@ bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
 bool ClusterBackend::is_wide() const { return impl_->is_wide(); }
 void ClusterBackend::restore(Bytes step, Callback done) {
   impl_->restore(std::move(step), std::move(done));
+}
+
+void ClusterBackend::reconfigure(Bytes step, Callback done) {
+  impl_->reconfigure(std::move(step), std::move(done));
 }
 
 void ClusterBackend::raise_rules(std::uint32_t rules, Callback done) {

@@ -3,13 +3,16 @@
 // io_context's thread.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/samples.h"
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
+#include "epochs/chain.h"
 #include "gateway/backend.h"
 #include "steward/cluster_config.h"
 
@@ -28,6 +31,10 @@ struct ClusterBackendOptions {
   // For clusters below rules 3 (client::Options): a time in nanoseconds.
   std::uint64_t first_session = 1;
   Duration deadline{60'000'000};  // after it a request fails
+  // `config` and `directory` are those of its last epoch. Without one, they are the first epoch.
+  std::optional<epochs::Chain> chain = {};
+  std::function<void(const epochs::Chain&)> on_new_epoch = {};  // optional
+  bool needs_several_sites = false;  // as with cross_site_answers, wherever a site may lie
 };
 
 class ClusterBackend : public Backend {
@@ -42,6 +49,7 @@ class ClusterBackend : public Backend {
   bool is_wide() const override;
   void raise_rules(std::uint32_t rules, Callback done);
   void restore(Bytes step, Callback done);
+  void reconfigure(Bytes step, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;
   void measure(metrics::Samples& samples) const;
   // Whether the connected servers are enough for an answer to be accepted.

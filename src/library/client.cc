@@ -45,6 +45,19 @@ crypto::Unlock unlock_with(const std::string& file) {
   };
 }
 
+// A program's number must keep its meaning, so the sites that changes have added follow those of
+// the cluster file. The first site takes the place of a removed one.
+std::optional<SiteId> find_numbered_site(const epochs::Chain& chain, std::size_t number) {
+  std::vector<std::string> names;
+  for (const epochs::EpochPtr& epoch : chain.epochs()) {
+    for (const SiteConfig& site : epoch->config.sites) {
+      if (std::ranges::count(names, site.name) == 0) names.push_back(site.name);
+    }
+  }
+  if (number >= names.size()) return std::nullopt;
+  return epochs::find_site(chain.current().config, names[number]).value_or(0);
+}
+
 }  // namespace
 
 // All but post() and wait_for() on its own thread.
@@ -131,15 +144,12 @@ class Client::Impl {
 };
 
 Result<Client> Client::open(const ClientOptions& options) {
-  const auto config = load_cluster_config(options.cluster);
-  if (!config) return config.error();
-  if (options.site >= config->sites.size()) {
-    return bad_input(options.cluster + " has no site " + std::to_string(options.site));
-  }
-  auto own = process::load_client_of(*config, options.keys, options.name,
-                                     unlock_with(options.secret_file));
+  const auto own = process::load_client(options.cluster, options.keys, options.name,
+                                        unlock_with(options.secret_file));
   if (!own) return own.error();
-  auto backend = process::backend_of(*config, options.site, std::move(*own));
+  const auto site = find_numbered_site(own->chain, options.site);
+  if (!site) return bad_input(options.cluster + " has no site " + std::to_string(options.site));
+  auto backend = process::backend_of(*own, *site);
   backend.deadline = options.deadline;
   auto impl = std::make_unique<Impl>();
   if (Status started = impl->start(std::move(backend)); !started) return started.error();

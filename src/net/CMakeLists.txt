@@ -1,5 +1,5 @@
 steward_library(net
-  SOURCES address_watch.cc client_channel.cc client_sessions.cc connection.cc dialer.cc frame.cc
+  SOURCES address_watch.cc asker.cc client_channel.cc client_sessions.cc connection.cc dialer.cc frame.cc
           incoming.cc key_renewal.cc link_word.cc links.cc listen.cc listener.cc lookup.cc peer.cc
           shaper.cc pieces.cc tls_identity.cc
   DEPS steward_common steward_crypto steward_wire steward_config OpenSSL::SSL Boost::headers Threads::Threads HEADERS net JOINED)

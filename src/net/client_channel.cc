@@ -57,9 +57,11 @@ ClientChannel::~ClientChannel() = default;
 Result<std::unique_ptr<ClientChannel>> ClientChannel::open(asio::io_context& context,
                                                            ClientChannelOptions options,
                                                            ClientChannelCallbacks callbacks) {
-  auto tls =
-      TlsContext::make(TlsRole::kClient, options.seed,
-                       [expected = options.server_key](BytesView key) { return key == expected; });
+  TlsOptions tls_options;
+  if (options.is_guest) tls_options.process = kGuestProcess;
+  auto tls = TlsContext::make(
+      TlsRole::kClient, options.seed,
+      [expected = options.server_key](BytesView key) { return key == expected; }, tls_options);
   if (!tls) return tls.error();
   auto impl = std::make_unique<Impl>(context, options, *std::move(tls), std::move(callbacks));
   return std::unique_ptr<ClientChannel>(new ClientChannel(std::move(impl)));

@@ -23,6 +23,7 @@ struct ClientChannelOptions {
   Bytes seed;        // of the client's own Ed25519 key, 32 bytes
   std::size_t max_queue_bytes = 16 << 20;
   Duration handshake_limit{5'000'000};
+  bool is_guest = false;  // The key is a server's, and the connection is not that server's link.
 };
 
 // On the thread that runs the io_context. They must not destroy the channel.

@@ -43,29 +43,40 @@ ClientSessions::ClientSessions(const LinksOptions& options, const LinksCallbacks
 ClientSessions::~ClientSessions() = default;
 
 void ClientSessions::admit(ConnectionPtr connection) {
-  make_room_for(connection->peer_key());
-  if (sessions_.size() >= options_.max_clients) {
+  make_room_for(connection->peer_key(), options_.max_connections_per_client);
+  if (count_ >= options_.max_clients) {
     ++refused_;
-    log_.warning("refused a client at " + connection->remote() + ": " +
-                 std::to_string(sessions_.size()) + " are connected already");
+    log_.warning("refused a client at " + connection->remote() + ": " + std::to_string(count_) +
+                 " are connected already");
     connection->close();
     return;
   }
+  add(std::move(connection));
+  ++count_;
+}
+
+void ClientSessions::admit_guest(ConnectionPtr connection) {
+  constexpr std::size_t kMostOfOneGuest = 4;
+  make_room_for(connection->peer_key(), kMostOfOneGuest);
+  guests_.insert(add(std::move(connection)));
+}
+
+ClientConnectionId ClientSessions::add(ConnectionPtr connection) {
   const ClientConnectionId id = ++last_id_;
   callbacks_.on_client_open(id, connection->peer_key());
   sessions_.emplace(id, std::make_unique<Session>(*this, id, std::move(connection)));
-  count_ = sessions_.size();
+  return id;
 }
 
 // A client that comes back again and again without closing must not use up everybody's places.
-void ClientSessions::make_room_for(const Bytes& key) {
+void ClientSessions::make_room_for(const Bytes& key, std::size_t most) {
   std::size_t same = 0;
   ClientConnectionId oldest = 0;
   for (const auto& [id, session] : sessions_) {
     if (session->connection().peer_key() != key) continue;
     if (same++ == 0) oldest = id;
   }
-  if (same >= options_.max_connections_per_client) {
+  if (same >= most) {
     refuse(oldest, "the same client has made too many newer connections");
   }
 }
@@ -110,8 +121,7 @@ void ClientSessions::refuse(ClientConnectionId client, const std::string& reason
 }
 
 void ClientSessions::end(ClientConnectionId client) {
-  sessions_.erase(client);
-  count_ = sessions_.size();
+  if (sessions_.erase(client) > guests_.erase(client)) --count_;
   callbacks_.on_client_closed(client);
 }
 

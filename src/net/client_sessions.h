@@ -4,6 +4,7 @@
 #include <atomic>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "net/connection.h"
@@ -21,6 +22,8 @@ class ClientSessions {
 
   // Takes the connection over and greets it, or closes it when there are too many.
   void admit(ConnectionPtr connection);
+  // The same for a server. Only the number of their keys bounds how many there are.
+  void admit_guest(ConnectionPtr connection);
 
   // Ends a client that lets too much pile up: it would wait for replies that never come.
   void send(ClientConnectionId to, FramePtr frame);
@@ -39,13 +42,15 @@ class ClientSessions {
  private:
   class Session;
 
-  void make_room_for(const Bytes& key);
+  ClientConnectionId add(ConnectionPtr connection);
+  void make_room_for(const Bytes& key, std::size_t most);
   void end(ClientConnectionId client);
 
   const LinksOptions& options_;
   const LinksCallbacks& callbacks_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::map<ClientConnectionId, std::unique_ptr<Session>> sessions_;  // the oldest first
+  std::set<ClientConnectionId> guests_;                              // among them
   ClientConnectionId last_id_ = 0;
   OccasionalLog log_;
   std::size_t sent_since_ = 0;  // that look

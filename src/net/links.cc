@@ -10,6 +10,7 @@
 
 #include "common/log.h"
 #include "net/address_watch.h"
+#include "net/asker.h"
 #include "net/client_sessions.h"
 #include "net/listen.h"
 #include "net/listener.h"
@@ -56,6 +57,12 @@ Status check(const LinksOptions& options) {
 
 }  // namespace
 
+Status can_listen(const std::string& host, std::uint16_t port) {
+  asio::io_context context;
+  const auto acceptors = listen_on_all(context, host, port);
+  return acceptors ? Status() : acceptors.error();
+}
+
 class Links::Impl final : private Listener::Owner {
  public:
   Impl(LinksOptions options, LinksCallbacks callbacks)
@@ -63,7 +70,8 @@ class Links::Impl final : private Listener::Owner {
         callbacks_(std::move(callbacks)),
         tls_options_{draw_process(), options_.renewal},
         on_twin_([this](ServerId by, const std::string& address) { told_of_twin(by, address); }),
-        clients_(options_, callbacks_) {}
+        clients_(options_, callbacks_),
+        asker_(context_, {options_.seed, true, callbacks_.on_answer}) {}
 
   // The objects below use the context and call back without asking who is still there; so the
   // thread ends before any of them does.
@@ -75,6 +83,8 @@ class Links::Impl final : private Listener::Owner {
   Status start();
   void send(ServerId to, FramePtr frame);
   void to_client(ClientConnectionId client, FramePtr frame);
+  void ask(Bytes server, ServerConfig address, Bytes frame);
+  void admit_guests(std::set<Bytes> keys);
   Status set_cut(const std::vector<SiteId>& sites, bool cut);
   LinksStats stats() const;
   std::string addresses() const { return address_watch_->describe(); }
@@ -100,6 +110,8 @@ class Links::Impl final : private Listener::Owner {
   const Peer::OnTwin on_twin_;
   asio::io_context context_{1};
   ClientSessions clients_;
+  Asker asker_;
+  std::set<Bytes, std::less<>> guests_;
   std::map<ServerId, std::unique_ptr<Peer>> peers_;    // constant after start()
   std::map<SiteId, std::shared_ptr<Shaper>> shapers_;  // constant after start()
   std::unique_ptr<Listener> listener_;
@@ -119,7 +131,7 @@ class Links::Impl final : private Listener::Owner {
 Status Links::Impl::start() {
   if (auto checked = check(options_); !checked) return checked;
   if (auto listening = listen(); !listening) return listening;
-  for (SiteId site = 0; site < options_.config.sites.size(); ++site) {
+  for (SiteId site = 0; options_.has_peers && site < options_.config.sites.size(); ++site) {
     if (auto added = add_peers(site); !added) return added;
   }
   listener_->start();
@@ -136,7 +148,7 @@ Status Links::Impl::listen() {
   const auto is_listed = [this](BytesView key) {
     const auto server = options_.directory->find_server(key);
     return server ? are_linked(options_.config, *server, options_.self)
-                  : options_.directory->is_client(key);
+                  : options_.directory->is_client(key) || guests_.contains(key);
   };
   auto tls = TlsContext::make(TlsRole::kServer, options_.seed, is_listed, tls_options_);
   if (!tls) return tls.error();
@@ -184,7 +196,14 @@ Status Links::Impl::add_peers(SiteId site) {
 
 void Links::Impl::on_authenticated(ConnectionPtr connection) {
   const auto server = options_.directory->find_server(connection->peer_key());
-  if (!server) return clients_.admit(std::move(connection));
+  if (options_.directory->is_client(connection->peer_key())) {
+    return clients_.admit(std::move(connection));
+  }
+  if (connection->peer_process() == kGuestProcess) {
+    return clients_.admit_guest(std::move(connection));
+  }
+  // One of the two is in another epoch, and finds that out by its questions.
+  if (!server || !options_.has_peers) return connection->close();
   if (const auto peer = peers_.find(*server); peer != peers_.end()) {
     return peer->second->accept(std::move(connection));
   }
@@ -258,6 +277,20 @@ void Links::Impl::drain() {
   }
 }
 
+void Links::Impl::ask(Bytes server, ServerConfig address, Bytes frame) {
+  asio::post(context_, [this, server = std::move(server), address = std::move(address),
+                        frame = std::move(frame)]() mutable {
+    const auto id = options_.directory->find_server(server);
+    const auto peer = id ? peers_.find(*id) : peers_.end();
+    if (peer != peers_.end() && peer->second->stats().cut) return;
+    asker_.ask(server, address, std::move(frame));
+  });
+}
+
+void Links::Impl::admit_guests(std::set<Bytes> keys) {
+  asio::post(context_, [this, keys = std::move(keys)] { guests_ = {keys.begin(), keys.end()}; });
+}
+
 Status Links::Impl::set_cut(const std::vector<SiteId>& sites, bool cut) {
   if (!options_.config.topology.shape) {
     return bad_input("links can be cut only where the cluster file says `shape = true`");
@@ -314,6 +347,12 @@ void Links::send_client(ClientConnectionId to, Bytes frame) {
 }
 
 void Links::close_client(ClientConnectionId client) { impl_->to_client(client, nullptr); }
+
+void Links::ask(Bytes server, ServerConfig address, Bytes frame) {
+  impl_->ask(std::move(server), std::move(address), std::move(frame));
+}
+
+void Links::admit_guests(std::set<Bytes> keys) { impl_->admit_guests(std::move(keys)); }
 
 Status Links::set_cut(const std::vector<SiteId>& sites, bool cut) {
   return impl_->set_cut(sites, cut);

@@ -18,6 +18,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,7 @@ struct LinksOptions {
   Duration patience{4'000'000};       // one that says nothing for so long is not heard any more
   KeyRenewal::Limits renewal;
   std::optional<ServerConfig> listen;  // in place of this server's address in the cluster file
+  bool has_peers = true;               // False: this server is not a member of the current epoch.
 };
 
 // All on the net thread; they must be quick, and may send but not destroy the Links.
@@ -61,6 +63,7 @@ struct LinksCallbacks {
   std::function<void(ClientConnectionId, const Bytes& public_key)> on_client_open;
   std::function<void(ClientConnectionId, const Bytes& public_key, Bytes frame)> on_client_frame;
   std::function<void(ClientConnectionId)> on_client_closed;
+  std::function<void(const Bytes& server, Bytes frame)> on_answer = {};  // to Links::ask
 };
 
 struct PeerStats {
@@ -92,6 +95,9 @@ struct LinksStats {
   std::uint64_t twin_notices = 0;         // that others gave: another server runs with our key
 };
 
+// Whether this machine could listen there now. The port 0 stands for any.
+Status can_listen(const std::string& host, std::uint16_t port);
+
 class Links {
  public:
   // Listens and starts dialling. kBadInput when the seed is not that of the directory's key for
@@ -114,6 +120,13 @@ class Links {
   // Any thread. For a client that breaks the rules: closes, and counts it as refused.
   // on_client_closed follows.
   void close_client(ClientConnectionId client);
+
+  // Any thread. Asks a server of any epoch as its guest (asker.h).
+  void ask(Bytes server, ServerConfig address, Bytes frame);
+
+  // Any thread. From now on these servers may connect as guests, which are treated as clients but
+  // take up none of their places.
+  void admit_guests(std::set<Bytes> keys);
 
   // Any thread. Cuts, or mends, the links between this server and these sites, in both directions:
   // connections stay, frames are dropped. kBadInput unless the cluster file says `shape`.

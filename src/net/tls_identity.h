@@ -25,6 +25,9 @@ using AcceptKey = std::function<bool(BytesView public_key)>;
 
 enum class TlsRole { kClient, kServer };
 
+// A server that only asks questions gives this as its process. No server draws it.
+inline constexpr std::uint64_t kGuestProcess = 4;
+
 struct TlsOptions {
   std::uint64_t process = 1;  // the other side learns it: peer_process()
   KeyRenewal::Limits renewal;

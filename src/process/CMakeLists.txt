@@ -1,7 +1,8 @@
 # A trusted node uses this part, and must not link a service.
 steward_library(process_without_service
-  SOURCES cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc options.cc output.cc
-    monitoring.cc server_setup.cc unlock.cc
+  SOURCES chain_file.cc cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc
+    member_poll.cc monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc
+    unlock.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
     steward_monitor
   HEADERS wire JOINED COLD)

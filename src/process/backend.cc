@@ -4,15 +4,25 @@
 #include <memory>
 #include <utility>
 
+#include "common/log.h"
+#include "process/chain_file.h"
+
 namespace steward::process {
 
-gateway::ClusterBackendOptions backend_of(const ClusterConfig& config, SiteId site, OwnClient own) {
+gateway::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site) {
   gateway::ClusterBackendOptions out;
-  out.config = config;
+  out.config = own.config();
   out.site = site;
-  out.seed = Bytes(own.key.signer->copy_secret_seed().view());
-  out.signer = std::move(own.key.signer);
-  out.directory = std::make_shared<crypto::KeyDirectory>(std::move(own.cluster.directory));
+  out.seed = Bytes(own.signer->copy_secret_seed().view());
+  out.signer = own.signer;
+  out.directory = own.chain.current().keys;
+  out.chain = own.chain;
+  out.on_new_epoch = [file = own.cluster_file](const epochs::Chain& chain) {
+    if (const Status saved = save_chain(file, chain); !saved) {
+      log::warning("{}; copy a newer {} here before all servers that it lists are gone",
+                   saved.error().message, chain_path(file));
+    }
+  };
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   out.first_session =
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count());

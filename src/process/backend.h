@@ -1,11 +1,11 @@
 #pragma once
 
 #include "gateway/cluster_backend.h"
-#include "process/cluster_keys.h"
+#include "process/own_client.h"
 
 namespace steward::process {
 
-// How a client with this key reaches the servers of `site`.
-gateway::ClusterBackendOptions backend_of(const ClusterConfig& config, SiteId site, OwnClient own);
+// How this client reaches the servers of `site`, and saves the chain when that grows.
+gateway::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site);
 
 }  // namespace steward::process

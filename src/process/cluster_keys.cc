@@ -44,34 +44,4 @@ Result<crypto::ClusterKeys> load_keys_of(const ClusterConfig& config,
   return keys;
 }
 
-Result<OwnServer> load_server_of(const ClusterConfig& config, const std::string& directory,
-                                 ServerId id, const crypto::Unlock& unlock) {
-  auto cluster = load_keys_of(config, directory);
-  if (!cluster) return cluster.error();
-  const auto folder = crypto::find_server_folder(directory, id);
-  if (!folder) return folder.error();
-  auto keys = crypto::load_server_keys(*folder, *cluster, unlock);
-  if (!keys) return keys.error();
-  if (keys->id != id) {
-    return bad_input(crypto::server_key_path(*folder) + " is the key of server " +
-                     to_string(keys->id) + ", not of server " + to_string(id));
-  }
-  return OwnServer{std::move(*cluster), std::move(*keys)};
-}
-
-Result<OwnClient> load_client_of(const ClusterConfig& config, const std::string& directory,
-                                 const std::string& name, const crypto::Unlock& unlock) {
-  auto cluster = load_keys_of(config, directory);
-  if (!cluster) return cluster.error();
-  const auto folder = crypto::find_client_folder(directory, name);
-  if (!folder) return folder.error();
-  auto key = crypto::load_client_key(*folder, *cluster, unlock);
-  if (!key) return key.error();
-  if (key->name != name) {
-    return bad_input(crypto::client_key_path(*folder) + " is the key of client '" + key->name +
-                     "', not of '" + name + "': see --client");
-  }
-  return OwnClient{std::move(*cluster), std::move(*key)};
-}
-
 }  // namespace steward::process

@@ -58,6 +58,13 @@ bool wait_for_stop_signal() {
   return signal != SIGRTMIN;
 }
 
+bool wait_for_stop_signal(Duration at_most) {
+  const sigset_t set = stop_signals();
+  const timespec limit{at_most / 1s, std::chrono::nanoseconds(at_most % 1s).count()};
+  const int signal = sigtimedwait(&set, nullptr, &limit);
+  return signal > 0 && signal != SIGRTMIN;
+}
+
 void stop_waiting() { kill(getpid(), SIGRTMIN); }
 
 }  // namespace steward::process

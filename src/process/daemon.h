@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/result.h"
+#include "common/time.h"
 #include "process/command_line.h"
 
 namespace steward::process {
@@ -33,6 +34,7 @@ void block_stop_signals();
 // Waits for SIGTERM or SIGINT, or until `stop_waiting` was called from any thread. It returns
 // false in the last case.
 bool wait_for_stop_signal();
+bool wait_for_stop_signal(Duration at_most);  // false if none has come
 void stop_waiting();
 
 }  // namespace steward::process

@@ -7,8 +7,16 @@
 #include <vector>
 
 #include "config/address.h"
+#include "process/chain_file.h"
 
 namespace steward::process {
+namespace {
+
+Result<ClusterConfig> config_for(Numbering numbering, const std::string& cluster) {
+  return numbering == Numbering::kNewest ? peek_at_config(cluster) : load_cluster_config(cluster);
+}
+
+}  // namespace
 
 std::optional<std::uint64_t> whole_number(std::string_view text) {
   std::uint64_t value = 0;
@@ -40,11 +48,11 @@ void add_keys_option(Verb verb, std::string& directory, std::function<std::strin
   option.envname("STEWARD_KEYS");
 }
 
-Option add_site_option(Verb verb, const std::string& cluster, SiteId& site,
-                       const std::string& what) {
-  const auto number_of = [&cluster](const std::string& name) -> Result<SiteId> {
+Option add_site_option(Verb verb, const std::string& cluster, SiteId& site, const std::string& what,
+                       Numbering numbering) {
+  const auto number_of = [&cluster, numbering](const std::string& name) -> Result<SiteId> {
     if (cluster.empty()) return SiteId{0};  // the missing --cluster is reported later
-    const auto config = load_cluster_config(cluster);
+    const auto config = config_for(numbering, cluster);
     if (!config) return config.error();
     return site_named(*config, name);
   };
@@ -53,10 +61,11 @@ Option add_site_option(Verb verb, const std::string& cluster, SiteId& site,
 }
 
 Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
-                         ServerIndex& server, const std::string& what) {
-  const auto number_of = [&cluster, &site](const std::string& address) -> Result<ServerIndex> {
+                         ServerIndex& server, const std::string& what, Numbering numbering) {
+  const auto number_of = [&cluster, &site,
+                          numbering](const std::string& address) -> Result<ServerIndex> {
     if (cluster.empty()) return ServerIndex{0};  // likewise
-    const auto config = load_cluster_config(cluster);
+    const auto config = config_for(numbering, cluster);
     if (!config) return config.error();
     if (Status known = check_site(*config, site); !known) return known.error();
     return server_named(config->sites[site], address);

@@ -22,14 +22,19 @@ void add_keys_option(
     Verb verb, std::string& directory,
     std::function<std::string()> installed = [] { return installed_client_keys("operator"); });
 
+// A server keeps the site and number with which its key was made, whereas other commands use those
+// of the newest configuration.
+enum class Numbering { kNewest, kClusterFile };
+
 // --site, as a name or a number. Add it after --cluster, whose value is `cluster`. Only a name is
 // checked here, so call check_site() too. `what` begins the help: "The site to isolate".
-Option add_site_option(Verb verb, const std::string& cluster, SiteId& site,
-                       const std::string& what);
+Option add_site_option(Verb verb, const std::string& cluster, SiteId& site, const std::string& what,
+                       Numbering numbering = Numbering::kNewest);
 
 // --server, as a number or as its HOST or HOST:PORT in the cluster file. Add it after --site.
 Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
-                         ServerIndex& server, const std::string& what);
+                         ServerIndex& server, const std::string& what,
+                         Numbering numbering = Numbering::kNewest);
 
 Result<SiteId> site_named(const ClusterConfig& config, const std::string& name);
 Result<ServerIndex> server_named(const SiteConfig& site, const std::string& address);

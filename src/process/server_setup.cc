@@ -11,11 +11,12 @@
 #include "config/address.h"
 #include "config/rules.h"
 #include "config/units.h"
-#include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/monitoring.h"
 #include "process/options.h"
+#include "process/own_server.h"
 #include "process/store_kind.h"
+#include "replica/epoch/epoch_store.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
 #include "steward/cluster_config.h"
@@ -30,7 +31,12 @@ namespace {
 // A disk that damages everything must not make the server spin.
 constexpr Duration kShortestRun = 1s;
 
+constexpr Duration kInvitationPause = 1s;
+
 Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
+  if (!role.is_trusted_node && has_joining_key(flags.keys, {flags.site, flags.server})) {
+    return ServerId{flags.site, flags.server};
+  }
   if (Status site = check_site(config, flags.site); !site) return site.error();
   const std::size_t servers = config.sites[flags.site].members();
   if (flags.server >= servers) {
@@ -67,8 +73,7 @@ Result<ServerConfig> parse_listen(const std::string& text, std::uint16_t own_por
   return address;
 }
 
-Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const ClusterConfig& config,
-                                           const crypto::Unlock& unlock, const Role& role) {
+Result<runtime::ServerHostOptions> read_flags(const ServerFlags& flags) {
   runtime::ServerHostOptions options;
   const auto cache = config::parse_size(flags.cache);
   if (!cache) return bad_input("--cache " + flags.cache + " is no size: write 256MiB, or 2GiB");
@@ -79,34 +84,64 @@ Result<runtime::ServerHostOptions> prepare(const ServerFlags& flags, const Clust
                      " is no time from 1s to 8760h: write 30min, or 24h");
   }
   options.records.scrub_interval = *scrub_interval;
-  const auto id = check_id(config, flags, role);
-  if (!id) return id.error();
-  if (!flags.listen.empty()) {
-    const auto listen = parse_listen(flags.listen, config.sites[id->site].member(id->server).port);
-    if (!listen) return listen.error();
-    options.listen = *listen;
+  // A mistake in it is reported before the data is opened.
+  if (const auto listen = parse_listen(flags.listen, 1); !flags.listen.empty() && !listen) {
+    return listen.error();
   }
-  auto own = load_server_of(config, flags.keys, *id, unlock);
-  if (!own) return own.error();
-  options.config = config;
-  options.self = *id;
-  options.seed = Bytes(own->keys.signer->copy_secret_seed().view());
-  options.signer = std::move(own->keys.signer);
-  options.site_key_share = std::move(own->keys.site_share);
-  options.replace_share = [file = own->keys.share_file](const crypto::SecretBytes& share) {
-    return file->replace(share);
-  };
-  options.directory = std::make_shared<crypto::KeyDirectory>(std::move(own->cluster.directory));
-  role.equip(options);
   options.restored = flags.restored;
   options.verify_threads = flags.threads;
   return options;
 }
 
+Status take_seat(const ServerFlags& flags, const OwnServer& own, const crypto::Unlock& unlock,
+                 runtime::ServerHostOptions& options) {
+  const epochs::Seat seat = own.seat().value();
+  options.config = seat.epoch->config;
+  options.self = seat.id;
+  options.directory = seat.epoch->keys;
+  options.chain = own.chain;
+  if (own.invitation) options.invitation = own.invitation->signed_change;
+  options.seed = Bytes(own.identity.signer->copy_secret_seed().view());
+  options.signer = crypto::Ed25519Signer::from_seed(options.seed).value();
+  if (!flags.listen.empty()) {
+    options.listen = parse_listen(flags.listen, seat.epoch->member(seat.id).address.port).value();
+  }
+  if (!seat.is_current) return {};
+  auto share = load_share(own, *seat.epoch, unlock);
+  if (!share) return share.error();
+  options.site_key_share = std::move(share->share);
+  options.replace_share = [file = share->file](const crypto::SecretBytes& renewed) {
+    return file->replace(renewed);
+  };
+  return {};
+}
+
+// Whether this process would have its key share and its address in the next epoch.
+Status check_next(const ServerFlags& flags, const OwnServer& own, const epochs::Epoch& next,
+                  const crypto::Unlock& unlock) {
+  const auto id = next.keys->find_server(own.key());
+  if (!id) return bad_input("is no member after this change");
+  if (const auto share = load_share(own, next, unlock); !share) {
+    return bad_input("lacks its share of the site's new key: " + share.error().message);
+  }
+  const auto listens_at = [&flags](const ServerConfig& listed) {
+    return flags.listen.empty() ? listed : parse_listen(flags.listen, listed.port).value();
+  };
+  const epochs::Seat seat = own.seat().value();
+  const ServerConfig now = listens_at(seat.epoch->member(seat.id).address);
+  const ServerConfig then = listens_at(next.member(*id).address);
+  if (then.host == now.host && then.port == now.port) return {};
+  // On its present port it could be in its own way.
+  const Status possible = net::can_listen(then.host, then.port == now.port ? 0 : then.port);
+  if (possible) return {};
+  return bad_input(
+      fmt::format("cannot listen on {}:{}: {}", then.host, then.port, possible.error().message));
+}
+
 // How many members of its site hold what this one holds, including itself.
-std::size_t copies_in_site(const ClusterConfig& config, const ServerFlags& flags) {
-  const SiteConfig& site = config.sites[flags.site];
-  return site.is_executor(flags.server) ? site.executors.size() : site.servers.size();
+std::size_t copies_in_site(const epochs::Seat& seat) {
+  const SiteConfig& site = seat.epoch->config.sites[seat.id.site];
+  return site.is_executor(seat.id.server) ? site.executors.size() : site.servers.size();
 }
 
 // Damaged data ends with what to do about it, in the same line.
@@ -139,26 +174,43 @@ void announce_reading(const std::string& data) {
 
 using Host = std::unique_ptr<runtime::ServerHost>;
 
-Result<Host> start_host(const ServerFlags& flags, runtime::ServerHostOptions options) {
-  const std::size_t servers = copies_in_site(options.config, flags);
+Result<std::unique_ptr<storage::RocksStore>> open_own_store(const ServerFlags& flags,
+                                                            const OwnServer& own) {
   announce_reading(flags.data);
   auto store = open_store(flags.data);
-  if (!store) return with_advice(store.error(), servers);
+  if (!store) return store;
   const auto archive = (*store)->scan(kArchiveRecord);
-  if (!archive) return with_advice(archive.error(), servers);
+  if (!archive) return archive.error();
   if (!archive->empty()) {
     return bad_input(flags.data + " is an archive of `steward graph`, and no server's data");
   }
-  const crypto::Digest cluster = options.directory->cluster_id();
-  const ServerId self = options.self;
+  const epochs::Epoch& first = *own.chain.epochs().front();
+  const Bytes& cluster = own.chain.cluster_id();
   const Status ours =
-      runtime::claim_store(**store, flags.data, options.config, cluster.view(), self);
+      first.has_member(own.key())
+          ? runtime::claim_store(**store, flags.data, first.config, cluster, own.identity.id)
+          : runtime::claim_store(**store, flags.data, cluster, own.key());
   if (!ours) return ours.error();
-  options.store = std::move(*store);
-  options.folder = flags.data;
-  auto host = runtime::ServerHost::start(std::move(options));
-  if (!host) return with_advice(host.error(), servers);
-  return host;
+  return store;
+}
+
+// Returns false if the process is told to stop while no change adds this server.
+Result<bool> find_seat(storage::Store& store, OwnServer& own) {
+  own.invitation.reset();
+  for (std::uint64_t attempts = 0;; ++attempts) {
+    auto chain = replica::enter_newest_epoch(store, own.chain, own.key());
+    if (!chain) return chain.error();
+    if (chain->current().number > own.chain.current().number) own.invitation.reset();
+    own.chain = std::move(*chain);
+    if (own.seat()) return true;
+    if (attempts == 1) {
+      log::warning(
+          "no member that answers knows this server's key; waiting for a change that adds it");
+      say_ready();
+    }
+    if (attempts > 0 && wait_for_stop_signal(kInvitationPause)) return false;
+    ask_for_invitation(own);
+  }
 }
 
 // In a directory without the damaged files the server knows that it has forgotten
@@ -172,75 +224,146 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
   return {};
 }
 
-// One run of the server, from opening its store until it stops or has to open the store again.
-class Run {
+// A server's process. Each of its runs lasts from opening the store until the server stops, meets
+// damage, or has stored a new epoch.
+class Process {
  public:
-  Run(const ServerFlags& flags, const ClusterConfig& config, const crypto::Unlock& unlock,
-      const Role& role, monitor::Endpoint* endpoint)
-      : flags_(flags), config_(config), unlock_(unlock), role_(role), endpoint_(endpoint) {}
+  Process(const ServerFlags& flags, const Role& role, crypto::Unlock unlock, OwnServer own)
+      : flags_(flags), role_(role), unlock_(std::move(unlock)), own_(std::move(own)) {}
 
-  // The exit code, or nullopt if the server has met damage that another run may repair.
-  std::optional<int> go() {
+  int go() {
+    // It outlasts the runs, and answers probes while they read their data.
+    if (const Status opened = open_endpoint(); !opened) return report(opened.error());
+    while (true) {
+      const auto begun = std::chrono::steady_clock::now();
+      failure_.reset();
+      end_ = step::Then::kGoOn;
+      if (const auto exit_code = run()) return *exit_code;
+      if (endpoint_) endpoint_->pages().withdraw();
+      // The failure and the end of a run may both have asked to stop waiting.
+      if (wait_for_stop_signal(Duration(0))) return kExitOk;
+      if (failure_) std::this_thread::sleep_until(begun + kShortestRun);
+    }
+  }
+
+ private:
+  // The exit code, or nullopt if there has to be another run.
+  std::optional<int> run() {
     auto host = start();
     const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
-    if (damaged && flags_.repair && copies_in_site(config_, flags_) > 1) {
-      if (Status aside = put_aside(flags_, host.error()); !aside) return report(aside.error());
+    if (damaged && flags_.repair && copies() > 1) {
+      if (Status aside = put_aside(flags_, with_advice(host.error(), copies())); !aside) {
+        return report(aside.error());
+      }
       host = start();
     }
-    if (!host) return exit_code_after(host.error().code, report(host.error()));
-    log::info("steward {} of cluster {} is listening on {}, data in {}", STEWARD_VERSION,
-              config_.name, (*host)->addresses(), flags_.data);
-    // Only a new cluster is refused for this: an existing one may work on a single machine.
-    if (const auto bad = config::find_bad_address(config_)) {
-      log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
+    if (!host) {
+      return exit_code_after(host.error().code, report(with_advice(host.error(), copies())));
     }
-    say_ready();
+    if (*host == nullptr) return kExitOk;
+    announce(**host);
     const bool told_to_stop = wait_for_stop_signal();
-    if (endpoint_ != nullptr) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
+    if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     host->reset();
+    if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
-      if (config_.sites.size() > 1 || copies_in_site(config_, flags_) > 1) {
+      if (own_.chain.current().config.sites.size() > 1 || copies() > 1) {
         log::warning("loading the state again");
-        if (endpoint_ != nullptr) endpoint_->pages().withdraw();
         return std::nullopt;
       }
       log::error(
           "no other server could give the records back: restore a backup (docs/recovery.md)");
     }
+    if (end_ == step::Then::kRetire) {
+      log::info("this server has been removed from the cluster; erase {} and {}", own_.folder,
+                flags_.data);
+    }
     log::info("stopped");
     return failure_ ? exit_code_after(*failure_, kExitError) : kExitOk;
   }
 
- private:
+  void announce(const runtime::ServerHost& host) const {
+    const epochs::Seat seat = own_.seat().value();
+    const epochs::Epoch& epoch = *seat.epoch;
+    log::info("steward {} of cluster {} is listening on {}, data in {}", STEWARD_VERSION,
+              epoch.config.name, host.addresses(), flags_.data);
+    if (own_.invitation && !seat.is_current) {
+      log::info("fetching the state, to join site {}", epoch.config.sites[seat.id.site].name);
+    } else if (epoch.number > 0 && seat.is_current) {
+      log::info("this is server {} in epoch {}, whose settings replace those in {}",
+                to_string(seat.id), epoch.number, flags_.cluster);
+    }
+    // Only a new cluster is refused for this: an existing one may work on a single machine.
+    if (const auto bad = config::find_bad_address(epoch.config)) {
+      log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
+    }
+    say_ready();
+  }
+
+  // A server without a seat has only fetched what others hold.
+  std::size_t copies() const { return own_.seat() ? copies_in_site(*own_.seat()) : SIZE_MAX; }
+
   int exit_code_after(ErrorCode failure, int usual) const {
     return failure == ErrorCode::kCorrupt ? static_cast<int>(flags_.damage_exit_code) : usual;
   }
 
+  Status open_endpoint() {
+    const auto seat = own_.seat();
+    if (endpoint_ || !seat) return {};
+    auto opened = process::open_endpoint(flags_.http, seat->epoch->config, seat->id);
+    if (!opened) return opened.error();
+    endpoint_ = std::move(*opened);
+    return {};
+  }
+
+  // The host is null if the process has been told to stop.
   Result<Host> start() {
-    auto options = prepare(flags_, config_, unlock_, role_);
+    auto options = read_flags(flags_);
     if (!options) return options.error();
+    auto store = open_own_store(flags_, own_);
+    if (!store) return store.error();
+    const auto has_seat = find_seat(**store, own_);
+    if (!has_seat) return has_seat.error();
+    if (!*has_seat) return Host();
+    if (Status taken = take_seat(flags_, own_, unlock_, *options); !taken) return taken.error();
+    if (Status opened = open_endpoint(); !opened) return opened.error();
+    role_.equip(*options);
+    options->store = std::move(*store);
+    options->folder = flags_.data;
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
       stop_waiting();
     };
-    if (endpoint_ != nullptr) publish_on(endpoint_->pages(), flags_.data, *options);
-    return start_host(flags_, std::move(*options));
+    options->on_end = [this](step::Then end) {
+      end_ = end;
+      stop_waiting();
+    };
+    options->check_next = [this](const epochs::Epoch& next) {
+      return check_next(flags_, own_, next, unlock_);
+    };
+    if (endpoint_) publish_on(endpoint_->pages(), flags_.data, *options);
+    return runtime::ServerHost::start(std::move(*options));
   }
 
   const ServerFlags& flags_;
-  const ClusterConfig& config_;
-  const crypto::Unlock& unlock_;
   const Role& role_;
-  monitor::Endpoint* const endpoint_;  // null without --http
-  std::optional<ErrorCode> failure_;   // set by a thread of the host, and read when that has ended
+  const crypto::Unlock unlock_;
+  OwnServer own_;                                // It changes only while no host runs.
+  std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
+  // A thread of the host sets these two, and they are read when the host has ended.
+  std::optional<ErrorCode> failure_;
+  step::Then end_ = step::Then::kGoOn;
 };
 
 }  // namespace
 
 void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
   add_cluster_option(verb, flags.cluster);
-  add_site_option(verb, flags.cluster, flags.site, "The server's site").required();
-  add_server_option(verb, flags.cluster, flags.site, flags.server, "The server to run").required();
+  add_site_option(verb, flags.cluster, flags.site, "The server's site", Numbering::kClusterFile)
+      .required();
+  add_server_option(verb, flags.cluster, flags.site, flags.server, "The server to run",
+                    Numbering::kClusterFile)
+      .required();
   add_keys_option(verb, flags.keys, [&flags, is_trusted_node] {
     return installed_server_keys({flags.site, flags.server}, is_trusted_node);
   });
@@ -296,17 +419,12 @@ int run_host(const ServerFlags& flags, const Role& role) {
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
-  const crypto::Unlock unlock = make_unlock(flags.unlock);
+  crypto::Unlock unlock = make_unlock(flags.unlock);
   if (const auto known = check_id(*config, flags, role); !known) return report(known.error());
-  // It outlasts the runs, and answers probes while they read their data.
-  const auto endpoint = open_endpoint(flags.http, *config, id);
-  if (!endpoint) return report(endpoint.error());
-  while (true) {
-    const auto begun = std::chrono::steady_clock::now();
-    const auto exit_code = Run(flags, *config, unlock, role, endpoint->get()).go();
-    if (exit_code) return *exit_code;
-    std::this_thread::sleep_until(begun + kShortestRun);
-  }
+  if (const auto options = read_flags(flags); !options) return report(options.error());
+  auto own = load_server(*config, flags.cluster, flags.keys, id, unlock);
+  if (!own) return report(own.error());
+  return Process(flags, role, std::move(unlock), std::move(*own)).go();
 }
 
 }  // namespace steward::process

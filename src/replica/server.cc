@@ -10,6 +10,8 @@
 #include "ordering/counters.h"
 #include "ordering/operator_commands.h"
 #include "ordering/ordering.h"
+#include "replica/epoch/handover.h"
+#include "replica/epoch/outsider.h"
 #include "state/checkpoint_store.h"
 #include "state/client_answers.h"
 #include "state/counters.h"
@@ -28,18 +30,21 @@ Error snapshot_mismatch() {
   return {ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
 }
 
-// Connects the state to the ordering. The state's parts last as long as the server, whereas an
-// ordering belongs to one configuration epoch.
+std::optional<crypto::Digest> initial_digest(const epochs::Chain& chain) {
+  return crypto::Digest::from(chain.current().initial_state().digest());
+}
+
+// Connects the state to the ordering, for one epoch.
 class WiredServer final : public Server {
  public:
-  explicit WiredServer(Options& options);
+  WiredServer(Options& options, const epochs::Chain& chain);
   Status open(ordering::Ordering::Options options, const storage::Store& store);
 
   step::Output start() override;
   step::Output step(Input input) override;
   Status replay_only() override;
   crypto::Digest state_digest() override { return execution_.digest(); }
-  Sequence executed() const override { return is_loaded_ ? execution_.executed() : 0; }
+  Sequence executed() const override { return is_loaded_ ? execution_.position() : 0; }
   wire::StatusReply status() override;
   bool is_spare(const wire::AgreementMessage& body) const override {
     return ordering_->is_spare(body);
@@ -54,6 +59,11 @@ class WiredServer final : public Server {
   bool load_snapshot();
   void replay();
   void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
+  bool lacks_initial_state() const;
+  bool delays_start() const { return maintenance_.delays_start() || lacks_initial_state(); }
+  bool wants_snapshot() const {
+    return maintenance_.needs_newer_snapshot() || lacks_initial_state();
+  }
   void ask_for_newer_snapshot();
   void fetch_newer_snapshot(const FromServer& input);
 
@@ -64,8 +74,10 @@ class WiredServer final : public Server {
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
   void on_timer(step::TimerName timer);
   void on_fetched(const step::Fetched& fetched);
+  void on_initial_state(const step::Fetched& fetched);
   void step_while_stopped(const Input& input);
 
+  bool has_stable_checkpoint() const;
   step::Output finish_step();
   step::Output abandon_step(const records::Unreadable& failure);
 
@@ -79,22 +91,27 @@ class WiredServer final : public Server {
   state::CheckpointStore checkpoints_;
   state::StateTransfer transfer_;
   state::SnapshotHolder holder_;
+  EpochExchange exchange_;
+  Handover handover_;
   std::unique_ptr<ordering::Ordering> ordering_;
   bool is_loaded_ = false;    // the service holds the snapshot
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
 };
 
-WiredServer::WiredServer(Options& options)
+WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
     : epoch_(take_epoch(options)),
       box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
       maintenance_(epoch_.cluster, epoch_.nonce, options.records, snapshots_, box_),
-      execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table),
-      answers_(execution_, box_),
+      execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
+                 initial_digest(chain)),
+      answers_(execution_, box_, chain.current().number),
       forks_(epoch_.cluster, box_),
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
       transfer_(execution_, snapshots_, forks_),
-      holder_(execution_, box_) {}
+      holder_(execution_, box_),
+      exchange_(chain, std::move(options.signer), box_),
+      handover_(epoch_, exchange_, execution_, snapshots_, box_) {}
 
 // --- opening and starting
 
@@ -103,6 +120,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  handover_.open(*stored);
   if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
   try {
     is_loaded_ = stored->snapshot == 0;
@@ -139,7 +157,16 @@ bool WiredServer::load_snapshot() {
   return is_loaded_;
 }
 
+// A logical machine installs the initial state by an ordered event. The Steward protocol has no
+// such events, so its ordering does not start without a state.
+bool WiredServer::lacks_initial_state() const {
+  return epoch_.cluster.wide == WideProtocol::kSteward && snapshots_.stored().sequence == 0 &&
+         !execution_.has_state() && !execution_.holds(0);
+}
+
 void WiredServer::replay() {
+  const bool is_integrated = epoch_.cluster.wide == WideProtocol::kSteward;
+  if (is_integrated && !execution_.has_state()) execution_.install(0);
   execution_.make_replies(false);
   ordering_->replay();
   execution_.make_replies(true);
@@ -147,7 +174,9 @@ void WiredServer::replay() {
 
 Status WiredServer::replay_only() try {
   if (!load_snapshot()) return snapshot_mismatch();
-  replay();
+  if (!lacks_initial_state()) replay();
+  if (!execution_.has_state() && execution_.holds(0)) execution_.install(0);
+  if (!execution_.has_state()) return bad_input("this server has yet to fetch the state");
   (void)execution_.take_executed();
   box_.output() = {};
   return {};
@@ -158,7 +187,8 @@ Status WiredServer::replay_only() try {
 step::Output WiredServer::start() try {
   snapshots_.start();
   maintenance_.start();
-  if (maintenance_.delays_start()) ask_for_newer_snapshot();
+  exchange_.start();
+  if (delays_start()) ask_for_newer_snapshot();
   return finish_step();
 } catch (const records::Unreadable& failure) {
   return abandon_step(failure);
@@ -184,12 +214,12 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
 // While damage delays the start, a newer snapshot can take the place of a repair.
 void WiredServer::ask_for_newer_snapshot() {
   if (has_started_) return;
-  if (maintenance_.needs_newer_snapshot()) ordering_->ask_for_certificate();
+  if (wants_snapshot()) ordering_->ask_for_certificate();
   box_.set_timer(step::timer_id(step::TimerClass::kRepair, 1), kAskForCertificateAgain);
 }
 
 void WiredServer::fetch_newer_snapshot(const FromServer& input) {
-  if (!maintenance_.needs_newer_snapshot()) return;
+  if (!wants_snapshot()) return;
   const auto certificate = ordering_->certificate_in(*input.message);
   if (!certificate || certificate->sequence() <= checkpoints_.stored().sequence) return;
   const bool is_near =
@@ -204,11 +234,13 @@ step::Output WiredServer::step(Input input) try {
     step_while_stopped(input);
     return std::exchange(box_.output(), {});
   }
-  const Overloaded take{[&](FromServer& in) { on_server_message(in); },
-                        [&](FromClient& in) { on_client_message(in); },
-                        [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
-                        [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
-                        [&](Resting& in) { ordering_->throttle(std::move(in.clients)); }};
+  const Overloaded take{
+      [&](FromServer& in) { on_server_message(in); },
+      [&](FromClient& in) { on_client_message(in); },
+      [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
+      [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
+      [&](Resting& in) { ordering_->throttle(std::move(in.clients)); },
+      [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);
   return finish_step();
 } catch (const records::Unreadable& failure) {
@@ -231,6 +263,10 @@ void WiredServer::step_while_stopped(const Input& input) {
 // Before its start, a server only gives and takes snapshots.
 void WiredServer::on_server_message(const FromServer& input) {
   const ServerId from = input.from;
+  if (std::holds_alternative<verify::OtherEpoch>(*input.message)) {
+    probe<"message of another epoch dropped">();
+    return exchange_.on_other_epoch(from);
+  }
   if (const auto* answer = std::get_if<wire::StateAnswer>(&*input.message)) {
     const ServerId source = snapshots_.routes().take(from, *answer);
     if (!maintenance_.on_answer(source, *answer)) on_fetched(transfer_.on_answer(source, *answer));
@@ -251,19 +287,27 @@ void WiredServer::on_server_message(const FromServer& input) {
 
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
-  if (!has_started_ && !std::holds_alternative<wire::StatusRequest>(*input.message)) return;
-  const Overloaded take{
-      [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
-      [&](const wire::Query& in) { on_query(connection, in); },
-      [&](const wire::SnapshotRequest& in) { holder_.on_request(connection, in); },
-      [&](const verify::RefreshOrdered& in) {
-        ordering::renew_keys(connection, in, *ordering_, box_);
-      },
-      [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
-      [&](const verify::DeclaredGone& in) {
-        ordering::declare_gone(in, epoch_, *ordering_, box_);
-        box_.tell_status(connection, in.request.id(), status());
-      }};
+  const auto* query = std::get_if<wire::Query>(&*input.message);
+  const bool needs_state = !std::holds_alternative<wire::StatusRequest>(*input.message) &&
+                           !std::holds_alternative<verify::EpochAsked>(*input.message) &&
+                           (query == nullptr || query->id() != wire::kEpochProbeId);
+  if (!has_started_ && needs_state) return;
+  const Overloaded take{[&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+                        [&](const wire::Query& in) { on_query(connection, in); },
+                        [&](const wire::SnapshotRequest& in) {
+                          if (execution_.has_state()) holder_.on_request(connection, in);
+                        },
+                        [&](const verify::EpochAsked& in) {
+                          handover_.on_request(connection, in, [this] { return status(); });
+                        },
+                        [&](const verify::RefreshOrdered& in) {
+                          ordering::renew_keys(connection, in, *ordering_, box_);
+                        },
+                        [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+                        [&](const verify::DeclaredGone& in) {
+                          ordering::declare_gone(in, epoch_, *ordering_, box_);
+                          box_.tell_status(connection, in.request.id(), status());
+                        }};
   std::visit(take, *input.message);
 }
 
@@ -271,6 +315,7 @@ void WiredServer::on_client_message(const FromClient& input) {
 void WiredServer::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (answers_.answer_executed(connection, key, update.origin)) return;
+  if (execution_.has_ended()) return;  // Its client sends it again in the next epoch.
   if (execution_.is_restoring() && !update.restores) {
     return box_.count(state::counters::kHeldBackByRestore);
   }
@@ -283,7 +328,8 @@ void WiredServer::on_query(step::ConnectionId connection, const wire::Query& que
     if (execution_.is_restoring() && !epoch_.keys->has_executors()) {
       return box_.count(state::counters::kHeldBackByRestore);
     }
-    if (!ordering_->may_read()) return box_.count(ordering::counters::kReadRefused);
+    if (!execution_.has_state() || !ordering_->may_read())
+      return box_.count(ordering::counters::kReadRefused);
   }
   answers_.read(connection, query);
 }
@@ -303,6 +349,10 @@ void WiredServer::on_timer(step::TimerName timer) {
   if (type == Class::kMovePages) return snapshots_.on_move_timer();
   if (type == Class::kReads) return answers_.on_timer(number);
   if (type == Class::kHold) return holder_.on_timer();
+  if (type == Class::kEpochPoll || type == Class::kHandover || type == Class::kPrefetch ||
+      type == Class::kFinalStateStored) {
+    return on_initial_state(handover_.on_timer(type));
+  }
   if (type == Class::kForkWatch) return forks_.on_timer();
   if (type == Class::kScrub) return maintenance_.on_scrub_timer(has_started_);
   if (type == Class::kRepair && number == 0) return maintenance_.on_repair_timer();
@@ -325,13 +375,27 @@ void WiredServer::on_fetched(const step::Fetched& fetched) {
   start_ordering(fetched.certificate);
 }
 
+void WiredServer::on_initial_state(const step::Fetched& fetched) {
+  const bool is_news = fetched.gone > 0 || fetched.certificate;
+  if (has_started_ && is_news) ordering_->on_fetched(fetched);
+}
+
 // --- the end of a step
+
+// It is one that every member can fetch.
+bool WiredServer::has_stable_checkpoint() const {
+  const auto [own, wide] = ordering_->stable();
+  const bool has_wide =
+      epoch_.cluster.wide != WideProtocol::kSteward && epoch_.cluster.sites.size() > 1;
+  return own > 0 && (wide > 0 || !has_wide);
+}
 
 step::Output WiredServer::finish_step() {
   step::Output& out = box_.output();
   // 1. The step may have repaired the last damage that delayed the start.
-  if (!has_started_ && !maintenance_.delays_start()) start_ordering(std::nullopt);
+  if (!has_started_ && !delays_start()) start_ordering(std::nullopt);
   if (!has_started_) {
+    handover_.finish_step_before_start();
     maintenance_.finish_step();
     return std::exchange(out, {});
   }
@@ -341,6 +405,7 @@ step::Output WiredServer::finish_step() {
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   out.executed = execution_.take_executed();
   holder_.finish_step();
+  handover_.finish_step(has_stable_checkpoint());
 
   // 3. The ordering may have begun a transfer, and execution may have written records.
   forks_.on_transfer(snapshots_.transferring());
@@ -385,13 +450,16 @@ wire::StatusReply WiredServer::status() {
   maintenance_.add_status(reply);
   answers_.add_status(reply);
   snapshots_.add_status(reply);
+  handover_.add_status(reply);
+  reply.set_epoch(exchange_.chain().current().number);
   forks_.add_status(reply);
   ordering_->add_core_counters(reply);
   if (forks_.has_stopped() || !has_started_) {
     reply.clear_wait();
     reply.set_silent(forks_.has_stopped()
                          ? "has stopped, because a quorum of sites holds another state"
-                         : "repairs its damaged records");
+                     : lacks_initial_state() ? "fetches the state of its new configuration"
+                                             : "repairs its damaged records");
   }
   if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
   return reply;
@@ -412,7 +480,11 @@ Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Sto
     return bad_input("server " + to_string(options.self) +
                      " is a trusted node, which holds no data of the service");
   }
-  auto server = std::make_unique<WiredServer>(options);
+  if (!options.chain) options.chain.emplace(options.config, options.keys);
+  if (options.signer && !options.chain->current().has_member(options.signer->public_key())) {
+    return open_outsider(std::move(options), store);
+  }
+  auto server = std::make_unique<WiredServer>(options, *options.chain);
   const Status status = server->open({std::move(options.share), options.restored}, store);
   if (!status) return status.error();
   return std::unique_ptr<Server>(std::move(server));

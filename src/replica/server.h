@@ -3,11 +3,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <variant>
 
 #include "common/features.h"
 #include "crypto/key_directory.h"
+#include "epochs/chain.h"
 #include "ordering/epoch_config.h"
 #include "site/jobs.h"
 #include "state/client_table.h"
@@ -38,7 +40,12 @@ struct SigningDone {
 struct Resting {
   std::set<Bytes> clients;
 };
-using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting>;
+// The answer to a step::Question. The host passes on at most one for each.
+struct Answered {
+  Bytes member;
+  wire::EpochReply reply;
+};
+using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered>;
 
 class Server {
  public:
@@ -53,6 +60,11 @@ class Server {
     state::RecordOptions records = {};
     state::ClientTable::Limits table = {};
     bool restored = false;  // an operator declares that the store is a backup
+    // The store has entered its last epoch (epoch/epoch_store.h), and `config`, `self` and `keys`
+    // are those of this server's seat. Without a chain, they are those of the first epoch.
+    std::optional<epochs::Chain> chain = {};
+    std::shared_ptr<const crypto::Signer> signer = {};  // of its identity key; null in a tool
+    wire::SignedChange invitation = {};  // the pending change, for a server that it adds
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds
@@ -93,7 +105,7 @@ class Server {
 
 // Moves the cluster and the keys out of `options`.
 inline ordering::EpochConfig take_epoch(Server::Options& options) {
-  wire::Domain domain{options.keys->cluster_id().str(), options.config.epoch};
+  wire::Domain domain = wire::domain_of(*options.keys, options.config.epoch);
   return {std::move(options.config), options.self, std::move(options.keys), std::move(domain),
           options.nonce};
 }

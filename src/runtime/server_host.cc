@@ -61,7 +61,7 @@ std::uint64_t draw_nonce() {
 
 ServerHost::ServerHost(ServerHostOptions options)
     : options_(std::move(options)),
-      domain_{options_.directory->cluster_id().str(), options_.config.epoch},
+      domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
       verifier_(options_.config, options_.directory, options_.self),
       telemetry_(options_.config, Telemetry::Clock::now()),
       operators_(options_.config, *options_.directory, *options_.store,
@@ -99,6 +99,9 @@ Status ServerHost::open() {
                                           draw_nonce(),
                                           options_.records};
   server_options.restored = options_.restored;
+  server_options.chain = options_.chain;
+  server_options.invitation = options_.invitation;
+  if (options_.chain) server_options.signer = options_.signer;
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
   auto server = options_.open_server(std::move(server_options), *options_.store);
   if (!server) return server.error();
@@ -111,7 +114,12 @@ Status ServerHost::open() {
   links_options.seed = options_.seed;
   links_options.config = options_.config;
   links_options.directory = options_.directory;
-  links_options.settings = settings_to_compare(options_.config, domain_.cluster_id);
+  // After a change all servers take their settings from the chain.
+  if (domain_.epoch_id.empty()) {
+    links_options.settings = settings_to_compare(options_.config, domain_.cluster_id);
+  }
+  links_options.has_peers =
+      !options_.chain || options_.chain->current().has_member(options_.signer->public_key());
   net::LinksCallbacks callbacks;
   callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
     on_server_frame(from, std::move(frame));
@@ -127,6 +135,9 @@ Status ServerHost::open() {
   };
   callbacks.on_client_closed = [this](net::ClientConnectionId connection) {
     on_client_closed(connection);
+  };
+  callbacks.on_answer = [this](const Bytes& member, Bytes frame) {
+    on_answer(member, std::move(frame));
   };
   auto links = net::Links::start(std::move(links_options), std::move(callbacks));
   if (!links) return links.error();
@@ -248,6 +259,17 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
   answer({connection, {}, std::move(*done)});
 }
 
+// The links pass on one frame for each question, which bounds what waits here.
+void ServerHost::on_answer(const Bytes& member, Bytes frame) {
+  verifying_.post([this, member, frame = std::move(frame)] {
+    auto message = wire::read<wire::ClientMessage>(frame, "answer of a member");
+    if (!message) return telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+    loop_.post([this, member, reply = std::move(*message->mutable_epoch_reply())]() mutable {
+      step(replica::Answered{member, std::move(reply)});
+    });
+  });
+}
+
 void ServerHost::on_client_closed(net::ClientConnectionId connection) {
   const std::lock_guard lock(mutex_);
   const auto key = client_keys_.find(connection);
@@ -278,7 +300,7 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 }
 
 void ServerHost::step(replica::Input input) {
-  if (failed_) return;
+  if (failed_ || has_ended_) return;
   operators_.before_step();
   heavy_keys_.before_step(input, steady_time());
   step::Output output = server_->step(std::move(input));
@@ -361,14 +383,13 @@ void ServerHost::perform(step::Output output) {
     (send.promise ? promises : at_once).push_back(std::move(send));
   }
   transmit(std::move(at_once));
-  if (!output.write.empty() || !promises.empty()) {
-    const bool waits = !unwritten_.empty();
-    storage::merge(unwritten_, std::move(output.write));
-    if (output.sync || !promises.empty()) {
-      write(output.sync, std::move(promises));
-    } else if (!waits) {
-      loop_.set_timer(kWriteTimer, kLongestUnwritten);
-    }
+  store(output, std::move(promises));
+  if (output.guests) links_->admit_guests(std::move(*output.guests));
+  for (step::Question& question : output.questions) {
+    wire::ClientMessage message;
+    *message.mutable_epoch_request() = std::move(question.request);
+    links_->ask(std::move(question.member), std::move(question.address),
+                message.SerializeAsString());
   }
   for (step::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
   for (const site::UpdateKey& key : output.settled) {
@@ -378,13 +399,35 @@ void ServerHost::perform(step::Output output) {
   if (output.failure) fail(*output.failure);
 }
 
-void ServerHost::write(bool sync, std::vector<step::Outgoing> promises) {
+void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promises) {
+  has_ended_ = output.then != step::Then::kGoOn;
+  std::function<void()> then;
+  if (has_ended_ || !output.when_durable.empty()) {
+    then = [this, end = output.then, timers = std::move(output.when_durable)] {
+      if (end != step::Then::kGoOn) return options_.on_end(end);
+      for (const auto timer : timers)
+        loop_.post([this, timer] { step(replica::TimerFired{timer}); });
+    };
+  }
+  if (output.write.empty() && promises.empty() && !then) return;
+  const bool waits = !unwritten_.empty();
+  storage::merge(unwritten_, std::move(output.write));
+  if (output.sync || !promises.empty() || then) {
+    write(output.sync, std::move(promises), std::move(then));
+  } else if (!waits) {
+    loop_.set_timer(kWriteTimer, kLongestUnwritten);
+  }
+}
+
+void ServerHost::write(bool sync, std::vector<step::Outgoing> promises,
+                       std::function<void()> then) {
   loop_.set_timer(kWriteTimer, std::nullopt);
-  auto done = [this, sync, begun = Telemetry::Clock::now(),
+  auto done = [this, sync, begun = Telemetry::Clock::now(), then = std::move(then),
                promises = std::move(promises)](const Status& status) mutable {
     if (!status) return fail(status.error());
     if (sync) telemetry_.on_disk_write(Telemetry::Clock::now() - begun);
     transmit(std::move(promises));
+    if (then) then();
   };
   writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
 }
@@ -420,7 +463,24 @@ void ServerHost::add_host_status(wire::StatusReply& status) {
   telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
 }
 
+// The server knows nothing of the files and addresses that the process will need.
+void ServerHost::check_readiness(wire::EpochReply& reply) {
+  const wire::SignedChange& pending = reply.page().pending();
+  if (!checked_change_.empty() && pending.change() == checked_change_) return;
+  const auto proposal = options_.chain->read(pending);
+  const Status fits = proposal ? options_.check_next(*proposal->next) : proposal.error();
+  if (fits) {
+    checked_change_ = pending.change();
+    return;
+  }
+  reply.mutable_readiness()->clear_signature();
+  reply.mutable_readiness()->set_obstacle(fits.error().message);
+}
+
 void ServerHost::answer(step::ToClient answer, bool executed) {
+  if (!answer.message.epoch_reply().readiness().signature().empty()) {
+    check_readiness(*answer.message.mutable_epoch_reply());
+  }
   if (answer.message.has_status_reply()) add_host_status(*answer.message.mutable_status_reply());
   if (!answer.message.snapshot_reply().digest().empty()) {
     wire::SnapshotReply& held = *answer.message.mutable_snapshot_reply();

@@ -64,6 +64,13 @@ struct ServerHostOptions {
   // Optional. The protocol thread calls it once a second, for as long as the server works, with the
   // full status and the histograms of latency. It must not wait.
   std::function<void(wire::StatusReply, metrics::Samples)> publish;
+  // As in replica::Server::Options. Without a chain the configuration cannot change.
+  std::optional<epochs::Chain> chain;
+  wire::SignedChange invitation;
+  // Called once, from any thread, when the server has stored a new epoch or has retired.
+  std::function<void(step::Then)> on_end;
+  // Why this process could not take part in that epoch. The protocol thread calls it.
+  std::function<Status(const epochs::Epoch& next)> check_next;
 };
 
 class ServerHost {
@@ -85,6 +92,7 @@ class ServerHost {
   Status open();
   void on_server_frame(ServerId from, Bytes frame);
   void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
+  void on_answer(const Bytes& member, Bytes frame);
   void on_client_closed(net::ClientConnectionId connection);
   void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
                            Inbox::Ticket ticket);
@@ -93,8 +101,11 @@ class ServerHost {
 
   void hear_vote(ServerId from, BytesView frame);  // protocol thread
   void hear_query(net::ClientConnectionId connection, const Bytes& key,
-                  BytesView frame);                             // likewise
-  void write(bool sync, std::vector<step::Outgoing> promises);  // likewise
+                  BytesView frame);  // likewise
+  // Likewise. The log writer calls `then` after it has sent the promises.
+  void write(bool sync, std::vector<step::Outgoing> promises, std::function<void()> then = {});
+  void store(step::Output& output, std::vector<step::Outgoing> promises);  // likewise
+  void check_readiness(wire::EpochReply& reply);                           // likewise
 
   void step(replica::Input input);                    // protocol thread
   void perform(step::Output output);                  // protocol thread
@@ -111,6 +122,8 @@ class ServerHost {
 
   ServerHostOptions options_;
   bool share_kept_ = true;  // the file holds the last `new_share`
+  bool has_ended_ = false;  // The server must not be called again.
+  Bytes checked_change_;    // It has passed `check_next`.
   const wire::Domain domain_;
   const verify::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;

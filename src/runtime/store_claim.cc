@@ -65,17 +65,28 @@ Status claim_store(storage::Store& store, const std::string& path, const Cluster
   return more.empty() ? Status() : claim(store, path, kKeyOfMore, more, 0);
 }
 
-Result<ServerId> owner_of_store(storage::Store& store, const std::string& path,
-                                const ClusterConfig& config, BytesView cluster_id) {
+Status claim_store(storage::Store& store, const std::string& path, BytesView cluster_id,
+                   BytesView identity) {
+  const Settings lines = {{"cluster", to_hex(cluster_id)}, {"server", to_hex(identity)}};
+  return claim(store, path, kKey, lines, lines.size());
+}
+
+Result<Bytes> owner_of_store(storage::Store& store, const std::string& path,
+                             const ClusterConfig& config, const crypto::KeyDirectory& keys) {
+  const Bytes cluster_id = keys.cluster_id().str();
   const auto stored = store.scan(kKey);
   if (!stored) return stored.error();
   const std::string name = stored->empty() ? "" : find(stored->front().second, "server");
+  if (const auto identity = from_hex(name); identity && !identity->empty()) {
+    const Status ours = claim_store(store, path, cluster_id, *identity);
+    return ours ? Result<Bytes>(*identity) : ours.error();
+  }
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
       const ServerId id{site, server};
       if (to_string(id) != name) continue;
       const Status ours = claim_store(store, path, config, cluster_id, id);
-      return ours ? Result<ServerId>(id) : ours.error();
+      return ours ? Result<Bytes>(keys.sites.at(site).member(server)) : ours.error();
     }
   }
   return bad_input("the data in " + path + " is that of no server in the cluster file");

@@ -7,6 +7,7 @@
 
 #include "common/ids.h"
 #include "common/result.h"
+#include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 #include "storage/store.h"
 
@@ -17,9 +18,14 @@ namespace steward::runtime {
 Status claim_store(storage::Store& store, const std::string& path, const ClusterConfig& config,
                    BytesView cluster_id, ServerId self);
 
-// The server whose store it is. Fails with kBadInput if that is none of this cluster, or if the
-// cluster file has changed. It writes nothing.
-Result<ServerId> owner_of_store(storage::Store& store, const std::string& path,
-                                const ClusterConfig& config, BytesView cluster_id);
+// The same for a server that a change of the configuration has added, whose key names it.
+Status claim_store(storage::Store& store, const std::string& path, BytesView cluster_id,
+                   BytesView identity);
+
+// The identity key of the server whose store it is.
+// Fails with kBadInput if that is none of this cluster, or if the cluster file has changed. It
+// writes nothing. `config` and `keys` are those of the first epoch.
+Result<Bytes> owner_of_store(storage::Store& store, const std::string& path,
+                             const ClusterConfig& config, const crypto::KeyDirectory& keys);
 
 }  // namespace steward::runtime

@@ -2,11 +2,12 @@ steward_library(sim
   SOURCES adversary.cc ambush.cc attacks_agreement.cc attacks_effects.cc attacks_executor.cc
     attacks_forgery.cc
     attacks_leading.cc attacks_misfiled.cc attacks_mutation.cc attacks_site.cc attacks_steward.cc
-    attacks_wide.cc bad_client.cc bit_rot.cc checker.cc checker_steward.cc costs.cc cpu.cc disk.cc
-    durability.cc effects.cc event_queue.cc fault_plan.cc flat.cc keys.cc liveness.cc machine.cc
-    measurement.cc naive_account.cc network.cc reception.cc reference.cc restored_start.cc run.cc
+    attacks_wide.cc bad_client.cc bit_rot.cc changes.cc checker.cc checker_steward.cc costs.cc
+    cpu.cc disk.cc     durability.cc effects.cc event_queue.cc fault_plan.cc flat.cc keys.cc liveness.cc machine.cc
+    measurement.cc naive_account.cc network.cc reception.cc reconfigurer.cc
+    reference.cc restored_start.cc run.cc
     seeds.cc shorten.cc site_checker.cc site_clients.cc steady_attack.cc steward_words.cc story.cc
-    swarm.cc testbed.cc world.cc world_faults.cc
+    swarm.cc testbed.cc world.cc world_epochs.cc world_faults.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim

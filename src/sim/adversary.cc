@@ -44,7 +44,7 @@ std::optional<wire::ClientMessage> Strategy::answer(const Scene& /*scene*/,
 
 Adversary::Adversary(const ClusterConfig& config, Random random,
                      std::vector<StrategyPtr> strategies)
-    : config_(config), random_(random), strategies_(std::move(strategies)) {}
+    : config_(&config), random_(random), strategies_(std::move(strategies)) {}
 
 std::vector<Parcel> Adversary::send(ServerId self, Duration now, const step::Outgoing& outgoing,
                                     std::function<Bytes(wire::Kind kind, BytesView body)> sign) {

@@ -68,12 +68,18 @@ class Adversary {
   std::optional<wire::ClientMessage> answer(ServerId self, Duration now,
                                             wire::ClientMessage answer);
 
+  // Its next calls are for a server in this configuration, which outlives them.
+  Adversary& in(const ClusterConfig& config) {
+    config_ = &config;
+    return *this;
+  }
+
   std::string name() const;  // of all strategies, as people read it
 
  private:
-  Scene scene(ServerId self, Duration now) { return {self, now, config_, random_, nullptr}; }
+  Scene scene(ServerId self, Duration now) { return {self, now, *config_, random_, nullptr}; }
 
-  const ClusterConfig& config_;
+  const ClusterConfig* config_;
   Random random_;
   const std::vector<StrategyPtr> strategies_;
 };

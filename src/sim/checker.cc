@@ -19,9 +19,24 @@ Checker::Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain 
                  std::unique_ptr<StateMachine> reference, std::size_t most_sessions)
     : keys_(std::move(keys)),
       domain_(std::move(domain)),
-      reference_(keys_, std::move(reference), most_sessions) {}
+      reference_(std::in_place, keys_, std::move(reference), most_sessions) {}
+
+Checker::Checker(Checker& first, std::shared_ptr<const crypto::KeyDirectory> keys,
+                 wire::Domain domain)
+    : keys_(std::move(keys)), domain_(std::move(domain)), first_(first) {
+  for (const auto& [server, spoken] : first.backed_up_) backed_up_[server] = {};
+  for (SiteId site = 0; site < keys_->sites.size(); ++site) {
+    if (first.sites_.distrusts(site)) sites_.distrust(site);
+  }
+}
+
+Checker& Checker::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys,
+                              wire::Domain domain) {
+  return *later_.emplace_back(new Checker(*this, std::move(keys), std::move(domain)));
+}
 
 void Checker::violation(std::string what) {
+  if (&first_ != this) return first_.violation(std::move(what));
   if (hear_) hear_(what);
   if (violations_.size() < kMaxViolations) violations_.push_back(std::move(what));
 }
@@ -73,12 +88,14 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
 }
 
 void Checker::server_backed_up(ServerId server) {
+  for (const auto& later : later_) later->server_backed_up(server);
   Spoken& spoken = spoken_[server];
   spoken.heard = false;
   backed_up_[server] = spoken;
 }
 
 void Checker::server_rolled_back(ServerId server) {
+  for (const auto& later : later_) later->server_rolled_back(server);
   const auto before = backed_up_.find(server);
   Spoken& spoken = spoken_[server];
   if (before == backed_up_.end() || spoken.heard) {
@@ -89,12 +106,14 @@ void Checker::server_rolled_back(ServerId server) {
 }
 
 void Checker::server_lost_memory(ServerId server) {
+  for (const auto& later : later_) later->server_lost_memory(server);
   Spoken& spoken = spoken_[server];
   spoken.promised = 0;
   if (!spoken.votes.empty()) spoken.forgotten = spoken.votes.rbegin()->first.sequence;
 }
 
 void Checker::site_lost_memory(SiteId site) {
+  for (const auto& later : later_) later->site_lost_memory(site);
   std::erase_if(spoken_, [site](const auto& entry) { return entry.first.site == site; });
   sites_.site_lost_memory(site);
 }
@@ -158,16 +177,16 @@ void Checker::server_executed(ServerId server, const step::Executed& executed) {
     violation("order: " + where + " executed after " + std::to_string(last->second));
   }
   executed_[server] = sequence;
-  const auto [batch, first] = batches_.emplace(sequence, executed.batch->digest);
+  const auto [batch, first] = first_.batches_.emplace(sequence, executed.batch->digest);
   if (!first) {
     if (batch->second != executed.batch->digest) {
       violation("agreement: " + where + " executed another batch than an earlier server");
     }
     return;
   }
-  if (sequence != agreed_ + 1) violation("order: " + where + " came before its predecessor");
-  agreed_ = sequence;
-  reference_.begin_batch();
+  if (sequence != first_.agreed_ + 1) violation("order: " + where + " came before its predecessor");
+  first_.agreed_ = sequence;
+  first_.reference_->begin_batch();
   for (const Bytes& item : executed.batch->items) execute_update(sequence, item);
 }
 
@@ -183,17 +202,17 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;
   }
-  auto result = reference_.execute(sequence, update, outer.update());
+  auto result = first_.reference_->execute(sequence, update, outer.update());
   if (!result) return;
-  ++updates_;
-  outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(*result)}});
+  ++first_.updates_;
+  first_.outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(*result)}});
 }
 
 void Checker::server_at(ServerId server, Sequence sequence, const crypto::Digest& state) {
   if (distrusts(server)) return;
   const auto [known, first] = states_.emplace(sequence, state);
   if (first) return;
-  ++digests_compared_;
+  ++first_.digests_compared_;
   if (known->second != state) {
     violation("agreement: server " + to_string(server) + " has another state after sequence " +
               std::to_string(sequence));

@@ -43,6 +43,12 @@ class Checker {
           std::unique_ptr<StateMachine> reference,
           std::size_t most_sessions = limits::kMaxSessionsPerClient);
 
+  // Votes, views and links begin anew in each epoch, so each has a checker of its own, to which its
+  // servers report. The first one keeps the history and the violations, and passes on what it is
+  // told about disks.
+  Checker& begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain);
+  Checker& of_epoch(std::uint32_t number) { return number == 0 ? *this : *later_.at(number - 1); }
+
   // From now on a Byzantine server.
   void distrust(ServerId server) { distrusted_.insert(server); }
   bool distrusts(ServerId server) const { return distrusted_.contains(server); }
@@ -68,7 +74,7 @@ class Checker {
   void server_ordered(ServerId server, const step::Ordered& ordered);
   void server_at(ServerId server, Sequence sequence, const crypto::Digest& state);
   void expect_restore(std::vector<wire::Update> history) {
-    reference_.expect_restore(std::move(history));
+    reference_->expect_restore(std::move(history));
   }
   // Payloads of updates are all different.
   void update_completed(const Bytes& payload, const Bytes& result, Sequence sequence);
@@ -84,7 +90,7 @@ class Checker {
 
   const std::vector<std::string>& violations() const { return violations_; }
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
-  Rules rules() const { return reference_.rules(); }  // after that sequence
+  Rules rules() const { return reference_->rules(); }  // after that sequence
   std::uint64_t updates_executed() const { return updates_; }
   std::uint64_t digests_compared() const { return digests_compared_; }
   // Where sites run Steward: Proposals and Accepts that were sent to other sites, each once for
@@ -93,6 +99,8 @@ class Checker {
   std::uint64_t wide_accepts() const { return wide_accepts_; }
 
  private:
+  Checker(Checker& first, std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain);
+
   struct Outcome {
     Sequence sequence = 0;
     Bytes result;
@@ -128,7 +136,9 @@ class Checker {
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;
   const wire::Domain domain_;
-  Reference reference_;
+  Checker& first_ = *this;
+  std::vector<std::unique_ptr<Checker>> later_;
+  std::optional<Reference> reference_;  // only in the first
   Effects effects_{keys_->sites.size(), [this](std::string what) { violation(std::move(what)); }};
   Sequence agreed_ = 0;
   std::map<Sequence, crypto::Digest> batches_;

@@ -10,7 +10,6 @@
 #include "crypto/testing/test_primes.h"
 
 namespace steward::sim {
-namespace {
 
 struct SiteKey {
   crypto::SitePublicKeyPtr key;
@@ -18,14 +17,19 @@ struct SiteKey {
 };
 
 // Makes all keys of one kind.
-class Maker {
+class KeyMaker {
  public:
-  virtual ~Maker() = default;
+  virtual ~KeyMaker() = default;
   virtual std::shared_ptr<const crypto::Signer> signer(const std::string& name) = 0;
   virtual Result<SiteKey> site(const std::string& name, const SiteConfig& config,
                                const std::string& scheme) = 0;
   virtual std::shared_ptr<const crypto::SignatureVerifier> verifier() = 0;
+
+  std::map<Bytes, SiteKey> dealt;  // by the key's encoding
+  std::uint64_t added = 0;         // keys, for changes of the configuration
 };
+
+namespace {
 
 std::uint32_t server_count(const SiteConfig& site) {
   return static_cast<std::uint32_t>(site.servers.size());
@@ -36,7 +40,7 @@ std::uint32_t threshold_of(const SiteConfig& site) {
   return site.quorums().quorum();
 }
 
-class IdealMaker final : public Maker {
+class IdealMaker final : public KeyMaker {
  public:
   IdealMaker(std::uint64_t seed, std::uint32_t rsa_bits) : authority_(seed), rsa_bits_(rsa_bits) {}
 
@@ -61,7 +65,7 @@ class IdealMaker final : public Maker {
   std::uint32_t rsa_bits_;
 };
 
-class RealMaker final : public Maker {
+class RealMaker final : public KeyMaker {
  public:
   explicit RealMaker(std::uint64_t seed) { append_u64(seed_, seed); }
 
@@ -119,34 +123,62 @@ class RealMaker final : public Maker {
 
 }  // namespace
 
-crypto::SiteKeySharePtr ClusterKeys::load_share(ServerId id,
-                                                const crypto::SecretBytes& encoded) const {
-  const crypto::SiteKeySharePtr& dealt = shares.at(id);
-  if (dealt->encoded().view() == encoded.view()) return dealt;
-  const auto* key =
-      dynamic_cast<const crypto::RenewableSiteKey*>(directory->sites[id.site].site.get());
-  STEWARD_CHECK(key != nullptr);
-  return key->decode_share(id.server, encoded.view());
+std::shared_ptr<const crypto::Signer> ClusterKeys::new_signer() const {
+  return maker->signer("added " + std::to_string(++maker->added));
 }
 
-crypto::SecretBytes ClusterKeys::stray_share(ServerId id) const {
+Result<crypto::SitePublicKeyPtr> ClusterKeys::new_site_key(const ClusterConfig& config,
+                                                           SiteId site) const {
+  const auto made = maker->site("added " + std::to_string(++maker->added), config.sites[site],
+                                site_scheme(config, site));
+  if (!made) return made.error();
+  return (maker->dealt[made->key->encoded()] = *made).key;
+}
+
+epochs::Chain ClusterKeys::first_epoch(const ClusterConfig& config) const {
+  const auto decode = [maker = maker](const std::string& /*scheme*/,
+                                      BytesView key) -> Result<crypto::SitePublicKeyPtr> {
+    const auto found = maker->dealt.find(Bytes(key));
+    if (found == maker->dealt.end()) return bad_input("a site key that nobody has dealt");
+    return found->second.key;
+  };
+  return {config, directory, decode};
+}
+
+crypto::SiteKeySharePtr ClusterKeys::dealt_share(const crypto::SitePublicKey& key,
+                                                 ServerIndex server) const {
+  return maker->dealt.at(key.encoded()).shares.at(server);
+}
+
+crypto::SiteKeySharePtr ClusterKeys::load_share(const crypto::SitePublicKey& key,
+                                                ServerIndex server,
+                                                const crypto::SecretBytes& encoded) const {
+  crypto::SiteKeySharePtr dealt = dealt_share(key, server);
+  if (dealt->encoded().view() == encoded.view()) return dealt;
+  return dynamic_cast<const crypto::RenewableSiteKey&>(key).decode_share(server, encoded.view());
+}
+
+crypto::SecretBytes ClusterKeys::stray_share(const crypto::SitePublicKey& site_key,
+                                             ServerIndex server) const {
   constexpr crypto::ShareEpoch kFarEpoch = 1'000'000;
-  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*directory->sites[id.site].site);
-  std::vector<crypto::Deal> deals = {{id.server, "stray", {}}};
+  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(site_key);
+  std::vector<crypto::Deal> deals = {{server, "stray", {}}};
   deals[0].deal = key.make_deal(deals[0], Bytes(32, 's'));
-  const auto share = key.renew_share(*shares.at(id), key.renewed(kFarEpoch, deals), deals);
+  const auto share =
+      key.renew_share(*dealt_share(key, server), key.renewed(kFarEpoch, deals), deals);
   return std::get<crypto::SiteKeySharePtr>(share)->encoded();
 }
 
 Result<ClusterKeys> make_keys(const ClusterConfig& config, Crypto crypto, std::uint64_t seed,
                               std::size_t bad_clients, std::uint32_t rules) {
-  std::unique_ptr<Maker> maker;
+  std::shared_ptr<KeyMaker> maker;
   if (crypto == Crypto::kIdeal) {
     maker = std::make_unique<IdealMaker>(seed, config.crypto.rsa_bits);
   } else {
     maker = std::make_unique<RealMaker>(seed);
   }
   ClusterKeys out;
+  out.maker = maker;
   auto directory = std::make_shared<crypto::KeyDirectory>();
   directory->signatures = maker->verifier();
   directory->rules = rules;
@@ -156,6 +188,7 @@ Result<ClusterKeys> make_keys(const ClusterConfig& config, Crypto crypto, std::u
     if (!made) return made.error();
     crypto::SiteKeys& keys = directory->sites.emplace_back();
     keys.site = made->key;
+    maker->dealt[made->key->encoded()] = *made;
     for (ServerIndex server = 0; server < config.sites[site].servers.size(); ++server) {
       const ServerId id{site, server};
       out.servers[id] = maker->signer("server " + to_string(id));

@@ -10,11 +10,14 @@
 #include "common/features.h"
 #include "common/result.h"
 #include "crypto/key_directory.h"
+#include "epochs/chain.h"
 #include "steward/cluster_config.h"
 
 namespace steward::sim {
 
 enum class Crypto { kIdeal, kReal };
+
+class KeyMaker;
 
 struct ClusterKeys {
   std::shared_ptr<const crypto::KeyDirectory> directory;
@@ -23,10 +26,19 @@ struct ClusterKeys {
   std::vector<std::shared_ptr<const crypto::Signer>> clients;  // one a site; operators, too
   std::vector<std::shared_ptr<const crypto::Signer>> bad_clients;
 
-  // A server's share from its file: the one it began with, or one that was renewed since.
-  crypto::SiteKeySharePtr load_share(ServerId id, const crypto::SecretBytes& encoded) const;
+  std::shared_ptr<KeyMaker> maker;  // It remembers every site key that it has made.
+
+  // For changes of the configuration.
+  std::shared_ptr<const crypto::Signer> new_signer() const;
+  Result<crypto::SitePublicKeyPtr> new_site_key(const ClusterConfig& config, SiteId site) const;
+  epochs::Chain first_epoch(const ClusterConfig& config) const;
+
+  crypto::SiteKeySharePtr dealt_share(const crypto::SitePublicKey& key, ServerIndex server) const;
+  // A server's share from its file: the one it was dealt, or one that was renewed since.
+  crypto::SiteKeySharePtr load_share(const crypto::SitePublicKey& key, ServerIndex server,
+                                     const crypto::SecretBytes& encoded) const;
   // A share file of this server from an epoch that its site has forgotten and never reaches again.
-  crypto::SecretBytes stray_share(ServerId id) const;
+  crypto::SecretBytes stray_share(const crypto::SitePublicKey& key, ServerIndex server) const;
 };
 
 // Deterministic in `seed`, but for real site keys.

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "crypto/key_directory.h"
+#include "replica/epoch/epoch_store.h"
 #include "sim/bit_rot.h"
 #include "sim/durability.h"
 #include "sim/story.h"
@@ -32,30 +33,75 @@ Duration hashing(const Costs& costs, std::size_t bytes) {
 
 }  // namespace
 
-Machine::Machine(ServerId self, const Environment& environment, const DiskModel& disk,
-                 Network& network, ToClient to_client)
+Machine::Machine(ServerId self, Identity identity, const Environment& environment,
+                 const DiskModel& disk, Network& network, ToClient to_client)
     : self_(self),
+      identity_(std::move(identity)),
+      key_(identity_.signer->public_key()),
       env_(environment),
       network_(network),
       to_client_(std::move(to_client)),
-      verifier_(env_.config, env_.keys.directory, self),
+      chain_(identity_.chain),
+      checker_(&env_.checker),
       cpu_(env_.events, env_.cores),
-      disk_(env_.events, disk),
-      share_(is_executor() ? crypto::SecretBytes(BytesView())
-                           : env_.keys.shares.at(self)->encoded()) {
-  for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    site_costs_.push_back(site_key_costs(env_.costs, site_scheme(env_.config, site),
-                                         env_.config.crypto.rsa_bits,
-                                         env_.keys.directory->sites[site].site->threshold()));
+      disk_(env_.events, disk) {
+  take_seat();
+}
+
+void Machine::take_seat() {
+  const epochs::EpochPtr before =
+      std::exchange(seat_, chain_.seat_of(key_, identity_.invitation).value()).epoch;
+  STEWARD_CHECK(seat_.id == self_);
+  if (before && before->number == seat_.epoch->number && before->id() == seat_.epoch->id()) return;
+  const auto& keys = seat_.epoch->keys;
+  domain_ = wire::domain_of(*keys, config().epoch);
+  verifier_.emplace(config(), keys, self_);
+  site_costs_.clear();
+  for (SiteId site = 0; site < config().sites.size(); ++site) {
+    site_costs_.push_back(site_key_costs(env_.costs, site_scheme(config(), site),
+                                         config().crypto.rsa_bits,
+                                         keys->sites[site].site->threshold()));
   }
 }
 
+crypto::SecretBytes& Machine::share_file() {
+  const auto dealt = env_.keys.dealt_share(site_key(), self_.server);
+  return shares_.try_emplace(site_key().identity(), dealt->encoded()).first->second;
+}
+
+bool Machine::admits(const Bytes& key) const {
+  const crypto::KeyDirectory& keys = *seat_.epoch->keys;
+  return running() && (keys.is_client(key) || keys.find_server(key) || guests_.contains(key));
+}
+
+bool Machine::can_be_ambushed() const {
+  const std::vector<SiteConfig>& first = env_.config.sites;
+  return seat_.is_current && self_.site < first.size() &&
+         self_.server < first[self_.site].members();
+}
+
+void Machine::mend() {
+  pause(false);
+  slow_cpu(1);
+  slow_disk(1);
+  mend_disk();
+  set_clock(100);
+}
+
 Result<std::unique_ptr<replica::Server>> Machine::open() {
+  auto chain = replica::enter_newest_epoch(disk_, identity_.chain, key_);
+  if (!chain) return chain.error();
+  chain_ = std::move(*chain);
+  take_seat();
+  checker_ = &env_.checker_of(chain_);
   replica::Server::Options options;
-  options.config = env_.config;
+  options.config = config();
   options.self = self_;
-  options.keys = env_.keys.directory;
-  if (!is_executor()) options.share = env_.keys.load_share(self_, share_);
+  options.keys = seat_.epoch->keys;
+  options.chain = chain_;
+  options.signer = identity_.signer;
+  if (identity_.invitation) options.invitation = identity_.invitation->signed_change;
+  if (!is_executor()) options.share = env_.keys.load_share(site_key(), self_.server, share_file());
   options.nonce = ++runs_;
   options.table = env_.table;
   options.restored = is_declared_restored_;
@@ -73,26 +119,26 @@ void Machine::start() {
   auto opened = open();
   if (disk_.damaged()) {
     if (opened || opened.error().code != ErrorCode::kCorrupt) {
-      return env_.checker.violation("storage: server " + to_string(self_) +
-                                    " took damaged data for good");
+      return checker_->violation("storage: server " + to_string(self_) +
+                                 " took damaged data for good");
     }
     disk_.replace({});  // as `steward server --repair` does
     opened = open();
   }
-  env_.checker.server_started(self_);
+  if (seat_.is_current) checker_->server_started(self_);
   digested_ = 0;
   if (!opened) {
     if (adversary_) return;
-    return env_.checker.violation("server " + to_string(self_) +
-                                  " does not start: " + opened.error().message);
+    return checker_->violation("server " + to_string(self_) +
+                               " does not start: " + opened.error().message);
   }
   server_ = std::move(*opened);
   reception_.emplace(
-      env_.admission.value_or(replica::Admission::client_limits(env_.config, self_.site)),
-      env_.events, cpu_, [this](const std::string& what) {
-        env_.checker.violation("admission: server " + to_string(self_) + " " + what);
+      env_.admission.value_or(replica::Admission::client_limits(config(), self_.site)), env_.events,
+      cpu_, [this](const std::string& what) {
+        checker_->violation("admission: server " + to_string(self_) + " " + what);
       });
-  if (env_.throttles) heavy_keys_.emplace(env_.config);
+  if (env_.throttles) heavy_keys_.emplace(config());
   server_->expect_rules(expected_rules_);
   step::Output output = server_->start();
   if (abandons(output)) return;
@@ -118,14 +164,14 @@ bool Machine::is_rotten() const { return has_rotted_ && has_damaged_records(disk
 bool Machine::abandons(step::Output& output) {
   if (!output.failure) return false;
   if (!has_rotted_ || output.failure->code != ErrorCode::kCorrupt) {
-    env_.checker.violation("storage: server " + to_string(self_) +
-                           " cannot read records that nobody has damaged");
+    checker_->violation("storage: server " + to_string(self_) +
+                        " cannot read records that nobody has damaged");
   }
   if (env_.tell) env_.tell("server " + to_string(self_), "abandons a step: damaged records");
   (void)disk_.write(std::exchange(output, {}).write, true);
   abandoned_ = true;
   ++reloads_;
-  env_.events.after(Duration(0), [this] { env_.reload(self_); });
+  env_.end(*this, step::Then::kReopen);
   return true;
 }
 
@@ -145,7 +191,7 @@ void Machine::crash(Random& random) {
 
 void Machine::receive(ServerId from, const Frame& sent) {
   if (!running() || (cpu_.paused() && cpu_.queued() > kMaxPausedJobs)) return;
-  const Frame frame = adversary_ ? adversary_->receive(self_, env_.events.now(), from, sent) : sent;
+  const Frame frame = adversary_ ? adversary().receive(self_, env_.events.now(), from, sent) : sent;
   if (!frame) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
   if (env_.skips_spare_votes && from.site == self_.site && is_vote(*frame)) {
@@ -160,12 +206,12 @@ void Machine::receive(ServerId from, const Frame& sent) {
 Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,
                          const verify::Verifier::IsSpare& is_spare) {
   verify::Work work;
-  auto message = verifier_.from_server(from, frame, work, is_spare);
+  auto message = verifier_->from_server(from, frame, work, is_spare);
   if (message) {
     input->emplace(replica::FromServer{from, std::move(*message)});
   } else {
     ++refused_[message.error().message];
-    if (!adversary_) env_.checker.server_refused(self_, from, message.error().message);
+    if (!adversary_) checker_->server_refused(self_, from, message.error().message);
   }
   return cost_of(work);
 }
@@ -173,7 +219,7 @@ Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,
 void Machine::receive_damaged(ServerId from, const Frame& frame) {
   if (!running()) return;
   verify::Work work;
-  if (!verifier_.from_server(from, *frame, work)) ++damaged_refused_;
+  if (!verifier_->from_server(from, *frame, work)) ++damaged_refused_;
 }
 
 void Machine::receive_from_client(step::ConnectionId connection, const Bytes& client,
@@ -181,12 +227,12 @@ void Machine::receive_from_client(step::ConnectionId connection, const Bytes& cl
   if (!running()) return;
   env_.checker.effects().client_sent(sent->size());
   const Frame frame =
-      adversary_ ? adversary_->receive_from_client(self_, env_.events.now(), client, sent) : sent;
+      adversary_ ? adversary().receive_from_client(self_, env_.events.now(), client, sent) : sent;
   if (!frame || !reception_->admit(client, frame->size())) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
   const auto check = [this, connection, client, frame, slot] {
     verify::Work work;
-    auto message = verifier_.from_client(client, *frame, work);
+    auto message = verifier_->from_client(client, *frame, work);
     if (!message) {
       ++refused_[message.error().message];
       return cost_of(work);
@@ -211,6 +257,11 @@ void Machine::receive_from_client(step::ConnectionId connection, const Bytes& cl
   });
 }
 
+void Machine::hear(const Bytes& member, wire::EpochReply reply) {
+  step(
+      std::make_shared<std::optional<replica::Input>>(replica::Answered{member, std::move(reply)}));
+}
+
 void Machine::step(Slot input, std::function<Duration()> prepare) {
   if (!*input && !prepare) return;
   const auto output = std::make_shared<step::Output>();
@@ -226,6 +277,7 @@ Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
   output = server_->step(std::move(input));
   if (abandons(output)) return Duration(0);
+  abandoned_ = output.then != step::Then::kGoOn;
   if (heavy_keys_) heavy_keys_->after_step(output, env_.events.now());
   if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
   observe(output);
@@ -245,7 +297,7 @@ void Machine::throttle() {
 
 // The order of things: see replica::Server.
 void Machine::perform(step::Output output) {
-  if (output.new_share) share_ = std::move(*output.new_share);
+  if (output.new_share) share_file() = std::move(*output.new_share);
   std::vector<step::Outgoing> promises;
   for (step::Outgoing& outgoing : output.sends) {
     if (outgoing.promise) {
@@ -254,16 +306,9 @@ void Machine::perform(step::Output output) {
       transmit(std::move(outgoing));
     }
   }
-  if (!output.write.empty() || !promises.empty()) {
-    auto send_promises = [this, promises = std::move(promises),
-                          hops = env_.events.hops()]() mutable {
-      const Hops outer = env_.events.hops();
-      env_.events.set_hops(hops);
-      for (step::Outgoing& outgoing : promises) transmit(std::move(outgoing));
-      env_.events.set_hops(outer);
-    };
-    disk_.submit(std::move(output.write), output.sync, std::move(send_promises));
-  }
+  store(output, std::move(promises));
+  if (output.guests) guests_ = std::move(*output.guests);
+  for (const step::Question& question : output.questions) env_.ask(*this, question);
   for (const step::ToClient& message : output.to_clients) {
     answer(message);
     if (!message.message.has_reply()) continue;
@@ -278,22 +323,39 @@ void Machine::perform(step::Output output) {
   if (heavy_keys_) throttle();
 }
 
+void Machine::store(step::Output& output, std::vector<step::Outgoing> promises) {
+  if (output.write.empty() && promises.empty() && output.when_durable.empty() &&
+      output.then == step::Then::kGoOn) {
+    return;
+  }
+  auto done = [this, promises = std::move(promises), timers = std::move(output.when_durable),
+               then = output.then, hops = env_.events.hops()]() mutable {
+    const Hops outer = env_.events.hops();
+    env_.events.set_hops(hops);
+    for (step::Outgoing& outgoing : promises) transmit(std::move(outgoing));
+    env_.events.set_hops(outer);
+    for (const step::TimerId timer : timers) set_timer(timer, env_.events.now());
+    if (then != step::Then::kGoOn) env_.end(*this, then);
+  };
+  disk_.submit(std::move(output.write), output.sync, std::move(done));
+}
+
 void Machine::answer(const step::ToClient& message) {
-  if (!adversary_) return to_client_(self_, message);
-  auto told = adversary_->answer(self_, env_.events.now(), message.message);
-  if (told) to_client_(self_, {message.connection, message.client, std::move(*told)});
+  if (!adversary_) return to_client_(message);
+  auto told = adversary().answer(self_, env_.events.now(), message.message);
+  if (told) to_client_({message.connection, message.client, std::move(*told)});
 }
 
 void Machine::transmit(step::Outgoing outgoing) {
   if (adversary_) return transmit_lies(outgoing);
-  env_.checker.server_sent(self_, outgoing);
-  env_.ambushes.sent(self_, outgoing);
+  checker_->server_sent(self_, outgoing);
+  if (can_be_ambushed()) env_.ambushes.sent(self_, outgoing);
   if (const auto missing = not_durable(outgoing, disk_)) {
-    env_.checker.violation("persist before promise: server " + to_string(self_) +
-                           " speaks before it is durable: " + *missing);
+    checker_->violation("persist before promise: server " + to_string(self_) +
+                        " speaks before it is durable: " + *missing);
   }
-  const auto frame = std::make_shared<const Bytes>(
-      step::make_frame(outgoing, env_.domain, self_, *env_.keys.servers.at(self_)));
+  const auto frame =
+      std::make_shared<const Bytes>(step::make_frame(outgoing, domain_, self_, *identity_.signer));
   usage_.signatures += outgoing.sign ? 1 : 0;
   const Duration cost = (outgoing.sign ? env_.costs.sign : Duration(0)) +
                         hashing(env_.costs, frame->size()) +
@@ -325,7 +387,7 @@ void Machine::send_copies(const step::Outgoing& outgoing, const Frame& frame) {
 }
 
 void Machine::hear_self(const Bytes& frame) {
-  auto message = verifier_.from_self(frame);
+  auto message = verifier_->from_self(frame);
   // What an adversary says in its server's name may be malformed; a correct server's word is not.
   STEWARD_CHECK(message.ok() || adversary_);
   if (!message.ok()) return;
@@ -336,12 +398,11 @@ void Machine::hear_self(const Bytes& frame) {
 // Lies cost their server no time.
 void Machine::transmit_lies(const step::Outgoing& outgoing) {
   const auto sign = [this](wire::Kind kind, BytesView body) {
-    return env_.keys.servers.at(self_)->sign(
-        wire::server_statement(env_.domain, kind, self_, body));
+    return identity_.signer->sign(wire::server_statement(domain_, kind, self_, body));
   };
-  for (Parcel& parcel : adversary_->send(self_, env_.events.now(), outgoing, sign)) {
+  for (Parcel& parcel : adversary().send(self_, env_.events.now(), outgoing, sign)) {
     const auto frame = std::make_shared<const Bytes>(
-        step::make_frame(parcel.message, env_.domain, self_, *env_.keys.servers.at(self_)));
+        step::make_frame(parcel.message, domain_, self_, *identity_.signer));
     if (parcel.to == self_) {
       hear_self(*frame);
     } else if (parcel.delay == Duration(0)) {
@@ -426,20 +487,23 @@ void Machine::tell(const step::Output& output) const {
 
 void Machine::observe(const step::Output& output) {
   if (env_.tell) tell(output);
-  if (!env_.checker.distrusts(self_)) env_.checker.effects().server_stepped(self_, output);
+  if (!checker_->distrusts(self_)) checker_->effects().server_stepped(self_, output);
   for (const step::Executed& executed : output.executed) {
     env_.trace.add(Trace::Event::kExecuted);
     env_.trace.add(executed.sequence);
     env_.trace.add(executed.batch->digest.view());
-    env_.checker.server_executed(self_, executed);
-    if (!adversary_ && !is_executor()) env_.ambushes.executed(self_, executed.sequence);
+    checker_->server_executed(self_, executed);
+    if (!adversary_ && !is_executor() && can_be_ambushed())
+      env_.ambushes.executed(self_, executed.sequence);
   }
-  for (const step::Ordered& one : output.ordered) env_.checker.server_ordered(self_, one);
+  for (const step::Ordered& one : output.ordered) checker_->server_ordered(self_, one);
   for (const step::Mark& one : output.marks) mark(one);
   const Sequence executed = server_->executed();
   if (executed != digested_ && executed % kDigestInterval == 0 && !is_trusted_node()) {
     digested_ = executed;
-    env_.checker.server_at(self_, executed, server_->state_digest());
+    // Servers may have counted different numbers of batches after the end of an epoch.
+    if (server_->status().change_is_pending()) return;
+    checker_->server_at(self_, executed, server_->state_digest());
   }
 }
 

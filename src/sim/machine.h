@@ -23,6 +23,8 @@
 
 namespace steward::sim {
 
+class Machine;
+
 // What all machines live in; outlives them.
 struct Environment {
   const ClusterConfig& config;
@@ -36,14 +38,25 @@ struct Environment {
   std::function<std::unique_ptr<StateMachine>()> new_state_machine;
   // What happens, for people; empty where nobody reads it.
   std::function<void(const std::string& who, const std::string& what)> tell;
-  // This server has met damaged records, and has to be stopped and started again.
-  std::function<void(ServerId)> reload;
+  // This server has met damaged records or stored a new epoch, and has to be stopped. Unless it
+  // retires, it is started again.
+  std::function<void(Machine&, step::Then)> end;
+  // The checker of the chain's last epoch, which a server is about to enter.
+  std::function<Checker&(const epochs::Chain&)> checker_of;
+  std::function<void(Machine&, const step::Question&)> ask;
   state::ClientTable::Limits table = {};
   bool skips_spare_votes = false;  // as a real server does that is not busy
   std::optional<replica::Admission::Limits> admission = {};  // in place of a real server's limits
   bool throttles = false;                                    // heavy keys, as a real server does
   std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
   SharedCores* cores = nullptr;
+};
+
+// A server's key, and what it knows of its cluster apart from its disk.
+struct Identity {
+  std::shared_ptr<const crypto::Signer> signer;
+  epochs::Chain chain;
+  std::optional<epochs::Proposal> invitation = {};
 };
 
 // What a server has done since the start of the run.
@@ -63,10 +76,20 @@ struct Span {
 
 class Machine {
  public:
-  using ToClient = std::function<void(ServerId from, const step::ToClient&)>;
+  using ToClient = std::function<void(const step::ToClient&)>;
 
-  Machine(ServerId self, const Environment& environment, const DiskModel& disk, Network& network,
-          ToClient to_client);
+  Machine(ServerId self, Identity identity, const Environment& environment, const DiskModel& disk,
+          Network& network, ToClient to_client);
+
+  ServerId id() const { return self_; }
+  const Bytes& key() const { return key_; }
+  std::uint32_t epoch() const { return chain_.current().number; }  // of its last run
+  std::uint64_t runs() const { return runs_; }
+  // Whether it would accept a connection with this key: as a peer's link, or for requests.
+  bool is_linked_with(const Bytes& key) const {
+    return running() && seat_.is_current && seat_.epoch->has_member(key);
+  }
+  bool admits(const Bytes& key) const;
 
   void start();                // from what its disk holds
   void crash(Random& random);  // loses what was not durable
@@ -82,7 +105,7 @@ class Machine {
   // Until the server has recorded it, each start says that the disk is a backup.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
   void damage(Random& random) { disk_.damage(random); }
-  void lose_share() { share_ = env_.keys.stray_share(self_); }
+  void lose_share() { share_file() = env_.keys.stray_share(site_key(), self_.server); }
   bool rot(Random& random);  // false: it has no records yet
   void rot(const records::Link& node, Random& random);
   bool is_rotten() const;  // its stored snapshot is damaged now
@@ -91,10 +114,12 @@ class Machine {
   // No write succeeds any more, until it is mended; `failed` has to crash the machine then.
   void fail_disk(std::function<void()> failed) { disk_.fail(std::move(failed)); }
   void mend_disk() { disk_.mend(); }
-  bool is_executor() const { return env_.config.sites[self_.site].is_executor(self_.server); }
-  bool is_trusted_node() const {
-    return env_.config.sites[self_.site].is_trusted_node(self_.server);
-  }
+  void mend();  // its disk, its processor and its clock
+  bool is_executor() const { return config().sites[self_.site].is_executor(self_.server); }
+  bool is_trusted_node() const { return config().sites[self_.site].is_trusted_node(self_.server); }
+  bool is_corrupt() const { return adversary_ != nullptr; }
+  bool is_member() const { return seat_.is_current; }  // of its epoch
+  Checker& checker() const { return *checker_; }       // of its epoch
   bool running() const { return server_ != nullptr; }
   // From now on all that the server says and hears passes `adversary`, restarts included.
   void corrupt(std::shared_ptr<Adversary> adversary) { adversary_ = std::move(adversary); }
@@ -116,6 +141,7 @@ class Machine {
   // further, since TLS would not have let it through.
   void receive_damaged(ServerId from, const Frame& frame);
   void receive_from_client(step::ConnectionId connection, const Bytes& client, const Frame& sent);
+  void hear(const Bytes& member, wire::EpochReply reply);  // the answer to its question
 
   std::uint64_t damaged_refused() const { return damaged_refused_; }  // by the verifier
   // Frames that the verifier refused, by reason.
@@ -129,7 +155,16 @@ class Machine {
  private:
   using Slot = std::shared_ptr<std::optional<replica::Input>>;
 
+  const ClusterConfig& config() const { return seat_.epoch->config; }
+  const crypto::SitePublicKey& site_key() const {
+    return *seat_.epoch->keys->sites[self_.site].site;
+  }
+  crypto::SecretBytes& share_file();
+  Adversary& adversary() { return adversary_->in(config()); }
+  bool can_be_ambushed() const;
+  void take_seat();
   Result<std::unique_ptr<replica::Server>> open();
+  void store(step::Output& output, std::vector<step::Outgoing> promises);
   Duration verify(ServerId from, const Bytes& frame, const Slot& input,
                   const verify::Verifier::IsSpare& is_spare);
   // `prepare` fills the slot on the protocol thread, and returns what that has cost.
@@ -154,15 +189,22 @@ class Machine {
   Duration cost_of(const site::SigningJob& job) const;
 
   const ServerId self_;
+  const Identity identity_;
+  const Bytes key_;
   const Environment& env_;
   Network& network_;
   const ToClient to_client_;
   std::shared_ptr<Adversary> adversary_;  // null: correct
-  const verify::Verifier verifier_;
+  epochs::Chain chain_;                   // These five are those of its last run.
+  epochs::Seat seat_;
+  wire::Domain domain_;
+  std::optional<verify::Verifier> verifier_;
+  Checker* checker_;
+  std::set<Bytes> guests_;
   Cpu cpu_;
   Disk disk_;
-  std::vector<SiteKeyCosts> site_costs_;  // by site
-  crypto::SecretBytes share_;             // the file with the key share
+  std::vector<SiteKeyCosts> site_costs_;         // by site
+  std::map<Bytes, crypto::SecretBytes> shares_;  // its files, by the site key's identity
   Disk::Image backup_;
   std::uint64_t jobs_ = 0;
   std::uint64_t runs_ = 0;

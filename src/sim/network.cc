@@ -48,8 +48,14 @@ Duration Network::route_latency(ServerId from, ServerId to) const {
 }
 
 Network::Link& Network::link_between(ServerId from, ServerId to) {
-  const auto number = [this](ServerId id) { return first_of_site_.at(id.site) + id.server; };
-  Link*& known = link_of_pair_.at(number(from) * first_of_site_.back() + number(to));
+  const auto is_first = [&sites = config_.sites](ServerId id) {
+    return id.site < sites.size() && id.server < sites[id.site].members();
+  };
+  const auto number = [this](ServerId id) { return first_of_site_[id.site] + id.server; };
+  Link* of_added_server = nullptr;
+  Link*& known = is_first(from) && is_first(to)
+                     ? link_of_pair_.at(number(from) * first_of_site_.back() + number(to))
+                     : of_added_server;
   if (known != nullptr) return *known;
   const auto [name, link] = describe_link(from, to);
   auto found = links_.find(name);
@@ -85,6 +91,12 @@ std::optional<Duration> Network::carry_for_client(ServerId from, ServerId to, st
   Link& link = link_between(from, to);
   count(link, from, to, bytes + kFramingBytes);
   return occupy(link, from, to, bytes + kFramingBytes, 1);
+}
+
+std::optional<Duration> Network::carry_question(ServerId from, ServerId to, std::size_t bytes) {
+  const bool is_lost =
+      is_cut(from, to) || (!spares(from, to) && random_.below(1'000'000) < faults_.loss_ppm);
+  return is_lost ? std::nullopt : carry_for_client(from, to, bytes);
 }
 
 bool Network::is_cut_off(SiteId from, SiteId to) const {

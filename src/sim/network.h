@@ -49,6 +49,9 @@ class Network {
   // given as a server beside it.
   std::optional<Duration> carry_for_client(ServerId from, ServerId to, std::size_t bytes);
 
+  // The same for a question between members of any epoch, which also suffers from their faults.
+  std::optional<Duration> carry_question(ServerId from, ServerId to, std::size_t bytes);
+
   void set_faults(const NetworkFaults& faults) { faults_ = faults; }
   void cut_site(SiteId site, bool cut);        // from all other sites
   void cut_server(ServerId server, bool cut);  // from all other servers

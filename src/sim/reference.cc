@@ -58,6 +58,7 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
     return std::nullopt;
   }
   restored_.clear();
+  if (update.reconfigures() && keys_->is_operator(update.client())) return std::nullopt;
   if (wire::raises_rules(update) && keys_->is_operator(update.client())) {
     if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);
     return std::to_string(rules_.number());

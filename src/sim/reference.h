@@ -25,7 +25,7 @@ class Reference {
 
   void begin_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
-  // a step of a restore.
+  // a step of a restore or of a change of the configuration.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded);
 
   // A restore that ends before any other update has the effect of these.

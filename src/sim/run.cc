@@ -63,6 +63,7 @@ std::string standing(ServerId id, Machine& machine) {
       name, status.local_changing() ? "changes to" : "is in", status.local_view(),
       status.local_leader(), status.local_committed(), status.local_stable(), status.sequence(),
       status.queued_events());
+  if (status.epoch() > 0) line += fmt::format("; epoch {}", status.epoch());
   if (status.transfer().sequence() > 0) {
     line += fmt::format("; fetches the state of {}", status.transfer().sequence());
   }
@@ -74,6 +75,7 @@ Report report_of(const World& world) {
   report.trace_hash = world.trace_hash();
   report.violations = world.checker().violations();
   report.updates = world.checker().updates_executed();
+  report.epochs = world.chain().current().number;
   report.sequences = world.checker().agreed();
   for (const auto& clients : world.all_clients()) {
     report.failed += clients->failed();
@@ -98,8 +100,8 @@ Report report_of(const World& world) {
   report.max_link_backlog_bytes = world.network().max_backlog_bytes();
   report.simulated = world.now();
   if (report.passed()) return report;
-  for (const auto& [id, machine] : world.machines()) {
-    report.standings.push_back(standing(id, *machine));
+  for (const epochs::Member& member : world.chain().current().members()) {
+    report.standings.push_back(standing(member.id, world.host(member.key)));
   }
   return report;
 }
@@ -119,14 +121,18 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options) {
 }
 
 Result<Report> run(const ClusterConfig& config, const RunOptions& options, FaultPlan plan) {
+  if (options.reconfigure && std::ranges::any_of(config.sites, &SiteConfig::has_executors)) {
+    return bad_input("--reconfigure: a cluster with trusted nodes cannot change while it runs");
+  }
   DrawnRun drawn = draw_run(config, options);
   auto made = World::make(drawn.config, drawn.world);
   if (!made) return made.error();
   World& world = **made;
-  world.checker().effects().bound_volume();
+  if (!options.reconfigure) world.checker().effects().bound_volume();
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corrupt_at_random();
   world.schedule(plan);
+  if (options.reconfigure) world.reconfigurer().draw_changes();
   drawn.restorer ? world.start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
@@ -135,7 +141,12 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
     world.run_for(std::min(kProbeInterval, options.duration - world.now()));
     if (options.probe) options.probe(world);
   }
-  const Duration bound = options.bound.value_or(progress_bound(config, options.duration));
+  if (options.reconfigure) world.reconfigurer().stop();
+  // A change that is already finished takes a quorum of two configurations, one after the other.
+  const Duration bound = options.bound.value_or(
+      progress_bound(config, options.duration) +
+      (options.reconfigure ? progress_bound(world.chain().current().config, options.duration)
+                           : 0s));
   // Those who lie are already as many as may be faulty.
   const std::set<ServerId> outside =
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
@@ -169,6 +180,7 @@ void print(const Report& report, std::ostream& out) {
   for (const Episode& episode : report.plan.episodes) out << to_string(episode) << '\n';
   out << fmt::format("{} updates in {} batches, {} requests given up\n", report.updates,
                      report.sequences, report.failed);
+  if (report.epochs > 0) out << report.epochs << " changes of the configuration\n";
   for (std::size_t site = 0; site < report.update_latency.size(); ++site) {
     out << fmt::format("site {}: updates {}\n        reads {}\n", site,
                        text(report.update_latency[site]), text(report.read_latency[site]));

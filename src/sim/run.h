@@ -15,7 +15,8 @@ struct RunOptions {
   WorldOptions world;
   Duration duration{20'000'000};  // under load and faults, virtual
   FaultKinds faults;
-  bool byzantine = false;  // up to f servers of each site attack from the start, healed or not
+  bool byzantine = false;    // up to f servers of each site attack from the start, healed or not
+  bool reconfigure = false;  // An operator changes the configuration again and again.
   // The seed also draws the load, the limits of the protocols and the mechanisms in use (swarm.h).
   bool vary_load = false;
   bool vary_mechanisms = true;     // false for a seed that shows a fault only without them
@@ -52,6 +53,7 @@ struct Report {
   std::vector<std::string> mechanisms;  // that the seed has drawn
   std::uint64_t updates = 0;            // executed
   Sequence sequences = 0;
+  std::uint32_t epochs = 0;             // changes that have come into force
   std::uint64_t failed = 0;             // requests that clients gave up
   std::vector<Latency> update_latency;  // by site
   std::vector<Latency> read_latency;

@@ -33,6 +33,10 @@ Bytes origin_of(std::size_t process) {
   return Bytes(wire::kOriginBytes, static_cast<char>(process));
 }
 
+SiteClients::Completed with_result(SiteClients::Done done) {
+  return [done = std::move(done)](const client::Completion& one) { done(one.result); };
+}
+
 void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
   kv::Command& command = *request.add_commands();
   for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
@@ -46,8 +50,9 @@ SiteClients::SiteClients(SiteId site, const Environment& environment, const Work
       env_(environment),
       workload_(workload),
       carry_(std::move(carry)),
-      servers_(client::servers_for(environment.config, site)),
+      watch_(environment.keys.first_epoch(environment.config), environment.config.sites[site].name),
       users_(users_of(site, environment.config.sites.size(), workload)) {
+  list_servers();
   for (User& user : users_) user.name = next_name_++;
   client::Options options = client_options(site, environment, workload);
   for (std::uint32_t process = 0; process < workload.processes; ++process) {
@@ -70,11 +75,54 @@ bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
   return !workload_.is_spread || reply.origin() == wire::owner_of(origin_of(process));
 }
 
-ServerIndex SiteClients::index_of(ServerId server) const {
+ServerIndex SiteClients::index_of(const Bytes& server) const {
   return static_cast<ServerIndex>(std::ranges::find(servers_, server) - servers_.begin());
 }
 
-void SiteClients::connected(ServerId server) {
+ServerId SiteClients::id_of(const Bytes& server) const {
+  return watch_.chain().current().keys->find_server(server).value();
+}
+
+void SiteClients::list_servers() {
+  const epochs::Epoch& now = watch_.chain().current();
+  servers_.clear();
+  for (const ServerId id : client::servers_for(now.config, watch_.site())) {
+    servers_.push_back(now.member(id).key);
+  }
+}
+
+void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
+  ask_ = std::move(ask);
+  connect_ = std::move(connect);
+  connect_();
+  tick_watch();
+}
+
+void SiteClients::tick_watch() {
+  ask_members(watch_.on_tick());
+  env_.events.after(client::EpochWatch::kTick, [this] { tick_watch(); });
+}
+
+void SiteClients::ask_members(const std::vector<epochs::Member>& members) {
+  for (const epochs::Member& member : members) ask_(member.key, watch_.question().epoch_request());
+}
+
+void SiteClients::hear(wire::EpochReply reply) {
+  wire::ClientMessage message;
+  *message.mutable_epoch_reply() = std::move(reply);
+  if (!watch_.on_answer(message)) return;
+  list_servers();
+  const client::Options cluster =
+      client::options_for(watch_.chain().current().config, watch_.site());
+  for (client::Client& client : clients_) client.change_servers(cluster);
+  connect_();
+}
+
+void SiteClients::connected(const Bytes& server) {
+  if (ask_) {
+    carry_(0, server,
+           std::make_shared<const Bytes>(client::EpochWatch::probe().SerializeAsString()));
+  }
   for (client::Client& client : clients_) {
     client::Output output;
     client.connected(index_of(server), output);
@@ -82,7 +130,8 @@ void SiteClients::connected(ServerId server) {
   }
 }
 
-void SiteClients::disconnected(ServerId server) {
+void SiteClients::disconnected(const Bytes& server) {
+  watch_.disconnected(id_of(server));
   for (client::Client& client : clients_) {
     client::Output output;
     client.disconnected(index_of(server), output);
@@ -90,7 +139,10 @@ void SiteClients::disconnected(ServerId server) {
   }
 }
 
-void SiteClients::receive(std::size_t process, ServerId from, const wire::ClientMessage& message) {
+void SiteClients::receive(std::size_t process, const Bytes& from,
+                          const wire::ClientMessage& message) {
+  if (!talks_to(from)) return;
+  if (ask_) ask_members(watch_.on_message(id_of(from), message));
   client::Output output;
   clients_[process].received(index_of(from), message, output);
   perform(clients_[process], std::move(output));
@@ -206,7 +258,7 @@ Bytes SiteClients::read_payload(const User& user) {
 
 void SiteClients::submit(Bytes payload, Done done, bool packed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, true, std::move(done)};
+  asked_[token] = {payload, true, with_result(std::move(done))};
   client::Output output;
   clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
   perform(clients_.front(), std::move(output));
@@ -214,7 +266,7 @@ void SiteClients::submit(Bytes payload, Done done, bool packed) {
 
 void SiteClients::query(Bytes payload, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, false, std::move(done)};
+  asked_[token] = {payload, false, with_result(std::move(done))};
   client::Output output;
   clients_.front().query(std::move(payload), 0, token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
@@ -222,7 +274,7 @@ void SiteClients::query(Bytes payload, Done done) {
 
 void SiteClients::raise_rules(Rules rules) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, [](const Result<Bytes>&) {}};
+  asked_[token] = {{}, false, [](const client::Completion&) {}};
   client::Output output;
   clients_.front().raise_rules(rules.number(), token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
@@ -230,9 +282,17 @@ void SiteClients::raise_rules(Rules rules) {
 
 void SiteClients::restore(Bytes step, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, std::move(done)};
+  asked_[token] = {{}, false, with_result(std::move(done))};
   client::Output output;
   clients_.front().restore(std::move(step), token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::reconfigure(Bytes step, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed)};
+  client::Output output;
+  clients_.front().reconfigure(std::move(step), token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
 }
 
@@ -242,7 +302,7 @@ void SiteClients::order_completed(const client::Completion& completion) {
   if (one.update && completion.result && !deceived_) {
     env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
   }
-  one.done(completion.result);
+  one.completed(completion);
 }
 
 void SiteClients::completed(const client::Completion& completion) {
@@ -312,10 +372,12 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
 void SiteClients::send(std::size_t process, const client::Send& send) {
   const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
   if (workload_.is_spread && send.message.has_update() && send.to.size() == 1) {
-    return carry_(process, beside(process), frame);
+    return carry_(process, watch_.chain().current().member(beside(process)).key, frame);
   }
-  const auto carry = [this, process, frame, to = send.to] {
-    for (const ServerIndex server : to) carry_(process, servers_[server], frame);
+  std::vector<Bytes> to;
+  for (const ServerIndex server : send.to) to.push_back(servers_[server]);
+  const auto carry = [this, process, frame, to = std::move(to)] {
+    for (const Bytes& server : to) carry_(process, server, frame);
   };
   if (!send.message.has_query() || env_.costs.read == Duration(0)) return carry();
   env_.events.after(env_.costs.read, carry);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/epoch_watch.h"
 #include "service/audit/provenance.h"
 #include "sim/machine.h"
 
@@ -39,18 +40,25 @@ struct Workload {
 
 class SiteClients {
  public:
-  // Carries a message to a server.
-  using Carry = std::function<void(std::size_t process, ServerId to, const Frame& frame)>;
+  // Carries a message to the server with this key, and a question about epochs.
+  using Carry = std::function<void(std::size_t process, const Bytes& to, const Frame& frame)>;
+  using Ask = std::function<void(const Bytes& member, const wire::EpochRequest& request)>;
 
   SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry);
 
+  // From now on they watch for changes of the configuration. `connect` tells them which of the
+  // servers that they now talk to are running.
+  void watch_epochs(Ask ask, std::function<void()> connect);
+  void hear(wire::EpochReply reply);
+  std::uint32_t epoch() const { return watch_.chain().current().number; }
+
   // Connections to the servers of the site, or with cross-site answers to all.
-  bool talks_to(ServerId server) const { return std::ranges::count(servers_, server) > 0; }
+  bool talks_to(const Bytes& server) const { return std::ranges::count(servers_, server) > 0; }
   ServerId beside(std::size_t process) const;  // a server in the same place
   bool is_for(std::size_t process, const wire::Reply& reply) const;
-  void connected(ServerId server);
-  void disconnected(ServerId server);
-  void receive(std::size_t process, ServerId from, const wire::ClientMessage& message);
+  void connected(const Bytes& server);
+  void disconnected(const Bytes& server);
+  void receive(std::size_t process, const Bytes& from, const wire::ClientMessage& message);
 
   void start();
   void stop() { stopped_ = true; }  // what is under way goes on
@@ -66,6 +74,8 @@ class SiteClients {
   void query(Bytes payload, Done done);
   void raise_rules(Rules rules);
   void restore(Bytes step, Done done);
+  using Completed = std::function<void(const client::Completion& completion)>;
+  void reconfigure(Bytes step, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   // How long each user has waited at most since watch_waits. What it had asked before counts for
   // `most_before` at most: it may have backed off by then.
@@ -98,7 +108,11 @@ class SiteClients {
     std::uint64_t request = 0;  // as in Hops
   };
 
-  ServerIndex index_of(ServerId server) const;
+  ServerIndex index_of(const Bytes& server) const;
+  ServerId id_of(const Bytes& server) const;
+  void list_servers();
+  void ask_members(const std::vector<epochs::Member>& members);
+  void tick_watch();
   void send(std::size_t process, const client::Send& send);
   Duration waited(const User& user) const;  // for what it asked last, as far as it counts
   void ask(std::size_t user);
@@ -115,7 +129,10 @@ class SiteClients {
   const Environment& env_;
   const Workload workload_;
   const Carry carry_;
-  const std::vector<ServerId> servers_;  // by their index in a client
+  client::EpochWatch watch_;  // All processes share it.
+  Ask ask_;
+  std::function<void()> connect_;
+  std::vector<Bytes> servers_;  // their keys, by their index in a client
   std::vector<client::Client> clients_;
   std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;
   std::vector<User> users_;
@@ -128,7 +145,7 @@ class SiteClients {
   struct Asked {
     Bytes payload;
     bool update = false;
-    Done done;
+    Completed completed;
   };
   std::map<client::Token, Asked> asked_;  // by operators; tokens beyond those of users
   Duration watched_since_{0};

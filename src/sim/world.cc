@@ -65,7 +65,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
           config_, events_, random_.fork(),
           [this](ServerId from, ServerId to, const Frame& f) { deliver(from, to, f); },
           [this](ServerId from, ServerId to, const Frame& f) {
-            machine(to).receive_damaged(from, f);
+            if (chain_.current().number == 0) machine(to).receive_damaged(from, f);
           }),
       ambushes_(
           config_, events_, [this](const Fault& fault) { inject(fault); },
@@ -83,13 +83,18 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    ambushes_,
                    options.service ? options.service : state_machines(config_, keys_),
                    {},
-                   [this](ServerId server) { reload(server); },
+                   [this](Machine& host, step::Then then) { on_end(host, then); },
+                   [this](const epochs::Chain& chain) -> Checker& { return checker_of(chain); },
+                   [this](Machine& asker, const step::Question& question) {
+                     ask_as_member(asker, question);
+                   },
                    options.table,
                    options.skips_spare_votes,
                    options.admission,
                    options.throttles,
                    options.bad_client_bytes,
                    options.cores > 0 ? &cores_ : nullptr},
+      chain_(keys_.first_epoch(config_)),
       processes_(options.workload.processes),
       disk_(options.disk),
       adversary_random_(options.seed ^ kAdversarySeed) {
@@ -101,22 +106,21 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
     checker_.on_violation(
         [this](const std::string& what) { tell_(events_.now(), "VIOLATION " + what); });
   }
-  checker_.sites().look_at_disks(
-      [this](SiteId site, Sequence batch) { return quorum_holds(site, batch); });
+  checker_.sites().look_at_disks([this](SiteId site, Sequence batch) {
+    return chain_.current().number > 0 || quorum_holds(site, batch);
+  });
   network_.lose([this](ServerId from, ServerId to, const Bytes& frame) {
     return ambushes_.withholds(from, to, frame);
   });
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     clients_.push_back(std::make_unique<SiteClients>(
         site, environment_, options.workload,
-        [this, site](std::size_t process, ServerId to, const Frame& frame) {
+        [this, site](std::size_t process, const Bytes& to, const Frame& frame) {
           carry_to_server(site, process, to, frame);
         }));
     for (ServerIndex index = 0; index < config_.sites[site].members(); ++index) {
       const ServerId id{site, index};
-      machines_[id] = std::make_unique<Machine>(
-          id, environment_, options.disk, network_,
-          [this](ServerId from, const step::ToClient& m) { carry_to_client(from, m); });
+      machines_[id] = make_machine(id, {keys_.servers.at(id), chain_});
     }
   }
   Random bad(options.seed ^ kBadClientSeed);
@@ -160,6 +164,7 @@ void World::start_with_restore(SiteId site) {
 
 void World::stop_clients() {
   has_stopped_clients_ = true;
+  if (reconfigurer_) reconfigurer_->stop();
   for (const auto& clients : clients_) clients->stop();
   for (const auto& client : bad_clients_) client->stop();
 }
@@ -174,12 +179,14 @@ bool World::settle(Duration bound) {
     }
     run_for(kSettleStep);
   }
-  for (const auto& [id, machine] : machines_) {
-    if (!machine->running()) continue;
-    replica::Server& server = machine->server();
-    if (!machine->is_trusted_node())
-      checker_.server_at(id, server.executed(), server.state_digest());
-    checker_.server_status(id, server.status());
+  for (const epochs::Member& member : chain_.current().members()) {
+    Machine& each = host(member.key);
+    if (!each.running()) continue;
+    replica::Server& server = each.server();
+    if (!each.is_trusted_node()) {
+      each.checker().server_at(member.id, server.executed(), server.state_digest());
+    }
+    each.checker().server_status(member.id, server.status());
   }
   return true;
 }
@@ -188,37 +195,38 @@ bool World::settled() {
   for (SiteId site = 0; site < clients_.size(); ++site) {
     if (!deceives_clients(site) && !clients_[site]->idle()) return false;
   }
-  return std::all_of(machines_.begin(), machines_.end(), [this](const auto& entry) {
-    const auto& [id, machine] = entry;
-    return !machine->running() || checker_.distrusts(id) ||
-           (machine->server().executed() == checker_.agreed() &&
-            !machine->server().waits_for_repair() && !machine->is_rotten());
-  });
+  return epochs_are_settled() && std::ranges::all_of(hosts_, [this](const auto& entry) {
+           Machine& each = *entry.second;
+           return !each.running() || each.is_corrupt() ||
+                  (each.server().executed() == checker_.agreed() &&
+                   !each.server().waits_for_repair() && !each.is_rotten());
+         });
 }
 
-void World::start(ServerId server) {
-  Machine& started = machine(server);
-  if (started.running()) return;
-  started.start();
-  if (!started.running()) return;
-  if (const auto twin = twins_.find(server); twin != twins_.end()) twin->second.machine->start();
-  connections_[server] = next_connection_;
+Machine* World::twin_of(const Machine& host) {
+  const auto twin = twins_.find(host.id());
+  return twin != twins_.end() && holds_seat(host) ? twin->second.machine.get() : nullptr;
+}
+
+void World::start(Machine& host) {
+  if (host.running() || gone_.contains(host.key())) return;
+  host.start();
+  if (!host.running()) return;
+  if (Machine* twin = twin_of(host); twin != nullptr && !twin->running()) twin->start();
+  connections_[host.key()] = next_connection_;
+  next_connection_ += clients_.size() * processes_;
   for (const auto& clients : clients_) {
-    if (!clients->talks_to(server)) continue;
-    next_connection_ += processes_;
-    clients->connected(server);
+    if (clients->talks_to(host.key())) clients->connected(host.key());
   }
 }
 
-void World::crash(ServerId server) {
-  if (!machine(server).running()) return;
-  machine(server).crash(random_);
-  if (const auto twin = twins_.find(server); twin != twins_.end()) {
-    twin->second.machine->crash(random_);
-  }
-  connections_.erase(server);
+void World::crash(Machine& host) {
+  if (!host.running()) return;
+  host.crash(random_);
+  if (Machine* twin = twin_of(host)) twin->crash(random_);
+  connections_.erase(host.key());
   for (const auto& clients : clients_) {
-    if (clients->talks_to(server)) clients->disconnected(server);
+    if (clients->talks_to(host.key())) clients->disconnected(host.key());
   }
 }
 
@@ -349,8 +357,9 @@ void World::make_twins(ServerId server, Duration interval) {
   distrust(server);
   Twin& twin = twins_[server];
   // Only the first is known to clients.
-  twin.machine = std::make_unique<Machine>(server, environment_, disk_, network_,
-                                           [](ServerId, const step::ToClient&) {});
+  twin.machine =
+      std::make_unique<Machine>(server, Identity{keys_.servers.at(server), chain_}, environment_,
+                                disk_, network_, [](const step::ToClient&) {});
   const auto face = [&](bool second) {
     std::vector<StrategyPtr> strategies;
     strategies.push_back(make_face(twin.peers, second));
@@ -363,6 +372,7 @@ void World::make_twins(ServerId server, Duration interval) {
 }
 
 void World::draw_twin_sides(ServerId server, Duration interval) {
+  if (!twins_.contains(server)) return;  // It has been replaced.
   std::set<ServerId>& second = *twins_.at(server).peers;
   second.clear();
   for (const auto& [id, machine] : machines_) {
@@ -377,61 +387,64 @@ void World::deliver(ServerId from, ServerId to, const Frame& frame) {
   trace_.add((std::uint64_t{from.site} << 48) ^ (std::uint64_t{from.server} << 32) ^
              (std::uint64_t{to.site} << 16) ^ to.server);
   trace_.add(*frame);
-  if (machine(to).running()) checker_.server_heard(from);
-  const auto twin = twins_.find(to);
-  const bool second = twin != twins_.end() && twin->second.peers->contains(from);
-  (second ? *twin->second.machine : machine(to)).receive(from, frame);
+  Machine* receiver = receiver_of(from, to, *frame);
+  if (receiver == nullptr) return;
+  if (receiver->running()) receiver->checker().server_heard(from);
+  Machine* twin = twin_of(*receiver);
+  const bool second = twin != nullptr && twins_.at(to).peers->contains(from);
+  (second ? twin : receiver)->receive(from, frame);
 }
 
-step::ConnectionId World::connection_offset(SiteId site, ServerId server) const {
-  return (site + clients_.size() - server.site) % clients_.size() * processes_;
-}
-
-void World::carry_to_server(SiteId site, std::size_t process, ServerId server, const Frame& frame) {
+void World::carry_to_server(SiteId site, std::size_t process, const Bytes& server,
+                            const Frame& frame) {
   const auto connection = connections_.find(server);
   if (connection == connections_.end()) return;
+  Machine& to = host(server);
   const ServerId from = clients(site).beside(process);
-  const auto arrival = network_.carry_for_client(from, server, frame->size());
+  const auto arrival = network_.carry_for_client(from, to.id(), frame->size());
   if (!arrival) return;
-  events_.at(*arrival, [=, this, id = connection->second] {
-    const auto open = connections_.find(server);
+  events_.at(*arrival, [=, this, &to, id = connection->second] {
+    const auto open = connections_.find(to.key());
     if (open == connections_.end() || open->second != id) return;
-    count_client_hop(from, server);
+    count_client_hop(from, to.id());
     trace_.add(Trace::Event::kClient);
     trace_.add(*frame);
-    machine(server).receive_from_client(id + connection_offset(site, server) + process,
-                                        keys_.clients[site]->public_key(), frame);
+    to.receive_from_client(id + std::size_t{site} * processes_ + process,
+                           keys_.clients[site]->public_key(), frame);
   });
 }
 
-void World::carry_to_client(ServerId from, const step::ToClient& message) {
+void World::carry_to_client(const Machine& from, const step::ToClient& message) {
+  if (carry_answer(from, message)) return;
   for (const auto& client : bad_clients_) {
-    if (message.client == client->public_key())
-      return client->receive(from, message.message.reply());
+    if (message.client != client->public_key()) continue;
+    if (!from.is_corrupt()) client->receive(from.id(), message.message.reply());
+    return;
   }
-  if (!config_.cross_site_answers) return carry_to_site(from, from.site, message);
-  for (SiteId site = 0; site < clients_.size(); ++site) carry_to_site(from, site, message);
+  for (SiteId site = 0; site < clients_.size(); ++site) {
+    if (clients(site).talks_to(from.key())) carry_to_site(from, site, message);
+  }
 }
 
 // Only if the message is meant for the clients of that site.
-void World::carry_to_site(ServerId from, SiteId site, const step::ToClient& message) {
-  const auto connection = connections_.find(from);
+void World::carry_to_site(const Machine& from, SiteId site, const step::ToClient& message) {
+  const auto connection = connections_.find(from.key());
   if (connection == connections_.end()) return;
   const bool to_all = message.connection == 0;
   if (to_all && message.client != keys_.clients[site]->public_key()) return;
-  const step::ConnectionId first = connection->second + connection_offset(site, from);
+  const step::ConnectionId first = connection->second + std::size_t{site} * processes_;
   for (std::size_t process = 0; process < processes_; ++process) {
     const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
                                  : message.connection == first + process;
     if (!is_meant) continue;
     const ServerId to = clients(site).beside(process);
-    const auto arrival = network_.carry_for_client(from, to, message.message.ByteSizeLong());
+    const auto arrival = network_.carry_for_client(from.id(), to, message.message.ByteSizeLong());
     if (!arrival) continue;
-    events_.at(*arrival, [=, this, id = connection->second, carried = message.message] {
-      const auto open = connections_.find(from);
+    events_.at(*arrival, [=, this, &from, id = connection->second, carried = message.message] {
+      const auto open = connections_.find(from.key());
       if (open == connections_.end() || open->second != id) return;
-      count_client_hop(from, to);
-      clients(site).receive(process, from, carried);
+      count_client_hop(from.id(), to);
+      clients(site).receive(process, from.key(), carried);
     });
   }
 }
@@ -448,7 +461,7 @@ void World::sample() {
     max_backlog_ = std::max(max_backlog_, machine->backlog());
     max_queued_events_ =
         std::max(max_queued_events_, std::uint64_t{machine->server().status().queued_events()});
-    checker_.server_status(id, machine->server().status());
+    if (machine->is_member()) machine->checker().server_status(id, machine->server().status());
   }
   events_.after(kSampleInterval, [this] { sample(); });
 }

@@ -10,6 +10,7 @@
 #include "sim/attacks.h"
 #include "sim/bad_client.h"
 #include "sim/fault_plan.h"
+#include "sim/reconfigurer.h"
 #include "sim/restored_start.h"
 #include "sim/site_clients.h"
 
@@ -96,6 +97,27 @@ class World {
   // which and how.
   std::vector<std::string> corrupt_at_random();
 
+  // --- Changes of the configuration (world_epochs.cc). config() stays the first one, and
+  // machines() are those that have its servers' numbers now.
+  Reconfigurer& reconfigurer();  // The first call makes it, and follows any corruption.
+  const epochs::Chain& chain() const { return chain_; }  // the longest that a server has entered
+  // Starts the server with this key, if the change adds one.
+  void invite(std::shared_ptr<const crypto::Signer> key, const epochs::Proposal& proposal);
+  void dismiss(const Bytes& key);  // stops it for good
+  bool has_host(const Bytes& key) const { return hosts_.contains(key); }
+  Machine& host(const Bytes& key) const { return *hosts_.at(key); }
+  using Hear = std::function<void(wire::EpochReply)>;
+  void ask_as_client(SiteId site, const Bytes& member, const wire::EpochRequest& request,
+                     Hear hear);
+  void after(Duration delay, std::function<void()> work) { events_.after(delay, std::move(work)); }
+  void tell(const std::string& what) const {
+    if (tell_) tell_(events_.now(), what);
+  }
+  const ClusterKeys& keys() const { return keys_; }
+  bool has_lying_site() const { return !lying_sites_.empty(); }
+  // Whether its fault plan has it lose all its disks.
+  bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
+
   Machine& machine(ServerId server) { return *machines_.at(server); }
   std::vector<ServerId> servers_of(SiteId site) const;
   SiteClients& clients(SiteId site) { return *clients_.at(site); }
@@ -117,14 +139,28 @@ class World {
   World(const ClusterConfig& config, const WorldOptions& options, ClusterKeys keys);
 
   void deliver(ServerId from, ServerId to, const Frame& frame);
-  void carry_to_server(SiteId site, std::size_t process, ServerId server, const Frame& frame);
-  void carry_to_site(ServerId from, SiteId site, const step::ToClient& message);
+  void carry_to_server(SiteId site, std::size_t process, const Bytes& server, const Frame& frame);
+  void carry_to_site(const Machine& from, SiteId site, const step::ToClient& message);
   void count_client_hop(ServerId from, ServerId to);
-  step::ConnectionId connection_offset(SiteId site, ServerId server) const;
-  void carry_to_client(ServerId from, const step::ToClient& message);
+  void carry_to_client(const Machine& from, const step::ToClient& message);
   void add_bad_client(std::shared_ptr<const crypto::Signer> key, Duration pause, Random random);
-  void start(ServerId server);
-  void crash(ServerId server);
+  void start(ServerId server) { start(machine(server)); }
+  void crash(ServerId server) { crash(machine(server)); }
+  void start(Machine& host);
+  void crash(Machine& host);
+  Machine* twin_of(const Machine& host);
+  void watch_epochs(SiteId site);
+  std::unique_ptr<Machine> make_machine(ServerId id, Identity identity);
+  Checker& checker_of(const epochs::Chain& chain);
+  void enter(const epochs::Epoch& epoch);
+  void on_end(Machine& host, step::Then then);
+  bool holds_seat(const Machine& host) const;
+  Machine* receiver_of(ServerId from, ServerId to, const Bytes& frame);
+  bool epochs_are_settled();
+  void ask_as_member(Machine& asker, const step::Question& question);
+  void ask(ServerId from, const Bytes& key, const Bytes& member, const wire::EpochRequest& request,
+           Hear hear);
+  bool carry_answer(const Machine& from, const step::ToClient& message);
   void distrust(ServerId server);
   void distrust_site(SiteId site);
   std::vector<std::string> corrupt_sites_at_random();
@@ -143,6 +179,7 @@ class World {
   void hold(ServerId server);     // down …
   void release(ServerId server);  // … until released as often
   void heal_server(ServerId server);
+  void start_others();
   void pause(ServerId server, bool on);
   void apply(const SetNetwork& fault) { network_.set_faults(fault.faults); }
   void apply(const Crash& fault) { hold(fault.server); }
@@ -167,7 +204,6 @@ class World {
   void apply(const LoseSite& fault);
   void apply(const DeclareGone& fault);
   void replace_disks(SiteId site, Disks disks, bool executors_too);
-  bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
   bool can_bear_loss_of(SiteId site);
   bool has_silent_site();
   void declare_gone_while_outside();
@@ -193,13 +229,20 @@ class World {
   SharedCores cores_;
   Environment environment_;
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
+  std::vector<std::unique_ptr<Machine>> others_;  // that join, were added or were replaced
+  std::vector<std::unique_ptr<Machine>> former_twins_;
+  std::map<Bytes, Machine*> hosts_;  // all but twins, by their keys
+  std::set<Bytes> gone_;             // They never start again.
+  epochs::Chain chain_;
+  std::unique_ptr<Reconfigurer> reconfigurer_;
+  std::map<step::ConnectionId, std::pair<ServerId, Hear>> questions_;  // with where the asker is
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   std::unique_ptr<RestoredStart> restore_;
   bool has_stopped_clients_ = false;
-  // To each running server, the connection of the first process of its site. Those of the other
-  // processes follow it, and then those of the following sites.
-  std::map<ServerId, step::ConnectionId> connections_;
+  // To each running server, by its key, the connection of the first process of the first site.
+  // Those of the other processes follow it, and then those of the following sites.
+  std::map<Bytes, step::ConnectionId> connections_;
   step::ConnectionId next_connection_ = 1;
   const std::uint32_t processes_;
   // The second of each pair of twins, and the peers that talk to it.

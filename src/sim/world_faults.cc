@@ -228,7 +228,9 @@ bool World::has_silent_site() {
 
 void World::apply(const DeclareGone& fault) {
   const crypto::Signer& key = *keys_.clients.front();
-  for (const auto& [id, each] : machines_) {
+  for (const epochs::Member& member : chain_.current().members()) {
+    const ServerId id = member.id;
+    Machine* each = hosts_.at(member.key);
     const bool has_lost_state =
         lost_of(id.site).contains(id) || (is_doomed(id.site) && doomed_->is_lost);
     if (!each->running() || has_lost_state) continue;
@@ -242,7 +244,9 @@ void World::apply(const DeclareGone& fault) {
     request.set_site(fault.site);
     if (fault.server) request.set_server(*fault.server);
     request.add_runs(wait.run());
-    request.set_signature(key.sign(wire::gone_statement(domain_, request)));
+    const wire::Domain domain =
+        wire::domain_of(*chain_.epochs()[each->epoch()]->keys, config_.epoch);
+    request.set_signature(key.sign(wire::gone_statement(domain, request)));
     each->receive_from_client(next_connection_++, key.public_key(),
                               std::make_shared<const Bytes>(message.SerializeAsString()));
   }
@@ -353,13 +357,13 @@ void World::heal_server(ServerId server) {
   down_.erase(server);
   failed_.erase(server);
   paused_.erase(server);
-  Machine& healed = machine(server);
-  healed.pause(false);
-  healed.slow_cpu(1);
-  healed.slow_disk(1);
-  healed.mend_disk();
-  healed.set_clock(100);
+  machine(server).mend();
   start(server);
+}
+
+// A start may exchange two machines, but adds none.
+void World::start_others() {
+  for (const auto& other : others_) start(*other);
 }
 
 void World::heal() {
@@ -370,6 +374,7 @@ void World::heal() {
   cut_sites_.clear();
   outside_.clear();
   for (const auto& [id, machine] : machines_) heal_server(id);
+  start_others();
 }
 
 void World::heal_all_but(const std::set<ServerId>& outside) {
@@ -384,7 +389,12 @@ void World::heal_all_but(const std::set<ServerId>& outside) {
     for (const ServerId& each : outside) left += " " + to_string(each);
     tell_(events_.now(), "FAULT healed are all" + (left.empty() ? left : " but" + left));
   }
-  network_.spare(core);
+  std::set<ServerId> spared = core;
+  for (const auto& other : others_) {
+    if (!outside.contains(other->id())) spared.insert(other->id());
+  }
+  network_.spare(std::move(spared));
+  start_others();
   for (const ServerId& server : core) {
     if (cut_sites_.contains(server.site)) apply(CutSite{server.site, false});
     heal_server(server);

@@ -4,6 +4,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "common/bytes.h"
@@ -41,6 +42,12 @@ class Application {
   // The state becomes that of the other sites at their checkpoint `sequence`, beyond what was
   // executed. Called only where the server holds that state (LogicalMachine::installs).
   virtual void install(Sequence sequence) = 0;
+
+  // After a change of the configuration, the application is empty until it installs a state. This
+  // is the digest of the epoch's initial state, which counts as the checkpoint 0.
+  virtual std::optional<crypto::Digest> initial_state() const { return std::nullopt; }
+  // Whether operators have proposed a change of the configuration.
+  virtual bool is_changing() const { return false; }
 };
 
 // The key of a SignedUpdate's bytes; nullopt for bytes that are not one.

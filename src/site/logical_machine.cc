@@ -88,6 +88,8 @@ LogicalMachine::LogicalMachine(const ClusterConfig& config, wire::Domain domain,
   if (refresh_.possible() && config.crypto.refresh_interval > Duration(0)) {
     timers_[kRefreshIntervalTimer] = {next_generation_++, config.crypto.refresh_interval};
   }
+  lacks_state_ = application.initial_state().has_value();
+  if (LmOutputs unused; lacks_state_) want_initial_state(unused);
 }
 
 void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs& out) {
@@ -187,6 +189,7 @@ void LogicalMachine::on_message(SiteId from, const wire::SiteData& data, const w
       if (shown && memory_.starts() > 0) message->births[shown->data.site()] = shown->birth;
     }
   }
+  if (lacks_state_) return hear_without_state(*message, out);
   if (message->body.has_view_change()) {
     View& seen = view_changes_seen_[message->from];
     seen = std::max<View>(seen, message->body.view_change().view());
@@ -231,7 +234,10 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   if (forwarder && too_few) return reject(counters::kFewForLink);
   if (kind == kStateTimer && too_few) return reject(counters::kFewForState);
   // A site that asks promises nothing, and cannot blame a leader site that it does not listen to.
-  if (memory_.asks() && (kind == kWideTimer || kind == kPendingTimer)) {
+  // A renewal must not be under way when an epoch ends.
+  const bool is_put_off = (is_held() && (kind == kWideTimer || kind == kPendingTimer)) ||
+                          (kind == kRefreshIntervalTimer && application_.is_changing());
+  if (is_put_off) {
     return arm(timeout.timer(), timers_.at(timeout.timer()).after, out);
   }
   timers_.erase(timeout.timer());
@@ -269,7 +275,7 @@ void LogicalMachine::on_refresh(const Bytes& signed_header, LmOutputs& out) {
 
 void LogicalMachine::on_refresh_order(const Bytes& encoded, LmOutputs& out) {
   wire::RefreshOrder order;
-  if (!order.ParseFromString(encoded) || order.site() != self_) {
+  if (!order.ParseFromString(encoded) || order.site() != self_ || application_.is_changing()) {
     return reject(counters::kBadRenewalCommand);
   }
   const Refusal rejected = refresh_.on_order(order.share_epoch());
@@ -482,6 +488,7 @@ void LogicalMachine::collect(PageChanges& changes) {
   page.set_work_expected(work_expected_);
   page.set_followed_view(followed_view_);
   page.set_confirmed(confirmed_);
+  page.set_lacks_state(lacks_state_);
   if (wanted_state_) {
     page.set_wanted_state(wanted_state_->certificate.SerializeAsString());
     page.set_wanted_from(wanted_state_->from);
@@ -522,6 +529,7 @@ bool LogicalMachine::load(const std::map<PageKey, Bytes>& pages) {
   work_expected_ = page.work_expected();
   followed_view_ = page.followed_view();
   confirmed_ = page.confirmed();
+  lacks_state_ = page.lacks_state();
   wanted_state_.reset();
   if (!page.wanted_state().empty()) {
     wanted_state_ = WantedState{{}, page.wanted_from()};

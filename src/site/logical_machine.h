@@ -164,7 +164,8 @@ class LogicalMachine {
 
   // --- the wide protocol (logical_machine_wide.cc)
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
-  bool may_propose() const { return !memory_.asks() && wide_->can_propose(); }
+  bool is_held() const { return memory_.asks() || lacks_state_; }
+  bool may_propose() const { return !is_held() && wide_->can_propose(); }
   void propose_pending(LmOutputs& out);
   void propose_up_to_checkpoint(LmOutputs& out);
   bool under_way(SiteId to, const Bytes& body, std::size_t bytes) const;
@@ -174,6 +175,9 @@ class LogicalMachine {
   bool keep_word(SiteId from, agreement::Message& message) const;
   bool has_reached(Sequence checkpoint) const;
   void want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out);
+  void want_initial_state(LmOutputs& out);
+  void hear_without_state(const agreement::Message& message, LmOutputs& out);
+  void ask_all_sites(LmOutputs& out);
   void forget_state(LmOutputs& out);
   void on_state_timer(LmTimerId timer, LmOutputs& out);
   bool has_executors() const { return config_.sites[self_].has_executors(); }
@@ -223,7 +227,8 @@ class LogicalMachine {
   bool work_expected_ = false;  // as the wide core was told
   View followed_view_ = 0;      // the last that was installed when a batch ended
   std::optional<WantedState> wanted_state_;
-  Sequence confirmed_ = 0;  // the last checkpoint whose digest came from executors
+  bool lacks_state_ = false;  // The wide core hears nothing until a state is installed.
+  Sequence confirmed_ = 0;    // the last checkpoint whose digest came from executors
   std::map<SiteId, View> view_changes_seen_;  // for readiness alone: not part of the state
   std::uint64_t ack_number_ = 0;
   bool ack_changed_ = false;

@@ -55,7 +55,7 @@ std::optional<Ballot> ballot_in(const wire::AgreementMessage& body) {
 
 LogicalMachine::Readiness LogicalMachine::readiness(const wire::SiteData& data) const {
   if (!listens_to(data.site())) return Readiness::kNotListening;
-  if (memory_.learns()) return Readiness::kReady;  // it has no use for votes
+  if (memory_.learns() || lacks_state_) return Readiness::kReady;  // it has no use for votes
   const agreement::Progress wide = wide_->progress();
   View view = wide.changing ? wide.view - 1 : wide.view;
   const Sequence high = wide.stable + 2 * Sequence{config_.ordering.wide_checkpoint_interval};
@@ -137,7 +137,8 @@ bool LogicalMachine::under_way(SiteId to, const Bytes& body, std::size_t bytes) 
 // After each batch of events: what waits is work for which the leader site is responsible, and what
 // waits while another site leads is late, so that all sites are to know of it.
 void LogicalMachine::settle_work(LmOutputs& out) {
-  const bool expected = !pending_.empty() || memory_.awaits(wide_->progress().committed);
+  const bool expected =
+      !lacks_state_ && (!pending_.empty() || memory_.awaits(wide_->progress().committed));
   if (std::exchange(work_expected_, expected) != expected) {
     step_wide(agreement::WorkExpected{work_expected_}, out);
   }
@@ -147,7 +148,7 @@ void LogicalMachine::settle_work(LmOutputs& out) {
     pending_.new_leader();
   }
   // Also where this site is to lead next: it may be alone in the view that it goes to.
-  const bool late = !pending_.empty() && (wide.changing || wide.leader != self_);
+  const bool late = !lacks_state_ && !pending_.empty() && (wide.changing || wide.leader != self_);
   if (late) {
     for (const Bytes& update : pending_.to_tell()) {
       for (const auto& [site, link] : links_) {

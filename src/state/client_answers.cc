@@ -88,7 +88,7 @@ void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query
   // A probe that overtook reads would say that they were dropped.
   const bool in_line = wire::is_probe(query) && parked_.contains(query.client()) &&
                        std::ranges::any_of(parked_.at(query.client()).queries, &Parked::turn);
-  if (!in_line && query.min_sequence() <= execution_.executed()) return answer(connection, query);
+  if (!in_line && query.min_sequence() <= execution_.position()) return answer(connection, query);
   probe<"read waits for a newer state">();
   Waiting& own = parked_[query.client()];
   own.queries.push_back({connection, query});
@@ -110,7 +110,7 @@ void ClientAnswers::schedule_waiting() {
   std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
   for (auto& [client, waiting] : parked_) {
     for (Parked& parked : waiting.queries) {
-      if (parked.turn != 0 || parked.query.min_sequence() > execution_.executed()) continue;
+      if (parked.turn != 0 || parked.query.min_sequence() > execution_.position()) continue;
       parked.turn = ++turns_;
       box_.output().timers.push_back(
           {step::timer_id(step::TimerClass::kReads, turns_), Duration(0), client});
@@ -134,9 +134,10 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
   step::ToClient answer{connection, {}, {}};
   wire::QueryReply* reply = answer.message.mutable_query_reply();
   reply->set_id(query.id());
-  reply->set_sequence(execution_.executed());
+  reply->set_sequence(execution_.position());
   if (wire::is_probe(query)) {
     reply->set_next_session(execution_.table().next_session(query.client()));
+    reply->set_epoch(epoch_);
     reply->set_rules(execution_.rules().number());
   } else {
     Bytes result = execution_.query(query.client(), query.payload(), query.packed());

@@ -13,7 +13,8 @@ namespace steward::state {
 class ClientAnswers final : public step::Replies {
  public:
   // Both outlive it.
-  ClientAnswers(Execution& execution, step::Outbox& box) : execution_(execution), box_(box) {}
+  ClientAnswers(Execution& execution, step::Outbox& box, std::uint32_t epoch = 0)
+      : execution_(execution), box_(box), epoch_(epoch) {}
 
   // False: it has to be ordered.
   bool answer_executed(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin);
@@ -53,6 +54,7 @@ class ClientAnswers final : public step::Replies {
 
   Execution& execution_;
   step::Outbox& box_;
+  const std::uint32_t epoch_;  // its number
   const Bytes* receipt_ = nullptr;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;

@@ -14,6 +14,7 @@ namespace steward::state {
 namespace {
 
 constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // part of Feature::kRecords
+constexpr std::size_t kMostMarkedStates = 3;
 
 wire::Reply reply_to(const site::UpdateKey& key) {
   wire::Reply reply;
@@ -38,12 +39,14 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys,
-                     const ClientTable::Limits& table)
+                     const ClientTable::Limits& table, std::optional<crypto::Digest> initial)
     : keys_(std::move(keys)),
       service_(std::move(service)),
       pages_(pages),
       table_(table),
-      restore_(*service_, pages) {
+      restore_(*service_, pages),
+      change_(keys_.get()),
+      initial_digest_(initial) {
   set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
 
@@ -63,17 +66,24 @@ std::uint64_t Execution::unmoved_bytes() const {
 }
 
 void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
-  STEWARD_CHECK(sequence == executed_ + 1);
+  STEWARD_CHECK(has_state() && sequence == executed_ + 1);
   executed_ = sequence;
+  if (has_ended()) return probe<"batch ordered after the end of its epoch">();
+  const Sequence now = position();
   begin_batch_of(*service_);
-  for (const Bytes& update : batch->items) execute_update(sequence, update);
+  for (const Bytes& update : batch->items) execute_update(now, update);
   if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
   pages_.forest()->compact();
-  done_.push_back({sequence, batch});
-  if (wanted_.contains(sequence)) wanted_states_[sequence] = shared_pages();
+  done_.push_back({now, batch});
+  if (wanted_.contains(now)) wanted_states_[now] = shared_pages();
+  if (!std::exchange(is_marked_, false) || !is_changing() || has_ended()) return;
+  marked_states_[now] = shared_pages();
+  if (marked_states_.size() > kMostMarkedStates) marked_states_.erase(marked_states_.begin());
 }
 
+// After the end of an epoch, clients send their updates to the next one.
 bool Execution::settled(const site::UpdateKey& key) const {
+  if (has_ended()) return true;
   const ClientTable::Verdict verdict = table_.judge(key);
   return verdict == ClientTable::Verdict::kDuplicate || verdict == ClientTable::Verdict::kExpired;
 }
@@ -114,16 +124,19 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
       rules_.has(Feature::kRestore)) {
     Bytes result = restore_.execute(update.payload(), updates_++);
     if (const auto words = restore_.take_order()) {
-      orders_.add(executed_, update.client(), *words, rules_);
+      orders_.add(position(), update.client(), *words, rules_);
     }
     return result;
   }
   restore_.abandon();
+  if (is_operator && update.reconfigures() && rules_.has(Feature::kReconfiguration)) {
+    return reconfigure(update);
+  }
   if (is_operator && wire::raises_rules(update)) {
     const Rules raised(update.raise_rules());
     if (!rules_.includes(raised)) set_rules(raised);
     probe<"cluster version raised">();
-    orders_.add(executed_, update.client(), "rules " + std::to_string(rules_.number()), rules_);
+    orders_.add(position(), update.client(), "rules " + std::to_string(rules_.number()), rules_);
     ++updates_;
     return std::to_string(rules_.number());
   }
@@ -140,13 +153,21 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   });
 }
 
+Bytes Execution::reconfigure(const wire::Update& update) {
+  const ChangeState::Outcome outcome = change_.execute(update.payload(), executed_);
+  if (!outcome.words.empty()) orders_.add(position(), update.client(), outcome.words, rules_);
+  is_marked_ = true;
+  ++updates_;
+  return outcome.result.SerializeAsString();
+}
+
 Bytes Execution::serve(const Author& author, BytesView payload) {
   Bytes result = service_->apply_from(author, payload);
   STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
   ++updates_;
   if (pages_.forest()->has_written()) pages_.forest()->compact();  // one batch may write gigabytes
   const auto words = service_->take_order();
-  if (words && author.is_operator) orders_.add(executed_, Bytes(author.client), *words, rules_);
+  if (words && author.is_operator) orders_.add(position(), Bytes(author.client), *words, rules_);
   return result;
 }
 
@@ -185,7 +206,8 @@ std::optional<wire::Reply> Execution::reply(const site::UpdateKey& key, BytesVie
 }
 
 void Execution::add_status(wire::StatusReply& reply) {
-  reply.set_sequence(executed_);
+  reply.set_sequence(position());
+  reply.set_change_is_pending(is_changing());
   // Only a digest that is at hand, because computing one takes time and may read records.
   if (digest_ && digest_->first == executed_) reply.set_state_digest(digest_->second.str());
   reply.set_updates_executed(updates_);
@@ -223,16 +245,29 @@ Pages Execution::shared_pages() {
   return {pages.lower_bound(group_of(kExecutionPage)), pages.end()};
 }
 
+Pages Execution::final_pages() {
+  PageSet state(pages_.forest());
+  state.replace(shared_pages());
+  state.apply({{kExecutionPage, execution_page(change().ended_at())}}, 0);
+  return state.pages();
+}
+
 // The pages of the site's own machine stay.
 void Execution::install(Sequence sequence) {
   STEWARD_CHECK(holds(sequence));
   flush();
   const Pages before = pages_.pages();
   Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
-  after.merge(std::exchange(held_, std::nullopt)->second);
+  after.merge(sequence == 0 ? Pages(initial_.value()) : std::exchange(held_, std::nullopt)->second);
   pages_.replace(std::move(after));
   // Certified by the other sites: that it does not load is our own mistake.
-  STEWARD_CHECK(load(&before) && executed_ == sequence);
+  STEWARD_CHECK(load(&before));
+  if (sequence == 0) {  // It is the final state of the epoch before.
+    base_ += std::exchange(executed_, 0);
+    change_.begin_epoch();
+    initial_.reset();
+  }
+  STEWARD_CHECK(executed_ == sequence);
 }
 
 // Anyone may ask for the digest at any time, so it is computed once a sequence.
@@ -244,12 +279,18 @@ crypto::Digest Execution::digest() {
   return digest_->second;
 }
 
-void Execution::flush() {
+Bytes Execution::execution_page(Sequence sequence) const {
   wire::ExecutionPage page;
-  page.set_sequence(executed_);
+  page.set_sequence(sequence);
   page.set_updates(updates_);
   page.set_rules(rules_.number());
-  pages_.apply({{kExecutionPage, page.SerializeAsString()}}, 0);
+  page.set_base(base_);
+  return page.SerializeAsString();
+}
+
+void Execution::flush() {
+  pages_.apply({{kExecutionPage, execution_page(executed_)}}, 0);
+  pages_.apply(change_.collect(), kChangePage);
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
   pages_.apply(orders_.collect(), kOrdersPage);
@@ -291,13 +332,16 @@ bool Execution::load(const Pages* before) {
   digest_.reset();
   executed_ = page.sequence();
   updates_ = page.updates();
+  base_ = page.base();
+  if (has_state()) initial_.reset();
+  if (!change_.load(pages_.range(kChangePage, kRestorePage))) return false;
   const Rules stored(page.rules());
   if (!stored.is_known()) return false;
   if (!stored.is(rules_)) {
     set_rules(stored);
     before = nullptr;  // that is not what the service holds any more
   }
-  if (!table_.load(pages_.range(kTablePages, kRecordsPages), executed_)) return false;
+  if (!table_.load(pages_.range(kTablePages, kRecordsPages), position())) return false;
   const Restore::Loaded restore = restore_.load();
   if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
   if (restore == Restore::Loaded::kOtherKey) before = nullptr;

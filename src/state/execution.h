@@ -12,6 +12,7 @@
 
 #include "crypto/key_directory.h"
 #include "site/application.h"
+#include "state/change_state.h"
 #include "state/client_table.h"
 #include "state/order_trace.h"
 #include "state/page_keys.h"
@@ -28,18 +29,21 @@ class Execution : public site::Application, public step::OrderState {
  public:
   // `pages` receives the state's pages, under kTablePages and kServicePages; it outlives this.
   // `keys` say with which rules the cluster began, and who may raise them. Without keys
-  // the newest rules apply.
+  // the newest rules apply. `initial` is as for initial_state().
   Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
             std::shared_ptr<const crypto::KeyDirectory> keys = nullptr,
-            const ClientTable::Limits& table = {});
+            const ClientTable::Limits& table = {},
+            std::optional<crypto::Digest> initial = std::nullopt);
 
   void execute(Sequence sequence, const wire::BatchPtr& batch) override;
   crypto::Digest checkpoint() override;
   void install(Sequence sequence) override;
   bool settled(const site::UpdateKey& key) const override;
   bool due(const site::UpdateKey& key) const override {
-    return table_.judge(key) == ClientTable::Verdict::kExecute;
+    return !has_ended() && table_.judge(key) == ClientTable::Verdict::kExecute;
   }
+  std::optional<crypto::Digest> initial_state() const override { return initial_digest_; }
+  bool is_changing() const override { return change_.page().has_pending(); }
   bool has_reply(const site::UpdateKey& key, BytesView origin) const override {
     return reply(key, origin).has_value();
   }
@@ -52,7 +56,7 @@ class Execution : public site::Application, public step::OrderState {
 
   // The state now, as far as it is equal at all sites.
   Pages shared_pages();
-  // The same is kept at these sequence numbers, until it is taken.
+  // The same is kept at these positions, until it is taken.
   void want_states(std::set<Sequence> sequences) { wanted_ = std::move(sequences); }
   std::map<Sequence, Pages> take_wanted_states() { return std::exchange(wanted_states_, {}); }
   bool is_restoring() const { return restore_.is_under_way(); }
@@ -60,7 +64,10 @@ class Execution : public site::Application, public step::OrderState {
   // A state as servers of other sites have it at this sequence, fetched whole, for install.
   void hold(Sequence sequence, Pages pages) { held_.emplace(sequence, std::move(pages)); }
   void forget_held() { held_.reset(); }
-  bool holds(Sequence sequence) const { return held_ && held_->first == sequence; }
+  void hold_initial(Pages pages) { initial_ = std::move(pages); }
+  bool holds(Sequence sequence) const {
+    return sequence == 0 ? initial_.has_value() : held_ && held_->first == sequence;
+  }
   // The newest state at a checkpoint since the last call, to be given to others.
   std::optional<std::pair<Sequence, Pages>> take_checkpoint() {
     return std::exchange(checkpoint_, std::nullopt);
@@ -71,7 +78,20 @@ class Execution : public site::Application, public step::OrderState {
     return std::exchange(digests_, {});
   }
 
+  // --- Epochs (docs/protocols/reconfiguration.md)
+
+  // False in a new epoch until a state is installed.
+  bool has_state() const { return !initial_digest_ || base_ > 0; }
+  const wire::ChangePage& change() const { return change_.page(); }
+  // The batches after the end of an epoch are counted, but nothing in them is executed.
+  bool has_ended() const { return change().ended_at() > 0; }
+  Pages final_pages();  // as they were at that end
+  // The states that operators have marked for joining members since the last call, by position.
+  std::map<Sequence, Pages> take_marked_states() { return std::exchange(marked_states_, {}); }
+
+  // The ordering counts from the start of its epoch, and clients from the start of the cluster.
   Sequence executed() const override { return executed_; }
+  Sequence position() const { return base_ + (has_ended() ? change().ended_at() : executed_); }
   std::uint64_t updates() const override { return updates_; }
   Rules rules() const override { return rules_; }
   const ClientTable& table() const { return table_; }
@@ -99,6 +119,8 @@ class Execution : public site::Application, public step::OrderState {
 
  private:
   void execute_update(Sequence sequence, BytesView signed_update);
+  Bytes reconfigure(const wire::Update& update);
+  Bytes execution_page(Sequence sequence) const;
   Bytes apply(const wire::Update& update, BytesView signed_part);
   Bytes serve(const Author& author, BytesView payload);
   void set_rules(Rules rules);
@@ -112,6 +134,12 @@ class Execution : public site::Application, public step::OrderState {
   ClientTable table_;
   OrderTrace orders_;
   Restore restore_;
+  ChangeState change_;
+  const std::optional<crypto::Digest> initial_digest_;
+  std::optional<Pages> initial_;
+  std::map<Sequence, Pages> marked_states_;
+  bool is_marked_ = false;  // the batch that is being executed
+  Sequence base_ = 0;       // the position at which the epoch began
   Sequence executed_ = 0;
   std::uint64_t updates_ = 0;
   Rules rules_ = Rules::oldest();

@@ -28,7 +28,7 @@ void IdleCompaction::on_look_timer(Stable stable, std::uint64_t repaired_bytes) 
   const bool idle = is_idle();
   written_ = forest.figures().written;
   said_ = 0;
-  if (snapshots_.transferring()) return;
+  if (snapshots_.transferring() || snapshots_.awaits_state()) return;
   forest.forget_loaded();
   look_at_snapshots(false, stable.own);
   look_at_snapshots(true, stable.wide);

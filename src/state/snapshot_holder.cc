@@ -35,8 +35,8 @@ void SnapshotHolder::finish_step() {
   for (const Waiting& request : std::exchange(waiting_, {})) {
     if (const auto exact = passed.find(request.sequence); exact != passed.end()) {
       hold(request, exact->first, exact->second);
-    } else if (request.sequence <= execution_.executed()) {
-      hold(request, execution_.executed(), execution_.shared_pages());
+    } else if (request.sequence <= execution_.position()) {
+      hold(request, execution_.position(), execution_.shared_pages());
     } else {
       waiting_.push_back(request);
     }

@@ -134,7 +134,7 @@ void Snapshots::forget_fetched() {
   own_.abandon();
   if (wants_wide_) return;
   wide_.abandon();
-  forest().drafts().clear();
+  if (!awaits_state()) forest().drafts().clear();
   staging_.discard(box_.output().write);
 }
 
@@ -160,7 +160,8 @@ Snapshots::Outcome Snapshots::on(ServerId from, const wire::StateAnswer& in) {
     box_.count(counters::kTransferForeignPeer);
     return {};
   }
-  return follow(in.wide(), transfer(in.wide()).on(from, in, pages_.pages()));
+  return follow(in.wide(),
+                transfer(in.wide()).on(from, in, awaits_state() ? *older_ : pages_.pages()));
 }
 
 Snapshots::Outcome Snapshots::on_fetch_timer(bool wide) {

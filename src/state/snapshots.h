@@ -64,6 +64,10 @@ class Snapshots {
   bool fetching() const { return own_.fetching(); }
   bool transferring() const { return fetching() || wants_wide_; }
   void forget_fetched();
+  // While the server has no state in a new epoch, fetches reuse what it has of `older` instead.
+  // Null ends that, and `older` lives until then.
+  void await_state(const Pages* older) { older_ = older; }
+  bool awaits_state() const { return older_ != nullptr; }
 
   // The pages become these. Gives those that were there; `installed` follows when the server has
   // read the new ones.
@@ -103,6 +107,7 @@ class Snapshots {
   Transfer own_;  // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;
+  const Pages* older_ = nullptr;
   StoredCheckpoint stored_wide_;
   PageStaging staging_;
   bool move_timer_ = false;

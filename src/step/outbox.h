@@ -43,6 +43,10 @@ enum class TimerClass : std::uint64_t {
   kPace,
   kLogCheck,
   kHold,
+  kEpochPoll,
+  kHandover,
+  kPrefetch,
+  kFinalStateStored,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;

@@ -14,6 +14,7 @@ Bytes make_frame(const Outgoing& outgoing, const wire::Domain& domain, ServerId 
         signer.sign(wire::server_statement(domain, outgoing.kind, self, outgoing.body)));
   }
   if (outgoing.life) *envelope.mutable_life() = *outgoing.life;
+  envelope.set_epoch(wire::epoch_tag(domain));
   if (outgoing.attachment) envelope.set_attachment(outgoing.attachment->encoded);
   return envelope.SerializeAsString();
 }

@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "crypto/signature.h"
 #include "site/application.h"
 #include "site/jobs.h"
+#include "steward/cluster_config.h"
 #include "storage/store.h"
 #include "wire/batch.h"
 #include "wire/client.pb.h"
@@ -48,6 +50,17 @@ struct ToClient {
   Bytes client;
   wire::ClientMessage message;
 };
+
+// A question to a member of any epoch, over a connection like a client's. It may be lost.
+struct Question {
+  Bytes member;  // its identity key
+  ServerConfig address;
+  wire::EpochRequest request;
+};
+
+// What the host environment does when the step's write is durable. After any but kGoOn, the server
+// is not called again.
+enum class Then { kGoOn, kReopen, kRetire };
 
 struct TimerChange {
   TimerId timer = 0;
@@ -92,6 +105,11 @@ struct Output {
   // A trusted node has finished with these updates, although it sends no reply to them.
   std::vector<site::UpdateKey> settled;
   std::vector<std::string> orders;  // of operators, as lines for the log (order_trace.h)
+  std::vector<Question> questions;
+  // From now on these keys may connect to ask such questions.
+  std::optional<std::set<Bytes>> guests;
+  std::vector<TimerId> when_durable;  // These timers fire when a promise would leave.
+  Then then = Then::kGoOn;
   // Records could not be read. There is only `write` then, and the server is not called again. If
   // the code is kCorrupt, the world opens a new server on the store, which repairs the damage.
   std::optional<Error> failure;

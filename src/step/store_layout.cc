@@ -33,6 +33,13 @@ Bytes fetched_key(std::uint64_t number, PageKey page) {
 
 Bytes snapshot_key() { return "s"; }
 
+Bytes passed_key(Sequence position, PageKey page) {
+  Bytes key = "h";
+  append_u64(key, position);
+  append_u32(key, page);
+  return key;
+}
+
 void put_record(const agreement::Record& record, storage::WriteBatch& batch) {
   batch.puts.emplace_back(record_key(record.sequence, record.kind), record.data);
 }
@@ -120,7 +127,27 @@ void put_wide_page(PageKey page, const std::optional<Bytes>& content, storage::W
 
 void erase_wide(storage::WriteBatch& batch) { erase_range("w", "x", batch); }
 
+void erase_passed(Sequence position, storage::WriteBatch& batch) {
+  erase_range(passed_key(position, 0), passed_key(position + 1, 0), batch);
+}
+
+void erase_epoch(storage::WriteBatch& batch) {
+  for (const char letter : std::string_view("Ebefilprsvwyz")) {
+    erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
+  }
+}
+
 namespace {
+
+Status load_passed(const storage::Store& store, Stored& stored) {
+  auto pairs = store.scan("h");
+  if (!pairs) return pairs.error();
+  for (auto& [key, value] : *pairs) {
+    if (key.size() != 13) return corrupt("page of another epoch");
+    stored.passed[read_u64(key, 1)].emplace(read_u32(key, 9), std::move(value));
+  }
+  return {};
+}
 
 Status load_wide(const storage::Store& store, Stored& stored) {
   auto pairs = store.scan("w");
@@ -225,6 +252,7 @@ Result<Stored> load(const storage::Store& store) {
   if (Status status = load_snapshot(store, stored); !status) return status.error();
   if (Status status = load_wide(store, stored); !status) return status.error();
   if (Status status = load_digests(store, stored); !status) return status.error();
+  if (Status status = load_passed(store, stored); !status) return status.error();
   auto records = store.scan("r");
   if (!records) return records.error();
   for (auto& [key, value] : *records) {

@@ -16,6 +16,9 @@
 //   b <server:4>              SignedHeader: its word on when its memory began, if not at first
 //   v                         StartRecord: the server waits after its start (start_wait.h)
 //   y <slot:4>                <sequence:8> <digest:32> of a recent checkpoint (fork_watch.h)
+//   c <epoch:4>               EpochLink that leads on from that epoch (replica/epoch/epoch_store.h)
+//   C                         <epoch:4> of the log and the snapshot, unless that is the first
+//   h <position:8> <key:4>    pages of a state that passes between epochs (state/stored_states.h)
 //   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
 
@@ -38,6 +41,7 @@ Bytes record_key(Sequence sequence, std::uint8_t kind);
 Bytes page_key(PageKey key);
 Bytes fetched_key(std::uint64_t number, PageKey key);
 Bytes snapshot_key();
+Bytes passed_key(Sequence position, PageKey key);
 
 void put_record(const agreement::Record& record, storage::WriteBatch& batch);
 // Erases the records of all sequences from 1 to `last`, those put into `batch` before included.
@@ -59,6 +63,9 @@ void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t o
 void put_wide_marker(Sequence sequence, const crypto::Digest& digest, storage::WriteBatch& batch);
 void put_wide_page(PageKey key, const std::optional<Bytes>& content, storage::WriteBatch& batch);
 void erase_wide(storage::WriteBatch& batch);
+void erase_passed(Sequence position, storage::WriteBatch& batch);
+// Erases all that belongs to one epoch, which is everything but c, C, h and the keys of others.
+void erase_epoch(storage::WriteBatch& batch);
 
 struct Stored {
   std::vector<agreement::Record> records;
@@ -78,6 +85,7 @@ struct Stored {
   std::optional<wire::StartRecord> start;
   std::optional<wire::ForkStatus> fork;
   std::map<Sequence, Bytes> digests;
+  std::map<Sequence, std::map<PageKey, Bytes>> passed;  // by position
 };
 Result<Stored> load(const storage::Store& store);
 

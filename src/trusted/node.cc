@@ -119,7 +119,8 @@ step::Output Node::step(replica::Input input) {
       [&](replica::Resting& in) {
         heavy_keys_ = std::move(in.clients);
         if (!holds_back_) ordering_.throttle(heavy_keys_);
-      }};
+      },
+      [](replica::Answered&) {}};
   std::visit(take, input);
   return finish_step();
 }
@@ -178,6 +179,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
       },
       [&](const wire::StatusRequest& in) { box_.tell_status(connection, in.id(), status()); },
       [](const wire::SnapshotRequest&) {},  // Only the executors have the state.
+      [](const verify::EpochAsked&) {},     // Its cluster has only one epoch.
       [&](const verify::DeclaredGone& in) {
         ordering::declare_gone(in, epoch_, ordering_, box_);
         box_.tell_status(connection, in.request.id(), status());

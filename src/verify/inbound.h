@@ -103,11 +103,14 @@ struct Reported {
   Sequence proven = 0;  // by the receipt in it
 };
 
+// The sender is in an earlier or a later epoch, so its message means nothing here.
+struct OtherEpoch {};
+
 using Inbound =
     std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest, SiteDataReceived,
                  ForwardedUpdates, wire::StateRequest, wire::StateAnswer, RefreshReceived,
                  Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived,
-                 Delivered, Reported, wire::TrustedSiteMessage>;
+                 Delivered, Reported, wire::TrustedSiteMessage, OtherEpoch>;
 
 // An operator's order to renew the site's key shares, as the event to be ordered.
 struct RefreshOrdered {
@@ -121,7 +124,13 @@ struct DeclaredGone {
   Bytes client;
 };
 
+// Clients may ask this, and so may the members of any epoch.
+struct EpochAsked {
+  wire::EpochRequest request;
+  Bytes asker;
+};
+
 using ClientInbound = std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered,
-                                   DeclaredGone, wire::SnapshotRequest>;
+                                   DeclaredGone, wire::SnapshotRequest, EpochAsked>;
 
 }  // namespace steward::verify

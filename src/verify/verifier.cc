@@ -64,7 +64,7 @@ Verifier::Verifier(const ClusterConfig& config, std::shared_ptr<const crypto::Ke
     : config_(config),
       keys_(std::move(keys)),
       self_(self),
-      domain_{keys_->cluster_id().str(), config.epoch},
+      domain_(wire::domain_of(*keys_, config.epoch)),
       local_signs_(config.sites[self.site].protocol == LocalProtocol::kPbft),
       shape_(shape_of(config, self.site)),
       cache_(std::make_unique<Cache>()) {}
@@ -77,6 +77,9 @@ Result<wire::Verified<Inbound>> Verifier::from_server(ServerId from, BytesView f
   work.bytes += frame.size();
   auto envelope = wire::read<wire::Envelope>(frame, "envelope");
   if (!envelope) return envelope.error();
+  if (envelope->epoch() != wire::epoch_tag(domain_)) {
+    return wire::Verified<Inbound>(OtherEpoch{}, wire::Voucher{});
+  }
   if (envelope->site() != from.site || envelope->server() != from.server) {
     return bad_input("an envelope in another server's name");
   }
@@ -340,6 +343,10 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   const auto verified = [](auto value) {
     return wire::Verified<ClientInbound>(ClientInbound(std::move(value)), wire::Voucher{});
   };
+  if (message->has_epoch_request() && frame.size() <= limits::kMaxGuestFrameBytes) {
+    return verified(EpochAsked{message->epoch_request(), Bytes(client)});
+  }
+  if (!keys_->is_client(client)) return bad_input("a request of an unknown client");
   if (message->has_update()) {
     auto update = check_update(message->update().SerializeAsString(), work);
     if (!update) return update.error();

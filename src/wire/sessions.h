@@ -26,6 +26,8 @@ inline bool raises_rules(const Update& update) {
 
 // A probe asks where a server stands, and nothing of the service. To older programs it is a read.
 inline constexpr std::uint64_t kProbeIds = std::uint64_t{1} << 63;  // and above
+// This probe only asks for the server's epoch.
+inline constexpr std::uint64_t kEpochProbeId = ~std::uint64_t{0};
 inline bool is_probe(const Query& query) {
   return query.id() >= kProbeIds && query.payload().empty();
 }

@@ -3,15 +3,34 @@
 namespace steward::wire {
 namespace {
 
-Bytes tagged(std::string_view tag, const Domain& domain) {
+Bytes tagged(std::string_view tag, BytesView scope) {
   Bytes out;
   append_framed(out, tag);
-  append_framed(out, domain.cluster_id);
+  append_framed(out, scope);
+  return out;
+}
+
+// An epoch id covers the cluster's id.
+Bytes tagged(std::string_view tag, const Domain& domain) {
+  Bytes out = tagged(tag, domain.epoch_id.empty() ? domain.cluster_id : domain.epoch_id);
   append_u64(out, domain.epoch);
   return out;
 }
 
+void append_state(Bytes& out, const SharedState& state) {
+  append_u64(out, state.position());
+  append_framed(out, state.digest());
+}
+
 }  // namespace
+
+Domain domain_of(const crypto::KeyDirectory& keys, std::uint64_t epoch) {
+  return {keys.cluster_id().str(), epoch, keys.epoch_id};
+}
+
+std::uint64_t epoch_tag(const Domain& domain) {
+  return domain.epoch_id.empty() ? 0 : read_u64(domain.epoch_id, 0) | 1;
+}
 
 Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesView body) {
   Bytes out = tagged("steward/server", domain);
@@ -23,7 +42,8 @@ Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesVi
 }
 
 Bytes client_statement(const Domain& domain, BytesView update) {
-  Bytes out = tagged("steward/client", domain);
+  Bytes out = tagged("steward/client", domain.cluster_id);
+  append_u64(out, domain.epoch);
   append_framed(out, update);
   return out;
 }
@@ -65,6 +85,25 @@ Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epo
   Bytes out = tagged("steward/renewal", domain);
   append_u32(out, site);
   append_u64(out, share_epoch);
+  return out;
+}
+
+Bytes change_statement(BytesView cluster_id, BytesView change) {
+  return tagged("steward/change", cluster_id) + crypto::sha256(change).str();
+}
+
+Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state) {
+  Bytes out = tagged("steward/ready", cluster_id) + crypto::sha256(change).str();
+  append_state(out, state);
+  return out;
+}
+
+Bytes end_statement(BytesView cluster_id, const EpochEnd& end) {
+  Bytes out = tagged("steward/end of epoch", cluster_id);
+  append_framed(out, end.epoch_id());
+  append_framed(out, end.change_digest());
+  append_state(out, end.state());
+  append_u32(out, end.rules());
   return out;
 }
 

@@ -1,12 +1,13 @@
 // The byte strings that signatures cover. Each starts with a domain tag, the cluster's id and its
 // configuration epoch, so that nothing signed in one role, cluster or epoch serves in another
-// (PROTOCOLS, ground rule 3).
+// (PROTOCOLS, ground rule 3). Only a client's update stays valid when the configuration changes.
 #pragma once
 
 #include <cstdint>
 
 #include "common/bytes.h"
 #include "common/ids.h"
+#include "crypto/key_directory.h"
 #include "crypto/sha256.h"
 #include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
@@ -15,9 +16,14 @@
 namespace steward::wire {
 
 struct Domain {
-  Bytes cluster_id;  // digest of the cluster's public keys
-  std::uint64_t epoch = 0;
+  Bytes cluster_id;         // digest of the cluster's public keys
+  std::uint64_t epoch = 0;  // of the cluster file, which no change of the configuration alters
+  Bytes epoch_id = {};      // empty until the first such change
 };
+
+Domain domain_of(const crypto::KeyDirectory& keys, std::uint64_t epoch);
+// Tells the envelopes of different epochs apart.
+std::uint64_t epoch_tag(const Domain& domain);
 
 Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesView body);
 Bytes client_statement(const Domain& domain, BytesView update);
@@ -32,6 +38,14 @@ Bytes gone_statement(const Domain& domain, const GoneRequest& request);
 Bytes snapshot_statement(const Domain& domain, Sequence sequence, BytesView digest);
 // What deals and complaints of the renewal that leads to `share_epoch` are bound to.
 Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epoch);
+
+// The next three name their epoch by its id, so they need no domain.
+// What operators sign of an encoded Change.
+Bytes change_statement(BytesView cluster_id, BytesView change);
+// What a member signs when it could take part after that change, and holds this state.
+Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state);
+// What a member signs when it has stored the final state of an epoch.
+Bytes end_statement(BytesView cluster_id, const EpochEnd& end);
 
 // What a leaf's hash covers; `leaf.path` and `leaf.attachment` are not part of it.
 Bytes leaf_statement(const Domain& domain, SiteId site, const Leaf& leaf);

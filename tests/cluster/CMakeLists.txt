@@ -8,6 +8,8 @@ target_link_libraries(flooding_client PRIVATE steward_options steward_process st
 steward_test_code(flooding_client wire)
 add_executable(example_counter ${PROJECT_SOURCE_DIR}/examples/counter/main.cc)
 target_link_libraries(example_counter PRIVATE steward::client steward::server)
+add_executable(library_client ../releases/library_client.cc)
+target_link_libraries(library_client PRIVATE steward::client)
 add_executable(hiredis_client hiredis_client.cc)
 target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)
@@ -28,7 +30,8 @@ function(cluster_test name tier)
     RUN_SERIAL ${arg_ALONE}
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;LYING_SERVER=$<TARGET_FILE:lying_server>;\
 FLOODING_CLIENT=$<TARGET_FILE:flooding_client>;HIREDIS_CLIENT=$<TARGET_FILE:hiredis_client>;\
-HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>;COUNTER=$<TARGET_FILE:example_counter>")
+HIREDIS_TLS_CLIENT=$<TARGET_FILE:hiredis_tls_client>;COUNTER=$<TARGET_FILE:example_counter>;\
+LIBRARY_CLIENT=$<TARGET_FILE:library_client>")
 endfunction()
 
 cluster_test(accountability quick)
@@ -54,6 +57,7 @@ cluster_test(hosts ci)
 cluster_test(leader_site ci ALONE)
 cluster_test(lying_server ci)
 cluster_test(monitoring ci)
+cluster_test(reconfigure ci ALONE)
 cluster_test(records ci ALONE)
 cluster_test(rescue ci)
 cluster_test(results ci)
@@ -74,6 +78,7 @@ cluster_test(faults soak ALONE)
 cluster_test(graph_archive soak)
 cluster_test(lost_site soak ALONE)
 cluster_test(overload soak ALONE)
+cluster_test(recipes soak ALONE)
 cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
 

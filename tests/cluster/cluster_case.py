@@ -33,6 +33,7 @@ def wait_for(what, condition, timeout_s=PATIENCE_S):
 class ClusterCase(unittest.TestCase):
     """One cluster for all tests of a class, which leave all of it running."""
 
+    cluster_type = Cluster
     wide = "paxos"
     local = "single"
     sites = 3
@@ -49,9 +50,9 @@ class ClusterCase(unittest.TestCase):
     def setUpClass(cls):
         cls.directory = Path(tempfile.mkdtemp(prefix="steward-test-"))
         cls.addClassCleanup(shutil.rmtree, cls.directory, ignore_errors=True)
-        cls.cluster = Cluster(os.environ["STEWARD"], cls.directory, cls.wide, cls.local,
-                              cls.sites, cls.shaped, cls.ordering, cls.crypto, cls.timeouts,
-                              cls.topology, cls.top)
+        cls.cluster = cls.cluster_type(os.environ["STEWARD"], cls.directory, cls.wide, cls.local,
+                                       cls.sites, cls.shaped, cls.ordering, cls.crypto,
+                                       cls.timeouts, cls.topology, cls.top)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.write_file()
         cls.cluster.make_keys(*(f"--client={name}" for name in cls.clients), *cls.keygen)

@@ -7,7 +7,7 @@
 
 #include "client/client.h"
 #include "net/client_channel.h"
-#include "process/cluster_keys.h"
+#include "process/own_client.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward {
@@ -30,11 +30,10 @@ Bytes increment(const Bytes& client, std::uint64_t session) {
 }
 
 Error flood(const std::string& file, const std::string& keys, const std::string& name, int copies) {
-  const auto config = load_cluster_config(file);
-  if (!config) return config.error();
-  const auto own = process::load_client_of(*config, keys, name, {});
+  const auto own = process::load_client(file, keys, name, {});
   if (!own) return own.error();
-  const crypto::KeyDirectory& directory = own->cluster.directory;
+  const ClusterConfig* config = &own->config();
+  const crypto::KeyDirectory& directory = own->keys();
   boost::asio::io_context context;
   std::vector<std::unique_ptr<net::ClientChannel>> channels;
   for (const ServerConfig& server : config->sites[0].servers) {
@@ -42,7 +41,7 @@ Error flood(const std::string& file, const std::string& keys, const std::string&
     options.host = server.host;
     options.port = server.port;
     options.server_key = directory.sites[0].servers[channels.size()];
-    options.seed = Bytes(own->key.signer->copy_secret_seed().view());
+    options.seed = Bytes(own->signer->copy_secret_seed().view());
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [] {};
     callbacks.on_frame = [](const Bytes&) {};
@@ -52,7 +51,7 @@ Error flood(const std::string& file, const std::string& keys, const std::string&
     channels.push_back(std::move(*channel));
   }
   const wire::Domain domain{directory.cluster_id().str(), config->epoch};
-  const crypto::Signer& signer = *own->key.signer;
+  const crypto::Signer& signer = *own->signer;
   for (std::uint64_t session = 1;;) {
     const auto next = std::chrono::steady_clock::now() + kInterval;
     for (int i = 0; i < kUpdatesAtOnce; i += copies, ++session) {

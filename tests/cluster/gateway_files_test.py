@@ -275,8 +275,7 @@ class GatewayFiles(unittest.TestCase):
         first = self.list_revoking("root", "ann", "pem")
         self.append(first[:first.index(b"-----END")]
                     + self.list_revoking("intermediate", "eve", "pem"))
-        self.assertRaises(Exception, self.start)
-        self.assertIn("PEM", self.log())
+        self.assertRaisesRegex(Exception, "list that is not whole", self.start)
 
     def test_roots_that_have_signed_each_other_admit_the_clients_of_both(self):
         self.certify("new")

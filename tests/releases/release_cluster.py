@@ -11,8 +11,9 @@ from typing import Any, Optional
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests" / "cluster")]
 
+from changing_cluster import ChangingCluster, new_address  # type: ignore[import]  # noqa: E402
 from cluster_case import PATIENCE_S, Writer, wait_for  # type: ignore[import]  # noqa: E402
-from demolib.cluster import Cluster, free_ports  # noqa: E402
+from demolib.cluster import free_ports  # noqa: E402
 from demolib.resp import Redis, ReplyError  # noqa: E402
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
@@ -21,7 +22,7 @@ Json = dict[str, Any]
 ServerId = tuple[int, int]
 
 
-class ReleaseCluster(Cluster):
+class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
     """`steward` is the program for subcommands, and for processes that are given no other."""
 
     @classmethod
@@ -154,4 +155,4 @@ def connect(port: int, user: Optional[str] = None) -> Redis:
 
 
 __all__ = ["FIXTURES", "Json", "PATIENCE_S", "ROOT", "Redis", "ReleaseCluster", "ReplyError",
-           "ServerId", "Writer", "connect", "free_ports", "wait_for"]
+           "ServerId", "Writer", "connect", "free_ports", "new_address", "wait_for"]

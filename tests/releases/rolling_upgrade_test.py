@@ -15,7 +15,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from release_cluster import ROOT, ReleaseCluster, Writer, connect, free_ports, wait_for
+from release_cluster import (ROOT, ReleaseCluster, Writer, connect, free_ports, new_address,
+                             wait_for)
 
 RELEASE = "0e40f3d"
 # The counters of messages that a server could not verify or parse. Other counters tell of ordinary
@@ -242,6 +243,20 @@ class RollingUpgrade:
         self.replace_gateway(2, OLD)
         self.mark_a_user("raised")
         self.stop_and_check()
+
+        # Only new clients can follow a change of the configuration.
+        writer = SlowWriter(self.new_gateway_port, "changing")
+        self.writers.append(writer)
+        self.progress()
+        self.cluster.change("cluster replace-server", "--site=0", "--server=1", "--address",
+                            new_address())
+        self.progress()
+        self.stop_writers()
+        self.assertEqual(writer.failed, 0)
+        self.cluster.wait_settled(1)
+        with connect(self.cluster.gateway_ports[1], "inspector") as redis:
+            for writer in self.stopped_writers:
+                writer.verify(self, redis)
 
 
 class ComposedWithAccountability(RollingUpgrade, unittest.TestCase):

@@ -5,7 +5,7 @@
 
 #include "cli/client/presentable.h"
 #include "net/client_channel.h"
-#include "process/cluster_keys.h"
+#include "process/chain_file.h"
 #include "process/options.h"
 
 namespace steward::cli {
@@ -28,24 +28,48 @@ std::vector<ServerId> all_servers(const ClusterConfig& config) {
   return servers;
 }
 
-Status check_operator(const OperatorOptions& options, const ClusterConfig& config) {
-  const auto keys = process::load_keys_of(config, options.keys);
-  if (!keys) return keys.error();
-  const crypto::KeyDirectory& all = keys->directory;
-  for (std::size_t i = 0; i < all.client_names.size(); ++i) {
-    if (all.client_names[i] != options.client || all.is_operator(all.clients[i])) continue;
-    return bad_input("client '" + options.client + "' is not an operator: see --client");
-  }
-  return {};
+Result<std::shared_ptr<const process::OwnClient>> own_client(const OperatorOptions& options) {
+  if (options.loaded) return options.loaded;
+  auto own = process::load_client(options.cluster, options.keys, options.client,
+                                  process::make_unlock(options.unlock));
+  if (!own) return own.error();
+  process::follow_cluster(*own);
+  return options.loaded = std::make_shared<process::OwnClient>(std::move(*own));
+}
+
+Result<ClusterConfig> current_config(const OperatorOptions& options) {
+  const auto own = own_client(options);
+  if (!own) return own.error();
+  return (*own)->config();
+}
+
+Result<ClusterConfig> config_as_named(const OperatorOptions& options) {
+  auto named = process::peek_at_config(options.cluster);
+  if (!named) return named;
+  auto now = current_config(options);
+  const auto is_same = [](const SiteConfig& one, const SiteConfig& other) {
+    return one.name == other.name && one.members() == other.members();
+  };
+  if (!now || std::ranges::equal(named->sites, now->sites, is_same)) return now;
+  return bad_input("the cluster's sites or servers have changed since " +
+                   process::chain_path(options.cluster) +
+                   " was written: check the numbers with `steward cluster show`, as a user who may "
+                   "write that file, and run the command again");
+}
+
+Status check_operator(const OperatorOptions& options) {
+  const auto own = own_client(options);
+  if (!own) return own.error();
+  if ((*own)->keys().is_operator((*own)->signer->public_key())) return {};
+  return bad_input("client '" + options.client + "' is not an operator: see --client");
 }
 
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
                           const std::vector<ServerId>& servers, const wire::ClientMessage& request,
                           const std::function<bool(const wire::ClientMessage&)>& is_answer) {
-  const auto own = process::load_client_of(config, options.keys, options.client,
-                                           process::make_unlock(options.unlock));
+  const auto own = own_client(options);
   if (!own) return own.error();
-  const crypto::SecretBytes seed = own->key.signer->copy_secret_seed();
+  const crypto::SecretBytes seed = (*own)->signer->copy_secret_seed();
 
   boost::asio::io_context context;
   Heard heard;
@@ -59,7 +83,7 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
     net::ClientChannelOptions channel_options;
     channel_options.host = address.host;
     channel_options.port = address.port;
-    channel_options.server_key = own->cluster.directory.sites[id.site].member(id.server);
+    channel_options.server_key = (*own)->keys().sites[id.site].member(id.server);
     channel_options.seed = Bytes(seed.view());
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [&, id] { (void)channels.at(id)->send(frame); };

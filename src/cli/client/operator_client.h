@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "common/result.h"
 #include "common/time.h"
 #include "process/command_line.h"
+#include "process/own_client.h"
 #include "process/unlock.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
@@ -22,7 +24,16 @@ struct OperatorOptions {
   process::UnlockFlags unlock;
   std::string client = "operator";
   Duration timeout{3'000'000};
+  mutable std::shared_ptr<const process::OwnClient> loaded = {};  // by own_client()
 };
+
+// The client's key and the newest configuration. The first call loads the files and asks the
+// servers for changes, and later ones return the same.
+Result<std::shared_ptr<const process::OwnClient>> own_client(const OperatorOptions& options);
+Result<ClusterConfig> current_config(const OperatorOptions& options);
+// The same for a command that acts on the site or server which an option has named. It fails once
+// if their numbers have changed since the files were last brought up to date.
+Result<ClusterConfig> config_as_named(const OperatorOptions& options);
 
 // What came of a question to several servers: each is in one of the two.
 struct Heard {
@@ -38,7 +49,7 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
                           const std::function<bool(const wire::ClientMessage&)>& is_answer);
 
 // Servers do not answer the orders of a client that is no operator: this says why.
-Status check_operator(const OperatorOptions& options, const ClusterConfig& config);
+Status check_operator(const OperatorOptions& options);
 
 // --cluster, --keys, what opens them, and --client of a verb that asks servers.
 void add_operator_options(process::Verb verb, OperatorOptions& options);

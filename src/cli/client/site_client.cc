@@ -14,19 +14,15 @@ void add_site_client_options(process::Verb verb, SiteClientOptions& options) {
       .show_default();
 }
 
-Result<gateway::ClusterBackendOptions> backend_of(const ClusterConfig& config,
-                                                  const SiteClientOptions& options) {
-  const OperatorOptions& connection = options.connection;
-  if (Status site = process::check_site(config, options.site); !site) return site.error();
-  auto own = process::load_client_of(config, connection.keys, connection.client,
-                                     process::make_unlock(connection.unlock));
+Result<gateway::ClusterBackendOptions> backend_of(const SiteClientOptions& options) {
+  const auto own = own_client(options.connection);
   if (!own) return own.error();
-  return process::backend_of(config, options.site, std::move(*own));
+  if (Status site = process::check_site((*own)->config(), options.site); !site) return site.error();
+  return process::backend_of(**own, options.site);
 }
 
-Result<std::unique_ptr<SiteClient>> SiteClient::open(const ClusterConfig& config,
-                                                     const SiteClientOptions& options) {
-  auto prepared = backend_of(config, options);
+Result<std::unique_ptr<SiteClient>> SiteClient::open(const SiteClientOptions& options) {
+  auto prepared = backend_of(options);
   if (!prepared) return prepared.error();
   prepared->deadline = options.deadline;
   return open(std::move(*prepared));
@@ -53,6 +49,11 @@ Result<Bytes> SiteClient::raise_rules(std::uint32_t rules) {
 
 Result<Bytes> SiteClient::restore(Bytes step) {
   backend_->restore(std::move(step), [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<Bytes> SiteClient::reconfigure(Bytes step) {
+  backend_->reconfigure(std::move(step), [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 

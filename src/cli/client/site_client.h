@@ -23,19 +23,18 @@ struct SiteClientOptions {
 void add_site_client_options(process::Verb verb, SiteClientOptions& options);
 
 // With the keys of the client that the options name.
-Result<gateway::ClusterBackendOptions> backend_of(const ClusterConfig& config,
-                                                  const SiteClientOptions& options);
+Result<gateway::ClusterBackendOptions> backend_of(const SiteClientOptions& options);
 
 class SiteClient {
  public:
-  static Result<std::unique_ptr<SiteClient>> open(const ClusterConfig& config,
-                                                  const SiteClientOptions& options);
+  static Result<std::unique_ptr<SiteClient>> open(const SiteClientOptions& options);
   static Result<std::unique_ptr<SiteClient>> open(gateway::ClusterBackendOptions options);
 
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
   Result<Bytes> raise_rules(std::uint32_t rules);
   Result<Bytes> restore(Bytes step);
+  Result<Bytes> reconfigure(Bytes step);
   // Never from an older state than what came before.
   Result<Bytes> query(Bytes query);
 

@@ -139,7 +139,7 @@ SiteClientOptions client_of(const BackupFlags& flags) {
 }
 
 Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
-  auto client = SiteClient::open(config, client_of(flags));
+  auto client = SiteClient::open(client_of(flags));
   if (!client) return client.error();
   const auto ask = [&client](const Bytes& payload, bool ordered) {
     return ordered ? (*client)->submit(payload) : (*client)->query(payload);
@@ -179,12 +179,10 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
 }
 
 Status run_on_snapshot(const BackupFlags& flags) {
-  const auto config = load_cluster_config(flags.client.connection.cluster);
-  if (!config) return config.error();
-  if (flags.snapshot.empty()) {
-    return verify_snapshot(*config, flags.client.connection.keys, flags.verify);
-  }
-  return take_snapshot(*config, client_of(flags), flags.snapshot, flags.never_stale);
+  const OperatorOptions& connection = flags.client.connection;
+  if (flags.snapshot.empty())
+    return verify_snapshot(connection.cluster, connection.keys, flags.verify);
+  return take_snapshot(client_of(flags), flags.snapshot, flags.never_stale);
 }
 
 int run(const BackupFlags& flags) {
@@ -196,7 +194,9 @@ int run(const BackupFlags& flags) {
     return process::report(
         bad_input("the backup goes to standard output: add '> FILE', or --snapshot DIRECTORY"));
   }
-  const auto config = load_cluster_config(flags.client.connection.cluster);
+  const OperatorOptions& connection = flags.client.connection;
+  const auto config =
+      flags.data.empty() ? current_config(connection) : load_cluster_config(connection.cluster);
   if (!config) return process::report(config.error());
   const auto copied =
       flags.data.empty() ? back_up_cluster(*config, flags) : back_up_directory(*config, flags);

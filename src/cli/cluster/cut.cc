@@ -19,7 +19,7 @@ struct CutFlags {
 // Servers of the site are told to cut all other sites, so every server needs one message only: both
 // directions pass the servers of the cut site.
 int run(const CutFlags& flags) {
-  const auto config = load_cluster_config(flags.connection.cluster);
+  const auto config = config_as_named(flags.connection);
   if (!config) return process::report(config.error());
   if (!config->topology.shape) {
     return process::report(
@@ -43,8 +43,7 @@ int run(const CutFlags& flags) {
                                  [](const auto& message) { return message.has_cut_reply(); });
   if (!heard) return process::report(heard.error());
   if (heard->answers.empty()) {
-    if (Status may = check_operator(flags.connection, *config); !may)
-      return process::report(may.error());
+    if (Status may = check_operator(flags.connection); !may) return process::report(may.error());
     return process::report({ErrorCode::kUnavailable,
                             "no server of the site answers: " + heard->failures.begin()->second});
   }

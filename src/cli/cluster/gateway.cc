@@ -16,6 +16,7 @@
 #include "client/cluster_options.h"
 #include "common/log.h"
 #include "gateway/cluster_backend.h"
+#include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
 #include "process/monitoring.h"
@@ -50,10 +51,15 @@ std::string conditions(const gateway::AccessFiles& access) {
 
 int run(const GatewayFlags& flags) {
   process::outlive_signals();
-  const auto config = load_cluster_config(flags.client.connection.cluster);
-  if (!config) return process::report(config.error());
-  auto options = backend_of(*config, flags.client);
-  if (!options) return process::report(options.error());
+  // It starts without the servers, and follows changes once it runs.
+  const OperatorOptions& connection = flags.client.connection;
+  const auto own = process::load_client(connection.cluster, connection.keys, connection.client,
+                                        process::make_unlock(connection.unlock));
+  if (!own) return process::report(own.error());
+  const ClusterConfig* config = &own->config();
+  if (Status known = process::check_site(*config, flags.client.site); !known) {
+    return process::report(known.error());
+  }
   const SiteConfig& site = config->sites[flags.client.site];
   if (!flags.port && site.gateway_port == 0) {
     return process::report(
@@ -63,7 +69,8 @@ int run(const GatewayFlags& flags) {
   if (!logging) return process::report(logging.error());
   boost::asio::io_context context;
   boost::asio::signal_set signals(context, SIGINT, SIGTERM);
-  auto backend = gateway::ClusterBackend::open(context, std::move(*options));
+  auto backend =
+      gateway::ClusterBackend::open(context, process::backend_of(*own, flags.client.site));
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
   listen.servers = client::servers_for(*config, flags.client.site).size();

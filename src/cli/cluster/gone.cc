@@ -95,17 +95,15 @@ class GoneCommand {
   }
 
   Status make_statement(const Statuses& statuses, wire::GoneRequest& request) const {
-    if (Status may = check_operator(flags_.connection, config_); !may) return may;
-    const auto own =
-        process::load_client_of(config_, flags_.connection.keys, flags_.connection.client,
-                                process::make_unlock(flags_.connection.unlock));
+    if (Status may = check_operator(flags_.connection); !may) return may;
+    const auto own = own_client(flags_.connection);
     if (!own) return own.error();
     request.set_id(2);
     request.set_site(flags_.site);
     if (!is_site_) request.set_server(flags_.server);
     for (const ServerId id : waiting_in(statuses)) request.add_runs(statuses.at(id).wait().run());
-    const wire::Domain domain{own->cluster.directory.cluster_id().str(), config_.epoch};
-    request.set_signature(own->key.signer->sign(wire::gone_statement(domain, request)));
+    const wire::Domain domain = wire::domain_of((*own)->keys(), config_.epoch);
+    request.set_signature((*own)->signer->sign(wire::gone_statement(domain, request)));
     return {};
   }
 
@@ -115,7 +113,7 @@ class GoneCommand {
 };
 
 int declare_gone(const GoneFlags& flags) {
-  const auto config = load_cluster_config(flags.connection.cluster);
+  const auto config = config_as_named(flags.connection);
   if (!config) return process::report(config.error());
   if (Status site = process::check_site(*config, flags.site); !site)
     return process::report(site.error());

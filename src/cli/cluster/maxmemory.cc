@@ -52,9 +52,9 @@ int run(const MaxmemoryFlags& flags) {
     }
     request.set_new_maxmemory(*bytes);
   }
-  const auto cluster = load_cluster_config(flags.client.connection.cluster);
+  const auto cluster = current_config(flags.client.connection);
   if (!cluster) return process::report(cluster.error());
-  const auto client = SiteClient::open(*cluster, flags.client);
+  const auto client = SiteClient::open(flags.client);
   if (!client) return process::report(client.error());
   const auto memory = submit_maxmemory(**client, request, cluster->accountability.enabled);
   if (!memory) return process::report(memory.error());

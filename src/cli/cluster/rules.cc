@@ -126,11 +126,11 @@ int show(const OperatorOptions& connection, const ClusterConfig& config) {
 
 int run(const RulesFlags& flags) {
   const OperatorOptions& connection = flags.client.connection;
-  const auto config = load_cluster_config(connection.cluster);
+  const auto config = current_config(connection);
   if (!config) return process::report(config.error());
   if (!flags.raise) return show(connection, *config);
-  if (Status may = check_operator(connection, *config); !may) return process::report(may.error());
-  auto client = SiteClient::open(*config, flags.client);
+  if (Status may = check_operator(connection); !may) return process::report(may.error());
+  auto client = SiteClient::open(flags.client);
   if (!client) return process::report(client.error());
   if (const Status ready = make_all_ready(connection, *config); !ready)
     return process::report(ready.error());

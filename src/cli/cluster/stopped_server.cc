@@ -2,9 +2,10 @@
 
 #include <utility>
 
-#include "process/cluster_keys.h"
+#include "process/chain_file.h"
 #include "process/service_setup.h"
 #include "process/store_kind.h"
+#include "replica/epoch/epoch_store.h"
 #include "runtime/store_claim.h"
 #include "storage/rocks_store.h"
 
@@ -34,17 +35,21 @@ Result<std::unique_ptr<storage::Store>> open_stopped_store(const std::string& da
 
 Result<StoppedServer> StoppedServer::open(const ClusterConfig& config, const std::string& keys,
                                           const std::string& data) {
-  auto cluster = process::load_keys_of(config, keys);
-  if (!cluster) return cluster.error();
+  auto first = process::load_first_epoch(config, keys);
+  if (!first) return first.error();
   auto store = open_stopped_store(data);
   if (!store) return advise_another_server(store.error());
+  const auto owner = runtime::owner_of_store(**store, data, config, *first->current().keys);
+  if (!owner) return owner.error();
+  auto chain = replica::epoch_of_store(**store, std::move(*first));
+  if (!chain) return advise_another_server(chain.error());
+  const auto self = chain->current().keys->find_server(*owner);
+  if (!self) return bad_input("the server of " + data + " has not joined the cluster yet");
   replica::Server::Options options;
-  options.config = config;
-  options.keys = std::make_shared<crypto::KeyDirectory>(std::move(cluster->directory));
-  const auto self =
-      runtime::owner_of_store(**store, data, config, options.keys->cluster_id().view());
-  if (!self) return self.error();
+  options.config = chain->current().config;
+  options.keys = chain->current().keys;
   options.self = *self;
+  options.chain = std::move(*chain);
   options.state_machine = process::make_service(config, *options.keys);
   StoppedServer stopped;
   stopped.service_ = options.state_machine.get();

@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/dashboard/page.h"
 #include "cli/dashboard/state_json.h"
+#include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
 
@@ -70,16 +71,46 @@ class Recorder {
   std::optional<TaintWatcher> taint_;
 };
 
+// Watches the members of one epoch.
+struct Watch {
+  std::unique_ptr<StatusPoller> poller;
+  std::unique_ptr<Recorder> recorder;
+};
+
+Result<Watch> watch_members(const process::OwnClient& own, SiteId site, Duration timeout) {
+  auto client = process::backend_of(own, site < own.config().sites.size() ? site : 0);
+  client.deadline = kQuestionDeadline;
+  auto poller = StatusPoller::open(client, timeout);
+  if (!poller) return poller.error();
+  return Watch{std::move(*poller), std::make_unique<Recorder>(client)};
+}
+
+// The page begins anew with each epoch.
+void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Page& page,
+                  const std::stop_token& stop) {
+  for (auto next = Clock::now() + kPollInterval; !stop.stop_requested();) {
+    watch.poller->wait_until(next);
+    const auto asked_at = Clock::now();
+    next = asked_at + kPollInterval;
+    const Poll poll = watch.poller->poll(next);
+    page.publish(watch.recorder->record(poll, asked_at));
+    const std::uint32_t epoch = own.chain.current().number;
+    const auto is_ahead = [epoch](const auto& entry) { return entry.second.epoch() > epoch; };
+    if (std::ranges::none_of(poll.statuses, is_ahead)) continue;
+    process::follow_cluster(own);
+    if (own.chain.current().number == epoch) continue;
+    auto newer = watch_members(own, flags.client.site, flags.client.connection.timeout);
+    if (newer) watch = std::move(*newer);
+  }
+}
+
 int serve(const Flags& flags) {
-  const auto config = load_cluster_config(flags.client.connection.cluster);
-  if (!config) return process::report(config.error());
-  auto client = backend_of(*config, flags.client);
-  if (!client) return process::report(client.error());
-  client->deadline = kQuestionDeadline;
+  if (const auto client = backend_of(flags.client); !client) return process::report(client.error());
+  const process::OwnClient& own = *flags.client.connection.loaded;
   process::block_stop_signals();
   const Duration timeout = flags.client.connection.timeout;
-  const auto poller = StatusPoller::open(*client, timeout);
-  if (!poller) return process::report(poller.error());
+  auto watch = watch_members(own, flags.client.site, timeout);
+  if (!watch) return process::report(watch.error());
 
   Page page;
   http::ServerOptions options;
@@ -90,20 +121,15 @@ int serve(const Flags& flags) {
   if (!server) return process::report(server.error());
 
   // The first poll also has to connect, so it gets the whole timeout.
-  Recorder recorder(*client);
   const auto start = Clock::now();
-  page.publish(recorder.record((*poller)->poll(start + timeout), start));
-  fmt::print("The dashboard of {} is at http://127.0.0.1:{}/\n", config->name, (*server)->port());
+  page.publish(watch->recorder->record(watch->poller->poll(start + timeout), start));
+  fmt::print("The dashboard of {} is at http://127.0.0.1:{}/\n", own.config().name,
+             (*server)->port());
   std::fflush(stdout);
   process::say_ready();
 
   const std::jthread polling([&](const std::stop_token& stop) {
-    for (auto next = start + kPollInterval; !stop.stop_requested();) {
-      (*poller)->wait_until(next);
-      const auto asked_at = Clock::now();
-      next = asked_at + kPollInterval;
-      page.publish(recorder.record((*poller)->poll(next), asked_at));
-    }
+    keep_polling(flags, own, std::move(*watch), page, stop);
   });
   process::wait_for_stop_signal();
   return process::kExitOk;

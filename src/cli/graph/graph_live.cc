@@ -80,7 +80,7 @@ int run_forgive(const GraphLiveFlags& flags) {
 
 // Of any client: servers do not say of which.
 Result<bool> are_names_used_up(const OperatorOptions& connection) {
-  const auto config = load_cluster_config(connection.cluster);
+  const auto config = current_config(connection);
   if (!config) return config.error();
   wire::ClientMessage request;
   request.mutable_status_request()->set_id(1);

@@ -38,9 +38,9 @@ using Passed = std::vector<wire::Passage>;
 
 Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
   const OperatorOptions& connection = flags.live.connection;
-  const auto config = load_cluster_config(connection.cluster);
+  const auto config = config_as_named(connection);
   if (!config) return config.error();
-  if (Status status = check_operator(connection, *config); !status) return status.error();
+  if (Status status = check_operator(connection); !status) return status.error();
   ServerId server{flags.live.site, flags.server};
   if (std::ranges::count(all_servers(*config), server) == 0) {
     return bad_input("there is no server " + to_string(server));

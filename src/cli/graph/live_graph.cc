@@ -56,19 +56,17 @@ Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
   if (connection.cluster.empty() || connection.keys.empty()) {
     return bad_input("name a folder with --graph, or a running cluster with --cluster and --keys");
   }
-  auto config = load_cluster_config(connection.cluster);
+  auto config = current_config(connection);
   if (!config) return config.error();
   if (!config->accountability.enabled) {
     return bad_input(connection.cluster +
                      ": this cluster keeps no graph; see 'accountability' in "
                      "docs/configuration.md");
   }
-  auto client = SiteClient::open(*config, options);
-  if (!client) return client.error();
-  auto keys = process::load_keys_of(*config, connection.keys);
-  if (!keys) return keys.error();
-  return std::unique_ptr<LiveGraph>(
-      new LiveGraph(std::make_unique<Impl>(std::move(*client), std::move(*keys))));
+  auto backend = backend_of(options);
+  if (!backend) return backend.error();
+  backend->deadline = options.deadline;
+  return open(*backend);
 }
 
 Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const gateway::ClusterBackendOptions& options) {

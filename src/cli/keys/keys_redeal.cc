@@ -6,6 +6,7 @@
 #include "cli/keys/keys.h"
 #include "crypto/key_file_io.h"
 #include "crypto/rsa_shoup_redeal.h"
+#include "process/chain_file.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -85,6 +86,11 @@ Status write(const KeysRedealFlags& flags, crypto::ClusterKeys cluster,
 int run(const KeysRedealFlags& flags) {
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return process::report(config.error());
+  if (std::error_code none; std::filesystem::exists(process::chain_path(flags.cluster), none)) {
+    return process::report(
+        bad_input("the cluster's configuration has changed, so cluster.pub no longer has its keys: "
+                  "see 'Keys' in docs/reconfiguration.md"));
+  }
   if (Status status = process::check_site(*config, flags.site); !status)
     return process::report(status.error());
   auto cluster = process::load_keys_of(*config, flags.keys);

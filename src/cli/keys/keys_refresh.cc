@@ -68,22 +68,19 @@ class Refresh {
   }
 
   Status order(std::uint64_t epoch) {
-    const auto own =
-        process::load_client_of(config_, flags_.connection.keys, flags_.connection.client,
-                                process::make_unlock(flags_.connection.unlock));
+    const auto own = own_client(flags_.connection);
     if (!own) return own.error();
-    if (!own->cluster.directory.is_operator(own->key.signer->public_key())) {
+    if (!(*own)->keys().is_operator((*own)->signer->public_key())) {
       return bad_input("client '" + flags_.connection.client + "' is not an operator");
     }
-    const wire::Domain domain{own->cluster.directory.cluster_id().str(), config_.epoch};
+    const wire::Domain domain = wire::domain_of((*own)->keys(), config_.epoch);
     wire::ClientMessage request;
     request.mutable_refresh_request()->set_id(1);
     wire::RefreshOrder* order = request.mutable_refresh_request()->mutable_order();
     order->set_site(flags_.site);
     order->set_share_epoch(epoch);
-    order->set_client(own->key.signer->public_key());
-    order->set_signature(
-        own->key.signer->sign(wire::refresh_statement(domain, flags_.site, epoch)));
+    order->set_client((*own)->signer->public_key());
+    order->set_signature((*own)->signer->sign(wire::refresh_statement(domain, flags_.site, epoch)));
     const auto heard =
         ask(request, [](const auto& message) { return message.has_refresh_reply(); });
     return heard ? Status() : Status(heard.error());
@@ -128,7 +125,7 @@ class Refresh {
 };
 
 int run(const KeysRefreshFlags& flags) {
-  auto config = load_cluster_config(flags.connection.cluster);
+  auto config = config_as_named(flags.connection);
   if (!config) return process::report(config.error());
   if (Status site = process::check_site(*config, flags.site); !site)
     return process::report(site.error());

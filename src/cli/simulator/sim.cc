@@ -30,6 +30,7 @@ struct Flags {
   std::uint32_t jobs = 1;
   bool calm = false;
   bool byzantine = false;
+  bool reconfigure = false;
   bool json = false;
   bool shortest = false;
   bool probes = false;
@@ -46,15 +47,12 @@ nlohmann::json to_json(const sim::Latency& latency) {
 }
 
 void print_json(const sim::Report& report) {
-  nlohmann::json out = {{"seed", report.seed},
-                        {"trace", fmt::format("{:016x}", report.trace_hash)},
-                        {"passed", report.passed()},
-                        {"violations", report.violations},
-                        {"updates", report.updates},
-                        {"sequences", report.sequences},
-                        {"failed_requests", report.failed},
-                        {"messages", report.messages},
-                        {"simulated_us", report.simulated.count()}};
+  nlohmann::json out = {
+      {"seed", report.seed},         {"trace", fmt::format("{:016x}", report.trace_hash)},
+      {"passed", report.passed()},   {"violations", report.violations},
+      {"updates", report.updates},   {"sequences", report.sequences},
+      {"epochs", report.epochs},     {"failed_requests", report.failed},
+      {"messages", report.messages}, {"simulated_us", report.simulated.count()}};
   for (const sim::Latency& site : report.update_latency) {
     out["update_latency"].push_back(to_json(site));
   }
@@ -89,6 +87,7 @@ sim::RunOptions run_options(const Flags& flags) {
   options.vary_load = !flags.calm;
   if (flags.calm) options.faults = sim::kNoFaults;
   options.byzantine = flags.byzantine;
+  options.reconfigure = flags.reconfigure;
   return options;
 }
 
@@ -120,9 +119,10 @@ int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
     const std::string bad =
         flags.bad_clients > 0 ? fmt::format(" --bad-clients {}", flags.bad_clients) : "";
-    return fmt::format("steward sim {} --seed {} --crypto {} --duration {} --users {}{}{}{}",
+    return fmt::format("steward sim {} --seed {} --crypto {} --duration {} --users {}{}{}{}{}",
                        composition.arguments, seed, flags.crypto, flags.duration_s, flags.users,
-                       flags.calm ? " --calm" : "", flags.byzantine ? " --byzantine" : "", bad);
+                       flags.calm ? " --calm" : "", flags.byzantine ? " --byzantine" : "",
+                       flags.reconfigure ? " --reconfigure" : "", bad);
   };
   return sim::run_seeds(sweep, std::cout) ? process::kExitOk : process::kExitError;
 }
@@ -228,6 +228,9 @@ void add_sim(process::Verb app, int& exit_code) {
       .one_of({"ideal", "real"})
       .show_default();
   verb.add_flag("--calm", flags->calm, "Inject no faults");
+  verb.add_flag("--reconfigure", flags->reconfigure,
+                "Also change the configuration again and again: servers, sites,\n"
+                "protocols, settings and clients. Not with trusted nodes");
   verb.add_flag("--byzantine", flags->byzantine,
                 "Make up to f servers of each PBFT site Byzantine. With wide-area\n"
                 "PBFT, most runs also make F whole sites Byzantine");

@@ -20,7 +20,7 @@ bool is_signed_by(const ClusterConfig& config, const crypto::KeyDirectory& keys,
   if (server.site >= config.sites.size() || !config.sites[server.site].holds_state(server.server)) {
     return false;
   }
-  const Bytes statement = wire::snapshot_statement({keys.cluster_id().str(), config.epoch},
+  const Bytes statement = wire::snapshot_statement(wire::domain_of(keys, config.epoch),
                                                    certificate.sequence, certificate.digest.view());
   return keys.signatures->verify(keys.sites[server.site].member(server.server), statement,
                                  signature);

@@ -122,13 +122,13 @@ Status send_snapshot(const Snapshot& snapshot, SiteClient& client) {
 }
 
 Status restore(const RestoreFlags& flags) {
-  const auto config = load_cluster_config(flags.client.connection.cluster);
+  const auto config = current_config(flags.client.connection);
   if (!config) return config.error();
-  if (Status allowed = check_operator(flags.client.connection, *config); !allowed) return allowed;
+  if (Status allowed = check_operator(flags.client.connection); !allowed) return allowed;
   const auto snapshot = Snapshot::open(flags.snapshot);
   if (!snapshot) return snapshot.error();
   if (Status fits = check_accountability(*snapshot, *config); !fits) return fits;
-  auto own = backend_of(*config, flags.client);
+  auto own = backend_of(flags.client);
   if (!own) return own.error();
   if (Status fresh = check_new_keys(*snapshot, *own->directory); !fresh) return fresh;
   if (Status whole = snapshot->read("checking"); !whole) return whole;

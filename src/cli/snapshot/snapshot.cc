@@ -7,7 +7,7 @@
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
-#include "process/cluster_keys.h"
+#include "process/chain_file.h"
 #include "process/output.h"
 
 namespace steward::cli {
@@ -90,14 +90,16 @@ std::string signers_of(const SnapshotCertificate& certificate) {
 
 }  // namespace
 
-Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& options,
-                     const std::string& directory, bool never_stale) {
+Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
+                     bool never_stale) {
   const OperatorOptions& connection = options.connection;
-  if (Status allowed = check_operator(connection, config); !allowed) return allowed;
-  auto own = backend_of(config, options);
+  if (Status allowed = check_operator(connection); !allowed) return allowed;
+  auto own = backend_of(options);
   if (!own) return own.error();
   own->deadline = options.deadline;
-  own->config.cross_site_answers |= needs_several_sites(config);
+  const ClusterConfig& config = own->config;
+  own->needs_several_sites = needs_several_sites(config);
+  own->config.cross_site_answers |= own->needs_several_sites;
   const auto client = SiteClient::open(*own);
   if (!client) return client.error();
   const auto writer = SnapshotWriter::create(directory);
@@ -115,7 +117,7 @@ Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& optio
   const auto bytes = download(*certificate, **servers, **writer);
   if (!bytes) return bytes.error();
   const SnapshotManifest manifest{own->directory->cluster_id(), *certificate, {}, {}, !ordered};
-  if (Status done = (*writer)->finish(config, connection.keys, manifest); !done) return done;
+  if (Status done = (*writer)->finish(*own->chain, connection.keys, manifest); !done) return done;
   warn_if_stale(manifest.may_be_stale);
   fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
              directory, config.name, certificate->sequence, static_cast<double>(*bytes) / 1e6,
@@ -123,14 +125,16 @@ Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& optio
   return {};
 }
 
-Status verify_snapshot(const ClusterConfig& config, const std::string& keys,
+Status verify_snapshot(const std::string& cluster_file, const std::string& keys,
                        const std::string& directory) {
-  const auto trusted = process::load_keys_of(config, keys);
+  const auto first = load_cluster_config(cluster_file);
+  if (!first) return first.error();
+  const ClusterConfig& config = *first;
+  const auto trusted = process::load_first_epoch(config, keys);
   if (!trusted) return trusted.error();
   const auto snapshot = Snapshot::open(directory);
   if (!snapshot) return snapshot.error();
-  if (Status genuine = snapshot->check_against(config, trusted->directory); !genuine)
-    return genuine;
+  if (Status genuine = snapshot->check_against(*trusted); !genuine) return genuine;
   if (Status whole = snapshot->read("checking"); !whole) return whole;
   warn_if_stale(snapshot->may_be_stale);
   fmt::print(

@@ -8,11 +8,11 @@
 namespace steward::cli {
 
 // With `never_stale` it fails if the cluster orders nothing within the deadline of `options`.
-Status take_snapshot(const ClusterConfig& config, const SiteClientOptions& options,
-                     const std::string& directory, bool never_stale);
+Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
+                     bool never_stale);
 
 // `keys` is a directory that has the cluster's cluster.pub.
-Status verify_snapshot(const ClusterConfig& config, const std::string& keys,
+Status verify_snapshot(const std::string& cluster_file, const std::string& keys,
                        const std::string& directory);
 
 }  // namespace steward::cli

@@ -10,6 +10,7 @@
 #include "cli/snapshot/progress.h"
 #include "common/features.h"
 #include "crypto/key_file_io.h"
+#include "process/chain_file.h"
 #include "process/cluster_keys.h"
 #include "process/output.h"
 #include "state/page_keys.h"
@@ -35,6 +36,9 @@ Error unreadable_file(const std::string& directory, const Error& error) {
   std::error_code ignored;
   const bool is_damaged =
       error.code != ErrorCode::kIo && std::filesystem::is_directory(directory, ignored);
+  if (is_damaged && error.code != ErrorCode::kNotFound) {
+    return damaged_snapshot(directory, "a file is too large, or is no regular file");
+  }
   return {is_damaged ? ErrorCode::kCorrupt : error.code,
           directory + " is no complete snapshot: " + error.message};
 }
@@ -134,14 +138,14 @@ Status SnapshotWriter::add(BytesView piece) {
   return process::cannot_write(directory_ + kStateFile, errno);
 }
 
-Status SnapshotWriter::finish(const ClusterConfig& config, const std::string& keys,
+Status SnapshotWriter::finish(const epochs::Chain& chain, const std::string& keys,
                               SnapshotManifest manifest) {
   if (std::fflush(state_) != 0 || ::fsync(fileno(state_)) != 0) {
     return process::cannot_write(directory_ + kStateFile, errno);
   }
   const auto public_keys = crypto::read_public_file(crypto::cluster_keys_path(keys));
   if (!public_keys) return public_keys.error();
-  const std::string cluster_file = to_toml(config);
+  const std::string cluster_file = to_toml(chain.epochs().front()->config);
   manifest.cluster_file = crypto::sha256(cluster_file);
   manifest.keys_file = crypto::sha256(public_keys->view());
   const std::vector<std::pair<std::string, Bytes>> files = {
@@ -152,6 +156,7 @@ Status SnapshotWriter::finish(const ClusterConfig& config, const std::string& ke
     Status written = crypto::write_new_file(path, content, crypto::kSecretFileMode);
     if (!written) return written;
   }
+  if (Status saved = process::save_chain(directory_ + kClusterFile, chain); !saved) return saved;
   if (std::rename(directory_.c_str(), target_.c_str()) != 0)
     return process::cannot_write(target_, errno);
   return storage::sync_directory(target_ + "/..");
@@ -176,21 +181,26 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
   }
   Snapshot snapshot{directory, manifest->certificate, *std::move(config),
                     std::move(keys->directory), manifest->may_be_stale};
-  const Status certified = snapshot.check_against(snapshot.config, snapshot.keys);
+  const Status certified = snapshot.check_against(
+      {snapshot.config, std::make_shared<crypto::KeyDirectory>(snapshot.keys)});
   if (!certified) return certified.error();
   return snapshot;
 }
 
-Status Snapshot::check_against(const ClusterConfig& trusted,
-                               const crypto::KeyDirectory& of_cluster) const {
-  if (keys.cluster_id() != of_cluster.cluster_id()) {
+Status Snapshot::check_against(epochs::Chain chain) const {
+  if (keys.cluster_id().view() != chain.cluster_id()) {
     return bad_input(
         fmt::format("the snapshot in {} is of cluster '{}' with the id {}, and the keys are of "
                     "'{}' with the id "
                     "{}: see --cluster and --keys",
-                    directory, config.name, keys.cluster_id().hex(), trusted.name,
-                    of_cluster.cluster_id().hex()));
+                    directory, config.name, keys.cluster_id().hex(), chain.current().config.name,
+                    to_hex(chain.cluster_id())));
   }
+  if (!process::extend_from_file(directory + kClusterFile, chain)) {
+    return damaged_snapshot(directory, "its chain file is not that of its cluster");
+  }
+  const ClusterConfig& trusted = chain.current().config;
+  const crypto::KeyDirectory& of_cluster = *chain.current().keys;
   if (!keep_the_same_account(config, trusted)) {
     return damaged_snapshot(directory, "its settings of accountability are not the cluster's");
   }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/snapshot/manifest.h"
+#include "epochs/chain.h"
 #include "state/snapshot_walk.h"
 
 namespace steward::cli {
@@ -26,7 +27,7 @@ class SnapshotWriter {
 
   Status add(BytesView piece);
   // The snapshot is durable when it returns. `keys` is the directory that has cluster.pub.
-  Status finish(const ClusterConfig& config, const std::string& keys, SnapshotManifest manifest);
+  Status finish(const epochs::Chain& chain, const std::string& keys, SnapshotManifest manifest);
 
  private:
   SnapshotWriter(std::string target, std::string directory)
@@ -40,14 +41,14 @@ class SnapshotWriter {
 struct Snapshot {
   std::string directory;
   SnapshotCertificate certificate;
-  ClusterConfig config;  // of the cluster that it was taken of
+  ClusterConfig config;  // of the first epoch of the cluster that it was taken of
   crypto::KeyDirectory keys;
   bool may_be_stale = false;
 
   // Checks all but the state against the snapshot's own copies of the cluster file and keys.
   static Result<Snapshot> open(const std::string& directory);
-  // Checks the same against files that the caller trusts.
-  Status check_against(const ClusterConfig& trusted, const crypto::KeyDirectory& of_cluster) const;
+  // Checks the same against a first epoch that the caller trusts, and the snapshot's chain file.
+  Status check_against(epochs::Chain chain) const;
   // Reads and checks the state, and shows its progress. `after_piece` may end that with an error.
   Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
               const std::function<Status()>& after_piece = {}) const;

@@ -34,6 +34,14 @@ bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId 
   return statuses.contains({site, static_cast<ServerIndex>(view % servers)});
 }
 
+std::string how_to_replace(const ClusterConfig& config, ServerId id) {
+  if (std::ranges::any_of(config.sites, &SiteConfig::has_executors)) return "replace it";
+  return fmt::format(
+      "replace it: steward cluster replace-server --site {} --server {} --address HOST:PORT --out "
+      "DIRECTORY",
+      config.sites[id.site].name, id.server);
+}
+
 // Servers whose state differs from what most servers at the same sequence hold, not all of whom can
 // lie.
 std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses,
@@ -53,8 +61,8 @@ std::vector<std::string> find_diverged(const ClusterConfig& config, const Status
       diverged.insert(state->second.begin(), state->second.end());
       for (const ServerId id : state->second) {
         problems.push_back(
-            fmt::format("server {} holds another state than {} others at sequence {}",
-                        to_string(id), most->second.size(), sequence));
+            fmt::format("server {} holds another state than {} others at sequence {}; {}",
+                        to_string(id), most->second.size(), sequence, how_to_replace(config, id)));
       }
     }
   }
@@ -82,8 +90,9 @@ std::vector<std::string> find_accused(const ClusterConfig& config, const Statuse
     }
     if (accusers.size() < config.sites[id.site].quorums().one_correct()) continue;
     faulty.insert(id);
-    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; replace it",
-                                   to_string(id), accusers.size(), wire::to_string(most->first)));
+    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; {}", to_string(id),
+                                   accusers.size(), wire::to_string(most->first),
+                                   how_to_replace(config, id)));
   }
   return problems;
 }

@@ -225,7 +225,8 @@ TEST(Health, WordsOffencesItself) {
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
             "server 1.2 is faulty, say 2 others: it did wrong in a way that is not known here; "
-            "replace it");
+            "replace it: steward cluster replace-server --site " +
+                config.sites[1].name + " --server 2 --address HOST:PORT --out DIRECTORY");
 }
 
 TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
@@ -565,7 +566,8 @@ TEST_F(TrustedHealth, OneTrustedNodeIsBelievedAndOneExecutorIsNot) {
 
 TEST_F(TrustedHealth, OnlyTheStatesOfExecutorsAreCompared) {
   statuses_.at({0, 4}).set_state_digest("other");
-  EXPECT_EQ(health().problems, Lines{"server 0.4 holds another state than 2 others at sequence 7"});
+  EXPECT_EQ(health().problems,
+            Lines{"server 0.4 holds another state than 2 others at sequence 7; replace it"});
 }
 
 }  // namespace

@@ -149,6 +149,8 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                     {"updates_before_history", graph.updates_before_history()},
                     {"digest", to_hex(graph.digest())}};
   }
+  out["epoch"] = status.epoch();
+  out["change_is_pending"] = status.change_is_pending();
   out["evidence"] = nlohmann::json::array();
   for (const wire::Evidence& evidence : status.evidence()) {
     const bool site = evidence.has_site();
@@ -338,7 +340,7 @@ void print_counters(const Statuses& statuses) {
 }
 
 int run(const StatusFlags& flags) {
-  const auto config = load_cluster_config(flags.connection.cluster);
+  const auto config = current_config(flags.connection);
   if (!config) return process::report(config.error());
   wire::ClientMessage request;
   request.mutable_status_request()->set_id(1);

@@ -32,13 +32,13 @@ bool SiteCatchUp::lacks_state(const wire::Batch& batch) const {
 
 void SiteCatchUp::finish_step() {
   const auto& wanted = machine_.wanted_state();
-  const Sequence n = wanted ? wanted->certificate.sequence() : 0;
+  const auto n = wanted ? std::optional(wanted->certificate.sequence()) : std::nullopt;
   if (n != std::exchange(wanted_, n)) {
     transfers_.stop_wide();
-    if (n == 0) transfers_.drop_wide();
-    if (n > 0 && !transfers_.holds_wide(n)) fetch_wanted_state();
+    if (!n) transfers_.drop_wide();
+    if (n && !transfers_.holds_wide(*n)) fetch_wanted_state();
   }
-  if (n == 0 || !transfers_.holds_wide(n) || transfers_.is_disputed()) return;
+  if (!n || !transfers_.holds_wide(*n) || transfers_.is_disputed()) return;
   const auto generation = votes_.generation_of(site::kStateTimer);
   if (!generation || *generation == std::exchange(voted_generation_, *generation)) return;
   box_.output().sync = true;
@@ -48,6 +48,7 @@ void SiteCatchUp::finish_step() {
 // The first source is in the site that showed the certificate, and differs from server to server.
 void SiteCatchUp::fetch_wanted_state() {
   const auto& [certificate, site] = *machine_.wanted_state();
+  if (certificate.sequence() == 0) return;  // The server fetches an initial state by itself.
   const SiteConfig& there = epoch_.cluster.sites[site];
   transfers_.fetch_wide(certificate,
                         {site, there.first_holder() + epoch_.self.server % there.holders().peers});

@@ -39,7 +39,7 @@ class SiteCatchUp {
   TimeoutVotes& votes_;
   step::Outbox& box_;
   std::deque<agreement::Commit> stalled_;
-  Sequence wanted_ = 0;                 // the state that the machine wants, or 0
+  std::optional<Sequence> wanted_;      // the state that the machine wants
   std::uint64_t voted_generation_ = 0;  // of the state timer, when this server last voted
 };
 

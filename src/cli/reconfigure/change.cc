@@ -1,0 +1,266 @@
+#include "cli/reconfigure/change.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "cli/reconfigure/change_run.h"
+#include "cli/reconfigure/difference.h"
+#include "config/settings.h"
+#include "epochs/safety.h"
+#include "process/exit_code.h"
+#include "process/options.h"
+#include "process/output.h"
+
+namespace steward::cli {
+namespace {
+
+// Prints text as it comes, or one JSON object at the end.
+class ChangeReport {
+ public:
+  explicit ChangeReport(bool is_json) : is_json_(is_json) {}
+
+  void describe(const epochs::Epoch& now, const epochs::Proposal& proposal,
+                const std::set<Bytes>& silent);
+  void instruct(const std::vector<std::string>& instructions) {
+    json_["instructions"] = instructions;
+    for (const std::string& line : instructions) say(line);
+  }
+  int end(const char* state, const std::string& sentence) {
+    json_["state"] = state;
+    say(sentence);
+    if (is_json_) fmt::print("{}\n", json_.dump(2));
+    return process::kExitOk;
+  }
+  int fail(const Error& error) {
+    json_["state"] = error.code == ErrorCode::kUnhealthy ? "pending" : "failed";
+    json_["error"] = error.message;
+    if (is_json_) {
+      fmt::print("{}\n", json_.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+    }
+    return process::report(error);
+  }
+
+ private:
+  void say(const std::string& line) const {
+    if (is_json_) return;
+    fmt::print("{}\n", line);
+    process::flush_answer();
+  }
+
+  const bool is_json_;
+  nlohmann::json json_ = nlohmann::json::object();
+};
+
+// The switch needs a quorum of both configurations.
+void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& proposal,
+                            const std::set<Bytes>& silent) {
+  const epochs::Epoch& next = *proposal.next;
+  const std::vector<std::string> lines = differences(now, next);
+  std::vector<std::string> absent;
+  for (const epochs::Member& member : next.members()) {
+    if (proposal.absent.contains(member.key)) absent.push_back(to_string(member.id));
+  }
+  const std::string before = tolerance_text(now, silent);
+  const std::string after = tolerance_text(next, proposal.absent);
+  const std::string during = before == after ? before : "only what both of these tolerate";
+  json_.update({{"epoch", next.number},
+                {"difference", lines},
+                {"absent", absent},
+                {"tolerates", {{"before", before}, {"during", during}, {"after", after}}}});
+  say(fmt::format("Epoch {} would differ from epoch {} in this:\n  {}", next.number, now.number,
+                  fmt::join(lines, "\n  ")));
+  if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(absent, ", ")));
+  say(fmt::format("Further faults tolerated:\n  before: {}\n  during: {}\n  after:  {}", before,
+                  during, after));
+}
+
+// This one is no setting of the cluster file.
+constexpr std::string_view kOperatorsNeeded = "operators_needed=";
+
+Status apply_settings(const std::vector<std::string>& settings, epochs::Draft& draft) {
+  std::vector<std::string> of_file;
+  for (const std::string& setting : settings) {
+    if (!setting.starts_with(kOperatorsNeeded)) {
+      of_file.push_back(setting);
+      continue;
+    }
+    const auto count = process::whole_number(setting.substr(kOperatorsNeeded.size()));
+    if (!count || *count > UINT32_MAX) return bad_input(setting + ": give a number of operators");
+    draft.set_operators_needed(static_cast<std::uint32_t>(*count));
+  }
+  auto config = config::with_settings(draft.config(), of_file);
+  if (!config) return config.error();
+  draft.config() = std::move(*config);
+  return {};
+}
+
+Result<std::set<Bytes>> absent_members(const ChangeFlags& flags, const ChangeRun& run,
+                                       const wire::Configuration& next) {
+  std::set<Bytes> away = run.silent();
+  const std::vector<epochs::Member> members = run.chain().current().members();
+  for (const std::string& name : flags.absent) {
+    const auto member =
+        std::ranges::find(members, name, [](const auto& one) { return to_string(one.id); });
+    if (member == members.end()) {
+      return bad_input("--absent " + name + ": give a server as `steward status` shows it");
+    }
+    away.insert(member->key);
+  }
+  std::set<Bytes> absent;
+  for (const wire::KeysOfSite& site : next.sites()) {
+    for (const Bytes& key : site.servers()) {
+      if (away.contains(key)) absent.insert(key);
+    }
+  }
+  return absent;
+}
+
+Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit,
+                                      const ChangeRun& run, std::uint64_t last_serial,
+                                      NewKeys& keys) {
+  const epochs::Chain& chain = run.chain();
+  epochs::Draft draft(chain.current());
+  if (Status edited = edit(draft, keys); !edited) return edited.error();
+  if (keys.has_unused_keys())
+    return bad_input("--public-key is given more often than it is needed");
+  if (Status set = apply_settings(flags.settings, draft); !set) return set.error();
+  const auto next = draft.finish([&keys](const auto& config, SiteId site, const auto& servers) {
+    return keys.site_key(config, site, servers);
+  });
+  if (!next) return next.error();
+  const auto absent = absent_members(flags, run, *next);
+  if (!absent) return absent.error();
+  Bytes change = epochs::encode_change(chain, last_serial, &*next, *absent);
+  auto proposal = chain.read(epochs::sign_change(chain, std::move(change), *run.own().signer));
+  if (!proposal) return proposal;
+  if (Status safe = epochs::check_safety(chain, *proposal); !safe) return safe.error();
+  if (!proposal->next->keys->is_operator(run.own().signer->public_key())) {
+    return bad_input("an operator cannot disable its own key: run the command as another one");
+  }
+  if (differences(chain.current(), *proposal->next).empty()) {
+    return bad_input("the cluster has this configuration already");
+  }
+  return proposal;
+}
+
+int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, ChangeReport& report) {
+  const auto page = run.propose(std::move(change));
+  if (!page) return report.fail(page.error());
+  const auto proposal = run.chain().read(page->pending());
+  if (!proposal) return report.fail(proposal.error());
+  if (!proposal->is_approved) {
+    return report.end("pending",
+                      fmt::format("{} of {} operators have approved the change. The next one runs "
+                                  "`steward cluster resume`.",
+                                  page->pending().signatures_size(),
+                                  run.chain().current().keys->operators_needed));
+  }
+  if (flags.no_wait) {
+    return report.end("pending", "The change is pending. `steward cluster resume` completes it.");
+  }
+  process::remark("the change is pending; after an interruption, run `steward cluster resume`\n");
+  std::optional<ChangeRun::Clock::time_point> deadline;
+  if (flags.timeout_s > 0)
+    deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
+  if (Status done = run.bring_into_force(*proposal, deadline); !done)
+    return report.fail(done.error());
+  return report.end("in force", fmt::format("Epoch {} is in force.", proposal->next->number));
+}
+
+Result<wire::ChangePage> page_with_change(ChangeRun& run) {
+  auto page = run.mark();
+  if (page && !page->has_pending()) return bad_input("no change is pending");
+  return page;
+}
+
+}  // namespace
+
+int make_change(const ChangeFlags& flags, const Edit& edit) {
+  ChangeReport report(flags.json);
+  const auto opened = ChangeRun::open(flags.connection);
+  if (!opened) return report.fail(opened.error());
+  ChangeRun& run = **opened;
+  const auto page = flags.dry_run ? Result<wire::ChangePage>(wire::ChangePage()) : run.mark();
+  if (!page) return report.fail(page.error());
+  if (page->has_pending()) {
+    return report.fail(bad_input(
+        "another change is pending: see `steward cluster show`, and resume or withdraw it"));
+  }
+  NewKeys keys(flags.public_keys, flags.dry_run);
+  const auto proposal = draft_change(flags, edit, run, page->serial(), keys);
+  if (!proposal) return report.fail(proposal.error());
+  report.describe(run.chain().current(), *proposal, run.silent());
+  if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
+  if (keys.has_secrets() && flags.out.empty()) {
+    return report.fail(bad_input("the change needs new keys: give --out DIRECTORY for them"));
+  }
+  const auto instructions =
+      keys.write(flags.out, flags.connection.keys, run.chain(), *proposal->next);
+  if (!instructions) return report.fail(instructions.error());
+  report.instruct(*instructions);
+  return follow_change(flags, run, proposal->encoded(), report);
+}
+
+int resume_change(const ChangeFlags& flags) {
+  ChangeReport report(flags.json);
+  const auto opened = ChangeRun::open(flags.connection);
+  if (!opened) return report.fail(opened.error());
+  ChangeRun& run = **opened;
+  const auto page = page_with_change(run);
+  if (!page) return report.fail(page.error());
+  const auto proposal = run.chain().read(page->pending());
+  if (!proposal) return report.fail(proposal.error());
+  if (Status safe = epochs::check_safety(run.chain(), *proposal); !safe)
+    return report.fail(safe.error());
+  report.describe(run.chain().current(), *proposal, run.silent());
+  if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
+  return follow_change(flags, run, proposal->encoded(), report);
+}
+
+int withdraw_change(const ChangeFlags& flags) {
+  ChangeReport report(flags.json);
+  const auto opened = ChangeRun::open(flags.connection);
+  if (!opened) return report.fail(opened.error());
+  ChangeRun& run = **opened;
+  const auto page = page_with_change(run);
+  if (!page) return report.fail(page.error());
+  if (const auto proposal = run.chain().read(page->pending())) {
+    report.describe(run.chain().current(), *proposal, run.silent());
+  }
+  if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
+  const auto after = run.propose(epochs::encode_change(run.chain(), page->serial(), nullptr, {}));
+  if (!after) return report.fail(after.error());
+  return report.end("withdrawn",
+                    "The change is withdrawn. Stop any server that was started for it.");
+}
+
+void add_report_options(process::Verb verb, ChangeFlags& flags) {
+  add_operator_options(verb, flags.connection);
+  verb.add_flag("--json", flags.json, "Print one JSON object instead of text");
+  verb.add_flag("--dry-run", flags.dry_run,
+                "Show the difference and the faults tolerated, and change nothing");
+}
+
+void add_waiting_options(process::Verb verb, ChangeFlags& flags) {
+  add_report_options(verb, flags);
+  verb.add_flag("--no-wait", flags.no_wait,
+                "Leave the change pending; `steward cluster resume` completes it");
+  verb.add_option("--timeout", flags.timeout_s,
+                  "Stop waiting after this many seconds, with exit code 5. By default\n"
+                  "the command waits until the change is in force");
+}
+
+void add_change_options(process::Verb verb, ChangeFlags& flags) {
+  add_waiting_options(verb, flags);
+  verb.add_option("--set", flags.settings,
+                  "Also change a setting, as KEY=VALUE (see `steward cluster set`)");
+  verb.add_option("--absent", flags.absent,
+                  "Do not wait for this server, such as 1.2. It counts as a fault.\n"
+                  "Servers that do not answer are absent without this option");
+  verb.add_option("--out", flags.out, "Directory for the folders with new keys").not_empty();
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,180 @@
+#include "cli/reconfigure/change_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "cli/client/presentable.h"
+#include "cli/reconfigure/difference.h"
+#include "epochs/draft.h"
+#include "epochs/safety.h"
+#include "process/backend.h"
+#include "process/chain_file.h"
+#include "process/output.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr Duration kPatienceWithMember = 3s;
+constexpr Duration kPollPause = 100ms;
+constexpr Duration kShownAfter = 1s;  // Shorter waits are not worth a line.
+// What a joining server has to fetch during the pause was written since the last mark.
+constexpr Duration kFreshMark = 2s;
+constexpr int kMostFresherMarks = 5;
+// A member that has restarted, or has skipped the mark by a state transfer, needs a new one.
+constexpr Duration kMarkAgain = 4s;
+
+bool has_passed(std::optional<ChangeRun::Clock::time_point> deadline) {
+  return deadline && ChangeRun::Clock::now() >= *deadline;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ChangeRun>> ChangeRun::open(const OperatorOptions& options) {
+  const auto own = own_client(options);
+  if (!own) return own.error();
+  if (Status possible = epochs::check_changeable((*own)->chain.current()); !possible) {
+    return possible.error();
+  }
+  if (Status allowed = check_operator(options); !allowed) return allowed.error();
+  std::unique_ptr<ChangeRun> run(new ChangeRun(**own));
+  const auto site = run->survey();
+  if (!site) return site.error();
+  auto client = SiteClient::open(process::backend_of(run->own_, *site));
+  if (!client) return client.error();
+  run->client_ = std::move(*client);
+  return run;
+}
+
+// Returns the site that lacks the fewest servers.
+Result<SiteId> ChangeRun::survey() {
+  const epochs::Epoch& now = chain().current();
+  wire::ClientMessage question;
+  question.mutable_status_request()->set_id(1);
+  const auto answers = poll_.ask(now.members(), question, kPatienceWithMember);
+  std::set<Bytes> raised;
+  std::vector<std::size_t> missing(now.config.sites.size());
+  for (const epochs::Member& member : now.members()) {
+    const auto answer = answers.find(member.key);
+    if (answer == answers.end()) {
+      silent_.insert(member.key);
+      ++missing[member.id.site];
+    } else if (Rules(answer->second.status_reply().rules()).has(Feature::kReconfiguration)) {
+      raised.insert(member.key);
+    }
+  }
+  if (answers.empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
+  if (!now.includes_correct(raised) && raised.size() == answers.size()) {
+    return Error{ErrorCode::kUnavailable, "too few servers answer: see `steward status`"};
+  }
+  if (!now.includes_correct(raised)) {
+    return bad_input(fmt::format("changes need cluster version {}: run `steward rules --raise`",
+                                 Rules::first_with(Feature::kReconfiguration).number()));
+  }
+  return static_cast<SiteId>(std::ranges::min_element(missing) - missing.begin());
+}
+
+Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
+  const auto answer = client_->reconfigure(step.SerializeAsString());
+  if (!answer) return answer.error();
+  wire::ChangeResult result;
+  if (!result.ParseFromString(*answer)) return Error{ErrorCode::kCorrupt, "a malformed answer"};
+  if (result.epoch_id() != chain().current().id()) {
+    return bad_input("the configuration has changed meanwhile: see `steward cluster history`");
+  }
+  if (result.refusal().empty()) return result.page();
+  return bad_input(presentable(result.refusal()) + ": see `steward cluster show`");
+}
+
+Result<wire::ChangePage> ChangeRun::mark() { return order({}); }
+
+Result<wire::ChangePage> ChangeRun::propose(Bytes change) {
+  wire::ChangeStep step;
+  *step.mutable_propose() = epochs::sign_change(chain(), std::move(change), *own_.signer);
+  return order(step);
+}
+
+void ChangeRun::show(const epochs::Progress& progress) {
+  std::map<Bytes, std::string> reasons;
+  for (const auto& [member, reason] : progress.waiting) {
+    reasons[member.key] = reason;
+    if (shown_[member.key] == reason) continue;
+    process::remark("waiting for server {} at {}, which {}\n", to_string(member.id),
+                    address_text(member.address), reason);
+  }
+  shown_ = std::move(reasons);
+}
+
+Result<wire::AllReady> ChangeRun::await_members(const epochs::Proposal& proposal,
+                                                std::optional<Clock::time_point> deadline) {
+  const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
+  for (int fresher_marks = 0;;) {
+    const auto page = mark();
+    if (!page) return page.error();
+    if (page->pending().change() != proposal.encoded()) {
+      return bad_input("the change has been withdrawn meanwhile");
+    }
+    wire::EpochRequest request = chain().request();
+    request.set_ready_at(client_->seen());
+    for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
+      const epochs::Progress progress = epochs::progress_of(
+          chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));
+      const auto age = Clock::now() - marked;
+      if (progress.waiting.empty()) {
+        if (age < kFreshMark || ++fresher_marks > kMostFresherMarks) return progress.ready;
+        break;
+      }
+      if (age >= kShownAfter || has_passed(deadline)) show(progress);
+      if (has_passed(deadline)) {
+        return Error{ErrorCode::kUnhealthy,
+                     "the change is still pending: `steward cluster resume` goes on with it, and "
+                     "`steward cluster withdraw` takes it back"};
+      }
+      if (age >= kMarkAgain && !progress.is_fetching) break;
+    }
+  }
+}
+
+// The leaving members may hold the only link, and the others listen at their new addresses.
+Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
+                                   std::optional<Clock::time_point> deadline) {
+  const std::uint32_t number = proposal.next->number;
+  std::vector<epochs::Member> members = proposal.next->members();
+  for (const epochs::Member& member : chain().current().members()) {
+    if (!proposal.next->has_member(member.key)) members.push_back(member);
+  }
+  std::erase_if(members, [&](const auto& one) { return proposal.absent.contains(one.key); });
+  for (std::set<Bytes> arrived; !proposal.next->is_quorum(arrived);) {
+    if (has_passed(deadline)) {
+      return Error{ErrorCode::kUnhealthy,
+                   "the change is finished, but too few servers have taken it up: see `steward "
+                   "status`"};
+    }
+    std::this_thread::sleep_for(kPollPause);
+    for (const auto& [member, reply] : poll_.ask(members, chain().request(), kPatienceWithMember)) {
+      own_.chain.take(reply);
+      if (reply.epoch() >= number && chain().current().number >= number) arrived.insert(member);
+    }
+  }
+  if (const Status saved = process::save_chain(own_.cluster_file, chain()); !saved) {
+    process::remark("warning: {}\n", saved.error().message);
+  }
+  return {};
+}
+
+Status ChangeRun::bring_into_force(const epochs::Proposal& proposal,
+                                   std::optional<Clock::time_point> deadline) {
+  const auto ready = await_members(proposal, deadline);
+  if (!ready) return ready.error();
+  process::remark("all servers are ready; switching to the new configuration\n");
+  wire::ChangeStep step;
+  *step.mutable_finish() = *ready;
+  if (const auto finished = order(step); !finished) return finished.error();
+  if (Status arrived = await_next_epoch(proposal, deadline); !arrived) return arrived;
+  const auto ordered = client_->reconfigure({});
+  return ordered ? Status() : ordered.error();
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,57 @@
+// An operator's part in one change of the configuration: proposing it, asking the members until all
+// are ready, finishing it, and waiting until it is in force (docs/protocols/reconfiguration.md).
+// Progress goes to standard error.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "cli/client/site_client.h"
+#include "epochs/progress.h"
+#include "process/member_poll.h"
+
+namespace steward::cli {
+
+class ChangeRun {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  // Fails unless the client is an operator, and the cluster's version allows changes.
+  static Result<std::unique_ptr<ChangeRun>> open(const OperatorOptions& options);
+
+  const process::OwnClient& own() const { return own_; }
+  const epochs::Chain& chain() const { return own_.chain; }
+  // The members of the current epoch that did not answer when it was opened.
+  const std::set<Bytes>& silent() const { return silent_; }
+
+  // Orders an empty step, and returns the cluster's page.
+  Result<wire::ChangePage> mark();
+  // Signs an encoded Change and orders it. Returns the page after it.
+  Result<wire::ChangePage> propose(Bytes change);
+  // Fails with kUnhealthy if the change is still pending at `deadline`.
+  Status bring_into_force(const epochs::Proposal& proposal,
+                          std::optional<Clock::time_point> deadline);
+
+ private:
+  explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer, false) {}
+
+  Result<SiteId> survey();
+  Result<wire::ChangePage> order(const wire::ChangeStep& step);
+  Result<wire::AllReady> await_members(const epochs::Proposal& proposal,
+                                       std::optional<Clock::time_point> deadline);
+  Status await_next_epoch(const epochs::Proposal& proposal,
+                          std::optional<Clock::time_point> deadline);
+  void show(const epochs::Progress& progress);
+
+  process::OwnClient own_;
+  process::MemberPoll poll_;
+  std::unique_ptr<SiteClient> client_;
+  std::set<Bytes> silent_;
+  std::map<Bytes, std::string> shown_;  // why each member was last said to be waited for
+};
+
+}  // namespace steward::cli

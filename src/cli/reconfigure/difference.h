@@ -1,0 +1,22 @@
+// Describes configurations and their differences for people.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "epochs/epoch.h"
+
+namespace steward::cli {
+
+std::string address_text(const ServerConfig& address);
+std::string short_key(BytesView key);  // its first hexadecimal digits
+const char* role_name(wire::ClientRole role);
+
+// One line for each thing that differs. Sites are matched by name, and servers by key.
+std::vector<std::string> differences(const epochs::Epoch& before, const epochs::Epoch& after);
+
+// How many more sites, and servers of each, may fail while these members are absent.
+std::string tolerance_text(const epochs::Epoch& epoch, const std::set<Bytes>& absent);
+
+}  // namespace steward::cli

@@ -1,0 +1,137 @@
+#include "cli/reconfigure/edits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "config/address.h"
+#include "process/options.h"
+#include "wire/limits.h"
+
+namespace steward::cli {
+namespace {
+
+Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
+  const auto number = process::whole_number(text);
+  if (!number) return process::site_named(config, text);
+  const auto site = static_cast<SiteId>(std::min<std::uint64_t>(*number, UINT32_MAX));
+  if (Status known = process::check_site(config, site); !known) return known.error();
+  return site;
+}
+
+Result<ServerId> server_in(const ClusterConfig& config, const EditFlags& flags) {
+  const auto site = site_in(config, flags.site);
+  if (!site) return site.error();
+  const SiteConfig& there = config.sites[*site];
+  const auto number = process::whole_number(flags.server);
+  if (number && *number < there.members())
+    return ServerId{*site, static_cast<ServerIndex>(*number)};
+  const auto index = process::server_named(there, flags.server);
+  if (!index) return index.error();
+  return ServerId{*site, *index};
+}
+
+Result<ServerConfig> address_in(const std::string& option, const std::string& text) {
+  if (const auto address = config::parse_endpoint(text)) return *address;
+  return bad_input(option + " " + text + ": write HOST:PORT");
+}
+
+Status add_to_site(const EditFlags& flags, SiteId site, epochs::Draft& draft, NewKeys& keys) {
+  for (const std::string& text : flags.addresses) {
+    const auto address = address_in("--address", text);
+    if (!address) return address.error();
+    auto key = keys.identity();
+    if (!key) return key.error();
+    draft.add_server(site, std::move(*key), *address);
+  }
+  return {};
+}
+
+void apply_faults(const EditFlags& flags, SiteConfig& site) {
+  if (!flags.faults) return;
+  site.faults = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(*flags.faults, limits::kMaxServersPerSite));
+}
+
+}  // namespace
+
+Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  const auto id = server_in(draft.config(), flags);
+  if (!id) return id.error();
+  const auto address = flags.addresses.empty() ? draft.config().sites[id->site].member(id->server)
+                                               : address_in("--address", flags.addresses.front());
+  if (!address) return address.error();
+  auto key = keys.identity();
+  if (!key) return key.error();
+  draft.replace_server(*id, std::move(*key), *address);
+  return {};
+}
+
+Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  const auto site = site_in(draft.config(), flags.site);
+  if (!site) return site.error();
+  apply_faults(flags, draft.config().sites[*site]);
+  return add_to_site(flags, *site, draft, keys);
+}
+
+Status remove_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
+  const auto id = server_in(draft.config(), flags);
+  if (!id) return id.error();
+  SiteConfig& site = draft.config().sites[id->site];
+  if (site.members() == 1) return bad_input("that is the site's only server: use remove-site");
+  apply_faults(flags, site);
+  draft.remove_server(*id);
+  return {};
+}
+
+Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
+  const auto id = server_in(draft.config(), flags);
+  if (!id) return id.error();
+  const auto address = address_in("--address", flags.addresses.at(0));
+  if (!address) return address.error();
+  draft.config().sites[id->site].servers[id->server] = *address;
+  return {};
+}
+
+// By default the site is like the first one, and tolerates as many faults as its size allows.
+Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  SiteConfig site;
+  site.name = flags.name;
+  site.protocol = draft.config().sites.front().protocol;
+  if (flags.protocol == "pbft") site.protocol = LocalProtocol::kPbft;
+  if (flags.protocol == "paxos") site.protocol = LocalProtocol::kPaxos;
+  if (flags.protocol == "single") site.protocol = LocalProtocol::kSingle;
+  const auto others = static_cast<std::uint32_t>(flags.addresses.size() - 1);
+  site.faults = site.protocol == LocalProtocol::kPbft ? others / 3 : others / 2;
+  apply_faults(flags, site);
+  if (!flags.gateway.empty()) {
+    const auto gateway = address_in("--gateway", flags.gateway);
+    if (!gateway) return gateway.error();
+    site.gateway_host = gateway->host;
+    site.gateway_port = gateway->port;
+  }
+  if (!crypto::is_key_name(site.name)) {
+    return bad_input("--name: give 1 to 64 letters, digits, '.', '_' or '-'");
+  }
+  return add_to_site(flags, draft.add_site(std::move(site)), draft, keys);
+}
+
+Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
+  const auto site = site_in(draft.config(), flags.site);
+  if (!site) return site.error();
+  if (draft.config().sites.size() == 1) return bad_input("that is the cluster's only site");
+  draft.remove_site(*site);
+  return {};
+}
+
+Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  const auto key = keys.identity();
+  if (!key) return key.error();
+  draft.add_client(flags.name, *key, flags.is_operator ? wire::ROLE_OPERATOR : wire::ROLE_CLIENT);
+  return {};
+}
+
+Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
+  return draft.disable_client(flags.name);
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,35 @@
+// The edits of a configuration that the commands of `steward cluster` and `steward client` make.
+// Each has the form of cli::Edit once its flags are bound.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/reconfigure/change.h"
+
+namespace steward::cli {
+
+// As the user has typed them, because the newest configuration is not known while they are parsed.
+struct EditFlags {
+  ChangeFlags change;
+  std::string site;
+  std::string server;
+  std::vector<std::string> addresses;
+  std::optional<std::uint64_t> faults;
+  std::string protocol;
+  std::string gateway;
+  std::string name;
+  bool is_operator = false;
+};
+
+Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status remove_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+
+}  // namespace steward::cli

@@ -1,0 +1,125 @@
+#include "cli/reconfigure/new_keys.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "cli/reconfigure/difference.h"
+#include "crypto/ed25519_multi.h"
+#include "crypto/key_file_io.h"
+#include "crypto/plain_site_key.h"
+#include "epochs/safety.h"
+#include "process/output.h"
+
+namespace steward::cli {
+namespace {
+
+crypto::ClusterKeys first_keys_of(const epochs::Chain& chain) {
+  return {chain.current().config.name, *chain.epochs().front()->keys};
+}
+
+}  // namespace
+
+Status make_key_folder(const std::string& folder, const std::string& keys) {
+  const auto public_keys = crypto::read_public_file(crypto::cluster_keys_path(keys));
+  if (!public_keys) return public_keys.error();
+  if (std::error_code ignored; std::filesystem::exists(folder, ignored)) {
+    return bad_input(folder +
+                     " is there already, and keys are never overwritten: give a new --out");
+  }
+  if (Status made = crypto::make_new_directory(folder); !made) return made;
+  return crypto::write_new_file(crypto::cluster_keys_path(folder), public_keys->view(),
+                                crypto::kPublicFileMode);
+}
+
+Result<Bytes> NewKeys::identity() {
+  if (!has_unused_keys()) {
+    return made_.emplace_back(crypto::Ed25519Signer::generate())->public_key();
+  }
+  const std::string& text = given_[used_++];
+  const auto key = from_hex(text);
+  if (key && crypto::Ed25519MultiPublicKey::from_keys(1, {*key})) return *key;
+  return bad_input("--public-key " + text + " is no key: give what `steward keys new` has printed");
+}
+
+// A list of the identity keys needs no new secret, and also replaces a key that servers share.
+Result<crypto::SitePublicKeyPtr> NewKeys::site_key(const ClusterConfig& config, SiteId site,
+                                                   const std::vector<Bytes>& servers) {
+  const std::string scheme = site_scheme(config, site);
+  const std::uint32_t threshold = epochs::threshold_for(config.sites[site]);
+  if (is_dry_run_ || scheme == crypto::kEd25519MultiScheme || scheme == crypto::kPlainScheme) {
+    auto key = crypto::Ed25519MultiPublicKey::from_keys(threshold, servers);
+    if (!key) return key.error();
+    return crypto::SitePublicKeyPtr(std::move(*key));
+  }
+  process::remark("dealing a new {} key for site {}\n", scheme, config.sites[site].name);
+  auto deal = crypto::deal_site_key(
+      {scheme, static_cast<std::uint32_t>(servers.size()), threshold, config.crypto.rsa_bits});
+  if (!deal) return deal.error();
+  return deals_.emplace_back(std::move(*deal)).key;
+}
+
+const crypto::Ed25519Signer* NewKeys::made_for(BytesView key) const {
+  const auto found = std::ranges::find(made_, key, &crypto::Ed25519Signer::public_key);
+  return found == made_.end() ? nullptr : found->get();
+}
+
+// The instruction is empty for a server that gets nothing and runs already.
+Result<std::string> NewKeys::write_server(const std::string& directory, const std::string& keys,
+                                          const epochs::Chain& chain, const epochs::Epoch& next,
+                                          const epochs::Member& member) const {
+  const Bytes site_key = next.keys->sites[member.id.site].site->identity();
+  const auto deal =
+      std::ranges::find(deals_, site_key, [](const auto& one) { return one.key->identity(); });
+  const crypto::Ed25519Signer* signer = made_for(member.key);
+  if (signer == nullptr && deal == deals_.end()) return std::string();
+  const std::string folder = crypto::server_folder(directory, member.id);
+  const crypto::ClusterKeys first = first_keys_of(chain);
+  Status status = make_key_folder(folder, keys);
+  if (status && signer != nullptr) {
+    status =
+        crypto::write_server_key(crypto::server_key_path(folder), first, member.id, *signer, {});
+  }
+  const std::string share = deal == deals_.end() ? "" : crypto::share_path(folder, *deal->key);
+  if (status && !share.empty()) {
+    status =
+        crypto::ShareFile::create(share, first, member.id, *deal->shares[member.id.server], {});
+  }
+  if (!status) return status.error();
+  if (signer == nullptr) {
+    return fmt::format("Move {} into the key folder of the server at {}.", share,
+                       address_text(member.address));
+  }
+  return fmt::format(
+      "Move {} to the host of {}, with the cluster file and its chain file, and run there:\n"
+      "  steward server --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
+      folder, address_text(member.address), member.id.site, member.id.server);
+}
+
+Result<std::vector<std::string>> NewKeys::write(const std::string& directory,
+                                                const std::string& keys, const epochs::Chain& chain,
+                                                const epochs::Epoch& next) const {
+  std::vector<std::string> instructions;
+  for (const epochs::Member& member : next.members()) {
+    auto instruction = write_server(directory, keys, chain, next, member);
+    if (!instruction) return instruction.error();
+    if (!instruction->empty()) instructions.push_back(std::move(*instruction));
+  }
+  for (const wire::ListedClient& client : next.listed.clients()) {
+    const crypto::Ed25519Signer* signer = made_for(client.key());
+    if (signer == nullptr) continue;
+    const std::string folder = crypto::client_folder(directory, client.name());
+    Status status = make_key_folder(folder, keys);
+    if (status) {
+      status = crypto::write_client_key(crypto::client_key_path(folder), first_keys_of(chain),
+                                        client.name(), *signer, {});
+    }
+    if (!status) return status.error();
+    instructions.push_back(fmt::format("Move {} to the machine of that client.", folder));
+  }
+  return instructions;
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,206 @@
+#include "cli/reconfigure/show.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "cli/reconfigure/difference.h"
+#include "epochs/progress.h"
+#include "process/exit_code.h"
+#include "process/member_poll.h"
+#include "wire/sessions.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr Duration kPatienceWhileShowing = 2s;
+
+std::string id_of(const epochs::Chain& chain, const epochs::Epoch& epoch) {
+  return to_hex(epoch.number == 0 ? chain.cluster_id() : epoch.id());
+}
+
+std::vector<std::string> signers_of(const wire::SignedChange& change, const epochs::Epoch& epoch) {
+  std::vector<std::string> names;
+  for (const wire::KeySignature& one : change.signatures()) {
+    names.push_back(epoch.keys->with_names(to_hex(one.key())));
+  }
+  return names;
+}
+
+struct Survey {
+  std::set<Bytes> answering;
+  std::optional<epochs::Proposal> pending;
+  Sequence mark = 0;
+};
+
+// The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
+Survey survey_members(const epochs::Chain& chain, process::MemberPoll& poll) {
+  const epochs::Epoch& now = chain.current();
+  wire::ClientMessage probe;
+  probe.mutable_query()->set_id(wire::kEpochProbeId);
+  Survey survey;
+  std::vector<epochs::Member> raised;
+  for (const auto& [key, answer] : poll.ask(now.members(), probe, kPatienceWhileShowing)) {
+    survey.answering.insert(key);
+    if (!Rules(answer.query_reply().rules()).has(Feature::kReconfiguration)) continue;
+    raised.push_back(now.member(now.keys->find_server(key).value()));
+  }
+  wire::EpochRequest request = chain.request();
+  request.set_wants_page(true);
+  std::map<Bytes, std::set<Bytes>> showing;
+  std::map<Sequence, std::set<Bytes>> offering;
+  for (const auto& [key, reply] : poll.ask(raised, request, kPatienceWhileShowing)) {
+    for (const wire::SharedState& offer : reply.offers()) {
+      offering[offer.position()].insert(key);
+      if (offer.position() > survey.mark && now.includes_correct(offering[offer.position()])) {
+        survey.mark = offer.position();
+      }
+    }
+    std::set<Bytes>& same = showing[reply.page().pending().SerializeAsString()];
+    same.insert(key);
+    if (!now.includes_correct(same)) continue;
+    if (auto proposal = chain.read(reply.page().pending())) survey.pending = std::move(*proposal);
+  }
+  return survey;
+}
+
+nlohmann::json pending_json(const epochs::Chain& chain, const Survey& survey,
+                            process::MemberPoll& poll) {
+  const epochs::Proposal& proposal = *survey.pending;
+  std::vector<std::string> waiting;
+  wire::EpochRequest request = chain.request();
+  request.set_ready_at(std::max<Sequence>(survey.mark, 1));
+  if (proposal.is_approved) {
+    const auto replies =
+        poll.ask(epochs::awaited_members(chain, proposal), request, kPatienceWhileShowing);
+    for (const auto& [member, reason] :
+         epochs::progress_of(chain, proposal, request.ready_at(), replies).waiting) {
+      waiting.push_back(fmt::format("server {} at {}, which {}", to_string(member.id),
+                                    address_text(member.address), reason));
+    }
+  }
+  if (waiting.empty()) {
+    waiting.emplace_back(proposal.is_approved ? "`steward cluster resume`"
+                                              : "`steward cluster resume` by another operator");
+  }
+  return {{"difference", differences(chain.current(), *proposal.next)},
+          {"approved_by", signers_of(proposal.signed_change, chain.current())},
+          {"waits_for", waiting}};
+}
+
+nlohmann::json sites_json(const epochs::Epoch& now, const Survey& survey) {
+  nlohmann::json sites = nlohmann::json::array();
+  for (const SiteConfig& site : now.config.sites) {
+    sites.push_back({{"name", site.name},
+                     {"protocol", to_string(site.protocol)},
+                     {"faults", site.faults},
+                     {"scheme", now.keys->sites[sites.size()].site->scheme()}});
+  }
+  for (const epochs::Member& member : now.members()) {
+    sites[member.id.site]["servers"].push_back(
+        {{"id", to_string(member.id)},
+         {"address", address_text(member.address)},
+         {"key", to_hex(member.key)},
+         {"answers", survey.answering.contains(member.key)}});
+  }
+  return sites;
+}
+
+void print_lines(const std::string& heading, const nlohmann::json& lines) {
+  fmt::print("{}\n  {}\n", heading, fmt::join(lines.get<std::vector<std::string>>(), "\n  "));
+}
+
+void print_cluster(const epochs::Chain& chain, const Survey& survey, const nlohmann::json& shown) {
+  const epochs::Epoch& now = chain.current();
+  fmt::print("Cluster {} is in epoch {}, whose id is\n  {}\n", now.config.name, now.number,
+             id_of(chain, now));
+  fmt::print("Between sites: {}, F = {}. Operators needed for a change: {}.\n",
+             to_string(now.config.wide), now.config.site_faults, now.keys->operators_needed);
+  for (const epochs::Member& member : now.members()) {
+    const SiteConfig& site = now.config.sites[member.id.site];
+    if (member.id.server == 0) {
+      fmt::print("Site {}: {}, f = {}, signs with {}\n", site.name, to_string(site.protocol),
+                 site.faults, now.keys->sites[member.id.site].site->scheme());
+    }
+    fmt::print("  {:<6} {:<28} key {}{}\n", to_string(member.id), address_text(member.address),
+               short_key(member.key),
+               survey.answering.contains(member.key) ? "" : "  does not answer");
+  }
+  fmt::print("Further faults tolerated: {}\n", shown["tolerates"].get<std::string>());
+  if (!survey.pending) return;
+  print_lines("A change is pending:", shown["pending"]["difference"]);
+  print_lines("It waits for:", shown["pending"]["waits_for"]);
+}
+
+}  // namespace
+
+int show_cluster(const OperatorOptions& options, bool as_json) {
+  const auto own = own_client(options);
+  if (!own) return process::report(own.error());
+  const epochs::Chain& chain = (*own)->chain;
+  const epochs::Epoch& now = chain.current();
+  process::MemberPoll poll(*(*own)->signer, /*is_server=*/false);
+  const Survey survey = survey_members(chain, poll);
+  std::set<Bytes> silent;
+  for (const epochs::Member& member : now.members()) {
+    const bool votes = !now.config.sites[member.id.site].is_executor(member.id.server);
+    if (votes && !survey.answering.contains(member.key)) silent.insert(member.key);
+  }
+  const nlohmann::json shown = {
+      {"cluster", now.config.name},
+      {"epoch", now.number},
+      {"epoch_id", id_of(chain, now)},
+      {"wide", to_string(now.config.wide)},
+      {"site_faults", now.config.site_faults},
+      {"operators_needed", now.keys->operators_needed},
+      {"sites", sites_json(now, survey)},
+      {"tolerates", tolerance_text(now, silent)},
+      {"cluster_file", to_toml(now.config)},
+      {"pending", survey.pending ? pending_json(chain, survey, poll) : nlohmann::json()}};
+  as_json ? fmt::print("{}\n", shown.dump(2)) : print_cluster(chain, survey, shown);
+  if (!survey.answering.empty()) return process::kExitOk;
+  return process::report({ErrorCode::kUnavailable, "no server answers, so this may be outdated"});
+}
+
+int show_history(const OperatorOptions& options, bool as_json) {
+  const auto own = own_client(options);
+  if (!own) return process::report(own.error());
+  const epochs::Chain& chain = (*own)->chain;
+  nlohmann::json history = {{{"epoch", 0}, {"epoch_id", id_of(chain, *chain.epochs().front())}}};
+  if (!as_json) fmt::print("Epoch 0 is the cluster file {}.\n", options.cluster);
+  for (std::size_t number = 1; number < chain.epochs().size(); ++number) {
+    const epochs::Epoch& before = *chain.epochs()[number - 1];
+    const epochs::Epoch& epoch = *chain.epochs()[number];
+    const std::vector<std::string> signers = signers_of(epoch.link.change(), before);
+    history.push_back({{"epoch", number},
+                       {"epoch_id", id_of(chain, epoch)},
+                       {"after_sequence", epoch.initial_state().position()},
+                       {"approved_by", signers},
+                       {"difference", differences(before, epoch)}});
+    if (as_json) continue;
+    print_lines(fmt::format("Epoch {} began after sequence {}, approved by {}:", number,
+                            epoch.initial_state().position(), fmt::join(signers, ", ")),
+                history.back()["difference"]);
+  }
+  if (as_json) fmt::print("{}\n", nlohmann::json({{"epochs", history}}).dump(2));
+  return process::kExitOk;
+}
+
+int show_clients(const OperatorOptions& options, bool as_json) {
+  const auto own = own_client(options);
+  if (!own) return process::report(own.error());
+  nlohmann::json clients = nlohmann::json::array();
+  for (const wire::ListedClient& client : (*own)->chain.current().listed.clients()) {
+    clients.push_back({{"name", client.name()},
+                       {"role", role_name(client.role())},
+                       {"key", to_hex(client.key())}});
+    if (as_json) continue;
+    fmt::print("{:<32} {:<9} key {}\n", client.name(), role_name(client.role()),
+               short_key(client.key()));
+  }
+  if (as_json) fmt::print("{}\n", nlohmann::json({{"clients", clients}}).dump(2));
+  return process::kExitOk;
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,51 @@
+// Finds out for a client when the cluster's configuration has changed
+// (docs/protocols/reconfiguration.md). A server that enters a new epoch closes its connections, so
+// the host sends probe() over each new one. Answers may be lies. Not thread-safe.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/time.h"
+#include "epochs/chain.h"
+#include "wire/client.pb.h"
+
+namespace steward::client {
+
+class EpochWatch {
+ public:
+  static constexpr Duration kTick = 1s;
+
+  // `site` is the name of the client's site.
+  EpochWatch(epochs::Chain chain, std::string site)
+      : chain_(std::move(chain)), site_(std::move(site)) {}
+
+  const epochs::Chain& chain() const { return chain_; }
+  // The first site takes the place of one that has been removed.
+  SiteId site() const;
+
+  // Every release answers the first, whereas older ones take the second for an offence.
+  static wire::ClientMessage probe();
+  wire::ClientMessage question() const;
+
+  // These two return the members that have to be sent question(), over connections of their own.
+  [[nodiscard]] std::vector<epochs::Member> on_message(ServerId from,
+                                                       const wire::ClientMessage& message);
+  [[nodiscard]] std::vector<epochs::Member> on_tick();
+  void disconnected(ServerId server);
+
+  // True if the chain has grown. The host then connects to the new members.
+  [[nodiscard]] bool on_answer(const wire::ClientMessage& message);
+
+ private:
+  epochs::Chain chain_;
+  const std::string site_;
+  std::set<ServerId> level_;  // have said that they are in this epoch, or in an earlier one
+  std::set<ServerId> ahead_;
+  bool may_change_ = false;  // A server has said that the cluster's version allows it.
+  std::uint32_t ticks_since_question_ = 0;
+  std::size_t turn_ = 0;
+};
+
+}  // namespace steward::client

@@ -1,0 +1,73 @@
+#include "client/epoch_watch.h"
+
+#include <gtest/gtest.h>
+
+#include "epochs/testing/changing_cluster.h"
+#include "wire/sessions.h"
+
+namespace steward::client {
+namespace {
+
+class EpochWatchTest : public ::testing::Test {
+ protected:
+  std::size_t hear(ServerId from, std::uint32_t epoch, Rules rules = Rules::newest()) {
+    wire::ClientMessage message;
+    message.mutable_query_reply()->set_id(wire::kEpochProbeId);
+    message.mutable_query_reply()->set_epoch(epoch);
+    message.mutable_query_reply()->set_rules(rules.number());
+    return watch_.on_message(from, message).size();
+  }
+  // The sites that are asked within so many ticks.
+  std::set<SiteId> asked_within(int ticks) {
+    std::set<SiteId> sites;
+    for (int tick = 0; tick < ticks; ++tick) {
+      for (const epochs::Member& member : watch_.on_tick()) sites.insert(member.id.site);
+    }
+    return sites;
+  }
+  wire::ClientMessage answer() {
+    wire::ClientMessage message;
+    *message.mutable_epoch_reply() = cluster_.chain().answer(watch_.question().epoch_request());
+    return message;
+  }
+
+  epochs::ChangingCluster cluster_{4};
+  EpochWatch watch_{cluster_.chain(), "site2"};
+};
+
+TEST_F(EpochWatchTest, AServerThatClaimsALaterEpochHasToProveIt) {
+  EXPECT_EQ(hear({2, 0}, 1), 1U);
+  EXPECT_EQ(hear({2, 0}, 2), 0U);
+  ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({2, 1})));
+  wire::ClientMessage forged = answer();
+  forged.mutable_epoch_reply()->mutable_links(0)->clear_votes();
+  EXPECT_FALSE(watch_.on_answer(forged));
+  EXPECT_TRUE(watch_.on_answer(answer()));
+  EXPECT_EQ(watch_.chain().current().id(), cluster_.now().id());
+}
+
+TEST_F(EpochWatchTest, AsksOtherSitesSoonWithoutItsOwnAndRarelyWithIt) {
+  EXPECT_EQ(asked_within(2).size(), 4U);
+  for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0);
+  EXPECT_TRUE(asked_within(29).empty());
+  EXPECT_EQ(asked_within(1).size(), 4U);
+}
+
+TEST_F(EpochWatchTest, DoesNotAskServersOfAnOlderRelease) {
+  for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0, Rules(6));
+  EXPECT_TRUE(asked_within(100).empty());
+}
+
+TEST_F(EpochWatchTest, FollowsItsSiteByName) {
+  for (const auto& [removed, own] : {std::pair<SiteId, SiteId>{0, 1}, {1, 0}}) {
+    epochs::Draft draft(cluster_.now());
+    draft.remove_site(removed);
+    draft.config().site_faults = 0;
+    ASSERT_TRUE(cluster_.bring_into_force(draft.finish(epochs::ChangingCluster::site_key).value()));
+    ASSERT_TRUE(watch_.on_answer(answer()));
+    EXPECT_EQ(watch_.site(), own);
+  }
+}
+
+}  // namespace
+}  // namespace steward::client

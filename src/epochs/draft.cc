@@ -1,0 +1,113 @@
+#include "epochs/draft.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "epochs/safety.h"
+#include "wire/signing.h"
+
+namespace steward::epochs {
+
+Draft::Draft(const Epoch& now) : now_(now), config_(now.config), listed_(now.listed) {
+  for (const crypto::SiteKeys& site : now.keys->sites) servers_.push_back(site.servers);
+}
+
+void Draft::replace_server(ServerId server, Bytes key, ServerConfig address) {
+  servers_.at(server.site).at(server.server) = std::move(key);
+  config_.sites.at(server.site).servers.at(server.server) = std::move(address);
+}
+
+void Draft::add_server(SiteId site, Bytes key, ServerConfig address) {
+  servers_.at(site).push_back(std::move(key));
+  config_.sites.at(site).servers.push_back(std::move(address));
+}
+
+void Draft::remove_server(ServerId server) {
+  std::vector<Bytes>& keys = servers_.at(server.site);
+  std::vector<ServerConfig>& addresses = config_.sites.at(server.site).servers;
+  keys.erase(keys.begin() + server.server);
+  addresses.erase(addresses.begin() + server.server);
+}
+
+SiteId Draft::add_site(SiteConfig site) {
+  config_.sites.push_back(std::move(site));
+  servers_.emplace_back();
+  return static_cast<SiteId>(servers_.size() - 1);
+}
+
+void Draft::remove_site(SiteId site) {
+  config_.sites.erase(config_.sites.begin() + site);
+  servers_.erase(servers_.begin() + site);
+  std::vector<LinkOverride>& links = config_.topology.overrides;
+  std::erase_if(links, [site](const auto& link) { return link.from == site || link.to == site; });
+  for (LinkOverride& link : links) {
+    if (link.from > site) --link.from;
+    if (link.to > site) --link.to;
+  }
+}
+
+void Draft::add_client(const std::string& name, const Bytes& key, wire::ClientRole role) {
+  wire::ListedClient& client = *listed_.add_clients();
+  client.set_name(name);
+  client.set_key(key);
+  client.set_role(role);
+}
+
+Status Draft::disable_client(const std::string& name) {
+  auto& clients = *listed_.mutable_clients();
+  const auto client = std::ranges::find(clients, name, &wire::ListedClient::name);
+  if (client == clients.end()) {
+    return bad_input("there is no client '" + name + "': see `steward client list`");
+  }
+  client->set_role(wire::ROLE_DISABLED);
+  return {};
+}
+
+const crypto::SiteKeys* Draft::unchanged_keys_of(SiteId site) const {
+  const auto before = find_site(now_.config, config_.sites[site].name);
+  if (!before) return nullptr;
+  const crypto::SiteKeys& keys = now_.keys->sites[*before];
+  const bool is_same = keys.servers == servers_[site] &&
+                       keys.site->threshold() == threshold_for(config_.sites[site]) &&
+                       site_scheme(now_.config, *before) == site_scheme(config_, site);
+  return is_same ? &keys : nullptr;
+}
+
+Result<wire::Configuration> Draft::finish(const MakeKey& make_key) const {
+  if (Status valid = check_cluster_config(config_); !valid) return valid.error();
+  crypto::KeyDirectory keys;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (const crypto::SiteKeys* same = unchanged_keys_of(site)) {
+      keys.sites.push_back(*same);
+      continue;
+    }
+    auto key = make_key(config_, site, servers_[site]);
+    if (!key) return key.error();
+    keys.sites.push_back({servers_[site], std::move(*key)});
+  }
+  wire::Configuration next = configuration_of(config_, keys);
+  *next.mutable_clients() = listed_.clients();
+  next.set_operators_needed(listed_.operators_needed());
+  return next;
+}
+
+Bytes encode_change(const Chain& chain, std::uint64_t last_serial, const wire::Configuration* next,
+                    const std::set<Bytes>& absent) {
+  wire::Change change;
+  change.set_epoch_id(chain.current().id());
+  change.set_serial(last_serial + 1);
+  if (next != nullptr) *change.mutable_next() = *next;
+  change.mutable_absent()->Assign(absent.begin(), absent.end());
+  return change.SerializeAsString();
+}
+
+wire::SignedChange sign_change(const Chain& chain, Bytes change, const crypto::Signer& signer) {
+  wire::SignedChange out;
+  wire::KeySignature& by = *out.add_signatures();
+  by.set_key(signer.public_key());
+  by.set_signature(signer.sign(wire::change_statement(chain.cluster_id(), change)));
+  out.set_change(std::move(change));
+  return out;
+}
+
+}  // namespace steward::epochs

@@ -1,0 +1,113 @@
+#include "net/asker.h"
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <deque>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "net/client_channel.h"
+
+namespace steward::net {
+namespace {
+
+constexpr std::size_t kMostOpenQuestions = 4;  // to one server
+constexpr Duration kIdleCheck = 5s;
+
+}  // namespace
+
+class Asker::Impl : public std::enable_shared_from_this<Impl> {
+ public:
+  Impl(boost::asio::io_context& context, Options options)
+      : context_(context), options_(std::move(options)), timer_(context) {}
+
+  void ask(const Bytes& server, const ServerConfig& address, Bytes frame);
+
+ private:
+  using Target = std::tuple<Bytes, std::string, std::uint16_t>;
+  struct Line {
+    std::unique_ptr<ClientChannel> channel;
+    std::deque<Bytes> waiting;  // for the connection
+    std::size_t unanswered = 0;
+    bool was_used = true;  // since the last check
+  };
+
+  bool open(const Target& target, Line& line);
+  static void flush(Line& line);
+  void on_down(const Target& target);
+  void check_idle_later();
+
+  boost::asio::io_context& context_;
+  const Options options_;
+  boost::asio::steady_timer timer_;
+  std::map<Target, Line> lines_;
+};
+
+void Asker::Impl::ask(const Bytes& server, const ServerConfig& address, Bytes frame) {
+  if (lines_.empty()) check_idle_later();
+  const Target target{server, address.host, address.port};
+  Line& line = lines_[target];
+  if (!line.channel && !open(target, line)) return on_down(target);
+  line.was_used = true;
+  line.waiting.push_back(std::move(frame));
+  if (line.waiting.size() > kMostOpenQuestions) line.waiting.pop_front();
+  if (line.channel->connected()) flush(line);
+}
+
+bool Asker::Impl::open(const Target& target, Line& line) {
+  ClientChannelOptions channel;
+  std::tie(channel.server_key, channel.host, channel.port) = target;
+  channel.seed = options_.seed;
+  channel.is_guest = options_.is_guest;
+  ClientChannelCallbacks callbacks;
+  callbacks.on_up = [&line] { flush(line); };
+  callbacks.on_frame = [this, &line, server = channel.server_key](Bytes frame) {
+    if (line.unanswered == 0 && options_.is_guest) return;
+    line.unanswered -= std::min<std::size_t>(line.unanswered, 1);
+    options_.on_frame(server, std::move(frame));
+  };
+  callbacks.on_down = [this, target](const std::string& /*reason*/) { on_down(target); };
+  auto opened = ClientChannel::open(context_, std::move(channel), std::move(callbacks));
+  if (opened) line.channel = std::move(*opened);
+  return opened.ok();
+}
+
+void Asker::Impl::flush(Line& line) {
+  for (Bytes& frame : std::exchange(line.waiting, {})) {
+    if (!line.channel->send(std::make_shared<const Bytes>(std::move(frame)))) continue;
+    line.unanswered = std::min(line.unanswered + 1, kMostOpenQuestions);
+  }
+}
+
+// The next question then connects at once, without the channel's growing pause.
+void Asker::Impl::on_down(const Target& target) {
+  boost::asio::post(context_, [weak = weak_from_this(), target] {
+    const auto self = weak.lock();
+    if (!self || self->lines_.erase(target) == 0 || !self->options_.on_failure) return;
+    self->options_.on_failure(std::get<0>(target));
+  });
+}
+
+void Asker::Impl::check_idle_later() {
+  timer_.expires_after(kIdleCheck);
+  timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
+    const auto self = weak.lock();
+    if (error || !self) return;
+    std::erase_if(self->lines_, [](const auto& entry) { return !entry.second.was_used; });
+    for (auto& [target, line] : self->lines_) line.was_used = false;
+    if (!self->lines_.empty()) self->check_idle_later();
+  });
+}
+
+Asker::Asker(boost::asio::io_context& context, Options options)
+    : impl_(std::make_shared<Impl>(context, std::move(options))) {}
+Asker::~Asker() = default;
+
+void Asker::ask(const Bytes& server, const ServerConfig& address, Bytes frame) {
+  impl_->ask(server, address, std::move(frame));
+}
+
+}  // namespace steward::net

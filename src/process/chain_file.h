@@ -1,0 +1,29 @@
+// The chain of a cluster's configurations, in a file beside its cluster file
+// (docs/reconfiguration.md). There is none until the configuration has changed.
+#pragma once
+
+#include <string>
+
+#include "common/result.h"
+#include "epochs/chain.h"
+
+namespace steward::process {
+
+// cluster.chain for cluster.toml.
+std::string chain_path(const std::string& cluster_file);
+
+// Begins with `first`, which was read from `cluster_file`, and the cluster.pub in `keys`.
+Result<epochs::Chain> load_first_epoch(const ClusterConfig& first, const std::string& keys);
+// Appends the links of the file, if there is one.
+Status extend_from_file(const std::string& cluster_file, epochs::Chain& chain);
+// All of that.
+Result<epochs::Chain> load_chain(const std::string& cluster_file, const std::string& keys);
+
+// Replaces the file in one step, unless that holds as much already.
+Status save_chain(const std::string& cluster_file, const epochs::Chain& chain);
+
+// The newest configuration that the files tell of. It is not verified, and serves only to look up
+// the names that a user has typed.
+Result<ClusterConfig> peek_at_config(const std::string& cluster_file);
+
+}  // namespace steward::process

@@ -1,0 +1,30 @@
+// A client's key, with the newest configuration of its cluster that the process knows.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "crypto/ed25519.h"
+#include "crypto/secret_file.h"
+#include "epochs/chain.h"
+
+namespace steward::process {
+
+struct OwnClient {
+  std::string cluster_file;
+  epochs::Chain chain;
+  std::shared_ptr<const crypto::Ed25519Signer> signer;
+
+  const ClusterConfig& config() const { return chain.current().config; }
+  const crypto::KeyDirectory& keys() const { return *chain.current().keys; }
+};
+
+// `keys` is the client's folder, or the ceremony's directory with that folder in it. It asks the
+// servers for newer configurations only if the files do not list this client yet.
+Result<OwnClient> load_client(const std::string& cluster_file, const std::string& keys,
+                              const std::string& name, const crypto::Unlock& unlock);
+
+// Asks the servers, and saves what they add to the chain if the file can be written.
+void follow_cluster(OwnClient& client);
+
+}  // namespace steward::process

@@ -1,0 +1,78 @@
+// Exchanges links and the votes that end an epoch with the members of the current and the next
+// configuration. Once it has a link that leads on, it stores it and has the server opened again
+// (docs/protocols/reconfiguration.md). Answers may be lies. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "crypto/signature.h"
+#include "epochs/chain.h"
+#include "step/timer.h"
+
+namespace steward::replica {
+
+class EpochExchange {
+ public:
+  // `box` outlives it. Without a signer, as in a tool, it asks nobody.
+  EpochExchange(epochs::Chain chain, std::shared_ptr<const crypto::Signer> signer,
+                step::Outbox& box);
+
+  const epochs::Chain& chain() const { return chain_; }
+  const std::optional<epochs::Proposal>& proposal() const { return proposal_; }
+  const Bytes& identity() const { return identity_; }
+  // Whether the current or the approved next configuration has this member.
+  bool takes_part(const Bytes& key) const;
+
+  void start();
+  // Programs that do not know reconfiguration take its questions for an offence, so none is asked
+  // before this call.
+  void begin_asking();
+  void ask_soon() { timer_.restart(Duration(0)); }
+  void on_other_epoch(ServerId from);  // It has sent a message of another epoch.
+  void on_timer();                     // TimerClass::kEpochPoll
+
+  // The page is the server's own, or one whose change it has verified.
+  void follow(const wire::ChangePage& page);
+  // The final state has to be durable here.
+  void vote(const wire::EpochEnd& end);
+  // The end for which a quorum of the current epoch has voted.
+  std::optional<wire::EpochEnd> agreed_end() const;
+  // Why the pending change cannot come into force, or this member's signature that it is ready.
+  wire::Readiness sign_ready(const wire::SharedState& state) const;
+
+  wire::EpochReply answer(const Bytes& asker, const wire::EpochRequest& request);
+  void on_reply(const Bytes& from, const wire::EpochReply& reply);
+  void finish_step();
+
+ private:
+  bool is_member() const { return chain_.current().has_member(identity_); }
+  void ask(const epochs::Member& member);
+  void ask_all();
+  Duration interval() const;
+  void take_vote(const Bytes& from, const wire::EndVote& vote);
+  std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
+  void form_link();
+  void name_guests();
+
+  const epochs::Chain chain_;
+  epochs::Chain newest_;  // It is longer once the epoch is over.
+  const std::shared_ptr<const crypto::Signer> signer_;
+  const Bytes identity_;
+  step::Outbox& box_;
+  step::Timer timer_;
+  wire::ChangePage page_;
+  std::optional<epochs::Proposal> proposal_;
+  Status safety_;  // of the pending change, which may not even be readable
+  std::map<Bytes, wire::EndVote> votes_;
+  bool is_asking_ = false;
+  std::set<ServerId> asked_for_epoch_;  // since the last tick
+  std::size_t turn_ = 0;
+  std::uint32_t ticks_since_link_ = 0;
+};
+
+void answer_asker(step::ConnectionId connection, wire::EpochReply reply, step::Outbox& box);
+
+}  // namespace steward::replica

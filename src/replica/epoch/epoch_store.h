@@ -1,0 +1,21 @@
+// Keeps a server's chain in its store, and moves the store from one epoch to a later one while no
+// server has it open (docs/protocols/reconfiguration.md).
+#pragma once
+
+#include "epochs/chain.h"
+#include "storage/store.h"
+
+namespace steward::replica {
+
+// Adds the links after the epoch `from` to `batch`.
+void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBatch& batch);
+
+// The chain up to the epoch that the store's log and snapshot belong to. `first` has no links.
+Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain first);
+
+// Returns the longer of `known` and the store's chain. If the server with this identity key is a
+// member of its last epoch, the store then belongs to that epoch. It takes one synced write.
+Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain known,
+                                         BytesView identity);
+
+}  // namespace steward::replica

@@ -1,0 +1,159 @@
+#include "replica/epoch/handover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+
+namespace steward::replica {
+namespace {
+
+// Empty if the server could take part in the next epoch.
+std::string obstacle_in(const wire::StatusReply& status) {
+  if (!status.silent().empty()) return status.silent();
+  if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
+  if (status.fork().sites_size() > 0) return "holds another state than some other site";
+  const std::string& phase = status.refresh_phase();
+  const bool is_renewing = !phase.empty() && phase != "idle" && phase != "paused";
+  if (is_renewing || status.own_share_epoch() != status.share_epoch()) {
+    return "waits for a renewed key share";
+  }
+  return {};
+}
+
+}  // namespace
+
+Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
+                   state::Execution& execution, state::Snapshots& snapshots, step::Outbox& box)
+    : exchange_(exchange),
+      execution_(execution),
+      snapshots_(snapshots),
+      box_(box),
+      stored_(snapshots.pages().forest(), box),
+      offers_(epoch.cluster, box),
+      pull_(exchange.chain().current(), epoch.site().name,
+            exchange.chain().current().member(epoch.self).key, epoch.nonce,
+            snapshots.pages().forest(), box) {}
+
+// Only the records of a snapshot can be repaired, so a damaged state is fetched again.
+void Handover::open(step::layout::Stored& stored) {
+  stored_.open(stored);
+  const bool is_only_state = snapshots_.stored().records.empty();
+  if (is_only_state && !snapshots_.forest().failures().empty()) {
+    stored_.erase_up_to(initial().position());
+  }
+  take_inherited();
+}
+
+void Handover::take_inherited() {
+  const auto& states = stored_.by_position();
+  const auto later = states.upper_bound(initial().position());
+  inherited_ = later == states.begin() ? state::Pages() : std::prev(later)->second;
+  if (inherited_.empty() || state::pages_root(inherited_).view() != initial().digest()) return;
+  execution_.hold_initial(inherited_);
+  offers_.keep_initial(initial().position(), inherited_);
+}
+
+// --- inputs
+
+void Handover::on_request(step::ConnectionId connection, const verify::EpochAsked& asked,
+                          const std::function<wire::StatusReply()>& status) {
+  const wire::EpochRequest& request = asked.request;
+  const bool takes_part = exchange_.takes_part(asked.asker);
+  if (request.has_part()) {
+    if (takes_part) offers_.on_request(connection, asked.asker, request.part());
+    return;
+  }
+  const bool is_operator = exchange_.chain().current().keys->is_operator(asked.asker);
+  wire::EpochReply reply = exchange_.answer(asked.asker, request);
+  if (takes_part || is_operator) offers_.list_in(reply);
+  if (is_operator && request.ready_at() > 0) {
+    *reply.mutable_readiness() = readiness(reply, request.ready_at(), status());
+  }
+  answer_asker(connection, std::move(reply), box_);
+}
+
+wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
+                                    const wire::StatusReply& status) const {
+  const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
+  wire::Readiness readiness;
+  readiness.set_obstacle(obstacle_in(status));
+  if (!readiness.obstacle().empty()) return readiness;
+  if (state != reply.offers().end()) return exchange_.sign_ready(*state);
+  readiness.set_obstacle("has not caught up with the others");
+  return readiness;
+}
+
+step::Fetched Handover::on_reply(const Bytes& from, const wire::EpochReply& reply) {
+  if (reply.has_part()) return follow(pull_.on_answer(from, reply.part(), inherited_));
+  exchange_.on_reply(from, reply);
+  return {};
+}
+
+step::Fetched Handover::on_timer(step::TimerClass timer) {
+  if (timer == step::TimerClass::kPrefetch) return follow(pull_.on_timer());
+  if (timer == step::TimerClass::kHandover) offers_.on_timer();
+  if (timer == step::TimerClass::kEpochPoll) exchange_.on_timer();
+  if (timer == step::TimerClass::kFinalStateStored) exchange_.vote(end_.value());
+  return {};
+}
+
+step::Fetched Handover::follow(StatePull::Outcome outcome) {
+  step::Fetched fetched{true, outcome.is_gone ? initial().position() : 0};
+  if (!outcome.pages) return fetched;
+  probe<"member fetches the initial state of its epoch">();
+  stored_.erase_up_to(outcome.position);
+  stored_.put(outcome.position, std::move(*outcome.pages));
+  take_inherited();
+  fetched.certificate.emplace();
+  return fetched;
+}
+
+// --- the end of a step
+
+void Handover::finish_step(bool has_stable_checkpoint) {
+  if (execution_.rules().has(Feature::kReconfiguration)) exchange_.begin_asking();
+  follow_initial_state(has_stable_checkpoint);
+  exchange_.follow(execution_.change());
+  for (auto& [position, pages] : execution_.take_marked_states()) {
+    offers_.keep(position, std::move(pages));
+  }
+  if (!execution_.is_changing()) offers_.forget();
+  if (execution_.has_ended() && !end_) store_final_state();
+  exchange_.finish_step();
+}
+
+void Handover::finish_step_before_start() {
+  if (exchange_.chain().current().number > 0) exchange_.begin_asking();
+  if (snapshots_.stored().sequence == 0) follow_initial_state(false);
+  exchange_.finish_step();
+}
+
+// Two fetches must not share the forest's drafts, and that of a checkpoint goes first.
+void Handover::follow_initial_state(bool has_stable_checkpoint) {
+  if (execution_.has_state() || execution_.holds(0) || snapshots_.transferring()) {
+    if (pull_.is_active()) pull_.stop();
+  } else {
+    pull_.fetch(initial());
+  }
+  snapshots_.await_state(execution_.has_state() ? nullptr : &inherited_);
+  if (!execution_.has_state() || inherited_.empty() || !has_stable_checkpoint) return;
+  inherited_.clear();
+  offers_.forget_initial();
+  stored_.erase_up_to(initial().position());
+}
+
+void Handover::store_final_state() {
+  state::Pages pages = execution_.final_pages();
+  wire::EpochEnd& end = end_.emplace();
+  end.set_epoch_id(exchange_.chain().current().id());
+  end.set_change_digest(crypto::sha256(execution_.change().pending().change()).str());
+  end.mutable_state()->set_position(execution_.position());
+  end.mutable_state()->set_digest(state::pages_root(pages).str());
+  end.set_rules(execution_.rules().number());
+  offers_.keep(execution_.position(), pages);
+  stored_.put(execution_.position(), std::move(pages));
+  box_.output().when_durable.push_back(step::timer_id(step::TimerClass::kFinalStateStored));
+}
+
+}  // namespace steward::replica

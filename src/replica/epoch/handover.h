@@ -1,0 +1,62 @@
+// Passes the shared state into and out of a member's epoch (docs/protocols/reconfiguration.md). It
+// obtains the initial state, offers states to other members, says whether this member is ready for
+// a change, and stores the final state before it votes for the end. Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "ordering/epoch_config.h"
+#include "replica/epoch/epoch_exchange.h"
+#include "replica/epoch/state_offers.h"
+#include "replica/epoch/state_pull.h"
+#include "state/execution.h"
+#include "state/snapshots.h"
+#include "state/stored_states.h"
+#include "verify/inbound.h"
+
+namespace steward::replica {
+
+class Handover {
+ public:
+  // All references outlive this object.
+  Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange, state::Execution& execution,
+           state::Snapshots& snapshots, step::Outbox& box);
+
+  // After the snapshots have been opened.
+  void open(step::layout::Stored& stored);
+
+  // `status` is called only for an operator's question.
+  void on_request(step::ConnectionId connection, const verify::EpochAsked& asked,
+                  const std::function<wire::StatusReply()>& status);
+  // These two return what has become of the fetch of the initial state.
+  [[nodiscard]] step::Fetched on_reply(const Bytes& from, const wire::EpochReply& reply);
+  [[nodiscard]] step::Fetched on_timer(step::TimerClass timer);
+
+  // `has_stable_checkpoint`: members that lag can fetch that in place of the initial state.
+  void finish_step(bool has_stable_checkpoint);
+  // Damage may have kept the state from being loaded.
+  void finish_step_before_start();
+  void add_status(wire::StatusReply& reply) const { pull_.add_status(reply); }
+
+ private:
+  const wire::SharedState& initial() const { return exchange_.chain().current().initial_state(); }
+  void take_inherited();
+  step::Fetched follow(StatePull::Outcome outcome);
+  void follow_initial_state(bool has_stable_checkpoint);
+  void store_final_state();
+  wire::Readiness readiness(const wire::EpochReply& reply, Sequence mark,
+                            const wire::StatusReply& status) const;
+
+  EpochExchange& exchange_;
+  state::Execution& execution_;
+  state::Snapshots& snapshots_;
+  step::Outbox& box_;
+  state::StoredStates stored_;
+  StateOffers offers_;
+  StatePull pull_;
+  state::Pages inherited_;  // the newest state from before this epoch
+  std::optional<wire::EpochEnd> end_;
+};
+
+}  // namespace steward::replica

@@ -1,0 +1,96 @@
+#include "sim/changes.h"
+
+#include <fmt/format.h>
+
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+using NewKey = Reconfigurer::NewKey;
+using epochs::Draft;
+
+DrawnChange change_settings(Random& random) {
+  const auto shift = static_cast<std::uint32_t>(random.below(4));
+  return {"change settings", [shift](Draft& draft, const NewKey&) {
+            OrderingConfig& ordering = draft.config().ordering;
+            ordering.checkpoint_interval = 16U << shift;
+            ordering.wide_checkpoint_interval = 128U >> shift;
+          }};
+}
+
+DrawnChange change_clients(const World& world, Random& random) {
+  const std::size_t listed = world.chain().current().keys->clients.size();
+  if (!world.bad_clients().empty() && random.below(2) == 0) {
+    const std::string name = fmt::format("client-{}", world.config().sites.size());
+    return {"disable a client",
+            [name](Draft& draft, const NewKey&) { (void)draft.disable_client(name); }};
+  }
+  return {"add a client", [listed](Draft& draft, const NewKey& new_key) {
+            draft.add_client(fmt::format("added-{}", listed), new_key(), wire::ROLE_CLIENT);
+          }};
+}
+
+DrawnChange replace_server(const World& world, SiteId site, Random& random) {
+  ServerId id{site, static_cast<ServerIndex>(random.below(world.config().sites[site].members()))};
+  for (const ServerId other : world.servers_of(site)) {
+    if (world.machines().at(other)->is_corrupt()) id = other;
+  }
+  return {"replace server " + to_string(id),
+          [id](Draft& draft, const NewKey& new_key) { draft.replace_server(id, new_key(), {}); }};
+}
+
+// It tolerates one more fault, or again as many as at first.
+DrawnChange resize_site(const World& world, SiteId site) {
+  const SiteConfig first = world.config().sites[site];
+  return {fmt::format("resize site {}", site), [=](Draft& draft, const NewKey& new_key) {
+            SiteConfig& now = draft.config().sites[site];
+            if (now.members() > first.members()) {
+              while (now.members() > first.members())
+                draft.remove_server({site, now.members() - 1});
+              now.faults = first.faults;
+              now.protocol = first.protocol;
+              return;
+            }
+            if (now.protocol == LocalProtocol::kSingle) now.protocol = LocalProtocol::kPaxos;
+            ++now.faults;
+            while (!now.quorums().sound()) draft.add_server(site, new_key(), {});
+          }};
+}
+
+DrawnChange add_or_remove_site(const World& world) {
+  const ClusterConfig& first = world.config();
+  const auto added = static_cast<SiteId>(first.sites.size());
+  if (world.chain().current().config.sites.size() > added) {
+    return {"remove a site", [added, wide = first.wide](Draft& draft, const NewKey&) {
+              draft.remove_site(added);
+              draft.config().wide = wide;
+            }};
+  }
+  return {"add a site", [model = first.sites.front()](Draft& draft, const NewKey& new_key) {
+            SiteConfig site{"added", model.protocol, model.faults, {}, {}};
+            const SiteId id = draft.add_site(site);
+            for (ServerIndex i = 0; i < model.members(); ++i) draft.add_server(id, new_key(), {});
+          }};
+}
+
+DrawnChange change_wide_protocol(Random& random) {
+  const auto wide = static_cast<WideProtocol>(random.below(3));
+  return {fmt::format("change to wide {}", to_string(wide)),
+          [wide](Draft& draft, const NewKey&) { draft.config().wide = wide; }};
+}
+
+}  // namespace
+
+DrawnChange draw_change(const World& world, Random& random) {
+  const auto site = static_cast<SiteId>(random.below(world.config().sites.size()));
+  const bool may_change_site = !world.lies(site) && !world.is_doomed(site);
+  const std::uint64_t kind = random.below(8);
+  if (kind < 2 && may_change_site) return replace_server(world, site, random);
+  if (kind == 2 && may_change_site) return resize_site(world, site);
+  if (kind == 3 || kind == 4) return add_or_remove_site(world);
+  if (kind == 5 && !world.has_lying_site()) return change_wide_protocol(random);
+  return kind == 6 ? change_clients(world, random) : change_settings(random);
+}
+
+}  // namespace steward::sim

@@ -1,0 +1,173 @@
+#include "sim/reconfigurer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+#include "epochs/safety.h"
+#include "sim/changes.h"
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kOperatorTick = 100ms;
+constexpr Duration kMarkAgainAfter = 1s;
+constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
+
+void assign_addresses(ClusterConfig& config) {
+  std::uint16_t port = 1024;
+  for (SiteConfig& site : config.sites) {
+    site.gateway_port = 0;
+    for (ServerConfig& server : site.servers) server = {"127.0.0.1", ++port};
+  }
+}
+
+}  // namespace
+
+Reconfigurer::Reconfigurer(World& world, SiteId site, Random random)
+    : world_(world), site_(site), random_(random) {
+  tick();
+}
+
+void Reconfigurer::tick() {
+  world_.after(kOperatorTick, [this] { tick(); });
+  if (phase_ == Phase::kPending) go_on();
+  if (phase_ == Phase::kSwitching && world_.chain().current().number >= proposal_->next->number) {
+    phase_ = Phase::kIdle;
+    serial_ = 0;
+  }
+  if (phase_ != Phase::kIdle || has_stopped_ ||
+      !world_.checker().rules().has(Feature::kReconfiguration)) {
+    return;
+  }
+  if (!edits_.empty()) {
+    begin(edits_.front());
+    edits_.pop_front();
+    if (phase_ == Phase::kIdle) world_.checker().violation("operator: a change is not valid");
+  } else if (draws_ && random_.below(kTicksBetweenChanges) == 0) {
+    const DrawnChange drawn = draw_change(world_, random_);
+    begin(drawn.edit);
+    if (phase_ != Phase::kIdle) world_.tell("OPERATOR proposes to " + drawn.name);
+  }
+}
+
+// A step whose session has expired is ordered again, and the page shows what became of the first.
+void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
+  phase_ = Phase::kOrdering;
+  const auto done = [this, step, then = std::move(then)](const client::Completion& completion) {
+    wire::ChangeResult result;
+    if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
+    then(result, completion.sequence);
+  };
+  world_.clients(site_).reconfigure(step.SerializeAsString(), done);
+}
+
+void Reconfigurer::begin(const Edit& edit) {
+  epochs::Draft draft(world_.chain().current());
+  new_keys_.clear();
+  edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
+  assign_addresses(draft.config());
+  auto next = draft.finish([this](const ClusterConfig& config, SiteId site, const auto&) {
+    return world_.keys().new_site_key(config, site);
+  });
+  if (!next) return;
+  next_ = std::move(*next);
+  if (auto proposal = make_proposal({})) propose(std::move(*proposal));
+}
+
+std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes>& absent) const {
+  const epochs::Chain& chain = world_.chain();
+  Bytes change = epochs::encode_change(chain, serial_, &next_, absent);
+  auto proposal =
+      chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[site_]));
+  if (!proposal || !epochs::check_safety(chain, *proposal)) return std::nullopt;
+  return std::move(*proposal);
+}
+
+void Reconfigurer::propose(epochs::Proposal proposal) {
+  proposal_ = std::move(proposal);
+  serial_ = proposal_->serial;
+  wire::ChangeStep step;
+  *step.mutable_propose() = proposal_->signed_change;
+  order(step, [this](const wire::ChangeResult& result, Sequence position) {
+    proposed_at_ = world_.now();
+    for (const auto& key : new_keys_) world_.invite(key, *proposal_);
+    follow(result, position);
+  });
+}
+
+void Reconfigurer::follow(const wire::ChangeResult& result, Sequence position) {
+  if (result.page().pending().change() != proposal_->encoded()) {
+    world_.checker().violation("operator: the proposed change is not pending: " + result.refusal());
+  }
+  phase_ = Phase::kPending;
+  mark_ = position;
+  marked_at_ = world_.now();
+  replies_.clear();
+}
+
+void Reconfigurer::go_on() {
+  const epochs::Chain& chain = world_.chain();
+  progress_ = epochs::progress_of(chain, *proposal_, mark_, replies_);
+  if (progress_.waiting.empty()) return finish(progress_.ready, false);
+  const auto joins = [&chain](const auto& one) {
+    return !chain.current().has_member(one.member.key);
+  };
+  if (draws_ && !replies_.empty() && std::ranges::all_of(progress_.waiting, joins) &&
+      random_.below(8) == 0) {
+    return finish(progress_.ready, true);
+  }
+  if (has_stopped_ || world_.now() >= proposed_at_ + patience_) return give_up();
+  if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
+    return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
+  }
+  wire::EpochRequest request = chain.request();
+  request.set_ready_at(mark_);
+  for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
+    world_.ask_as_client(site_, member.key, request, [this, key = member.key](auto reply) {
+      replies_[key] = std::move(reply);
+    });
+  }
+}
+
+void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
+  wire::ChangeStep step;
+  *step.mutable_finish() = ready;
+  order(step, [this, is_early](const wire::ChangeResult& result, Sequence position) {
+    const bool has_ended = result.page().ended_at() > 0 || result.page().serial() == 0;
+    if (has_ended == is_early) {
+      world_.checker().violation(
+          is_early ? "epochs: a change is finished before a new member is ready"
+                   : "operator: the cluster does not finish: " + result.refusal());
+    }
+    if (!has_ended) return follow(result, position);
+    phase_ = Phase::kSwitching;
+  });
+}
+
+// Members that join are never absent, so that each new member can be expected to have a state.
+void Reconfigurer::give_up() {
+  std::set<Bytes> absent = proposal_->absent;
+  for (const epochs::Progress::Waiting& one : progress_.waiting) {
+    if (world_.chain().current().has_member(one.member.key)) absent.insert(one.member.key);
+  }
+  auto again = has_stopped_ || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
+  if (again) {
+    probe<"change lists a member as absent">();
+    return propose(std::move(*again));
+  }
+  probe<"change withdrawn">();
+  const epochs::Chain& chain = world_.chain();
+  wire::ChangeStep step;
+  *step.mutable_propose() = epochs::sign_change(
+      chain, epochs::encode_change(chain, serial_++, nullptr, {}), *world_.keys().clients[site_]);
+  order(step, [this](const wire::ChangeResult& result, Sequence /*position*/) {
+    if (result.page().has_pending())
+      world_.checker().violation("operator: a withdrawal has failed");
+    for (const auto& key : new_keys_) world_.dismiss(key->public_key());
+    phase_ = Phase::kIdle;
+  });
+}
+
+}  // namespace steward::sim

@@ -1,0 +1,72 @@
+// An operator who changes the configuration of a simulated cluster, one change after the other, as
+// `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
+// long. Now and then it tries to finish a change early, which the cluster has to refuse.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "epochs/draft.h"
+#include "epochs/progress.h"
+#include "sim/random.h"
+
+namespace steward::sim {
+
+class World;
+
+class Reconfigurer {
+ public:
+  // Makes the key of a new server or client. Addresses mean nothing here, and are filled in.
+  using NewKey = std::function<Bytes()>;
+  using Edit = std::function<void(epochs::Draft&, const NewKey&)>;
+
+  // It is an operator of `site`. `world` outlives it.
+  Reconfigurer(World& world, SiteId site, Random random);
+
+  void change(Edit edit) { edits_.push_back(std::move(edit)); }
+  void draw_changes() { draws_ = true; }  // whenever it has nothing else to do
+  // It begins no further change, and withdraws one that is not finished yet.
+  void stop() { has_stopped_ = true; }
+  void set_patience(Duration patience) { patience_ = patience; }
+
+  bool is_idle() const { return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_); }
+  const epochs::Progress& progress() const { return progress_; }  // of the pending change
+
+ private:
+  enum class Phase { kIdle, kOrdering, kPending, kSwitching };
+  using Then = std::function<void(const wire::ChangeResult& result, Sequence position)>;
+
+  void tick();
+  void order(const wire::ChangeStep& step, Then then);
+  void begin(const Edit& edit);
+  std::optional<epochs::Proposal> make_proposal(const std::set<Bytes>& absent) const;
+  void propose(epochs::Proposal proposal);
+  void follow(const wire::ChangeResult& result, Sequence position);
+  void go_on();
+  void finish(const wire::AllReady& ready, bool is_early);
+  void give_up();
+
+  World& world_;
+  const SiteId site_;
+  Random random_;
+  std::deque<Edit> edits_;
+  bool draws_ = false;
+  bool has_stopped_ = false;
+  Duration patience_ = 3s;
+  Phase phase_ = Phase::kIdle;
+  std::uint64_t serial_ = 0;  // the cluster's
+  wire::Configuration next_;
+  std::vector<std::shared_ptr<const crypto::Signer>> new_keys_;
+  std::optional<epochs::Proposal> proposal_;
+  Duration proposed_at_{0};
+  Duration marked_at_{0};
+  Sequence mark_ = 0;
+  std::map<Bytes, wire::EpochReply> replies_;
+  epochs::Progress progress_;
+};
+
+}  // namespace steward::sim

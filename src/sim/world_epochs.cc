@@ -1,0 +1,183 @@
+// How a world follows changes of the configuration: the machines that come and go, and the
+// questions that members of any epoch ask each other.
+
+#include <utility>
+
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kReopenTime = 50ms;
+constexpr Duration kLongestAnswer = 10s;
+
+}  // namespace
+
+Reconfigurer& World::reconfigurer() {
+  if (reconfigurer_) return *reconfigurer_;
+  for (SiteId site = 0; site < clients_.size(); ++site) watch_epochs(site);
+  SiteId site = 0;
+  while (deceives_clients(site)) ++site;
+  reconfigurer_ = std::make_unique<Reconfigurer>(*this, site, random_.fork());
+  return *reconfigurer_;
+}
+
+void World::watch_epochs(SiteId site) {
+  SiteClients& own = clients(site);
+  const auto ask = [this, site, &own](const Bytes& member, const wire::EpochRequest& request) {
+    ask_as_client(site, member, request, [&own](auto reply) { own.hear(std::move(reply)); });
+  };
+  own.watch_epochs(ask, [this, &own] {
+    for (const auto& [key, connection] : connections_) {
+      if (own.talks_to(key)) own.connected(key);
+    }
+  });
+}
+
+std::unique_ptr<Machine> World::make_machine(ServerId id, Identity identity) {
+  const Bytes key = identity.signer->public_key();
+  auto made = std::make_unique<Machine>(
+      id, std::move(identity), environment_, disk_, network_,
+      [this, key](const step::ToClient& message) { carry_to_client(*hosts_.at(key), message); });
+  hosts_[key] = made.get();
+  return made;
+}
+
+void World::invite(std::shared_ptr<const crypto::Signer> key, const epochs::Proposal& proposal) {
+  const auto id = proposal.next->keys->find_server(key->public_key());
+  if (!id || has_host(key->public_key())) return;
+  start(*others_.emplace_back(make_machine(*id, {std::move(key), chain_, proposal})));
+}
+
+void World::dismiss(const Bytes& key) {
+  if (!has_host(key)) return;
+  gone_.insert(key);
+  crash(*hosts_.at(key));
+}
+
+// --- new epochs
+
+Checker& World::checker_of(const epochs::Chain& chain) {
+  const bool is_new = chain.current().number > chain_.current().number;
+  const epochs::Chain& longer = is_new ? chain : chain_;
+  const epochs::Chain& shorter = is_new ? chain_ : chain;
+  if (longer.epochs()[shorter.current().number]->id() != shorter.current().id()) {
+    checker_.violation("epochs: two servers have different chains");
+  }
+  for (std::size_t number = chain_.epochs().size(); number < chain.epochs().size(); ++number) {
+    enter(*chain.epochs()[number]);
+  }
+  if (is_new) chain_ = chain;
+  return checker_.of_epoch(chain.current().number);
+}
+
+// From now on the faults of a replaced server strike the new one.
+void World::enter(const epochs::Epoch& epoch) {
+  tell("EPOCH " + std::to_string(epoch.number) + " begins");
+  Checker& checker = checker_.begin_epoch(epoch.keys, wire::domain_of(*epoch.keys, config_.epoch));
+  if (epoch.initial_state().position() != checker_.agreed()) {
+    checker_.violation("epochs: updates were executed after the end of an epoch");
+  }
+  for (const epochs::Member& member : epoch.members()) {
+    Machine* host = hosts_.at(member.key);
+    if (host->is_corrupt()) checker.distrust(member.id);
+    const auto seat = machines_.find(member.id);
+    if (seat == machines_.end() || seat->second.get() == host) continue;
+    seat->second->mend();
+    std::swap(seat->second, *std::ranges::find(others_, host, &std::unique_ptr<Machine>::get));
+    if (auto twin = twins_.extract(member.id)) {
+      former_twins_.push_back(std::move(twin.mapped().machine));
+      if (former_twins_.back()->running()) former_twins_.back()->crash(random_);
+    }
+  }
+}
+
+void World::on_end(Machine& host, step::Then then) {
+  events_.after(Duration(0), [this, &host, then] {
+    const bool is_twin = hosts_.at(host.key()) != &host;
+    if (is_twin && host.running()) host.crash(random_);
+    if (is_twin) return;  // It starts again with the other one.
+    if (then == step::Then::kRetire) gone_.insert(host.key());
+    crash(host);
+    events_.after(kReopenTime, [this, &host] {
+      if (!holds_seat(host) || down_[host.id()] == 0) start(host);
+    });
+  });
+}
+
+bool World::holds_seat(const Machine& host) const {
+  const auto seat = machines_.find(host.id());
+  return seat != machines_.end() && seat->second.get() == &host;
+}
+
+// Null if that epoch has no such server, or if the two do not know each other's keys.
+Machine* World::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
+  if (chain_.current().number == 0) return machines_.at(to).get();
+  wire::Envelope envelope;
+  envelope.ParseFromString(frame);
+  const epochs::Epoch* epoch = &chain_.current();
+  for (const epochs::EpochPtr& one : chain_.epochs()) {
+    if (wire::epoch_tag({{}, 0, one->id()}) == envelope.epoch()) epoch = one.get();
+  }
+  const auto exists = [&sites = epoch->config.sites](ServerId id) {
+    return id.site < sites.size() && id.server < sites[id.site].members();
+  };
+  if (!exists(from) || !exists(to)) return nullptr;
+  Machine* host = hosts_.at(epoch->member(to).key);
+  return host->is_linked_with(epoch->member(from).key) ? host : nullptr;
+}
+
+bool World::epochs_are_settled() {
+  if (reconfigurer_ && !reconfigurer_->is_idle()) return false;
+  return std::ranges::all_of(hosts_, [this](const auto& entry) {
+    Machine& host = *entry.second;
+    if (!host.running() || host.is_corrupt()) return true;
+    return chain_.current().has_member(host.key()) && host.epoch() == chain_.current().number;
+  });
+}
+
+// --- questions
+
+void World::ask_as_client(SiteId site, const Bytes& member, const wire::EpochRequest& request,
+                          Hear hear) {
+  ask({site, 0}, keys_.clients[site]->public_key(), member, request, std::move(hear));
+}
+
+void World::ask_as_member(Machine& asker, const step::Question& question) {
+  if (!reconfigurer_) return;  // Nobody has news then.
+  const auto hear = [&asker, run = asker.runs(), member = question.member](wire::EpochReply reply) {
+    if (asker.running() && asker.runs() == run) asker.hear(member, std::move(reply));
+  };
+  ask(asker.id(), asker.key(), question.member, question.request, hear);
+}
+
+// Each question has a connection of its own.
+void World::ask(ServerId from, const Bytes& key, const Bytes& member,
+                const wire::EpochRequest& request, Hear hear) {
+  const auto host = hosts_.find(member);
+  if (host == hosts_.end()) return;
+  Machine& asked = *host->second;
+  wire::ClientMessage message;
+  *message.mutable_epoch_request() = request;
+  const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
+  const auto arrival = network_.carry_question(from, asked.id(), frame->size());
+  if (!arrival) return;
+  events_.at(*arrival, [=, this, &asked, hear = std::move(hear)] {
+    if (!asked.admits(key)) return;
+    const step::ConnectionId connection = next_connection_++;
+    questions_[connection] = {from, hear};
+    events_.after(kLongestAnswer, [this, connection] { questions_.erase(connection); });
+    asked.receive_from_client(connection, key, frame);
+  });
+}
+
+bool World::carry_answer(const Machine& from, const step::ToClient& message) {
+  const auto question = questions_.extract(message.connection);
+  if (question.empty()) return false;
+  const auto& [asker, hear] = question.mapped();
+  const auto arrival = network_.carry_question(from.id(), asker, message.message.ByteSizeLong());
+  if (arrival) events_.at(*arrival, [hear, reply = message.message.epoch_reply()] { hear(reply); });
+  return true;
+}
+
+}  // namespace steward::sim

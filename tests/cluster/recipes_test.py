@@ -1,0 +1,52 @@
+"""Every command of docs/reconfiguration.md works, in the order of the page, on a fresh cluster."""
+
+import collections
+import re
+import shlex
+import unittest
+from pathlib import Path
+
+from changing_cluster import ChangingCluster, new_address
+from cluster_case import ClusterCase
+
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reconfiguration.md"
+
+
+def commands_by_heading():
+    sections = re.split(r"^## (.*)\n", PAGE.read_text().replace("\\\n", ""), flags=re.MULTILINE)
+    return {heading: re.findall(r"^    (steward (?:cluster|client|keys) .*)", text, re.MULTILINE)
+            for heading, text in zip(sections[1::2], sections[2::2])}
+
+
+class Recipes(ClusterCase):
+    cluster_type = ChangingCluster
+    local = "pbft"
+
+    def setUp(self):
+        self.addresses = collections.defaultdict(new_address)
+
+    def run_line(self, line, client="operator"):
+        """The page's addresses become free ports of this machine."""
+        line = re.sub(r"\d+\.\d+\.\d+\.\d+:\d+", lambda found: self.addresses[found[0]], line)
+        _, group, verb, *arguments = shlex.split(line.replace("east", "amsterdam"))
+        return self.cluster.follow(self.cluster.command(f"{group} {verb}", *arguments, client=client))
+
+    def test_each_recipe(self):
+        recipes = commands_by_heading()
+        for heading in "What every change does", "The chain file", "Keys":
+            del recipes[heading]
+        said = ""
+        for heading, lines in recipes.items():
+            self.assertTrue(lines, heading)
+            for line in lines:
+                said += self.run_line(line)
+            with self.redis() as redis:
+                self.assertEqual(redis.command("SET", heading, "done"), b"OK")
+
+        self.assertIn("1 of 2 operators", self.run_line("steward cluster set timeouts.fair=20s"))
+        said += self.run_line("steward cluster resume", client="second")
+        self.cluster.wait_settled(said.count("is in force."))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,294 @@
+// Changes of the configuration under load and faults (docs/protocols/reconfiguration.md). In every
+// run the checker also holds the cluster to one history, in which each update counts once. Forged
+// links and unsafe changes have unit tests in src/epochs/.
+#include <gtest/gtest.h>
+
+#include <functional>
+
+#include "common/probe.h"
+#include "sim/attacks.h"
+#include "sim/testing/clusters.h"
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+using Edit = Reconfigurer::Edit;
+
+Edit replacing(ServerId server) {
+  return [server](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
+    draft.replace_server(server, new_key(), {});
+  };
+}
+
+Edit adding_client(const std::string& name) {
+  return [name](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
+    draft.add_client(name, new_key(), wire::ROLE_CLIENT);
+  };
+}
+
+class Reconfiguration : public testing::Test {
+ protected:
+  void make(ClusterConfig config, WorldOptions options = {}) {
+    config.ordering.checkpoint_interval = 16;
+    config.ordering.local_window = 8;
+    config.ordering.wide_checkpoint_interval = 16;
+    options.workload.users = 2;
+    options.workload.think = 100ms;
+    world_ = *World::make(config, options);
+    (void)take_probe_counts();
+  }
+  void start() {
+    world_->reconfigurer();
+    world_->start_clients();
+    world_->run_for(1s);
+  }
+
+  std::uint32_t epoch() const { return world_->chain().current().number; }
+  bool within(Duration bound, const std::function<bool()>& condition, Duration step = 20ms) {
+    const Duration end = world_->now() + bound;
+    while (!condition() && world_->now() < end) world_->run_for(step);
+    return condition();
+  }
+  bool changes(Edit edit) {
+    const std::uint32_t before = epoch();
+    world_->reconfigurer().change(std::move(edit));
+    return within(60s, [this] { return world_->reconfigurer().is_idle(); }) && epoch() > before;
+  }
+  bool serves(SiteId site) {
+    const auto& answers = world_->clients(site).update_latencies();
+    const std::size_t before = answers.size();
+    return within(60s, [&] { return answers.size() >= before + 5; });
+  }
+  // Runs until some server has executed the final batch.
+  bool ends() {
+    return within(
+        30s, [this] { return reached("epoch ends"); }, 1ms);
+  }
+  bool reached(const std::string& probe) {
+    for (const auto& [name, count] : take_probe_counts()) probes_[name] += count;
+    return probes_.at(probe) > 0;
+  }
+  template <class Fault>
+  void strike(SiteId site) {
+    for (const ServerId id : world_->servers_of(site)) world_->inject(Fault{id});
+  }
+  void TearDown() override {
+    world_->heal();
+    world_->stop_clients();
+    EXPECT_TRUE(world_->settle(120s));
+    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
+  }
+
+  std::unique_ptr<World> world_;
+  ProbeCounts probes_;
+};
+
+class ChangeOf : public Reconfiguration, public testing::WithParamInterface<NamedCluster> {
+ protected:
+  static SiteId last_site() { return static_cast<SiteId>(GetParam().config.sites.size() - 1); }
+  static ServerId last_server() { return {last_site(), GetParam().config.sites[0].members() - 1}; }
+};
+
+INSTANTIATE_TEST_SUITE_P(
+    Changes, ChangeOf,
+    testing::Values(
+        NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
+        NamedCluster{"PaxosOverPaxos", test_cluster(3, 3, LocalProtocol::kPaxos)},
+        NamedCluster{"FlatPbft", test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft)},
+        NamedCluster{"OneSite", test_cluster(1, 4)},
+        NamedCluster{"Steward", test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward)}),
+    testing::PrintToStringParamName());
+
+TEST_P(ChangeOf, ReplacesAServerWhileUpdatesWait) {
+  WorldOptions options;
+  options.workload.as_gateway = true;
+  make(GetParam().config, options);
+  start();
+  const Machine& old = world_->machine(last_server());
+  ASSERT_TRUE(changes(replacing(last_server())));
+  EXPECT_TRUE(serves(last_site()));
+  EXPECT_TRUE(within(30s, [&old] { return !old.running(); }));
+  EXPECT_TRUE(world_->machine(last_server()).server().voting());
+  for (const auto& clients : world_->all_clients()) EXPECT_EQ(clients->failed(), 0U);
+}
+
+TEST_P(ChangeOf, GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges) {
+  make(GetParam().config);
+  start();
+  world_->inject(Crash{last_server()});
+  for (const char* name : {"first", "second", "third"}) {
+    ASSERT_TRUE(changes(adding_client(name)));
+    EXPECT_TRUE(serves(0));
+  }
+  world_->inject(Restart{last_server()});
+  EXPECT_TRUE(within(30s, [this] { return world_->machine(last_server()).epoch() == 3; }));
+}
+
+TEST_P(ChangeOf, SurvivesAPowerCutAtTheEnd) {
+  make(GetParam().config);
+  start();
+  for (const Duration delay : {0ms, 10ms, 60ms, 150ms}) {
+    const std::uint32_t before = epoch();
+    probes_.clear();
+    (void)take_probe_counts();
+    world_->reconfigurer().change(replacing(last_server()));
+    ASSERT_TRUE(ends());
+    world_->run_for(delay);
+    for (SiteId site = 0; site <= last_site(); ++site) strike<Crash>(site);
+    world_->heal();
+    ASSERT_TRUE(within(60s, [&] { return epoch() > before; }));
+    ASSERT_TRUE(serves(0));
+  }
+}
+
+TEST_F(Reconfiguration, GrowsChangesItsProtocolsAndShrinks) {
+  make(test_cluster(3, 4));
+  start();
+  const auto with_wide = [](WideProtocol wide) -> Edit {
+    return [wide](epochs::Draft& draft, const auto&) { draft.config().wide = wide; };
+  };
+  const Edit add_site = [](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
+    const SiteId site = draft.add_site({"added", LocalProtocol::kPbft, 1, {}, {}});
+    for (int i = 0; i < 4; ++i) draft.add_server(site, new_key(), {});
+  };
+  const Edit remove_site = [](epochs::Draft& draft, const auto&) { draft.remove_site(3); };
+  const Edit raise_faults = [](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
+    draft.config().sites[1].faults = 2;
+    for (int i = 0; i < 3; ++i) draft.add_server(1, new_key(), {});
+  };
+  for (const Edit& edit :
+       {add_site, with_wide(WideProtocol::kPbft), with_wide(WideProtocol::kSteward), remove_site,
+        with_wide(WideProtocol::kPaxos), raise_faults}) {
+    ASSERT_TRUE(changes(edit)) << "in epoch " << epoch();
+    EXPECT_TRUE(serves(1)) << "in epoch " << epoch();
+  }
+  for (const ServerId id : {ServerId{1, 0}, {1, 1}}) world_->inject(Crash{id});
+  EXPECT_TRUE(serves(1));
+}
+
+TEST_F(Reconfiguration, ASiteThatWasCutOffFetchesACheckpointOfTheNewestEpoch) {
+  make(test_cluster(3, 4));
+  start();
+  world_->inject(CutSite{2, true});
+  for (const ServerId id : {ServerId{0, 1}, {1, 1}, {1, 2}}) ASSERT_TRUE(changes(replacing(id)));
+  world_->run_for(8s);
+  world_->inject(CutSite{2, false});
+  EXPECT_TRUE(serves(2));
+  EXPECT_EQ(world_->clients(2).epoch(), 3U);
+  EXPECT_TRUE(reached("site misses the initial state of its epoch"));
+}
+
+TEST_F(Reconfiguration, ServersOfOneSiteStartAlikeFromDifferentStates) {
+  make(test_cluster(3, 4));
+  start();
+  world_->inject(Crash{{2, 0}});
+  world_->run_for(1s);
+  world_->inject(Crash{{2, 1}});
+  ASSERT_TRUE(changes(adding_client("late")));
+  for (const ServerId id : {ServerId{2, 0}, {2, 1}}) world_->inject(Restart{id});
+  EXPECT_TRUE(serves(2));
+}
+
+TEST_F(Reconfiguration, AServerThatEntersAnEpochAgainFromABackupKnowsIt) {
+  make(test_cluster(1, 3, LocalProtocol::kPaxos));
+  start();
+  world_->inject(Backup{{0, 1}});
+  ASSERT_TRUE(changes(adding_client("later")));
+  ASSERT_TRUE(serves(0));
+  world_->inject(Crash{{0, 2}});
+  world_->inject(Rollback{{0, 1}});
+  world_->inject(Restart{{0, 1}});
+  world_->run_for(10s);
+  EXPECT_EQ(world_->machine({0, 1}).epoch(), 1U);
+  EXPECT_FALSE(world_->machine({0, 1}).server().voting());
+}
+
+TEST_F(Reconfiguration, ASiteThatIsRestoredAcrossAChangeLearnsBeforeItVotes) {
+  make(test_cluster(3, 4));
+  start();
+  strike<Backup>(1);
+  ASSERT_TRUE(changes(adding_client("later")));
+  ASSERT_TRUE(serves(1));
+  world_->lose_site(1, World::Disks::kBackups);
+  const auto is = [this](wire::SiteSilence silence) {
+    Machine& machine = world_->machine({1, 3});
+    return machine.running() && machine.epoch() == 1 &&
+           machine.server().status().site_silence() == silence;
+  };
+  EXPECT_TRUE(within(60s, [&] { return is(wire::SITE_LEARNS); }));
+  EXPECT_TRUE(within(60s, [&] { return is(wire::SITE_VOTES); }));
+}
+
+TEST_F(Reconfiguration, TheFinalStateOutlivesTheDiskOfTheFirstServerThatHadIt) {
+  make(test_cluster(1, 3, LocalProtocol::kPaxos));
+  start();
+  world_->reconfigurer().change(adding_client("later"));
+  ASSERT_TRUE(within(
+      30s, [this] { return epoch() == 1; }, 1ms));
+  world_->inject(Wipe{{0, 0}});
+  world_->inject(Restart{{0, 0}});
+  EXPECT_TRUE(serves(0));
+}
+
+TEST_F(Reconfiguration, ALeaderThatProposesNothingIsReplaced) {
+  make(test_cluster(1, 4));
+  world_->corrupt({{0, 0}}, silent_leader());
+  start();
+  ASSERT_TRUE(changes(replacing({0, 0})));
+  world_->inject(Crash{{0, 1}});
+  EXPECT_TRUE(serves(0));
+}
+
+TEST_F(Reconfiguration, AChangeThatCannotCompleteIsWithdrawnAndAnotherFollows) {
+  make(test_cluster(1, 4));
+  start();
+  Bytes joining;
+  world_->reconfigurer().change([&joining](epochs::Draft& draft, const auto& new_key) {
+    joining = new_key();
+    draft.replace_server({0, 3}, joining, {});
+  });
+  ASSERT_TRUE(within(
+      5s, [&] { return world_->has_host(joining); }, 1ms));
+  world_->dismiss(joining);
+  EXPECT_TRUE(serves(0));
+  EXPECT_TRUE(within(30s, [this] { return world_->reconfigurer().is_idle(); }));
+  EXPECT_EQ(epoch(), 0U);
+  EXPECT_EQ(world_->reconfigurer().progress().waiting.at(0).member.key, joining);
+  EXPECT_TRUE(changes(replacing({0, 3})));
+}
+
+TEST_F(Reconfiguration, ADisabledClientNeitherWritesNorMakesALeaderLookSlow) {
+  WorldOptions options;
+  options.bad_clients = 1;
+  make(test_cluster(1, 4), options);
+  start();
+  ASSERT_TRUE(changes(
+      [](epochs::Draft& draft, const auto&) { EXPECT_TRUE(draft.disable_client("client-1")); }));
+  world_->clients(0).stop();
+  world_->run_for(2s);
+  const std::uint64_t updates = world_->checker().updates_executed();
+  world_->run_for(10s);
+  EXPECT_EQ(world_->checker().updates_executed(), updates);
+  EXPECT_EQ(world_->machine({0, 1}).server().status().local_view(), 0U);
+}
+
+TEST_F(Reconfiguration, ASiteSignsWithItsRenewedSharesInTheNextEpoch) {
+  ClusterConfig config = test_cluster(3, 4);
+  config.crypto.scheme = "bls12-381";
+  config.crypto.refresh_interval = 3s;
+  make(config);
+  start();
+  const auto share_epoch = [this] {
+    return world_->machine({1, 0}).server().status().share_epoch();
+  };
+  ASSERT_TRUE(within(20s, [&] { return share_epoch() > 0; }));
+  const std::uint64_t renewed = share_epoch();
+  ASSERT_TRUE(changes(replacing({2, 1})));
+  ASSERT_TRUE(serves(1));
+  EXPECT_TRUE(within(30s, [&] { return share_epoch() > renewed + 1; }));
+  EXPECT_TRUE(serves(1));
+}
+
+}  // namespace
+}  // namespace steward::sim
