@@ -11,6 +11,7 @@ namespace {
 // Between two questions to the members in turn, with and without a quorum of the own site.
 constexpr std::uint32_t kTicksWhileServed = 30;
 constexpr std::uint32_t kTicksWhileCutOff = 2;
+constexpr std::uint32_t kMostTicksInDoubt = 3;
 
 }  // namespace
 
@@ -25,9 +26,34 @@ wire::ClientMessage EpochWatch::probe() {
 }
 
 wire::ClientMessage EpochWatch::question() const {
+  if (!may_change_) return probe();
   wire::ClientMessage message;
   *message.mutable_epoch_request() = chain_.request();
   return message;
+}
+
+bool EpochWatch::is_confirmed() const {
+  const epochs::Epoch& now = chain_.current();
+  if (now.config.cross_site_answers) {  // The own site may lie.
+    std::set<Bytes> keys;
+    for (const ServerId server : level_) keys.insert(now.member(server).key);
+    return now.is_quorum(keys);
+  }
+  const SiteId own = site();
+  return std::ranges::count(level_, own, &ServerId::site) >=
+         now.config.sites[own].quorums().quorum();
+}
+
+bool EpochWatch::is_in_doubt() const {
+  const epochs::Epoch& now = chain_.current();
+  if (ticks_in_doubt_ >= kMostTicksInDoubt || is_confirmed() || now.keys->has_executors()) {
+    return false;
+  }
+  const auto is_unheard = [&](const epochs::Member& member) {
+    const bool is_used = now.config.cross_site_answers || member.id.site == site();
+    return is_used && !heard_of_.contains(member.id);
+  };
+  return !ahead_.empty() || std::ranges::any_of(now.members(), is_unheard);
 }
 
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
@@ -35,17 +61,23 @@ std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
   const wire::QueryReply& reply = message.query_reply();
   may_change_ = may_change_ || Rules(reply.rules()).has(Feature::kReconfiguration);
   if (reply.id() != wire::kEpochProbeId) return {};
+  heard_of_.insert(from);
   if (reply.epoch() <= chain_.current().number) {
     level_.insert(from);
     return {};
   }
+  may_change_ = true;
   if (!ahead_.insert(from).second) return {};
   return {chain_.current().member(from)};
 }
 
 void EpochWatch::disconnected(ServerId server) {
-  level_.erase(server);
-  ahead_.erase(server);
+  // A server that closes its connections may be entering the next epoch.
+  if (level_.erase(server) + ahead_.erase(server) > 0) {
+    heard_of_.erase(server);
+  } else {
+    heard_of_.insert(server);
+  }
 }
 
 // Former members could keep a client in their epoch, so it asks others now and then.
@@ -54,24 +86,30 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
   std::vector<epochs::Member> asked;
   if (now.keys->has_executors()) return asked;  // Such a cluster has only one epoch.
   for (const ServerId server : ahead_) asked.push_back(now.member(server));
-  const bool is_served = std::ranges::count(level_, site(), &ServerId::site) >=
-                         now.config.sites[site()].quorums().quorum();
+  const bool is_served = is_confirmed();
+  if (is_in_doubt()) ++ticks_in_doubt_;
+  if (is_served) ticks_in_doubt_ = 0;
   if (is_served && !may_change_) ticks_since_question_ = 0;
   if (++ticks_since_question_ < (is_served ? kTicksWhileServed : kTicksWhileCutOff)) return asked;
   ticks_since_question_ = 0;
   ++turn_;
-  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
-    const auto index = static_cast<ServerIndex>(turn_ % now.config.sites[site].members());
-    asked.push_back(now.member({site, index}));
+  // The servers that the client talks to have been probed, and count its connections.
+  for (SiteId other = 0; other < now.config.sites.size(); ++other) {
+    if (other == site() || now.config.cross_site_answers) continue;
+    const auto index = static_cast<ServerIndex>(turn_ % now.config.sites[other].members());
+    asked.push_back(now.member({other, index}));
   }
   return asked;
 }
 
 bool EpochWatch::on_answer(const wire::ClientMessage& message) {
+  may_change_ = may_change_ || message.query_reply().epoch() > chain_.current().number;
   if (!chain_.take(message.epoch_reply())) return false;
   steward::probe<"client follows a change of the configuration">();
   level_.clear();
   ahead_.clear();
+  heard_of_.clear();
+  ticks_in_doubt_ = 0;
   may_change_ = true;
   return true;
 }

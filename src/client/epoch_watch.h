@@ -25,9 +25,14 @@ class EpochWatch {
   // The first site takes the place of one that has been removed.
   SiteId site() const;
 
-  // Every release answers the first, whereas older ones take the second for an offence.
   static wire::ClientMessage probe();
+  // Older releases take a request for the chain for an offence, so this is a probe too until some
+  // server has shown that the cluster can change.
   wire::ClientMessage question() const;
+
+  // Whether the host has to hold the servers' answers back. A later epoch may need more matching
+  // answers, so they wait until a quorum has confirmed this one, or for three ticks at most.
+  bool is_in_doubt() const;
 
   // These two return the members that have to be sent question(), over connections of their own.
   [[nodiscard]] std::vector<epochs::Member> on_message(ServerId from,
@@ -39,10 +44,14 @@ class EpochWatch {
   [[nodiscard]] bool on_answer(const wire::ClientMessage& message);
 
  private:
+  bool is_confirmed() const;
+
   epochs::Chain chain_;
   const std::string site_;
   std::set<ServerId> level_;  // have said that they are in this epoch, or in an earlier one
   std::set<ServerId> ahead_;
+  std::set<ServerId> heard_of_;  // have answered a probe in this epoch, or could not be reached
+  std::uint32_t ticks_in_doubt_ = 0;
   bool may_change_ = false;  // A server has said that the cluster's version allows it.
   std::uint32_t ticks_since_question_ = 0;
   std::size_t turn_ = 0;

@@ -27,7 +27,7 @@ class EpochWatchTest : public ::testing::Test {
   }
   wire::ClientMessage answer() {
     wire::ClientMessage message;
-    *message.mutable_epoch_reply() = cluster_.chain().answer(watch_.question().epoch_request());
+    *message.mutable_epoch_reply() = cluster_.chain().answer(watch_.chain().request());
     return message;
   }
 
@@ -47,15 +47,39 @@ TEST_F(EpochWatchTest, AServerThatClaimsALaterEpochHasToProveIt) {
 }
 
 TEST_F(EpochWatchTest, AsksOtherSitesSoonWithoutItsOwnAndRarelyWithIt) {
-  EXPECT_EQ(asked_within(2).size(), 4U);
+  EXPECT_EQ(asked_within(2), (std::set<SiteId>{0, 1, 3}));
   for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0);
   EXPECT_TRUE(asked_within(29).empty());
-  EXPECT_EQ(asked_within(1).size(), 4U);
+  EXPECT_EQ(asked_within(1).size(), 3U);
 }
 
 TEST_F(EpochWatchTest, DoesNotAskServersOfAnOlderRelease) {
   for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0, Rules(6));
   EXPECT_TRUE(asked_within(100).empty());
+  watch_.disconnected({2, 0});
+  EXPECT_FALSE(asked_within(2).empty());
+  EXPECT_FALSE(watch_.question().has_epoch_request());
+}
+
+TEST_F(EpochWatchTest, AnswersWaitUntilAQuorumHasConfirmedTheEpoch) {
+  for (ServerIndex index = 0; index < 3; ++index) {
+    EXPECT_TRUE(watch_.is_in_doubt());
+    hear({2, index}, 0);
+  }
+  hear({2, 3}, 1);
+  EXPECT_FALSE(watch_.is_in_doubt());
+  watch_.disconnected({2, 0});
+  EXPECT_TRUE(watch_.is_in_doubt());
+  asked_within(3);
+  EXPECT_FALSE(watch_.is_in_doubt());
+}
+
+TEST_F(EpochWatchTest, AnswersWaitForServersThatHaveLeftUntilTheyRefuseAConnection) {
+  for (ServerIndex index = 0; index < 4; ++index) hear({2, index}, 0);
+  for (ServerIndex index = 1; index < 4; ++index) watch_.disconnected({2, index});
+  EXPECT_TRUE(watch_.is_in_doubt());
+  for (ServerIndex index = 1; index < 4; ++index) watch_.disconnected({2, index});
+  EXPECT_FALSE(watch_.is_in_doubt());
 }
 
 TEST_F(EpochWatchTest, FollowsItsSiteByName) {

@@ -16,10 +16,13 @@
 #include "net/asker.h"
 #include "net/client_channel.h"
 #include "wire/pack.h"
+#include "wire/schema.h"
 #include "wire/sessions.h"
 
 namespace steward::gateway {
 namespace {
+
+constexpr std::size_t kMostHeldBytes = 4 << 20;  // of one server's answers
 
 ClusterBackendOptions with_chain(ClusterBackendOptions options) {
   if (!options.chain) options.chain.emplace(options.config, options.directory);
@@ -119,12 +122,18 @@ class ClusterBackend::Impl {
     std::chrono::steady_clock::time_point begun;
   };
 
+  struct Held {
+    std::vector<wire::ClientMessage> messages;
+    std::size_t bytes = 0;
+  };
+
   void begin(Outcomes& outcomes, Callback done) {
     pending_[++last_token_] = {std::move(done), &outcomes, std::chrono::steady_clock::now()};
   }
   void note_reach(ServerIndex server, bool reached, const std::string& reason);
   void note_lies();
   void on_frame(ServerIndex server, const Bytes& frame);
+  void release_answers();
   void ask(const std::vector<epochs::Member>& members);
   void on_epoch_answer(const Bytes& frame);
   void perform(client::Output out);
@@ -143,6 +152,7 @@ class ClusterBackend::Impl {
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
   std::map<client::Token, Pending> pending_;
+  std::map<ServerIndex, Held> held_;  // while the epoch is in doubt
   Outcomes updates_;
   Outcomes reads_;
   client::Token last_token_ = 0;
@@ -173,9 +183,11 @@ Status ClusterBackend::Impl::connect() {
     callbacks.on_down = [this, server](const std::string& reason) {
       note_reach(server, false, reason);
       watch_.disconnected(servers_[server]);
+      held_.erase(server);
       client::Output out;
       client_.disconnected(server, out);
       perform(std::move(out));
+      release_answers();
     };
     auto opened = net::ClientChannel::open(context_, std::move(channel), std::move(callbacks));
     if (!opened) return opened.error();
@@ -201,8 +213,19 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
     return;
   }
   ask(watch_.on_message(servers_[server], message));
+  Held& held = held_[server];
+  if (held.bytes > kMostHeldBytes) return release_answers();  // The client asks again.
+  held.bytes += frame.size() + sizeof(message);
+  held.messages.push_back(std::move(message));
+  release_answers();
+}
+
+void ClusterBackend::Impl::release_answers() {
+  if (held_.empty() || watch_.is_in_doubt()) return;
   client::Output out;
-  client_.received(server, message, out);
+  for (const auto& [server, held] : std::exchange(held_, {})) {
+    for (const wire::ClientMessage& message : held.messages) client_.received(server, message, out);
+  }
   note_lies();
   perform(std::move(out));
 }
@@ -213,6 +236,7 @@ void ClusterBackend::Impl::watch_later() {
       [this, alive = std::weak_ptr(watch_timer_)](const boost::system::error_code& error) {
         if (error || alive.expired()) return;
         ask(watch_.on_tick());
+        release_answers();
         watch_later();
       });
 }
@@ -224,8 +248,8 @@ void ClusterBackend::Impl::ask(const std::vector<epochs::Member>& members) {
 }
 
 void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
-  wire::ClientMessage message;
-  if (!message.ParseFromString(frame) || !watch_.on_answer(message)) return;
+  const auto message = wire::read<wire::ClientMessage>(frame, "answer about epochs");
+  if (!message || !watch_.on_answer(*message)) return;
   const epochs::Epoch& now = watch_.chain().current();
   options_.config = now.config;
   options_.directory = now.keys;
@@ -234,6 +258,7 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
             now.config.sites[options_.site].name);
   channels_.clear();
+  held_.clear();
   reached_.clear();
   accused_.clear();
   servers_ = client::servers_for(options_.config, options_.site);

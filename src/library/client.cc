@@ -45,19 +45,6 @@ crypto::Unlock unlock_with(const std::string& file) {
   };
 }
 
-// A program's number must keep its meaning, so the sites that changes have added follow those of
-// the cluster file. The first site takes the place of a removed one.
-std::optional<SiteId> find_numbered_site(const epochs::Chain& chain, std::size_t number) {
-  std::vector<std::string> names;
-  for (const epochs::EpochPtr& epoch : chain.epochs()) {
-    for (const SiteConfig& site : epoch->config.sites) {
-      if (std::ranges::count(names, site.name) == 0) names.push_back(site.name);
-    }
-  }
-  if (number >= names.size()) return std::nullopt;
-  return epochs::find_site(chain.current().config, names[number]).value_or(0);
-}
-
 }  // namespace
 
 // All but post() and wait_for() on its own thread.
@@ -147,9 +134,9 @@ Result<Client> Client::open(const ClientOptions& options) {
   const auto own = process::load_client(options.cluster, options.keys, options.name,
                                         unlock_with(options.secret_file));
   if (!own) return own.error();
-  const auto site = find_numbered_site(own->chain, options.site);
+  const auto site = process::find_client_site(own->chain, std::to_string(options.site));
   if (!site) return bad_input(options.cluster + " has no site " + std::to_string(options.site));
-  auto backend = process::backend_of(*own, *site);
+  auto backend = process::backend_of(*own, site->id);
   backend.deadline = options.deadline;
   auto impl = std::make_unique<Impl>();
   if (Status started = impl->start(std::move(backend)); !started) return started.error();

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "net/client_channel.h"
+#include "net/dialer.h"
 
 namespace steward::net {
 namespace {
@@ -69,7 +70,9 @@ bool Asker::Impl::open(const Target& target, Line& line) {
     line.unanswered -= std::min<std::size_t>(line.unanswered, 1);
     options_.on_frame(server, std::move(frame));
   };
-  callbacks.on_down = [this, target](const std::string& /*reason*/) { on_down(target); };
+  callbacks.on_down = [this, target](const std::string& reason) {
+    if (reason != kSlowLookup) on_down(target);
+  };
   auto opened = ClientChannel::open(context_, std::move(channel), std::move(callbacks));
   if (opened) line.channel = std::move(*opened);
   return opened.ok();
@@ -96,7 +99,10 @@ void Asker::Impl::check_idle_later() {
   timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
     const auto self = weak.lock();
     if (error || !self) return;
-    std::erase_if(self->lines_, [](const auto& entry) { return !entry.second.was_used; });
+    std::erase_if(self->lines_, [](const auto& entry) {
+      const Line& line = entry.second;
+      return !line.was_used && line.channel && line.channel->connected();
+    });
     for (auto& [target, line] : self->lines_) line.was_used = false;
     if (!self->lines_.empty()) self->check_idle_later();
   });

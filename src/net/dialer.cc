@@ -43,7 +43,7 @@ void Dialer::limit_step() {
     if (!self || error || self->stopped_ || self->timer_.expiry() != end) return;
     if (self->lookup_) {
       self->limit_step();
-      return self->owner_.on_down(false, {}, "looking up the host name took too long");
+      return self->owner_.on_down(false, {}, std::string(kSlowLookup));
     }
     self->timed_out_ = true;  // what is pending ends with an error now
     SocketError ignored;

@@ -12,6 +12,8 @@ namespace steward::net {
 
 inline constexpr Duration kFirstBackoff = 50ms;
 inline constexpr Duration kLastBackoff = 2s;
+// The attempt goes on after this reason has been given.
+inline constexpr std::string_view kSlowLookup = "looking up the host name took too long";
 
 // Dials, and dials again after a pause that doubles with every failure, and with every connection
 // that does not live longer than that. On the io_context's thread.

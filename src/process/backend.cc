@@ -17,10 +17,10 @@ gateway::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site) {
   out.signer = own.signer;
   out.directory = own.chain.current().keys;
   out.chain = own.chain;
-  out.on_new_epoch = [file = own.cluster_file](const epochs::Chain& chain) {
-    if (const Status saved = save_chain(file, chain); !saved) {
+  out.on_new_epoch = [files = own.files](const epochs::Chain& chain) {
+    if (const Status saved = files.save(chain); !saved) {
       log::warning("{}; copy a newer {} here before all servers that it lists are gone",
-                   saved.error().message, chain_path(file));
+                   saved.error().message, chain_path(files.cluster_file));
     }
   };
   const auto now = std::chrono::system_clock::now().time_since_epoch();

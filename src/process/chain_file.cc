@@ -14,6 +14,7 @@ namespace steward::process {
 namespace {
 
 constexpr std::uintmax_t kMaxChainFileBytes = 256 << 20;
+constexpr const char* kInKeyFolder = "/cluster";  // in place of a cluster file's name
 
 // Empty if there is no file.
 Result<Bytes> read_chain_file(const std::string& path) {
@@ -52,15 +53,6 @@ Status extend_from_file(const std::string& cluster_file, epochs::Chain& chain) {
                    "): remove it, or replace it with a copy from another machine");
 }
 
-Result<epochs::Chain> load_chain(const std::string& cluster_file, const std::string& keys) {
-  const auto first = load_cluster_config(cluster_file);
-  if (!first) return first.error();
-  auto chain = load_first_epoch(*first, keys);
-  if (!chain) return chain;
-  if (Status extended = extend_from_file(cluster_file, *chain); !extended) return extended.error();
-  return chain;
-}
-
 Status save_chain(const std::string& cluster_file, const epochs::Chain& chain) {
   const std::string path = chain_path(cluster_file);
   epochs::Chain saved(chain.epochs().front()->config, chain.epochs().front()->keys);
@@ -72,6 +64,20 @@ Status save_chain(const std::string& cluster_file, const epochs::Chain& chain) {
   const Error error = cannot_write(path, errno);
   (void)std::remove(draft.c_str());
   return error;
+}
+
+Status ChainFiles::extend(epochs::Chain& chain) const {
+  if (Status extended = extend_from_file(cluster_file, chain); !extended) return extended;
+  return extend_from_file(key_folder + kInKeyFolder, chain);
+}
+
+Status ChainFiles::save(const epochs::Chain& chain) const {
+  Status saved = save_chain(cluster_file, chain);
+  return saved || save_in_key_folder(key_folder, chain) ? Status() : saved;
+}
+
+Status save_in_key_folder(const std::string& folder, const epochs::Chain& chain) {
+  return save_chain(folder + kInKeyFolder, chain);
 }
 
 Result<ClusterConfig> peek_at_config(const std::string& cluster_file) {

@@ -16,11 +16,19 @@ std::string chain_path(const std::string& cluster_file);
 Result<epochs::Chain> load_first_epoch(const ClusterConfig& first, const std::string& keys);
 // Appends the links of the file, if there is one.
 Status extend_from_file(const std::string& cluster_file, epochs::Chain& chain);
-// All of that.
-Result<epochs::Chain> load_chain(const std::string& cluster_file, const std::string& keys);
 
 // Replaces the file in one step, unless that holds as much already.
 Status save_chain(const std::string& cluster_file, const epochs::Chain& chain);
+
+// A party that may not write beside the cluster file, as under systemd, uses its key folder.
+struct ChainFiles {
+  std::string cluster_file;
+  std::string key_folder;
+
+  Status extend(epochs::Chain& chain) const;  // from both
+  Status save(const epochs::Chain& chain) const;
+};
+Status save_in_key_folder(const std::string& folder, const epochs::Chain& chain);
 
 // The newest configuration that the files tell of. It is not verified, and serves only to look up
 // the names that a user has typed.

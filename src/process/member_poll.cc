@@ -6,12 +6,15 @@
 #include <utility>
 
 #include "net/asker.h"
+#include "wire/limits.h"
 #include "wire/sessions.h"
 
 namespace steward::process {
 namespace {
 
 constexpr Duration kPatienceWhileFollowing = 2s;
+// A parsed answer can take forty times its size.
+constexpr std::size_t kMostAnswerBytes = 4 * limits::kMaxChangeBytes;
 
 // A client's connection also carries the replies to that key's updates.
 bool answers(const wire::ClientMessage& message, const wire::ClientMessage& question) {
@@ -28,9 +31,11 @@ struct MemberPoll::Impl {
                         [this](const Bytes& member) { awaited.erase(member); }}) {}
 
   void hear(const Bytes& member, const Bytes& frame) {
+    if (!awaited.contains(member) || frame.size() > kMostAnswerBytes) return;
     wire::ClientMessage message;
     if (!message.ParseFromString(frame) || !answers(message, question)) return;
-    if (awaited.erase(member) > 0) heard[member] = std::move(message);
+    awaited.erase(member);
+    heard[member] = std::move(message);
   }
 
   boost::asio::io_context context;

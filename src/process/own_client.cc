@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "crypto/key_files.h"
-#include "process/chain_file.h"
 #include "process/member_poll.h"
+#include "process/options.h"
 
 namespace steward::process {
 namespace {
@@ -20,7 +20,7 @@ Status check_listed(const OwnClient& client, const std::string& name) {
   }
   return Error{ErrorCode::kUnavailable, "no server that answers knows client '" + name +
                                             "': see `steward client list`, or copy a newer " +
-                                            chain_path(client.cluster_file) +
+                                            chain_path(client.files.cluster_file) +
                                             " from an operator's machine"};
 }
 
@@ -28,7 +28,9 @@ Status check_listed(const OwnClient& client, const std::string& name) {
 
 Result<OwnClient> load_client(const std::string& cluster_file, const std::string& keys,
                               const std::string& name, const crypto::Unlock& unlock) {
-  auto chain = load_chain(cluster_file, keys);
+  const auto config = load_cluster_config(cluster_file);
+  if (!config) return config.error();
+  auto chain = load_first_epoch(*config, keys);
   if (!chain) return chain.error();
   const auto folder = crypto::find_client_folder(keys, name);
   if (!folder) return folder.error();
@@ -39,16 +41,33 @@ Result<OwnClient> load_client(const std::string& cluster_file, const std::string
     return bad_input(crypto::client_key_path(*folder) + " is the key of client '" + key->name +
                      "', not of '" + name + "': see --client");
   }
-  OwnClient client{cluster_file, std::move(*chain), std::move(key->signer)};
+  OwnClient client{{cluster_file, *folder}, std::move(*chain), std::move(key->signer)};
+  if (Status extended = client.files.extend(client.chain); !extended) return extended.error();
   if (!check_listed(client, name)) follow_cluster(client);
   if (Status listed = check_listed(client, name); !listed) return listed.error();
   return client;
 }
 
 void follow_cluster(OwnClient& client) {
-  const std::uint32_t before = client.chain.current().number;
   MemberPoll(*client.signer, /*is_server=*/false).follow(client.chain);
-  if (client.chain.current().number > before) (void)save_chain(client.cluster_file, client.chain);
+  (void)client.files.save(client.chain);
+}
+
+Result<ClientSite> find_client_site(const epochs::Chain& chain, const std::string& name_or_number) {
+  ClusterConfig all = chain.epochs().front()->config;
+  for (const epochs::EpochPtr& epoch : chain.epochs()) {
+    for (const SiteConfig& site : epoch->config.sites) {
+      const auto known = epochs::find_site(all, site.name);
+      (known ? all.sites[*known] : all.sites.emplace_back()) = site;
+    }
+  }
+  const auto number = whole_number(name_or_number);
+  const Result<SiteId> site = number && *number <= UINT32_MAX ? static_cast<SiteId>(*number)
+                                                              : site_named(all, name_or_number);
+  if (!site) return site.error();
+  if (Status known = check_site(all, *site); !known) return known.error();
+  const SiteConfig& listed = all.sites[*site];
+  return ClientSite{listed, epochs::find_site(chain.current().config, listed.name).value_or(0)};
 }
 
 }  // namespace steward::process

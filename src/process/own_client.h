@@ -6,12 +6,12 @@
 
 #include "crypto/ed25519.h"
 #include "crypto/secret_file.h"
-#include "epochs/chain.h"
+#include "process/chain_file.h"
 
 namespace steward::process {
 
 struct OwnClient {
-  std::string cluster_file;
+  ChainFiles files;
   epochs::Chain chain;
   std::shared_ptr<const crypto::Ed25519Signer> signer;
 
@@ -26,5 +26,13 @@ Result<OwnClient> load_client(const std::string& cluster_file, const std::string
 
 // Asks the servers, and saves what they add to the chain if the file can be written.
 void follow_cluster(OwnClient& client);
+
+// The site that a gateway or a program has been told to use. Its number must keep its meaning, so
+// the sites that changes have added follow those of the cluster file.
+struct ClientSite {
+  SiteConfig listed;  // in the last epoch that had it
+  SiteId id = 0;      // in the current epoch; the first site takes the place of a removed one
+};
+Result<ClientSite> find_client_site(const epochs::Chain& chain, const std::string& name_or_number);
 
 }  // namespace steward::process

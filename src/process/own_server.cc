@@ -28,7 +28,8 @@ Result<OwnServer> load_server(const ClusterConfig& first, const std::string& clu
     return bad_input(crypto::server_key_path(*folder) + " is the key of server " +
                      to_string(identity->id) + ", not of server " + to_string(id));
   }
-  if (Status extended = extend_from_file(cluster_file, *chain); !extended) return extended.error();
+  if (Status extended = ChainFiles{cluster_file, *folder}.extend(*chain); !extended)
+    return extended.error();
   return OwnServer{*folder, std::move(*identity), std::move(*chain)};
 }
 

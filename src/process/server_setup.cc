@@ -11,6 +11,7 @@
 #include "config/address.h"
 #include "config/rules.h"
 #include "config/units.h"
+#include "process/chain_file.h"
 #include "process/exit_code.h"
 #include "process/monitoring.h"
 #include "process/options.h"
@@ -108,6 +109,11 @@ Status take_seat(const ServerFlags& flags, const OwnServer& own, const crypto::U
   }
   if (!seat.is_current) return {};
   auto share = load_share(own, *seat.epoch, unlock);
+  if (!share && seat.epoch->number > 0) {
+    return Error{share.error().code,
+                 share.error().message +
+                     "; a change that gives a site a new key writes the shares to --out"};
+  }
   if (!share) return share.error();
   options.site_key_share = std::move(share->share);
   options.replace_share = [file = share->file](const crypto::SecretBytes& renewed) {
@@ -325,6 +331,10 @@ class Process {
     const auto has_seat = find_seat(**store, own_);
     if (!has_seat) return has_seat.error();
     if (!*has_seat) return Host();
+    // After the loss of its data, it could otherwise ask only the members of an old epoch.
+    if (const Status saved = ChainFiles{flags_.cluster, own_.folder}.save(own_.chain); !saved) {
+      log::warning("{}; copy that file here from an operator's machine", saved.error().message);
+    }
     if (Status taken = take_seat(flags_, own_, unlock_, *options); !taken) return taken.error();
     if (Status opened = open_endpoint(); !opened) return opened.error();
     role_.equip(*options);

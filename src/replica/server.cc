@@ -77,7 +77,7 @@ class WiredServer final : public Server {
   void on_initial_state(const step::Fetched& fetched);
   void step_while_stopped(const Input& input);
 
-  bool has_stable_checkpoint() const;
+  Sequence fetchable_checkpoint() const;
   step::Output finish_step();
   step::Output abandon_step(const records::Unreadable& failure);
 
@@ -382,12 +382,12 @@ void WiredServer::on_initial_state(const step::Fetched& fetched) {
 
 // --- the end of a step
 
-// It is one that every member can fetch.
-bool WiredServer::has_stable_checkpoint() const {
+// The stable checkpoint of the site's own order, or 0 while other sites could not fetch one.
+Sequence WiredServer::fetchable_checkpoint() const {
   const auto [own, wide] = ordering_->stable();
   const bool has_wide =
       epoch_.cluster.wide != WideProtocol::kSteward && epoch_.cluster.sites.size() > 1;
-  return own > 0 && (wide > 0 || !has_wide);
+  return wide > 0 || !has_wide ? own : 0;
 }
 
 step::Output WiredServer::finish_step() {
@@ -405,7 +405,7 @@ step::Output WiredServer::finish_step() {
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   out.executed = execution_.take_executed();
   holder_.finish_step();
-  handover_.finish_step(has_stable_checkpoint());
+  handover_.finish_step(fetchable_checkpoint());
 
   // 3. The ordering may have begun a transfer, and execution may have written records.
   forks_.on_transfer(snapshots_.transferring());

@@ -216,7 +216,8 @@ void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes
 void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                      Bytes frame, Inbox::Ticket ticket) {
   wire::ClientMessage ours;
-  if (ours.ParseFromString(frame) && operators_.handles(ours)) {
+  if (options_.directory->is_client(key) && ours.ParseFromString(frame) &&
+      operators_.handles(ours)) {
     return serve_operator(connection, key, ours, std::move(ticket));
   }
   verify::Work work;
@@ -465,16 +466,20 @@ void ServerHost::add_host_status(wire::StatusReply& status) {
 
 // The server knows nothing of the files and addresses that the process will need.
 void ServerHost::check_readiness(wire::EpochReply& reply) {
+  const auto refuse = [&reply](const std::string& obstacle) {
+    reply.mutable_readiness()->clear_signature();
+    reply.mutable_readiness()->set_obstacle(obstacle);
+  };
+  // The share follows from the log, which the change erases.
+  if (!share_kept_)
+    return refuse(
+        "could not store its renewed key share: let it write its key folder, and restart it");
   const wire::SignedChange& pending = reply.page().pending();
   if (!checked_change_.empty() && pending.change() == checked_change_) return;
   const auto proposal = options_.chain->read(pending);
   const Status fits = proposal ? options_.check_next(*proposal->next) : proposal.error();
-  if (fits) {
-    checked_change_ = pending.change();
-    return;
-  }
-  reply.mutable_readiness()->clear_signature();
-  reply.mutable_readiness()->set_obstacle(fits.error().message);
+  if (!fits) return refuse(fits.error().message);
+  checked_change_ = pending.change();
 }
 
 void ServerHost::answer(step::ToClient answer, bool executed) {

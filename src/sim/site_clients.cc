@@ -104,7 +104,7 @@ void SiteClients::tick_watch() {
 }
 
 void SiteClients::ask_members(const std::vector<epochs::Member>& members) {
-  for (const epochs::Member& member : members) ask_(member.key, watch_.question().epoch_request());
+  for (const epochs::Member& member : members) ask_(member.key, watch_.chain().request());
 }
 
 void SiteClients::hear(wire::EpochReply reply) {

@@ -332,6 +332,9 @@ Status Verifier::check_gone(const wire::GoneRequest& request, BytesView client, 
 
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
                                                             Work& work) const {
+  const bool is_client = keys_->is_client(client);
+  if (!is_client && frame.size() > limits::kMaxGuestFrameBytes)
+    return bad_input("too large for a guest");
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
   work.bytes += frame.size();
   auto message = read_any<wire::ClientMessage>(frame, "client message");
@@ -346,7 +349,7 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   if (message->has_epoch_request() && frame.size() <= limits::kMaxGuestFrameBytes) {
     return verified(EpochAsked{message->epoch_request(), Bytes(client)});
   }
-  if (!keys_->is_client(client)) return bad_input("a request of an unknown client");
+  if (!is_client) return bad_input("a request of an unknown client");
   if (message->has_update()) {
     auto update = check_update(message->update().SerializeAsString(), work);
     if (!update) return update.error();

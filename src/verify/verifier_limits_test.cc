@@ -101,10 +101,11 @@ TEST_F(VerifierLimits, AQueryIsNoLargerThanAnUpdate) {
   wire::ClientMessage message;
   message.mutable_query()->set_min_sequence(1'000'000);
   message.mutable_query()->set_payload(Bytes(limits::kMaxUpdateBytes, 'q'));
+  const Bytes client = keys_.client->public_key();
   Work work;
-  EXPECT_TRUE(verifier_.from_client("client", message.SerializeAsString(), work).ok());
+  EXPECT_TRUE(verifier_.from_client(client, message.SerializeAsString(), work).ok());
   message.mutable_query()->mutable_payload()->push_back('q');
-  EXPECT_FALSE(verifier_.from_client("client", message.SerializeAsString(), work).ok());
+  EXPECT_FALSE(verifier_.from_client(client, message.SerializeAsString(), work).ok());
 }
 
 }  // namespace

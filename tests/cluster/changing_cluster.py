@@ -70,9 +70,7 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
             self._spawn(f"joined-{port}", "server", "--keys", str(keys), "--site", site,
                         "--server", number, "--data", str(self.directory / "data" / port))
         elif share := NEW_SHARE.match(instruction):
-            file = self.directory / share[1]
-            shutil.move(file, self.keys_at(int(share[2])))
-            shutil.rmtree(file.parent)
+            shutil.move(self.directory / share[1], self.keys_at(int(share[2])))
         elif client := NEW_CLIENT.match(instruction):
             shutil.move(self.directory / client[1], self.keys)
 

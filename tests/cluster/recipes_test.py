@@ -43,8 +43,12 @@ class Recipes(ClusterCase):
             with self.redis() as redis:
                 self.assertEqual(redis.command("SET", heading, "done"), b"OK")
 
-        self.assertIn("1 of 2 operators", self.run_line("steward cluster set timeouts.fair=20s"))
-        said += self.run_line("steward cluster resume", client="second")
+        pending = self.run_line("steward cluster set timeouts.fair=20s")
+        self.assertIn("1 of 2 operators", pending)
+        for guess in (), ("--approve=0000",):
+            refused = self.cluster.ask("cluster resume", *guess, client="second", code=3)
+            self.assertIn("give --approve", refused["error"])
+        said += self.run_line(re.findall("`(steward cluster resume.*)`", pending)[0], client="second")
         self.cluster.wait_settled(said.count("is in force."))
 
 

@@ -35,12 +35,10 @@ class UnderLoad(ChangingCase):
 
     def test_nothing_is_lost_or_counted_twice(self):
         cluster = self.cluster
-        counters = [self.count_at(cluster.gateway_ports[site]) for site in (0, 2)]
-        for counter in counters:
-            counter.stop()
-        wait_for("status names the command that replaces the liar", self.advice_of_status)
+        wait_for("the gateway listens", lambda: self.listens(cluster.gateway_ports[0]))
         with self.redis() as redis:
-            redis.command("DEL", *(f"{self.id()}:{port}" for port in cluster.gateway_ports))
+            redis.command("SET", "lied about", "yes")
+        wait_for("status names the command that replaces the liar", self.advice_of_status)
         counters = [self.count_at(cluster.gateway_ports[site]) for site in (0, 2)]
         changes = [
             ("cluster replace-server", "--site=amsterdam", "--server=2", "--address", new_address()),
@@ -62,7 +60,9 @@ class UnderLoad(ChangingCase):
         self.assertEqual(len(cluster.wait_settled(len(changes))), 4 + 7 + 4)
         removed = {"server-0.2", *(f"server-1.{server}" for server in range(4))}
         wait_for("the removed servers exit", lambda: cluster.retired() == removed)
-        with self.redis(1) as redis:  # Its site is gone.
+        port = cluster.start_gateway(1, "gateway-boston")  # Its site is gone.
+        wait_for("the gateway listens", lambda: self.listens(port))
+        with Redis("127.0.0.1", port, timeout_s=PATIENCE_S) as redis:
             for site, counter in zip((0, 2), counters):
                 key = f"{self.id()}:{cluster.gateway_ports[site]}"
                 self.assertEqual(redis.command("INCR", key), counter.count + 1)
@@ -93,7 +93,7 @@ class Latecomers(ChangingCase):
             self.assertIn("Nobody waits for server 0.3.", said)
         wait_for("the removed servers exit", lambda: len(cluster.retired()) == 3)
 
-        # No member that this server knew is left, so it needs the chain file.
+        # No member that this server knew is left, so it needs the shared chain file.
         cluster.start_server(0, 3)
         cluster.wait_settled(3)
         cluster.signal_process("gateway-amsterdam", signal.SIGCONT)
@@ -149,6 +149,40 @@ class MissedChanges(ChangingCase):
         wait_for("the new client's gateway listens", lambda: self.listens(port))
         with Redis("127.0.0.1", port, timeout_s=PATIENCE_S) as redis:
             self.assertEqual(redis.command("INCR", "count"), 3)
+
+
+class StaleFiles(ChangingCase):
+    """One server lies, which its site tolerates only once it runs PBFT."""
+
+    local = "paxos"
+    sites = 1
+    clients = ("program",)
+
+    def test_a_client_without_the_chain_believes_no_single_server(self):
+        cluster = self.cluster
+        stale = self.directory / "stale" / cluster.file.name
+        stale.parent.mkdir()
+        text = cluster.file.read_text()
+        cluster.file.write_text("open_gateways = true\n" + text)
+        refused = cluster.ask("client disable", "program", code=3)
+        self.assertIn("yours has `open_gateways = true`", refused["error"])
+        for file in cluster.file, stale:
+            file.write_text(text)
+
+        cluster.change("cluster add-server", "--site=0", "--address", new_address(), "--set",
+                       "site.amsterdam.protocol=pbft")
+        with self.redis() as redis:
+            redis.command("SET", "key", "true")
+        cluster.wait_settled(1)
+        cluster.stop_server(0, 0)
+        cluster.start_server(0, 0, [os.environ["LYING_SERVER"]])
+        wait_for("the liar answers", lambda: (0, 0) in cluster.status())
+        for _ in range(10):
+            stale.with_suffix(".chain").unlink(missing_ok=True)
+            said = subprocess.run(
+                [os.environ["LIBRARY_CLIENT"], stale, cluster.folder("client-program"), "program",
+                 "0"], input="GET\tkey\n\n", text=True, capture_output=True, timeout=PATIENCE_S)
+            self.assertEqual(said.stdout, "+true\n")
 
 
 class Refusals(ChangingCase):

@@ -27,6 +27,21 @@ Edit adding_client(const std::string& name) {
   };
 }
 
+// As the leader, it orders updates but no timeout for the first second of a later epoch.
+class DelaysTheInitialState final : public Strategy {
+ public:
+  std::string name() const override { return "delays the initial state"; }
+  Frame receive(const Scene& scene, ServerId /*from*/, Frame frame) override {
+    wire::Envelope envelope;
+    if (!envelope.ParseFromString(*frame) || envelope.epoch() == 0) return frame;
+    if (!until_) until_ = scene.now + 900ms;
+    return envelope.kind() == wire::KIND_TIMER_EXPIRED && scene.now < *until_ ? nullptr : frame;
+  }
+
+ private:
+  std::optional<Duration> until_;
+};
+
 class Reconfiguration : public testing::Test {
  protected:
   void make(ClusterConfig config, WorldOptions options = {}) {
@@ -237,6 +252,36 @@ TEST_F(Reconfiguration, ALeaderThatProposesNothingIsReplaced) {
   start();
   ASSERT_TRUE(changes(replacing({0, 0})));
   world_->inject(Crash{{0, 1}});
+  EXPECT_TRUE(serves(0));
+}
+
+TEST_F(Reconfiguration, TheInitialStateOutlastsCheckpointsWithoutAState) {
+  ClusterConfig config = test_cluster(1, 4);
+  config.ordering.checkpoint_interval = 16;
+  config.ordering.local_window = 8;
+  WorldOptions options;
+  options.workload = {.users = 60, .think = 20s, .spread = 800ms, .read_percent = 0};
+  world_ = *World::make(config, options);
+  world_->corrupt({{0, 0}}, std::make_unique<DelaysTheInitialState>());
+  world_->reconfigurer().change(adding_client("later"));
+  const auto all_are_ready = [this] {
+    return world_->reconfigurer().progress().ready.signatures_size() == 4;
+  };
+  ASSERT_TRUE(within(30s, all_are_ready, 100us));
+  world_->inject(Crash{{0, 3}});
+  ASSERT_TRUE(within(
+      30s, [this] { return epoch() == 1; }, 1ms));
+  world_->start_clients();
+  const auto has_state = [this](ServerIndex server) {
+    Machine& machine = world_->machine({0, server});
+    return machine.running() && machine.epoch() == 1 && machine.server().executed() > 0;
+  };
+  ASSERT_TRUE(within(
+      5s, [&] { return has_state(1) && has_state(2); }, 1ms));
+  world_->run_for(3ms);
+  world_->inject(Crash{{0, 0}});
+  world_->inject(Restart{{0, 3}});
+  EXPECT_TRUE(within(60s, [&] { return has_state(3); }));
   EXPECT_TRUE(serves(0));
 }
 

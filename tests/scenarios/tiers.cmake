@@ -26,6 +26,7 @@ set(ci_scenarios
   Milliseconds/OneKnowsBetter.*
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
+  Reconfiguration.GrowsChangesItsProtocolsAndShrinks
   Refresh.AServerThatMissedTheLastRenewalSignsAgain
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
   Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars

@@ -30,7 +30,8 @@ namespace {
 constexpr Duration kStopPatience = 8s;
 
 struct GatewayFlags {
-  SiteClientOptions client;
+  OperatorOptions connection;
+  std::string site = "0";
   std::string host;
   std::optional<std::uint16_t> port;
   bool linearizable = false;
@@ -52,15 +53,15 @@ std::string conditions(const gateway::AccessFiles& access) {
 int run(const GatewayFlags& flags) {
   process::outlive_signals();
   // It starts without the servers, and follows changes once it runs.
-  const OperatorOptions& connection = flags.client.connection;
-  const auto own = process::load_client(connection.cluster, connection.keys, connection.client,
-                                        process::make_unlock(connection.unlock));
+  const OperatorOptions& connection = flags.connection;
+  auto own = process::load_client(connection.cluster, connection.keys, connection.client,
+                                  process::make_unlock(connection.unlock));
   if (!own) return process::report(own.error());
+  if (!process::find_client_site(own->chain, flags.site)) process::follow_cluster(*own);
+  const auto found = process::find_client_site(own->chain, flags.site);
+  if (!found) return process::report(found.error());
   const ClusterConfig* config = &own->config();
-  if (Status known = process::check_site(*config, flags.client.site); !known) {
-    return process::report(known.error());
-  }
-  const SiteConfig& site = config->sites[flags.client.site];
+  const SiteConfig& site = found->listed;
   if (!flags.port && site.gateway_port == 0) {
     return process::report(
         bad_input("site " + site.name + " has no gateway_port in the cluster file: give --port"));
@@ -69,11 +70,10 @@ int run(const GatewayFlags& flags) {
   if (!logging) return process::report(logging.error());
   boost::asio::io_context context;
   boost::asio::signal_set signals(context, SIGINT, SIGTERM);
-  auto backend =
-      gateway::ClusterBackend::open(context, process::backend_of(*own, flags.client.site));
+  auto backend = gateway::ClusterBackend::open(context, process::backend_of(*own, found->id));
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
-  listen.servers = client::servers_for(*config, flags.client.site).size();
+  listen.servers = client::servers_for(*config, found->id).size();
   listen.host = flags.host.empty() ? site.gateway_host : flags.host;
   listen.port = flags.port.value_or(site.gateway_port);
   listen.linearizable_reads = flags.linearizable;
@@ -84,7 +84,7 @@ int run(const GatewayFlags& flags) {
   auto gateway = gateway::Gateway::listen(context, listen, **backend);
   if (!gateway) return process::report(gateway.error());
   GatewayMonitor monitor(context, **gateway, **backend);
-  const Status monitored = monitor.start(flags.http, *config, flags.client.site);
+  const Status monitored = monitor.start(flags.http, *config, found->id);
   if (!monitored) return process::report(monitored.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}{}", STEWARD_VERSION,
             config->name, (*gateway)->addresses(), conditions(flags.access));
@@ -136,9 +136,11 @@ void add_gateway(process::Verb app, int& exit_code) {
       "their gateway, so run it on their machine and never on a server's. It runs until\n"
       "it receives SIGTERM or SIGINT. With cross_site_answers in the cluster file, it\n"
       "connects to all sites, and F+1 of them must agree.");
-  OperatorOptions& connection = flags->client.connection;
+  OperatorOptions& connection = flags->connection;
   process::add_cluster_option(verb, connection.cluster);
-  process::add_site_option(verb, connection.cluster, flags->client.site, "The site to connect to")
+  verb.add_option("--site", flags->site,
+                  "The site to connect to.\nGive its name, or its number in the cluster file, "
+                  "counted from 0")
       .required();
   verb.add_option("--client", connection.client, "Name of the client key that signs the requests")
       .envname("STEWARD_CLIENT")

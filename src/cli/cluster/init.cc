@@ -206,7 +206,7 @@ void add_init(process::Verb app, int& exit_code) {
       .excludes(port);
   verb.add_option("--client", flags->clients,
                   "Name of an additional client, such as a program that uses the C++\n"
-                  "library. Clients cannot be added later");
+                  "library. `steward client add` adds one later");
   verb.add_option("--out", flags->out, "Directory to create for the archives").show_default();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -55,8 +56,10 @@ Status show(const std::string& path) {
   if (!std::filesystem::is_directory(path, failed)) return show_file(path);
   const Status cluster = show_cluster(crypto::cluster_keys_path(path));
   if (!cluster) return cluster;
-  for (const std::string& file :
-       {crypto::server_key_path(path), crypto::share_path(path), crypto::client_key_path(path)}) {
+  std::vector<std::string> files = later_shares_in(path);
+  files.insert(files.begin(), {crypto::server_key_path(path), crypto::share_path(path),
+                               crypto::client_key_path(path)});
+  for (const std::string& file : files) {
     if (!std::filesystem::exists(file, failed)) continue;
     fmt::print("\n");
     if (Status status = show_secret(file); !status) return status;
@@ -96,6 +99,18 @@ int protect(const ProtectFlags& flags) {
 }
 
 }  // namespace
+
+std::vector<std::string> later_shares_in(const std::string& folder) {
+  std::vector<std::string> files;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator entry(folder, failed), end; !failed && entry != end;
+       entry.increment(failed)) {
+    const std::string name = entry->path().filename();
+    if (name.starts_with("site-") && name.ends_with(".share")) files.push_back(entry->path());
+  }
+  std::ranges::sort(files);
+  return files;
+}
 
 void add_keys_show(process::Verb keys, int& exit_code) {
   auto path = std::make_shared<std::string>();

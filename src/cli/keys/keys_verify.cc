@@ -32,7 +32,9 @@ class Check {
     std::error_code failed;
     const bool server = std::filesystem::exists(crypto::server_key_path(directory_), failed);
     const bool client = std::filesystem::exists(crypto::client_key_path(directory_), failed);
-    if (server) {
+    if (server && has_changed()) {
+      if (Status status = check_identity(); !status) return status;
+    } else if (server) {
       if (Status status = check_server(directory_, std::nullopt); !status) return status;
     }
     if (client) {
@@ -42,6 +44,22 @@ class Check {
   }
 
  private:
+  // Whether the folder holds a key or a share that cluster.pub does not describe.
+  bool has_changed() const {
+    return crypto::is_joining_key(crypto::server_key_path(directory_)) ||
+           !later_shares_in(directory_).empty();
+  }
+
+  Status check_identity() const {
+    const auto identity = crypto::load_server_identity(directory_, cluster_, unlock_);
+    if (!identity) return identity.error();
+    fmt::print(
+        "server {}: its identity key is usable. The folder has keys from a change of the\n"
+        "  cluster, which only the running server can check\n",
+        to_string(identity->id));
+    return {};
+  }
+
   Status check_ceremony() {
     const crypto::KeyDirectory& all = cluster_.directory;
     for (SiteId site = 0; site < all.sites.size(); ++site) {

@@ -17,6 +17,11 @@
 namespace steward::cli {
 namespace {
 
+// The log of admin commands shows its beginning. Nobody can find two changes with one name.
+std::string name_of(const epochs::Proposal& proposal) {
+  return crypto::sha256(proposal.encoded()).hex();
+}
+
 // Prints text as it comes, or one JSON object at the end.
 class ChangeReport {
  public:
@@ -67,6 +72,7 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
   const std::string after = tolerance_text(next, proposal.absent);
   const std::string during = before == after ? before : "only what both of these tolerate";
   json_.update({{"epoch", next.number},
+                {"change", name_of(proposal)},
                 {"difference", lines},
                 {"absent", absent},
                 {"tolerates", {{"before", before}, {"during", during}, {"after", after}}}});
@@ -75,6 +81,13 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
   if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(absent, ", ")));
   say(fmt::format("Further faults tolerated:\n  before: {}\n  during: {}\n  after:  {}", before,
                   during, after));
+  const std::uint32_t needed = next.keys->operators_needed;
+  if (needed > 1 && needed == next.keys->operators.size()) {
+    process::remark(
+        "warning: every change will need all {} operators, so none is possible once "
+        "one of their keys is lost\n",
+        needed);
+  }
 }
 
 // This one is no setting of the cluster file.
@@ -95,6 +108,11 @@ Status apply_settings(const std::vector<std::string>& settings, epochs::Draft& d
   if (!config) return config.error();
   draft.config() = std::move(*config);
   return {};
+}
+
+Error with_remedy(Error invalid) {
+  invalid.message += " (--faults and --set change settings in the same step)";
+  return invalid;
 }
 
 Result<std::set<Bytes>> absent_members(const ChangeFlags& flags, const ChangeRun& run,
@@ -130,7 +148,7 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   const auto next = draft.finish([&keys](const auto& config, SiteId site, const auto& servers) {
     return keys.site_key(config, site, servers);
   });
-  if (!next) return next.error();
+  if (!next) return with_remedy(next.error());
   const auto absent = absent_members(flags, run, *next);
   if (!absent) return absent.error();
   Bytes change = epochs::encode_change(chain, last_serial, &*next, *absent);
@@ -152,11 +170,11 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
   const auto proposal = run.chain().read(page->pending());
   if (!proposal) return report.fail(proposal.error());
   if (!proposal->is_approved) {
-    return report.end("pending",
-                      fmt::format("{} of {} operators have approved the change. The next one runs "
-                                  "`steward cluster resume`.",
-                                  page->pending().signatures_size(),
-                                  run.chain().current().keys->operators_needed));
+    return report.end(
+        "pending", fmt::format("{} of {} operators have approved the change. The next one runs "
+                               "`steward cluster resume --approve {}`.",
+                               page->pending().signatures_size(),
+                               run.chain().current().keys->operators_needed, name_of(*proposal)));
   }
   if (flags.no_wait) {
     return report.end("pending", "The change is pending. `steward cluster resume` completes it.");
@@ -170,8 +188,27 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
   return report.end("in force", fmt::format("Epoch {} is in force.", proposal->next->number));
 }
 
-Result<wire::ChangePage> page_with_change(ChangeRun& run) {
-  auto page = run.mark();
+// A dry run orders nothing.
+Result<wire::ChangePage> read_page(const ChangeFlags& flags, ChangeRun& run) {
+  auto page = run.look();
+  return !page || flags.dry_run ? page : run.mark();
+}
+
+// One operator can replace the pending change at any time, so another names what it approves.
+Status check_approval(const ChangeFlags& flags, const ChangeRun& run,
+                      const epochs::Proposal& proposal) {
+  const auto& signatures = proposal.signed_change.signatures();
+  const bool has_signed =
+      std::ranges::count(signatures, run.own().signer->public_key(), &wire::KeySignature::key) > 0;
+  if (flags.approved == name_of(proposal) || (has_signed && flags.approved.empty())) return {};
+  return bad_input(fmt::format("{}: to approve the one above, give --approve {}",
+                               flags.approved.empty()
+                                   ? "another operator has proposed this change"
+                                   : "another change is pending than the one that you named",
+                               name_of(proposal)));
+}
+
+Result<wire::ChangePage> with_change(Result<wire::ChangePage> page) {
   if (page && !page->has_pending()) return bad_input("no change is pending");
   return page;
 }
@@ -183,7 +220,7 @@ int make_change(const ChangeFlags& flags, const Edit& edit) {
   const auto opened = ChangeRun::open(flags.connection);
   if (!opened) return report.fail(opened.error());
   ChangeRun& run = **opened;
-  const auto page = flags.dry_run ? Result<wire::ChangePage>(wire::ChangePage()) : run.mark();
+  const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
   if (page->has_pending()) {
     return report.fail(bad_input(
@@ -209,7 +246,7 @@ int resume_change(const ChangeFlags& flags) {
   const auto opened = ChangeRun::open(flags.connection);
   if (!opened) return report.fail(opened.error());
   ChangeRun& run = **opened;
-  const auto page = page_with_change(run);
+  const auto page = with_change(read_page(flags, run));
   if (!page) return report.fail(page.error());
   const auto proposal = run.chain().read(page->pending());
   if (!proposal) return report.fail(proposal.error());
@@ -217,6 +254,9 @@ int resume_change(const ChangeFlags& flags) {
     return report.fail(safe.error());
   report.describe(run.chain().current(), *proposal, run.silent());
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
+  if (Status approves = check_approval(flags, run, *proposal); !approves) {
+    return report.fail(approves.error());
+  }
   return follow_change(flags, run, proposal->encoded(), report);
 }
 
@@ -225,7 +265,7 @@ int withdraw_change(const ChangeFlags& flags) {
   const auto opened = ChangeRun::open(flags.connection);
   if (!opened) return report.fail(opened.error());
   ChangeRun& run = **opened;
-  const auto page = page_with_change(run);
+  const auto page = with_change(flags.dry_run ? run.look() : run.mark());
   if (!page) return report.fail(page.error());
   if (const auto proposal = run.chain().read(page->pending())) {
     report.describe(run.chain().current(), *proposal, run.silent());

@@ -23,6 +23,7 @@ struct ChangeFlags {
   std::vector<std::string> absent;
   std::string out;
   std::vector<std::string> public_keys;
+  std::string approved;  // the name of the change that a further operator approves
 };
 
 // `flags` must outlive the parsing. Each function also adds the options of the one before it.

@@ -26,6 +26,13 @@ constexpr int kMostFresherMarks = 5;
 // A member that has restarted, or has skipped the mark by a state transfer, needs a new one.
 constexpr Duration kMarkAgain = 4s;
 
+// The line of `text` in which it begins to differ from `other`.
+std::string first_other_line(const std::string& text, const std::string& other) {
+  const std::string same(text.begin(), std::ranges::mismatch(text, other).in1);
+  const std::size_t begin = same.rfind('\n') + 1;
+  return text.substr(begin, text.find('\n', begin) - begin);
+}
+
 bool has_passed(std::optional<ChangeRun::Clock::time_point> deadline) {
   return deadline && ChangeRun::Clock::now() >= *deadline;
 }
@@ -54,26 +61,62 @@ Result<SiteId> ChangeRun::survey() {
   wire::ClientMessage question;
   question.mutable_status_request()->set_id(1);
   const auto answers = poll_.ask(now.members(), question, kPatienceWithMember);
+  std::set<Bytes> answering;
   std::set<Bytes> raised;
+  std::string unreachable;
   std::vector<std::size_t> missing(now.config.sites.size());
   for (const epochs::Member& member : now.members()) {
     const auto answer = answers.find(member.key);
-    if (answer == answers.end()) {
+    if (answer == answers.end() || !answer->second.status_reply().silent().empty()) {
       silent_.insert(member.key);
       ++missing[member.id.site];
-    } else if (Rules(answer->second.status_reply().rules()).has(Feature::kReconfiguration)) {
+    }
+    if (answer == answers.end()) {
+      unreachable += " " + to_string(member.id);
+      continue;
+    }
+    answering.insert(member.key);
+    if (Rules(answer->second.status_reply().rules()).has(Feature::kReconfiguration)) {
       raised.insert(member.key);
     }
   }
-  if (answers.empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
-  if (!now.includes_correct(raised) && raised.size() == answers.size()) {
-    return Error{ErrorCode::kUnavailable, "too few servers answer: see `steward status`"};
+  if (!now.is_quorum(answering)) {
+    return Error{ErrorCode::kUnavailable,
+                 "a change needs a quorum, and these servers do not answer:" + unreachable +
+                     "; see `steward status`"};
   }
   if (!now.includes_correct(raised)) {
     return bad_input(fmt::format("changes need cluster version {}: run `steward rules --raise`",
                                  Rules::first_with(Feature::kReconfiguration).number()));
   }
   return static_cast<SiteId>(std::ranges::min_element(missing) - missing.begin());
+}
+
+Result<wire::ChangePage> ChangeRun::look() {
+  const epochs::Epoch& now = chain().current();
+  std::vector<epochs::Member> members = now.members();
+  std::erase_if(members, [this](const auto& one) { return silent_.contains(one.key); });
+  wire::EpochRequest request = chain().request();
+  request.set_wants_page(true);
+  std::map<Bytes, std::set<Bytes>> by_file;
+  std::map<Bytes, std::set<Bytes>> by_page;
+  wire::ChangePage newest;
+  for (const auto& [member, reply] : poll_.ask(members, request, kPatienceWithMember)) {
+    const std::string& file = reply.cluster_file();
+    by_file[file].insert(member);
+    if (!file.empty() && file != now.listed.cluster_file() && now.includes_correct(by_file[file])) {
+      return bad_input(fmt::format(
+          "the servers' cluster file has `{}`, and yours has `{}`: give all machines the same "
+          "file before the first change",
+          presentable(first_other_line(file, now.listed.cluster_file())),
+          first_other_line(now.listed.cluster_file(), file)));
+    }
+    std::set<Bytes>& same = by_page[reply.page().SerializeAsString()];
+    same.insert(member);
+    if (now.includes_correct(same) && reply.page().serial() >= newest.serial())
+      newest = reply.page();
+  }
+  return newest;
 }
 
 Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
@@ -158,7 +201,7 @@ Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
       if (reply.epoch() >= number && chain().current().number >= number) arrived.insert(member);
     }
   }
-  if (const Status saved = process::save_chain(own_.cluster_file, chain()); !saved) {
+  if (const Status saved = own_.files.save(chain()); !saved) {
     process::remark("warning: {}\n", saved.error().message);
   }
   return {};

@@ -25,9 +25,12 @@ class ChangeRun {
 
   const process::OwnClient& own() const { return own_; }
   const epochs::Chain& chain() const { return own_.chain; }
-  // The members of the current epoch that did not answer when it was opened.
+  // The members of the current epoch that did not answer or did not vote when it was opened.
   const std::set<Bytes>& silent() const { return silent_; }
 
+  // The page as a correct member shows it, without ordering anything. It fails if the members run
+  // with another cluster file, because a change would replace theirs unnoticed.
+  Result<wire::ChangePage> look();
   // Orders an empty step, and returns the cluster's page.
   Result<wire::ChangePage> mark();
   // Signs an encoded Change and orders it. Returns the page after it.

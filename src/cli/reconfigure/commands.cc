@@ -136,6 +136,9 @@ void add_pending_verbs(process::Verb cluster, int& exit_code) {
       "Use it after an interruption or --no-wait, or as a further operator where\n"
       "operators_needed is more than 1.");
   add_waiting_options(resume, *flags);
+  resume.add_option("--approve", flags->approved,
+                    "The name of the change, if another operator has proposed it.\n"
+                    "Without this option the command shows the change and its name");
   resume.callback([flags, &exit_code] { exit_code = resume_change(*flags); });
 
   flags = std::make_shared<ChangeFlags>();

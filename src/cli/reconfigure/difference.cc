@@ -6,6 +6,8 @@
 #include <map>
 #include <sstream>
 
+#include "crypto/ed25519_multi.h"
+#include "crypto/plain_site_key.h"
 #include "epochs/safety.h"
 
 namespace steward::cli {
@@ -57,6 +59,12 @@ void compare_settings(const epochs::Epoch& before, const epochs::Epoch& after, L
   }
 }
 
+// A dry run deals no key, so the key itself does not tell.
+std::string scheme_of_new_key(const ClusterConfig& config, SiteId site) {
+  const std::string scheme = site_scheme(config, site);
+  return scheme == crypto::kPlainScheme ? crypto::kEd25519MultiScheme : scheme;
+}
+
 void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Lines& lines) {
   for (const SiteConfig& site : before.config.sites) {
     if (!epochs::find_site(after.config, site.name)) lines.push_back("- site " + site.name);
@@ -69,7 +77,8 @@ void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Line
       lines.push_back(
           fmt::format("+ site {}: {}, f = {}", site.name, to_string(site.protocol), site.faults));
     } else if (before.keys->sites[*old].site->identity() != key.identity()) {
-      lines.push_back(fmt::format("~ site {} gets a new key ({})", site.name, key.scheme()));
+      lines.push_back(fmt::format("~ site {} gets a new key ({})", site.name,
+                                  scheme_of_new_key(after.config, id)));
     }
   }
 }

@@ -11,6 +11,7 @@
 #include "crypto/key_file_io.h"
 #include "crypto/plain_site_key.h"
 #include "epochs/safety.h"
+#include "process/chain_file.h"
 #include "process/output.h"
 
 namespace steward::cli {
@@ -20,12 +21,29 @@ crypto::ClusterKeys first_keys_of(const epochs::Chain& chain) {
   return {chain.current().config.name, *chain.epochs().front()->keys};
 }
 
+// The folder for a share alone may be left from an earlier change.
+Status make_directory(const std::string& folder) {
+  std::error_code ignored;
+  return std::filesystem::is_directory(folder, ignored) ? Status()
+                                                        : crypto::make_new_directory(folder);
+}
+
+// With the chain, the new party finds the current members by itself.
+Status make_key_folder(const std::string& folder, const std::string& keys,
+                       const epochs::Chain& chain) {
+  Status made = cli::make_key_folder(folder, keys);
+  return made ? process::save_in_key_folder(folder, chain) : made;
+}
+
 }  // namespace
 
 Status make_key_folder(const std::string& folder, const std::string& keys) {
   const auto public_keys = crypto::read_public_file(crypto::cluster_keys_path(keys));
   if (!public_keys) return public_keys.error();
-  if (std::error_code ignored; std::filesystem::exists(folder, ignored)) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(folder, ignored))
+    std::filesystem::remove(folder, ignored);  // if empty
+  if (std::filesystem::exists(folder, ignored)) {
     return bad_input(folder +
                      " is there already, and keys are never overwritten: give a new --out");
   }
@@ -77,7 +95,7 @@ Result<std::string> NewKeys::write_server(const std::string& directory, const st
   if (signer == nullptr && deal == deals_.end()) return std::string();
   const std::string folder = crypto::server_folder(directory, member.id);
   const crypto::ClusterKeys first = first_keys_of(chain);
-  Status status = make_key_folder(folder, keys);
+  Status status = signer == nullptr ? make_directory(folder) : make_key_folder(folder, keys, chain);
   if (status && signer != nullptr) {
     status =
         crypto::write_server_key(crypto::server_key_path(folder), first, member.id, *signer, {});
@@ -93,7 +111,7 @@ Result<std::string> NewKeys::write_server(const std::string& directory, const st
                        address_text(member.address));
   }
   return fmt::format(
-      "Move {} to the host of {}, with the cluster file and its chain file, and run there:\n"
+      "Move {} to the host of {}, with the cluster file, and run there:\n"
       "  steward server --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
       folder, address_text(member.address), member.id.site, member.id.server);
 }
@@ -111,7 +129,7 @@ Result<std::vector<std::string>> NewKeys::write(const std::string& directory,
     const crypto::Ed25519Signer* signer = made_for(client.key());
     if (signer == nullptr) continue;
     const std::string folder = crypto::client_folder(directory, client.name());
-    Status status = make_key_folder(folder, keys);
+    Status status = make_key_folder(folder, keys, chain);
     if (status) {
       status = crypto::write_client_key(crypto::client_key_path(folder), first_keys_of(chain),
                                         client.name(), *signer, {});

@@ -9,7 +9,6 @@
 #include "epochs/progress.h"
 #include "process/exit_code.h"
 #include "process/member_poll.h"
-#include "wire/sessions.h"
 
 namespace steward::cli {
 namespace {
@@ -28,8 +27,16 @@ std::vector<std::string> signers_of(const wire::SignedChange& change, const epoc
   return names;
 }
 
+int fail(const Error& error, bool as_json) {
+  const nlohmann::json shown = {{"error", error.message}};
+  if (as_json)
+    fmt::print("{}\n", shown.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+  return process::report(error);
+}
+
 struct Survey {
   std::set<Bytes> answering;
+  std::set<Bytes> voting;
   std::optional<epochs::Proposal> pending;
   Sequence mark = 0;
 };
@@ -37,13 +44,14 @@ struct Survey {
 // The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
 Survey survey_members(const epochs::Chain& chain, process::MemberPoll& poll) {
   const epochs::Epoch& now = chain.current();
-  wire::ClientMessage probe;
-  probe.mutable_query()->set_id(wire::kEpochProbeId);
+  wire::ClientMessage question;
+  question.mutable_status_request()->set_id(1);
   Survey survey;
   std::vector<epochs::Member> raised;
-  for (const auto& [key, answer] : poll.ask(now.members(), probe, kPatienceWhileShowing)) {
+  for (const auto& [key, answer] : poll.ask(now.members(), question, kPatienceWhileShowing)) {
     survey.answering.insert(key);
-    if (!Rules(answer.query_reply().rules()).has(Feature::kReconfiguration)) continue;
+    if (answer.status_reply().silent().empty()) survey.voting.insert(key);
+    if (!Rules(answer.status_reply().rules()).has(Feature::kReconfiguration)) continue;
     raised.push_back(now.member(now.keys->find_server(key).value()));
   }
   wire::EpochRequest request = chain.request();
@@ -137,7 +145,7 @@ void print_cluster(const epochs::Chain& chain, const Survey& survey, const nlohm
 
 int show_cluster(const OperatorOptions& options, bool as_json) {
   const auto own = own_client(options);
-  if (!own) return process::report(own.error());
+  if (!own) return fail(own.error(), as_json);
   const epochs::Chain& chain = (*own)->chain;
   const epochs::Epoch& now = chain.current();
   process::MemberPoll poll(*(*own)->signer, /*is_server=*/false);
@@ -145,7 +153,7 @@ int show_cluster(const OperatorOptions& options, bool as_json) {
   std::set<Bytes> silent;
   for (const epochs::Member& member : now.members()) {
     const bool votes = !now.config.sites[member.id.site].is_executor(member.id.server);
-    if (votes && !survey.answering.contains(member.key)) silent.insert(member.key);
+    if (votes && !survey.voting.contains(member.key)) silent.insert(member.key);
   }
   const nlohmann::json shown = {
       {"cluster", now.config.name},
@@ -165,7 +173,7 @@ int show_cluster(const OperatorOptions& options, bool as_json) {
 
 int show_history(const OperatorOptions& options, bool as_json) {
   const auto own = own_client(options);
-  if (!own) return process::report(own.error());
+  if (!own) return fail(own.error(), as_json);
   const epochs::Chain& chain = (*own)->chain;
   nlohmann::json history = {{{"epoch", 0}, {"epoch_id", id_of(chain, *chain.epochs().front())}}};
   if (!as_json) fmt::print("Epoch 0 is the cluster file {}.\n", options.cluster);
@@ -189,7 +197,7 @@ int show_history(const OperatorOptions& options, bool as_json) {
 
 int show_clients(const OperatorOptions& options, bool as_json) {
   const auto own = own_client(options);
-  if (!own) return process::report(own.error());
+  if (!own) return fail(own.error(), as_json);
   nlohmann::json clients = nlohmann::json::array();
   for (const wire::ListedClient& client : (*own)->chain.current().listed.clients()) {
     clients.push_back({{"name", client.name()},

@@ -69,13 +69,17 @@ Duration EpochExchange::interval() const {
   return page_.has_pending() || !is_member() ? kWhilePending : kWhileCalm;
 }
 
+// The sender may lie, so this does not make the server ask anybody else.
 void EpochExchange::on_other_epoch(ServerId from) {
-  begin_asking();
-  if (is_asking_ && asked_for_epoch_.insert(from).second) ask(chain_.current().member(from));
+  if (!signer_ || chain_.current().keys->has_executors()) return;
+  if (asked_for_epoch_.insert(from).second) ask(chain_.current().member(from));
+  timer_.start(kWhilePending);
 }
 
 void EpochExchange::on_timer() {
+  timer_.on_fired();
   asked_for_epoch_.clear();
+  if (!is_asking_) return;
   if (newest_.current().number > chain_.current().number) ++ticks_since_link_;
   if (interval() < kWhileCalm) {
     ask_all();
@@ -217,6 +221,10 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   const bool is_trusted = takes_part(asker) || chain_.current().keys->is_client(asker);
   if (!is_trusted) return reply;
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
+  const epochs::Epoch& now = chain_.current();
+  if (request.wants_page() && now.number == 0 && now.keys->is_operator(asker)) {
+    reply.set_cluster_file(now.listed.cluster_file());
+  }
   const auto own = votes_.find(identity_);
   if (own != votes_.end()) *reply.mutable_vote() = own->second;
   return reply;

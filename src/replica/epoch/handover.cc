@@ -111,9 +111,9 @@ step::Fetched Handover::follow(StatePull::Outcome outcome) {
 
 // --- the end of a step
 
-void Handover::finish_step(bool has_stable_checkpoint) {
+void Handover::finish_step(Sequence stable) {
   if (execution_.rules().has(Feature::kReconfiguration)) exchange_.begin_asking();
-  follow_initial_state(has_stable_checkpoint);
+  follow_initial_state(stable);
   exchange_.follow(execution_.change());
   for (auto& [position, pages] : execution_.take_marked_states()) {
     offers_.keep(position, std::move(pages));
@@ -125,19 +125,22 @@ void Handover::finish_step(bool has_stable_checkpoint) {
 
 void Handover::finish_step_before_start() {
   if (exchange_.chain().current().number > 0) exchange_.begin_asking();
-  if (snapshots_.stored().sequence == 0) follow_initial_state(false);
+  if (snapshots_.stored().sequence == 0) follow_initial_state(0);
   exchange_.finish_step();
 }
 
 // Two fetches must not share the forest's drafts, and that of a checkpoint goes first.
-void Handover::follow_initial_state(bool has_stable_checkpoint) {
+void Handover::follow_initial_state(Sequence stable) {
   if (execution_.has_state() || execution_.holds(0) || snapshots_.transferring()) {
     if (pull_.is_active()) pull_.stop();
   } else {
     pull_.fetch(initial());
   }
   snapshots_.await_state(execution_.has_state() ? nullptr : &inherited_);
-  if (!execution_.has_state() || inherited_.empty() || !has_stable_checkpoint) return;
+  if (!execution_.has_state() || inherited_.empty()) return;
+  // A logical machine also takes checkpoints while it waits for its state.
+  if (!state_since_) state_since_ = std::max<Sequence>(snapshots_.stored().sequence, 1);
+  if (stable < *state_since_) return;
   inherited_.clear();
   offers_.forget_initial();
   stored_.erase_up_to(initial().position());

@@ -33,8 +33,8 @@ class Handover {
   [[nodiscard]] step::Fetched on_reply(const Bytes& from, const wire::EpochReply& reply);
   [[nodiscard]] step::Fetched on_timer(step::TimerClass timer);
 
-  // `has_stable_checkpoint`: members that lag can fetch that in place of the initial state.
-  void finish_step(bool has_stable_checkpoint);
+  // Members that lag can fetch the checkpoint `stable`, unless it is 0.
+  void finish_step(Sequence stable);
   // Damage may have kept the state from being loaded.
   void finish_step_before_start();
   void add_status(wire::StatusReply& reply) const { pull_.add_status(reply); }
@@ -43,7 +43,7 @@ class Handover {
   const wire::SharedState& initial() const { return exchange_.chain().current().initial_state(); }
   void take_inherited();
   step::Fetched follow(StatePull::Outcome outcome);
-  void follow_initial_state(bool has_stable_checkpoint);
+  void follow_initial_state(Sequence stable);
   void store_final_state();
   wire::Readiness readiness(const wire::EpochReply& reply, Sequence mark,
                             const wire::StatusReply& status) const;
@@ -55,7 +55,8 @@ class Handover {
   state::StoredStates stored_;
   StateOffers offers_;
   StatePull pull_;
-  state::Pages inherited_;  // the newest state from before this epoch
+  state::Pages inherited_;               // the newest state from before this epoch
+  std::optional<Sequence> state_since_;  // Snapshots from this one on contain a state.
   std::optional<wire::EpochEnd> end_;
 };
 
