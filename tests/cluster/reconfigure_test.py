@@ -163,9 +163,9 @@ class StaleFiles(ChangingCase):
         stale = self.directory / "stale" / cluster.file.name
         stale.parent.mkdir()
         text = cluster.file.read_text()
-        cluster.file.write_text("open_gateways = true\n" + text)
+        cluster.file.write_text("open_gateways = false\n" + text)
         refused = cluster.ask("client disable", "program", code=3)
-        self.assertIn("yours has `open_gateways = true`", refused["error"])
+        self.assertIn("yours has `open_gateways = false`", refused["error"])
         for file in cluster.file, stale:
             file.write_text(text)
 
