@@ -54,7 +54,7 @@ Status show_file(const std::string& path) {
 Status show(const std::string& path) {
   std::error_code failed;
   if (!std::filesystem::is_directory(path, failed)) return show_file(path);
-  const Status cluster = show_cluster(crypto::cluster_keys_path(path));
+  Status cluster = show_cluster(crypto::cluster_keys_path(path));
   if (!cluster) return cluster;
   std::vector<std::string> files = later_shares_in(path);
   files.insert(files.begin(), {crypto::server_key_path(path), crypto::share_path(path),

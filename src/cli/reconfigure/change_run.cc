@@ -8,6 +8,7 @@
 
 #include "cli/client/presentable.h"
 #include "cli/reconfigure/difference.h"
+#include "common/features.h"
 #include "epochs/draft.h"
 #include "epochs/safety.h"
 #include "process/backend.h"
@@ -150,33 +151,41 @@ void ChangeRun::show(const epochs::Progress& progress) {
   shown_ = std::move(reasons);
 }
 
+// Returns when nobody is waited for, or when a new mark is due.
+Result<epochs::Progress> ChangeRun::await_mark(const epochs::Proposal& proposal,
+                                               std::optional<Clock::time_point> deadline) {
+  const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
+  wire::EpochRequest request = chain().request();
+  request.set_ready_at(client_->seen());
+  for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
+    epochs::Progress progress = epochs::progress_of(
+        chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));
+    if (progress.waiting.empty()) return progress;
+    const auto age = Clock::now() - marked;
+    if (age >= kShownAfter || has_passed(deadline)) show(progress);
+    if (has_passed(deadline)) {
+      return Error{ErrorCode::kUnhealthy,
+                   "the change is still pending: `steward cluster resume` goes on with it, and "
+                   "`steward cluster withdraw` takes it back"};
+    }
+    if (age >= kMarkAgain && !progress.is_fetching) return progress;
+  }
+}
+
 Result<wire::AllReady> ChangeRun::await_members(const epochs::Proposal& proposal,
                                                 std::optional<Clock::time_point> deadline) {
-  const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
   for (int fresher_marks = 0;;) {
     const auto page = mark();
     if (!page) return page.error();
     if (page->pending().change() != proposal.encoded()) {
       return bad_input("the change has been withdrawn meanwhile");
     }
-    wire::EpochRequest request = chain().request();
-    request.set_ready_at(client_->seen());
-    for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
-      const epochs::Progress progress = epochs::progress_of(
-          chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));
-      const auto age = Clock::now() - marked;
-      if (progress.waiting.empty()) {
-        if (age < kFreshMark || ++fresher_marks > kMostFresherMarks) return progress.ready;
-        break;
-      }
-      if (age >= kShownAfter || has_passed(deadline)) show(progress);
-      if (has_passed(deadline)) {
-        return Error{ErrorCode::kUnhealthy,
-                     "the change is still pending: `steward cluster resume` goes on with it, and "
-                     "`steward cluster withdraw` takes it back"};
-      }
-      if (age >= kMarkAgain && !progress.is_fetching) break;
-    }
+    const auto marked = Clock::now();
+    const auto progress = await_mark(proposal, deadline);
+    if (!progress) return progress.error();
+    if (!progress->waiting.empty()) continue;
+    if (Clock::now() - marked < kFreshMark || ++fresher_marks > kMostFresherMarks)
+      return progress->ready;
   }
 }
 

@@ -44,6 +44,8 @@ class ChangeRun {
 
   Result<SiteId> survey();
   Result<wire::ChangePage> order(const wire::ChangeStep& step);
+  Result<epochs::Progress> await_mark(const epochs::Proposal& proposal,
+                                      std::optional<Clock::time_point> deadline);
   Result<wire::AllReady> await_members(const epochs::Proposal& proposal,
                                        std::optional<Clock::time_point> deadline);
   Status await_next_epoch(const epochs::Proposal& proposal,

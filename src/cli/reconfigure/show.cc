@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/reconfigure/difference.h"
+#include "common/features.h"
 #include "epochs/progress.h"
 #include "process/exit_code.h"
 #include "process/member_poll.h"
