@@ -112,8 +112,9 @@ class Installed(unittest.TestCase):
                     "server 0.1 answers")
 
     def test_every_command_with_a_site_looks_up_its_name(self):
-        for verb in ("server", "gateway", "gone", "cut", "rules", "maxmemory", "backup",
-                     "keys refresh", "keys redeal", "graph wrote", "graph archive", "graph export"):
+        for verb in ("server", "gateway --client gateway-home", "gone", "cut", "rules", "maxmemory",
+                     "backup", "keys refresh", "keys redeal", "graph wrote", "graph archive",
+                     "graph export"):
             self.expect(run(STEWARD, *verb.split(), "--site", "hom"), BAD_INPUT, "one of home")
 
     def test_options_and_variables_come_before_the_defaults(self):
