@@ -51,7 +51,7 @@ Client::Client(Options options)
       servers_(options_.trust),
       delay_(kMaxPatience),
       floor_(options_.trust, !options_.origin.empty()),
-      receipts_(options_.trust, options_.read_receipt),
+      receipts_(options_.trust, options_.read_receipt, options_.epoch_start),
       next_session_(options_.first_session),
       lies_(options_.trust.servers(), 0),
       probed_(options_.trust.servers(), 0),
@@ -64,8 +64,9 @@ void Client::submit(Bytes payload, Token token, Duration deadline, Output& out, 
   }
 }
 
-void Client::raise_rules(std::uint32_t rules, Token token, Duration deadline, Output& out) {
-  const auto id = admit({}, token, deadline, out);
+void Client::raise_rules(std::uint32_t rules, Bytes epoch_id, Token token, Duration deadline,
+                         Output& out) {
+  const auto id = admit(std::move(epoch_id), token, deadline, out);
   if (!id) return;
   requests_.at(*id).raise_rules = rules;
   order(*id, requests_.at(*id), out);
@@ -542,7 +543,7 @@ void Client::change_servers(const Options& cluster) {
   if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
   servers_ = Servers(options_.trust);
   floor_.change_servers(options_.trust);
-  receipts_ = Receipts(options_.trust, cluster.read_receipt);
+  receipts_ = Receipts(options_.trust, cluster.read_receipt, cluster.epoch_start);
   lies_.assign(options_.trust.servers(), 0);
   probed_.assign(options_.trust.servers(), 0);
   said_rules_.clear();

@@ -54,6 +54,7 @@ struct Options {
   std::uint64_t sessions_apart = 0;
   std::size_t max_outstanding = 1024;
   ReadReceipt read_receipt = {};  // needed where a site has executors
+  Sequence epoch_start = 0;       // the position at which the cluster's epoch began
 };
 
 struct Send {
@@ -100,7 +101,8 @@ class Client {
   // kUnavailable when max_outstanding requests are under way. `packed`: wire/pack.h.
   void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false);
   // An operator's: from there on the cluster follows these rules, or newer ones if it does already.
-  void raise_rules(std::uint32_t rules, Token token, Duration deadline, Output& out);
+  void raise_rules(std::uint32_t rules, Bytes epoch_id, Token token, Duration deadline,
+                   Output& out);
   // An operator's: `step` is a RestoreStep.
   void restore(Bytes step, Token token, Duration deadline, Output& out);
   // An operator's: `step` is a ChangeStep.

@@ -40,15 +40,14 @@ bool EpochWatch::is_confirmed() const {
     return now.is_quorum(keys);
   }
   const SiteId own = site();
-  return std::ranges::count(level_, own, &ServerId::site) >=
-         now.config.sites[own].quorums().quorum();
+  const SiteConfig& here = now.config.sites[own];
+  const auto votes = [&](ServerId id) { return id.site == own && !here.is_executor(id.server); };
+  return std::ranges::count_if(level_, votes) >= here.quorums().quorum();
 }
 
 bool EpochWatch::is_in_doubt() const {
   const epochs::Epoch& now = chain_.current();
-  if (ticks_in_doubt_ >= kMostTicksInDoubt || is_confirmed() || now.keys->has_executors()) {
-    return false;
-  }
+  if (ticks_in_doubt_ >= kMostTicksInDoubt || is_confirmed()) return false;
   const auto is_unheard = [&](const epochs::Member& member) {
     const bool is_used = now.config.cross_site_answers || member.id.site == site();
     return is_used && !heard_of_.contains(member.id);
@@ -84,7 +83,6 @@ void EpochWatch::disconnected(ServerId server) {
 std::vector<epochs::Member> EpochWatch::on_tick() {
   const epochs::Epoch& now = chain_.current();
   std::vector<epochs::Member> asked;
-  if (now.keys->has_executors()) return asked;  // Such a cluster has only one epoch.
   for (const ServerId server : ahead_) asked.push_back(now.member(server));
   const bool is_served = is_confirmed();
   if (is_in_doubt()) ++ticks_in_doubt_;
@@ -96,7 +94,7 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
   // The servers that the client talks to have been probed, and count its connections.
   for (SiteId other = 0; other < now.config.sites.size(); ++other) {
     if (other == site() || now.config.cross_site_answers) continue;
-    const auto index = static_cast<ServerIndex>(turn_ % now.config.sites[other].members());
+    const auto index = static_cast<ServerIndex>(turn_ % now.config.sites[other].servers.size());
     asked.push_back(now.member({other, index}));
   }
   return asked;

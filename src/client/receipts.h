@@ -19,7 +19,9 @@ using ReadReceipt = std::function<std::optional<Sequence>(ServerIndex executor, 
 
 class Receipts {
  public:
-  Receipts(Trust trust, ReadReceipt read) : trust_(std::move(trust)), read_(std::move(read)) {}
+  // Receipts count from `start`, the position at which the epoch began.
+  Receipts(Trust trust, ReadReceipt read, Sequence start = 0)
+      : trust_(std::move(trust)), read_(std::move(read)), start_(start) {}
 
   // Always true in a site without executors.
   bool covers(ServerIndex from, const wire::QueryReply& reply);
@@ -27,6 +29,7 @@ class Receipts {
  private:
   Trust trust_;
   ReadReceipt read_;
+  Sequence start_;
   std::map<std::size_t, Sequence> proven_;  // by site, because a whole site may be Byzantine
   std::set<ServerIndex> forgers_;           // Their receipts are not verified again.
 };

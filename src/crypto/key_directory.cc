@@ -91,6 +91,10 @@ bool KeyDirectory::is_operator(BytesView public_key) const {
   return std::find(operators.begin(), operators.end(), public_key) != operators.end();
 }
 
+bool KeyDirectory::is_reader(BytesView public_key) const {
+  return std::ranges::find(readers, public_key) != readers.end();
+}
+
 std::string KeyDirectory::with_names(std::string line) const {
   for (std::size_t i = 0; i < std::min(clients.size(), client_names.size()); ++i) {
     const std::string key = to_hex(clients[i]);

@@ -41,10 +41,11 @@ struct KeyDirectory {
   std::uint32_t rules = 0;       // with which the cluster or epoch began (common/features.h)
   std::shared_ptr<const SignatureVerifier> signatures;
   std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
-  // These three are set once the configuration has changed (docs/protocols/reconfiguration.md).
+  // These four are set once the configuration has changed (docs/protocols/reconfiguration.md).
   std::optional<Digest> first_id = {};  // It remains the cluster's id.
   Bytes epoch_id = {};
   std::uint32_t operators_needed = 1;  // to sign the next change
+  std::vector<Bytes> readers = {};     // those of `clients` that may not write
 
   // The cluster's id: digest over every key in canonical order, and over who is an operator. Since
   // there are rules, over these and the names of clients, too. With `covered_name`, over that and
@@ -58,6 +59,7 @@ struct KeyDirectory {
   std::optional<ServerId> find_server(BytesView public_key) const;  // or executor
   bool is_client(BytesView public_key) const;
   bool is_operator(BytesView public_key) const;
+  bool is_reader(BytesView public_key) const;
   // Replaces the hexadecimal key of each client that has a name by that name.
   std::string with_names(std::string line) const;
 };

@@ -44,9 +44,16 @@ ExecutorOrdering::ExecutorOrdering(const ordering::EpochConfig& epoch, step::Rep
       catch_up_(epoch.site(), epoch.self.server),
       sessions_(sessions),
       reads_(epoch.site().servers.size()),
-      timer_(step::TimerClass::kPosition, box) {}
+      timer_(step::TimerClass::kPosition, box),
+      has_state_(!state.application.initial_state()) {}
 
 // --- starting
+
+// An executor stores no snapshot while it has no state.
+bool ExecutorOrdering::load(const step::OrderingPages& pages) {
+  has_state_ = true;
+  return pages.empty();
+}
 
 void ExecutorOrdering::start(const std::optional<wire::StableCheckpoint>& installed) {
   if (installed && installed->sequence() == executed()) note_checkpoint(installed->digest());
@@ -105,7 +112,8 @@ void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) 
     fetch(in.wanted());
     wire::SessionsOffer& offer = *answer.mutable_report()->mutable_sessions();
     offer = sessions_.offer(wanted);
-    offer.set_moved_on(executed() >= wanted + interval_ || wanted <= unavailable_);
+    offer.set_moved_on(executed() >= wanted + interval_ ||
+                       std::max<Sequence>(wanted, 1) <= unavailable_);
   }
   send_report({from}, answer);
 }
@@ -122,8 +130,9 @@ void ExecutorOrdering::on_tick() {
     box_.send({box_.in_site(request->member)}, wire::KIND_TRUSTED_SITE,
               batch_request(executed() + 1, last));
   }
-  // Only a snapshot that was fetched before the start comes without its receipt.
-  if (!has_receipt()) ask_for_certificate();
+  // Only a snapshot that was fetched before the start comes without its receipt. The others
+  // forget the initial state once they have confirmed a checkpoint.
+  if (!has_receipt() || !has_state_) ask_for_certificate();
   send_report(other_members(epoch_), report());
   reported_ = executed();
   is_idle_ =
@@ -145,6 +154,7 @@ void ExecutorOrdering::on_fetched(const step::Fetched& fetched) {
   unavailable_ = std::max(unavailable_, fetched.gone);
   if (!fetched.certificate) return;
   if (!fetched.wide) return state_.transfers.discard();
+  if (fetched.certificate->sequence() == 0) return;  // It is the initial state.
   held_.set_sequence(fetched.certificate->sequence());
   held_.set_digest(fetched.certificate->digest());
 }
@@ -153,7 +163,7 @@ void ExecutorOrdering::on_fetched(const step::Fetched& fetched) {
 void ExecutorOrdering::follow_fetch() {
   if (held_.sequence() > executed() && held_.sequence() <= log_.confirmed()) {
     probe<"executor installs a checkpoint">();
-    state_.application.install(held_.sequence());
+    install(held_.sequence());
     state_.checkpoints.store_installed(held_.sequence(), {});
     note_checkpoint(held_.digest());
   }
@@ -167,9 +177,16 @@ void ExecutorOrdering::follow_fetch() {
   }
 }
 
+void ExecutorOrdering::install(Sequence checkpoint) {
+  state_.application.install(checkpoint);
+  has_state_ = true;
+}
+
 // --- executing and reporting
 
 void ExecutorOrdering::execute_waiting(bool replaying) {
+  if (!has_state_ && state_.transfers.holds_wide(0)) install(0);
+  if (!has_state_) return;
   while (const wire::BatchPtr batch = log_.take_next(executed())) {
     const Sequence sequence = executed() + 1;
     state_.application.execute(sequence, batch);
@@ -233,6 +250,7 @@ void ExecutorOrdering::add_status(wire::StatusReply& reply) const {
 }
 
 void ExecutorOrdering::check_invariants() const {
+  if (!has_state_) return;
   log_.check_invariants();
   STEWARD_CHECK(log_.last() == executed());
   STEWARD_CHECK(held_.sequence() == 0 || state_.transfers.holds_wide(held_.sequence()));

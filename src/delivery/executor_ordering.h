@@ -23,7 +23,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   // It covers what has been executed. The reference stays valid.
   const Bytes& receipt() const { return log_.receipt(); }
 
-  bool load(const step::OrderingPages& pages) override { return pages.empty(); }
+  bool load(const step::OrderingPages& pages) override;
   void replay() override { execute_waiting(true); }
   void start(const std::optional<wire::StableCheckpoint>& installed) override;
   void ask_for_certificate() override;
@@ -60,6 +60,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   void on_delivered(ServerId from, const verify::Delivered& in);
   void on_position(ServerId from, const wire::NodePosition& in);
   void on_tick();
+  void install(Sequence checkpoint);
   void execute_waiting(bool replaying);
   void fetch(const wire::StateAt& checkpoint);
   void follow_fetch();
@@ -77,6 +78,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   SessionSource sessions_;
   ReadGate reads_;
   step::Timer timer_;
+  bool has_state_;        // False in a new epoch until a state is installed.
   bool is_idle_ = false;  // The timer runs for the long interval.
   bool has_caught_up_ = false;
   Sequence ticked_at_ = 0;

@@ -3,7 +3,7 @@
 namespace steward::delivery {
 
 bool SessionSource::prepare(Sequence checkpoint) {
-  if (checkpoint == offer_.sequence()) return true;
+  if (checkpoint == offer_.sequence() && !offer_.digest().empty()) return true;
   const step::OrderingPages pages = state_.sessions_at(checkpoint);
   if (pages.empty()) return false;
   pages_ = PageImage(pages);

@@ -101,6 +101,7 @@ Result<Epoch> Chain::decode(const wire::Configuration& listed) const {
     keys->clients.push_back(client.key());
     keys->client_names.push_back(client.name());
     if (client.role() == wire::ROLE_OPERATOR) keys->operators.push_back(client.key());
+    if (client.role() == wire::ROLE_READER) keys->readers.push_back(client.key());
   }
   return Epoch{current().number + 1, std::move(*config), std::move(keys), listed};
 }
@@ -142,7 +143,8 @@ Status Chain::append(const wire::EpochLink& link) {
   };
   const auto voters = signers_of(link.votes(), statement, *proposed.keys->signatures, may_vote);
   if (!voters) return voters.error();
-  if (!proposal->is_approved || !current().is_quorum(*voters) || !proposed.is_quorum(*voters)) {
+  if (!proposal->is_approved || !current().is_quorum_with_state(*voters) ||
+      !proposed.is_quorum_with_state(*voters)) {
     return bad_input("too few operators or members have signed a change of the configuration");
   }
   if (!Rules(end.rules()).is_known()) {

@@ -9,35 +9,54 @@
 namespace steward::epochs {
 
 Draft::Draft(const Epoch& now) : now_(now), config_(now.config), listed_(now.listed) {
-  for (const crypto::SiteKeys& site : now.keys->sites) servers_.push_back(site.servers);
+  for (const crypto::SiteKeys& site : now.keys->sites) {
+    members_.push_back({site.servers, site.executors});
+  }
+}
+
+Draft::Place Draft::place_of(ServerId server) {
+  SiteConfig& site = config_.sites.at(server.site);
+  SiteMembers& keys = members_[server.site];
+  if (!site.is_executor(server.server)) return {keys.servers, site.servers, server.server};
+  return {keys.executors, site.executors, server.server - site.first_holder()};
 }
 
 void Draft::replace_server(ServerId server, Bytes key, ServerConfig address) {
-  servers_.at(server.site).at(server.server) = std::move(key);
-  config_.sites.at(server.site).servers.at(server.server) = std::move(address);
+  const Place place = place_of(server);
+  place.keys.at(place.index) = std::move(key);
+  place.addresses.at(place.index) = std::move(address);
 }
 
 void Draft::add_server(SiteId site, Bytes key, ServerConfig address) {
-  servers_.at(site).push_back(std::move(key));
+  members_.at(site).servers.push_back(std::move(key));
   config_.sites.at(site).servers.push_back(std::move(address));
 }
 
+void Draft::add_executor(SiteId site, Bytes key, ServerConfig address) {
+  members_.at(site).executors.push_back(std::move(key));
+  config_.sites.at(site).executors.push_back(std::move(address));
+}
+
+void Draft::move_server(ServerId server, ServerConfig address) {
+  const Place place = place_of(server);
+  place.addresses.at(place.index) = std::move(address);
+}
+
 void Draft::remove_server(ServerId server) {
-  std::vector<Bytes>& keys = servers_.at(server.site);
-  std::vector<ServerConfig>& addresses = config_.sites.at(server.site).servers;
-  keys.erase(keys.begin() + server.server);
-  addresses.erase(addresses.begin() + server.server);
+  const Place place = place_of(server);
+  place.keys.erase(place.keys.begin() + place.index);
+  place.addresses.erase(place.addresses.begin() + place.index);
 }
 
 SiteId Draft::add_site(SiteConfig site) {
   config_.sites.push_back(std::move(site));
-  servers_.emplace_back();
-  return static_cast<SiteId>(servers_.size() - 1);
+  members_.emplace_back();
+  return static_cast<SiteId>(members_.size() - 1);
 }
 
 void Draft::remove_site(SiteId site) {
   config_.sites.erase(config_.sites.begin() + site);
-  servers_.erase(servers_.begin() + site);
+  members_.erase(members_.begin() + site);
   std::vector<LinkOverride>& links = config_.topology.overrides;
   std::erase_if(links, [site](const auto& link) { return link.from == site || link.to == site; });
   for (LinkOverride& link : links) {
@@ -53,13 +72,13 @@ void Draft::add_client(const std::string& name, const Bytes& key, wire::ClientRo
   client.set_role(role);
 }
 
-Status Draft::disable_client(const std::string& name) {
+Status Draft::set_role(const std::string& name, wire::ClientRole role) {
   auto& clients = *listed_.mutable_clients();
   const auto client = std::ranges::find(clients, name, &wire::ListedClient::name);
   if (client == clients.end()) {
     return bad_input("there is no client '" + name + "': see `steward client list`");
   }
-  client->set_role(wire::ROLE_DISABLED);
+  client->set_role(role);
   return {};
 }
 
@@ -67,7 +86,7 @@ const crypto::SiteKeys* Draft::unchanged_keys_of(SiteId site) const {
   const auto before = find_site(now_.config, config_.sites[site].name);
   if (!before) return nullptr;
   const crypto::SiteKeys& keys = now_.keys->sites[*before];
-  const bool is_same = keys.servers == servers_[site] &&
+  const bool is_same = keys.servers == members_[site].servers &&
                        keys.site->threshold() == threshold_for(config_.sites[site]) &&
                        site_scheme(now_.config, *before) == site_scheme(config_, site);
   return is_same ? &keys : nullptr;
@@ -77,13 +96,11 @@ Result<wire::Configuration> Draft::finish(const MakeKey& make_key) const {
   if (Status valid = check_cluster_config(config_); !valid) return valid.error();
   crypto::KeyDirectory keys;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    if (const crypto::SiteKeys* same = unchanged_keys_of(site)) {
-      keys.sites.push_back(*same);
-      continue;
-    }
-    auto key = make_key(config_, site, servers_[site]);
+    const SiteMembers& members = members_[site];
+    const crypto::SiteKeys* same = unchanged_keys_of(site);
+    auto key = same != nullptr ? same->site : make_key(config_, site, members.servers);
     if (!key) return key.error();
-    keys.sites.push_back({servers_[site], std::move(*key)});
+    keys.sites.push_back({members.servers, std::move(*key), {}, {}, members.executors});
   }
   wire::Configuration next = configuration_of(config_, keys);
   *next.mutable_clients() = listed_.clients();

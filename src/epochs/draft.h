@@ -20,30 +20,45 @@ class Draft {
   // `now` outlives it.
   explicit Draft(const Epoch& now);
 
-  // Settings and addresses are edited here. The lists of sites and servers keep their lengths.
+  // Settings are edited here. The lists of sites and servers keep their lengths.
   ClusterConfig& config() { return config_; }
   void set_operators_needed(std::uint32_t count) { listed_.set_operators_needed(count); }
 
-  // The sites and servers named here exist. Later ones move up when one is removed.
+  // The sites and servers named here exist, and a server may be an executor. Later ones move up
+  // when one is removed, and a site's executors move down when it gets another trusted node.
   void replace_server(ServerId server, Bytes key, ServerConfig address);
   void add_server(SiteId site, Bytes key, ServerConfig address);
+  void add_executor(SiteId site, Bytes key, ServerConfig address);
+  void move_server(ServerId server, ServerConfig address);
   void remove_server(ServerId server);
   SiteId add_site(SiteConfig site);  // which has no servers yet
   void remove_site(SiteId site);
 
   void add_client(const std::string& name, const Bytes& key, wire::ClientRole role);
-  Status disable_client(const std::string& name);
+  Status set_role(const std::string& name, wire::ClientRole role);
 
   // A site gets a new key if its servers, its threshold or its scheme have changed.
   Result<wire::Configuration> finish(const MakeKey& make_key) const;
 
  private:
+  struct SiteMembers {
+    std::vector<Bytes> servers;
+    std::vector<Bytes> executors;
+  };
+  // The two lists that hold a member, and its place in them.
+  struct Place {
+    std::vector<Bytes>& keys;
+    std::vector<ServerConfig>& addresses;
+    ServerIndex index;
+  };
+
+  Place place_of(ServerId server);
   const crypto::SiteKeys* unchanged_keys_of(SiteId site) const;
 
   const Epoch& now_;
   ClusterConfig config_;
-  std::vector<std::vector<Bytes>> servers_;  // their keys, by site
-  wire::Configuration listed_;               // only for its clients
+  std::vector<SiteMembers> members_;  // their keys, by site
+  wire::Configuration listed_;        // only for its clients
 };
 
 // A withdrawal if `next` is null. `last_serial` is that of the cluster's ChangePage.

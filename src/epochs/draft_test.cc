@@ -52,8 +52,8 @@ TEST(Draft, TooFewServersForTheFaultsAreRefused) {
 TEST(Draft, ADisabledClientStaysListedAndIsNoClient) {
   ChangingCluster cluster;
   Draft draft(cluster.now());
-  EXPECT_FALSE(draft.disable_client("nobody"));
-  ASSERT_TRUE(draft.disable_client("gateway"));
+  EXPECT_FALSE(draft.set_role("nobody", wire::ROLE_DISABLED));
+  ASSERT_TRUE(draft.set_role("gateway", wire::ROLE_DISABLED));
   ASSERT_TRUE(cluster.bring_into_force(draft.finish(ChangingCluster::site_key).value()));
   EXPECT_EQ(cluster.now().listed.clients_size(), 3);
   EXPECT_FALSE(cluster.now().keys->is_client(cluster.client(2)));

@@ -1,24 +1,37 @@
 #include "epochs/epoch.h"
 
+#include <algorithm>
+
 namespace steward::epochs {
 namespace {
 
-// How many sites have as many of these members as `needed` asks of them.
-template <class Needed>
-std::uint32_t sites_with(const Epoch& epoch, const std::set<Bytes>& members, const Needed& needed) {
+template <class Holds>
+std::uint32_t count_sites(const ClusterConfig& config, const Holds& holds) {
   std::uint32_t sites = 0;
-  for (SiteId id = 0; id < epoch.config.sites.size(); ++id) {
-    const SiteConfig& site = epoch.config.sites[id];
-    std::uint32_t holders = 0;
-    for (ServerIndex index = site.first_holder(); index < site.members(); ++index) {
-      if (members.contains(epoch.keys->sites[id].member(index))) ++holders;
-    }
-    if (holders >= needed(site.holders())) ++sites;
-  }
+  for (SiteId site = 0; site < config.sites.size(); ++site) sites += holds(site) ? 1U : 0U;
   return sites;
 }
 
+std::int64_t count_among(const std::vector<Bytes>& keys, const std::set<Bytes>& members) {
+  return std::ranges::count_if(keys,
+                               [&members](const Bytes& key) { return members.contains(key); });
+}
+
+wire::ClientRole role_of(const crypto::KeyDirectory& keys, const Bytes& client) {
+  if (keys.is_operator(client)) return wire::ROLE_OPERATOR;
+  return keys.is_reader(client) ? wire::ROLE_READER : wire::ROLE_CLIENT;
+}
+
 }  // namespace
+
+Member member_of(const ClusterConfig& config, const crypto::KeyDirectory& keys, ServerId server) {
+  const SiteConfig& site = config.sites.at(server.site);
+  Member member{server, keys.sites.at(server.site).member(server.server),
+                site.member(server.server), site.name};
+  if (site.is_trusted_node(server.server)) member.role = Role::kTrustedNode;
+  if (site.is_executor(server.server)) member.role = Role::kExecutor;
+  return member;
+}
 
 std::vector<Member> Epoch::members() const {
   std::vector<Member> all;
@@ -30,19 +43,32 @@ std::vector<Member> Epoch::members() const {
   return all;
 }
 
-Member Epoch::member(ServerId server) const {
-  return {server, keys->sites.at(server.site).member(server.server),
-          config.sites.at(server.site).member(server.server)};
+bool Epoch::is_quorum_of(SiteId site, const std::set<Bytes>& members) const {
+  return count_among(keys->sites[site].servers, members) >= config.sites[site].quorums().quorum();
 }
 
 bool Epoch::is_quorum(const std::set<Bytes>& members) const {
-  const auto needed = [](const Quorums& holders) { return holders.quorum(); };
-  return sites_with(*this, members, needed) >= config.quorums().quorum();
+  const auto holds = [&](SiteId site) { return is_quorum_of(site, members); };
+  return count_sites(config, holds) >= config.quorums().quorum();
+}
+
+bool Epoch::is_quorum_with_state(const std::set<Bytes>& members) const {
+  const auto holds = [&](SiteId site) {
+    return is_quorum_of(site, members) && includes_correct_of(site, members);
+  };
+  return count_sites(config, holds) >= config.quorums().quorum();
+}
+
+bool Epoch::includes_correct_of(SiteId site, const std::set<Bytes>& members) const {
+  const crypto::SiteKeys& of_site = keys->sites[site];
+  const std::vector<Bytes>& holders =
+      of_site.executors.empty() ? of_site.servers : of_site.executors;
+  return count_among(holders, members) >= config.sites[site].holders().one_correct();
 }
 
 bool Epoch::includes_correct(const std::set<Bytes>& members) const {
-  const auto needed = [](const Quorums& holders) { return holders.one_correct(); };
-  return sites_with(*this, members, needed) >= config.quorums().one_correct();
+  const auto holds = [&](SiteId site) { return includes_correct_of(site, members); };
+  return count_sites(config, holds) >= config.quorums().one_correct();
 }
 
 wire::Configuration configuration_of(const ClusterConfig& config,
@@ -61,7 +87,7 @@ wire::Configuration configuration_of(const ClusterConfig& config,
     const bool has_name = i < keys.client_names.size();
     entry.set_name(has_name ? keys.client_names[i] : "client-" + std::to_string(i));
     entry.set_key(keys.clients[i]);
-    entry.set_role(keys.is_operator(keys.clients[i]) ? wire::ROLE_OPERATOR : wire::ROLE_CLIENT);
+    entry.set_role(role_of(keys, keys.clients[i]));
   }
   out.set_operators_needed(keys.operators_needed);
   return out;

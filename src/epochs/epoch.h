@@ -15,11 +15,22 @@
 
 namespace steward::epochs {
 
+enum class Role { kServer, kTrustedNode, kExecutor };
+
+// Its key, its site's name and its role are the same in all epochs.
 struct Member {
   ServerId id;
   Bytes key;
   ServerConfig address;
+  std::string site = {};
+  Role role = Role::kServer;
+
+  // An executor has no connections to other sites.
+  bool is_linked_with(const Member& other) const {
+    return site == other.site || (role != Role::kExecutor && other.role != Role::kExecutor);
+  }
 };
+Member member_of(const ClusterConfig& config, const crypto::KeyDirectory& keys, ServerId server);
 
 struct Epoch {
   std::uint32_t number = 0;
@@ -32,12 +43,16 @@ struct Epoch {
   const wire::SharedState& initial_state() const { return link.end().state(); }
 
   std::vector<Member> members() const;
-  Member member(ServerId server) const;
+  Member member(ServerId server) const { return member_of(config, *keys, server); }
   bool has_member(BytesView key) const { return keys->find_server(key).has_value(); }
 
-  // Whether these members are a quorum of the holders of the state, in a quorum of the sites.
+  // Whether these members are a quorum of the voting servers of this site, or of a quorum of sites.
+  bool is_quorum_of(SiteId site, const std::set<Bytes>& members) const;
   bool is_quorum(const std::set<Bytes>& members) const;
-  // Whether they include a correct holder of the state in a correct site.
+  // Whether they are such a quorum, with a correct holder of the state in each of its sites.
+  bool is_quorum_with_state(const std::set<Bytes>& members) const;
+  // Whether they include a correct holder of the state in this site, or in a correct site.
+  bool includes_correct_of(SiteId site, const std::set<Bytes>& members) const;
   bool includes_correct(const std::set<Bytes>& members) const;
 };
 using EpochPtr = std::shared_ptr<const Epoch>;

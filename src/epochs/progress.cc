@@ -10,17 +10,21 @@ namespace {
 
 constexpr std::size_t kMostObstacleBytes = 300;
 
-// The state with which this member has signed that it is ready.
+// The state with which this member has signed that it is ready. A trusted node holds none.
 std::optional<wire::SharedState> signed_state(const Chain& chain, const Proposal& proposal,
-                                              const Bytes& member, Sequence mark,
+                                              const Member& member, Sequence mark,
                                               const wire::EpochReply& reply) {
-  const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
-  if (state == reply.offers().end() || !crypto::Digest::from(state->digest())) return std::nullopt;
-  const Bytes statement = wire::ready_statement(chain.cluster_id(), proposal.encoded(), *state);
-  if (!chain.current().keys->signatures->verify(member, statement, reply.readiness().signature())) {
-    return std::nullopt;
+  wire::SharedState state;
+  if (member.role != Role::kTrustedNode) {
+    const auto held = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
+    if (held == reply.offers().end() || !crypto::Digest::from(held->digest())) return std::nullopt;
+    state = *held;
   }
-  return *state;
+  const Bytes statement = wire::ready_statement(chain.cluster_id(), proposal.encoded(), state);
+  const Bytes& signature = reply.readiness().signature();
+  if (!chain.current().keys->signatures->verify(member.key, statement, signature))
+    return std::nullopt;
+  return state;
 }
 
 std::string obstacle_in(const wire::EpochReply& reply) {
@@ -43,13 +47,19 @@ std::vector<Member> awaited_members(const Chain& chain, const Proposal& proposal
 Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark,
                      const std::map<Bytes, wire::EpochReply>& replies) {
   Progress progress;
+  const auto add_signature = [&](const Member& member) {
+    wire::KeySignature& by = *progress.ready.add_signatures();
+    by.set_key(member.key);
+    by.set_signature(replies.at(member.key).readiness().signature());
+  };
   std::map<Bytes, std::vector<Member>> by_digest;
   for (const Member& member : awaited_members(chain, proposal)) {
     const auto reply = replies.find(member.key);
     if (reply == replies.end()) {
       progress.waiting.push_back({member, "does not answer"});
-    } else if (const auto state = signed_state(chain, proposal, member.key, mark, reply->second)) {
-      by_digest[state->digest()].push_back(member);
+    } else if (const auto state = signed_state(chain, proposal, member, mark, reply->second)) {
+      state->digest().empty() ? add_signature(member)
+                              : by_digest[state->digest()].push_back(member);
     } else {
       progress.waiting.push_back({member, obstacle_in(reply->second)});
       progress.is_fetching = progress.is_fetching || reply->second.readiness().is_fetching();
@@ -65,9 +75,7 @@ Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark
       }
       progress.ready.mutable_state()->set_position(mark);
       progress.ready.mutable_state()->set_digest(digest);
-      wire::KeySignature& by = *progress.ready.add_signatures();
-      by.set_key(member.key);
-      by.set_signature(replies.at(member.key).readiness().signature());
+      add_signature(member);
     }
   }
   return progress;

@@ -51,8 +51,13 @@ Status check_members(const Chain& chain, const Epoch& next) {
     if (!before && known.contains(member.key)) {
       return bad_input("the key of a removed server cannot return: make a new one");
     }
-    if (before && now.config.sites[before->site].name != next.config.sites[member.id.site].name) {
+    if (before && now.member(*before).site != member.site) {
       return bad_input("server " + to_string(*before) + " cannot move to another site");
+    }
+    if (before && now.member(*before).role != member.role) {
+      return bad_input("server " + to_string(*before) +
+                       " cannot become or cease to be a trusted node or an executor: add a new "
+                       "site, and remove this one");
     }
   }
   for (const wire::ListedClient& client : next.listed.clients()) {
@@ -129,26 +134,23 @@ std::uint32_t threshold_for(const SiteConfig& site) {
 
 Tolerance tolerance_of(const Epoch& epoch, const std::set<Bytes>& absent) {
   Tolerance tolerance{{}, epoch.config.site_faults};
-  for (const SiteConfig& site : epoch.config.sites) tolerance.servers.push_back(site.faults);
-  for (const Member& member : epoch.members()) {
-    if (absent.contains(member.key) && --tolerance.servers[member.id.site] == -1) --tolerance.sites;
+  for (const SiteConfig& site : epoch.config.sites) {
+    tolerance.by_site.push_back({site.faults, site.executor_faults});
   }
+  for (const Member& member : epoch.members()) {
+    Tolerance::OfSite& site = tolerance.by_site[member.id.site];
+    if (absent.contains(member.key))
+      --(member.role == Role::kExecutor ? site.executors : site.servers);
+  }
+  tolerance.sites -= std::ranges::count_if(tolerance.by_site, &Tolerance::OfSite::has_failed);
   return tolerance;
-}
-
-Status check_changeable(const Epoch& epoch) {
-  if (!epoch.keys->has_executors()) return {};
-  return bad_input(
-      "a cluster with trusted nodes cannot change while it runs: restore a snapshot into a new "
-      "one");
 }
 
 Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& now = chain.current();
   const Epoch& next = *proposal.next;
-  for (const Status& status :
-       {check_changeable(now), check_changeable(next), check_settings(now.config, next.config),
-        check_keys_differ(next), check_members(chain, next), check_clients(now, next)}) {
+  for (const Status& status : {check_settings(now.config, next.config), check_keys_differ(next),
+                               check_members(chain, next), check_clients(now, next)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

@@ -10,16 +10,19 @@
 
 namespace steward::epochs {
 
-// Whether any change of this epoch is possible.
-Status check_changeable(const Epoch& epoch);
-
 // The error says why not, and what to do instead.
 Status check_safety(const Chain& chain, const Proposal& proposal);
 
 // How many more faults a configuration tolerates while some members are absent.
 struct Tolerance {
-  std::vector<std::int64_t> servers;  // by site; below 0 if the site counts as failed
-  std::int64_t sites = 0;             // below 0 if the cluster could not go on
+  struct OfSite {
+    std::int64_t servers = 0;  // or trusted nodes
+    std::int64_t executors = 0;
+
+    bool has_failed() const { return servers < 0 || executors < 0; }
+  };
+  std::vector<OfSite> by_site;
+  std::int64_t sites = 0;  // below 0 if the cluster could not go on
 };
 Tolerance tolerance_of(const Epoch& epoch, const std::set<Bytes>& absent);
 

@@ -77,7 +77,7 @@ TEST_F(Safety, ClientsStayListedAndDisabled) {
 
   const wire::Configuration enabled = cluster_.now().listed;
   ASSERT_TRUE(cluster_.bring_into_force(
-      edited([](Draft& draft) { EXPECT_TRUE(draft.disable_client("gateway")); })));
+      edited([](Draft& draft) { EXPECT_TRUE(draft.set_role("gateway", wire::ROLE_DISABLED)); })));
   expect_refusal(enabled, "disabled for good");
 }
 

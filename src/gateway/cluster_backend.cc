@@ -36,6 +36,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   out.client = options.signer->public_key();
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
+  out.epoch_start = options.chain->current().initial_state().position();
   out.first_session = options.first_session;
   out.sessions_apart = std::random_device()();
   return out;
@@ -66,10 +67,10 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
-  void raise_rules(std::uint32_t rules, Callback done) {
+  void raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done) {
     begin(updates_, std::move(done));
     client::Output out;
-    client_.raise_rules(rules, last_token_, options_.deadline, out);
+    client_.raise_rules(rules, std::move(epoch_id), last_token_, options_.deadline, out);
     perform(std::move(out));
   }
 
@@ -251,6 +252,7 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   const auto message = wire::read<wire::ClientMessage>(frame, "answer about epochs");
   if (!message || !watch_.on_answer(*message)) return;
   const epochs::Epoch& now = watch_.chain().current();
+  options_.chain = watch_.chain();
   options_.config = now.config;
   options_.directory = now.keys;
   options_.site = watch_.site();
@@ -408,8 +410,8 @@ void ClusterBackend::reconfigure(Bytes step, Callback done) {
   impl_->reconfigure(std::move(step), std::move(done));
 }
 
-void ClusterBackend::raise_rules(std::uint32_t rules, Callback done) {
-  impl_->raise_rules(rules, std::move(done));
+void ClusterBackend::raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done) {
+  impl_->raise_rules(rules, std::move(epoch_id), std::move(done));
 }
 std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
   return impl_->facts();

@@ -3,7 +3,7 @@
 # The public headers by themselves, as they are installed. Those of common/ are found beside them.
 set(public ${PROJECT_BINARY_DIR}/include)
 file(MAKE_DIRECTORY ${public}/steward/common)
-foreach(name client cluster_config records server simulation state_machine)
+foreach(name client cluster_config read_only records server simulation state_machine)
   configure_file(${PROJECT_SOURCE_DIR}/include/steward/${name}.h ${public}/steward COPYONLY)
 endforeach()
 foreach(name bytes check ids quorum result time)

@@ -11,11 +11,15 @@
 
 #include "net/client_channel.h"
 #include "net/dialer.h"
+#include "wire/limits.h"
 
 namespace steward::net {
 namespace {
 
-constexpr std::size_t kMostOpenQuestions = 4;  // to one server
+// To one server. A trusted node relays the questions of many members.
+constexpr std::size_t kMostOpenQuestions = 64;
+// A server that withholds its answers must not save up the right to send many large ones.
+constexpr std::size_t kMostOpenBytes = 4 * limits::kMaxFrameBytes;
 constexpr Duration kIdleCheck = 5s;
 
 }  // namespace
@@ -33,6 +37,7 @@ class Asker::Impl : public std::enable_shared_from_this<Impl> {
     std::unique_ptr<ClientChannel> channel;
     std::deque<Bytes> waiting;  // for the connection
     std::size_t unanswered = 0;
+    std::size_t room = 0;  // for their answers
     bool was_used = true;  // since the last check
   };
 
@@ -66,8 +71,11 @@ bool Asker::Impl::open(const Target& target, Line& line) {
   ClientChannelCallbacks callbacks;
   callbacks.on_up = [&line] { flush(line); };
   callbacks.on_frame = [this, &line, server = channel.server_key](Bytes frame) {
-    if (line.unanswered == 0 && options_.is_guest) return;
-    line.unanswered -= std::min<std::size_t>(line.unanswered, 1);
+    if (options_.is_guest) {
+      if (line.unanswered == 0 || frame.size() > line.room) return;
+      --line.unanswered;
+      line.room -= frame.size();
+    }
     options_.on_frame(server, std::move(frame));
   };
   callbacks.on_down = [this, target](const std::string& reason) {
@@ -82,6 +90,7 @@ void Asker::Impl::flush(Line& line) {
   for (Bytes& frame : std::exchange(line.waiting, {})) {
     if (!line.channel->send(std::make_shared<const Bytes>(std::move(frame)))) continue;
     line.unanswered = std::min(line.unanswered + 1, kMostOpenQuestions);
+    line.room = std::min(line.room + limits::kMaxFrameBytes, kMostOpenBytes);
   }
 }
 

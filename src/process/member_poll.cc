@@ -85,7 +85,7 @@ std::map<Bytes, wire::EpochReply> MemberPoll::ask(const std::vector<epochs::Memb
 void MemberPoll::follow(epochs::Chain& chain) {
   wire::ClientMessage probe;
   probe.mutable_query()->set_id(wire::kEpochProbeId);
-  for (bool has_grown = !chain.current().keys->has_executors(); has_grown;) {
+  for (bool has_grown = true; has_grown;) {
     const epochs::Epoch& now = chain.current();
     const auto is_quorum = [&now](const Answers& heard) {
       std::set<Bytes> members;

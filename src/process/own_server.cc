@@ -1,8 +1,10 @@
 #include "process/own_server.h"
 
 #include <algorithm>
-#include <filesystem>
+#include <fstream>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 #include "crypto/ed25519_multi.h"
 #include "process/chain_file.h"
@@ -12,6 +14,23 @@ namespace steward::process {
 namespace {
 
 constexpr Duration kPatienceWithMembers = 2s;
+
+std::vector<epochs::Member> members_to_ask(const OwnServer& server) {
+  wire::SignedChange change;
+  std::ifstream file(invitation_path(server.folder), std::ios::binary);
+  change.ParseFromString(Bytes(std::istreambuf_iterator<char>(file), {}));
+  const auto proposal = server.chain.read(change);
+  const auto id = proposal ? proposal->next->keys->find_server(server.key()) : std::nullopt;
+  std::vector<epochs::Member> members = server.chain.current().members();
+  if (!id) return members;
+  const epochs::Member self = proposal->next->member(*id);
+  for (const epochs::Member& member : proposal->next->members()) {
+    if (!server.chain.current().has_member(member.key) && member.key != self.key)
+      members.push_back(member);
+  }
+  std::erase_if(members, [&self](const auto& one) { return !self.is_linked_with(one); });
+  return members;
+}
 
 }  // namespace
 
@@ -38,13 +57,15 @@ bool has_joining_key(const std::string& keys, ServerId id) {
   return folder && crypto::is_joining_key(crypto::server_key_path(*folder));
 }
 
+std::string invitation_path(const std::string& folder) { return folder + "/invitation"; }
+
 // The members refuse its key until the change is approved.
 void ask_for_invitation(OwnServer& server) {
   MemberPoll poll(*server.identity.signer, /*is_server=*/true);
   for (bool has_grown = true; std::exchange(has_grown, false);) {
     wire::EpochRequest request = server.chain.request();
     request.set_wants_page(true);
-    const auto replies = poll.ask(server.chain.current().members(), request, kPatienceWithMembers);
+    const auto replies = poll.ask(members_to_ask(server), request, kPatienceWithMembers);
     for (const auto& [member, reply] : replies) has_grown = server.chain.take(reply) || has_grown;
     server.invitation.reset();
     for (const auto& [member, reply] : replies) {

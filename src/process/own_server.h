@@ -30,6 +30,10 @@ Result<OwnServer> load_server(const ClusterConfig& first, const std::string& clu
 // list that server.
 bool has_joining_key(const std::string& keys, ServerId id);
 
+// A joining executor may talk only to its own site, whose members it may not know yet. This file
+// in its key folder holds the change that adds it, as a SignedChange.
+std::string invitation_path(const std::string& folder);
+
 // Asks the members once for newer epochs and for the change that adds this server.
 void ask_for_invitation(OwnServer& server);
 

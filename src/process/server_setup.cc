@@ -34,18 +34,8 @@ constexpr Duration kShortestRun = 1s;
 
 constexpr Duration kInvitationPause = 1s;
 
-Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
-  if (!role.is_trusted_node && has_joining_key(flags.keys, {flags.site, flags.server})) {
-    return ServerId{flags.site, flags.server};
-  }
-  if (Status site = check_site(config, flags.site); !site) return site.error();
-  const std::size_t servers = config.sites[flags.site].members();
-  if (flags.server >= servers) {
-    return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", flags.server,
-                                 config.sites[flags.site].name, servers - 1));
-  }
-  const ServerId id{flags.site, flags.server};
-  if (config.sites[id.site].is_trusted_node(id.server) == role.is_trusted_node) return id;
+Status check_role(const ClusterConfig& config, ServerId id, const Role& role) {
+  if (config.sites[id.site].is_trusted_node(id.server) == role.is_trusted_node) return {};
   return bad_input(
       role.is_trusted_node
           ? fmt::format("server {} is no trusted node: start it with `steward server`",
@@ -53,6 +43,17 @@ Result<ServerId> check_id(const ClusterConfig& config, const ServerFlags& flags,
           : fmt::format(
                 "server {} is a trusted node: start it with `steward-trusted` and the same options",
                 to_string(id)));
+}
+
+Status check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
+  if (has_joining_key(flags.keys, {flags.site, flags.server})) return {};
+  if (Status site = check_site(config, flags.site); !site) return site;
+  const std::size_t servers = config.sites[flags.site].members();
+  if (flags.server >= servers) {
+    return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", flags.server,
+                                 config.sites[flags.site].name, servers - 1));
+  }
+  return check_role(config, {flags.site, flags.server}, role);
 }
 
 // Somebody else's lock is kUnavailable to the store, but no connection that could not be made.
@@ -331,6 +332,8 @@ class Process {
     const auto has_seat = find_seat(**store, own_);
     if (!has_seat) return has_seat.error();
     if (!*has_seat) return Host();
+    const epochs::Seat seat = own_.seat().value();
+    if (Status fits = check_role(seat.epoch->config, seat.id, role_); !fits) return fits.error();
     // After the loss of its data, it could otherwise ask only the members of an old epoch.
     if (const Status saved = ChainFiles{flags_.cluster, own_.folder}.save(own_.chain); !saved) {
       log::warning("{}; copy that file here from an operator's machine", saved.error().message);

@@ -1,11 +1,13 @@
 # A host environment needs this part for a trusted node too, which must not link the state.
 steward_library(admission
-  SOURCES admission.cc epoch/epoch_store.cc heavy_keys.cc
+  SOURCES admission.cc epoch/epoch_exchange.cc epoch/epoch_store.cc epoch/outsider.cc
+    epoch/question_routes.cc heavy_keys.cc
   DEPS steward_verify steward_epochs HEADERS wire JOINED)
 steward_library(replica
-  SOURCES epoch/epoch_exchange.cc epoch/handover.cc epoch/outsider.cc epoch/state_offers.cc
-    epoch/state_pull.cc server.cc
+  SOURCES epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
+    server.cc
   DEPS steward_admission steward_delivery steward_state HEADERS wire JOINED)
 steward_test(replica
-  SOURCES admission_test.cc epoch/epoch_store_test.cc heavy_keys_test.cc server_test.cc
+  SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc
+    heavy_keys_test.cc server_test.cc
   DEPS steward_replica HEADERS wire JOINED)

@@ -11,6 +11,7 @@
 #include "ordering/operator_commands.h"
 #include "ordering/ordering.h"
 #include "replica/epoch/handover.h"
+#include "replica/epoch/joining_server.h"
 #include "replica/epoch/outsider.h"
 #include "state/checkpoint_store.h"
 #include "state/client_answers.h"
@@ -110,7 +111,7 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
       transfer_(execution_, snapshots_, forks_),
       holder_(execution_, box_),
-      exchange_(chain, std::move(options.signer), box_),
+      exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_) {}
 
 // --- opening and starting
@@ -481,9 +482,8 @@ Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Sto
                      " is a trusted node, which holds no data of the service");
   }
   if (!options.chain) options.chain.emplace(options.config, options.keys);
-  if (options.signer && !options.chain->current().has_member(options.signer->public_key())) {
-    return open_outsider(std::move(options), store);
-  }
+  if (is_removed(options)) return std::unique_ptr<Server>(std::make_unique<Outsider>(options));
+  if (is_outsider(options)) return open_joining_server(std::move(options), store);
   auto server = std::make_unique<WiredServer>(options, *options.chain);
   const Status status = server->open({std::move(options.share), options.restored}, store);
   if (!status) return status.error();

@@ -31,13 +31,16 @@ Bytes payload_of(const Bytes& value, bool accountability, Random& random) {
   return outer.SerializeAsString();
 }
 
-// What the update that this answers has written; empty when the answer makes no sense.
-Bytes value_in(const Bytes& result, bool accountability) {
+// What the update that this answers has written. It is empty when the answer makes no sense, and
+// nullopt when the write was refused.
+std::optional<Bytes> value_in(const Bytes& result, bool accountability) {
   audit::Response outer;
-  if (accountability && !outer.ParseFromString(result)) return {};
+  if (accountability && !outer.ParseFromString(result)) return Bytes();
   kv::Response response;
   const bool sound = response.ParseFromString(accountability ? outer.service() : result);
-  return sound && response.values_size() == 3 ? response.values(2).bulk() : Bytes();
+  if (!sound || response.values_size() != 3) return Bytes();
+  if (response.values(1).error().starts_with("NOPERM")) return std::nullopt;
+  return response.values(2).bulk();
 }
 
 }  // namespace
@@ -101,8 +104,9 @@ void BadClient::receive(ServerId from, const wire::Reply& reply) {
   }
   std::uint64_t& reached = reached_[reply.session()];
   reached = std::max(reached, reply.timestamp());
-  const auto signed_by_it =
-      payloads_.find(value_in(reply.result(), env_.config.accountability.enabled));
+  const auto value = value_in(reply.result(), env_.config.accountability.enabled);
+  if (!value) return;
+  const auto signed_by_it = payloads_.find(*value);
   if (signed_by_it == payloads_.end()) {
     return env_.checker.violation("exactly once: a bad client is told what it did not ask");
   }

@@ -23,8 +23,9 @@ DrawnChange change_clients(const World& world, Random& random) {
   const std::size_t listed = world.chain().current().keys->clients.size();
   if (!world.bad_clients().empty() && random.below(2) == 0) {
     const std::string name = fmt::format("client-{}", world.config().sites.size());
-    return {"disable a client",
-            [name](Draft& draft, const NewKey&) { (void)draft.disable_client(name); }};
+    const wire::ClientRole role = random.below(3) == 0 ? wire::ROLE_DISABLED : wire::ROLE_READER;
+    return {role == wire::ROLE_READER ? "make a client read-only" : "disable a client",
+            [name, role](Draft& draft, const NewKey&) { (void)draft.set_role(name, role); }};
   }
   return {"add a client", [listed](Draft& draft, const NewKey& new_key) {
             draft.add_client(fmt::format("added-{}", listed), new_key(), wire::ROLE_CLIENT);
@@ -40,7 +41,8 @@ DrawnChange replace_server(const World& world, SiteId site, Random& random) {
           [id](Draft& draft, const NewKey& new_key) { draft.replace_server(id, new_key(), {}); }};
 }
 
-// It tolerates one more fault, or again as many as at first.
+// It tolerates one more fault, or again as many as at first. More trusted nodes would change the
+// executors' numbers, by which the simulator knows its machines.
 DrawnChange resize_site(const World& world, SiteId site) {
   const SiteConfig first = world.config().sites[site];
   return {fmt::format("resize site {}", site), [=](Draft& draft, const NewKey& new_key) {
@@ -49,7 +51,13 @@ DrawnChange resize_site(const World& world, SiteId site) {
               while (now.members() > first.members())
                 draft.remove_server({site, now.members() - 1});
               now.faults = first.faults;
+              now.executor_faults = first.executor_faults;
               now.protocol = first.protocol;
+              return;
+            }
+            if (now.has_executors()) {
+              ++now.executor_faults;
+              for (int i = 0; i < 2; ++i) draft.add_executor(site, new_key(), {});
               return;
             }
             if (now.protocol == LocalProtocol::kSingle) now.protocol = LocalProtocol::kPaxos;
@@ -58,7 +66,7 @@ DrawnChange resize_site(const World& world, SiteId site) {
           }};
 }
 
-DrawnChange add_or_remove_site(const World& world) {
+DrawnChange add_or_remove_site(const World& world, SiteId like) {
   const ClusterConfig& first = world.config();
   const auto added = static_cast<SiteId>(first.sites.size());
   if (world.chain().current().config.sites.size() > added) {
@@ -67,10 +75,14 @@ DrawnChange add_or_remove_site(const World& world) {
               draft.config().wide = wide;
             }};
   }
-  return {"add a site", [model = first.sites.front()](Draft& draft, const NewKey& new_key) {
+  return {"add a site", [model = first.sites[like]](Draft& draft, const NewKey& new_key) {
             SiteConfig site{"added", model.protocol, model.faults, {}, {}};
+            site.executor_faults = model.executor_faults;
             const SiteId id = draft.add_site(site);
-            for (ServerIndex i = 0; i < model.members(); ++i) draft.add_server(id, new_key(), {});
+            for (ServerIndex i = 0; i < model.members(); ++i) {
+              model.is_executor(i) ? draft.add_executor(id, new_key(), {})
+                                   : draft.add_server(id, new_key(), {});
+            }
           }};
 }
 
@@ -88,7 +100,7 @@ DrawnChange draw_change(const World& world, Random& random) {
   const std::uint64_t kind = random.below(8);
   if (kind < 2 && may_change_site) return replace_server(world, site, random);
   if (kind == 2 && may_change_site) return resize_site(world, site);
-  if (kind == 3 || kind == 4) return add_or_remove_site(world);
+  if (kind == 3 || kind == 4) return add_or_remove_site(world, site);
   if (kind == 5 && !world.has_lying_site()) return change_wide_protocol(random);
   return kind == 6 ? change_clients(world, random) : change_settings(random);
 }

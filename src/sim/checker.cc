@@ -25,6 +25,7 @@ Checker::Checker(Checker& first, std::shared_ptr<const crypto::KeyDirectory> key
                  wire::Domain domain)
     : keys_(std::move(keys)), domain_(std::move(domain)), first_(first) {
   for (const auto& [server, spoken] : first.backed_up_) backed_up_[server] = {};
+  if (first.effects_.bounds_volume()) effects_.bound_volume();
   for (SiteId site = 0; site < keys_->sites.size(); ++site) {
     if (first.sites_.distrusts(site)) sites_.distrust(site);
   }
@@ -202,7 +203,8 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;
   }
-  auto result = first_.reference_->execute(sequence, update, outer.update());
+  auto result = first_.reference_->execute(sequence, update, outer.update(),
+                                           keys_->is_reader(update.client()));
   if (!result) return;
   ++first_.updates_;
   first_.outcomes_.insert({crypto::sha256(update.payload()), {sequence, std::move(*result)}});

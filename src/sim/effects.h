@@ -28,6 +28,7 @@ class Effects {
 
   // Only for runs in which all updates come from clients.
   void bound_volume() { bounds_volume_ = true; }
+  bool bounds_volume() const { return bounds_volume_; }
 
   void client_sent(std::size_t bytes) { asked_bytes_ += bytes; }
   void server_started(ServerId server) { announced_.erase(server); }

@@ -9,6 +9,7 @@
 #include "sim/durability.h"
 #include "sim/story.h"
 #include "trusted/node.h"
+#include "wire/schema.h"
 
 namespace steward::sim {
 namespace {
@@ -71,7 +72,9 @@ crypto::SecretBytes& Machine::share_file() {
 
 bool Machine::admits(const Bytes& key) const {
   const crypto::KeyDirectory& keys = *seat_.epoch->keys;
-  return running() && (keys.is_client(key) || keys.find_server(key) || guests_.contains(key));
+  const auto peer = keys.find_server(key);
+  return running() &&
+         (peer ? are_linked(config(), *peer, self_) : keys.is_client(key) || guests_.contains(key));
 }
 
 bool Machine::can_be_ambushed() const {
@@ -225,7 +228,9 @@ void Machine::receive_damaged(ServerId from, const Frame& frame) {
 void Machine::receive_from_client(step::ConnectionId connection, const Bytes& client,
                                   const Frame& sent) {
   if (!running()) return;
-  env_.checker.effects().client_sent(sent->size());
+  if (wire::first_field(*sent) != wire::ClientMessage::kEpochRequestFieldNumber) {
+    checker_->effects().client_sent(sent->size());
+  }
   const Frame frame =
       adversary_ ? adversary().receive_from_client(self_, env_.events.now(), client, sent) : sent;
   if (!frame || !reception_->admit(client, frame->size())) return;

@@ -118,6 +118,7 @@ class Machine {
   bool is_executor() const { return config().sites[self_.site].is_executor(self_.server); }
   bool is_trusted_node() const { return config().sites[self_.site].is_trusted_node(self_.server); }
   bool is_corrupt() const { return adversary_ != nullptr; }
+  epochs::Member member() const { return seat_.epoch->member(self_); }
   bool is_member() const { return seat_.is_current; }  // of its epoch
   Checker& checker() const { return *checker_; }       // of its epoch
   bool running() const { return server_ != nullptr; }

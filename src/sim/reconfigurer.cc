@@ -14,12 +14,14 @@ namespace {
 constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
+constexpr std::uint64_t kTicksBetweenRaises = 40;
 
 void assign_addresses(ClusterConfig& config) {
   std::uint16_t port = 1024;
   for (SiteConfig& site : config.sites) {
     site.gateway_port = 0;
     for (ServerConfig& server : site.servers) server = {"127.0.0.1", ++port};
+    for (ServerConfig& executor : site.executors) executor = {"127.0.0.1", ++port};
   }
 }
 
@@ -37,7 +39,8 @@ void Reconfigurer::tick() {
     phase_ = Phase::kIdle;
     serial_ = 0;
   }
-  if (phase_ != Phase::kIdle || has_stopped_ ||
+  // A change would end a restore.
+  if (phase_ != Phase::kIdle || has_stopped_ || world_.is_restoring() ||
       !world_.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }
@@ -118,6 +121,7 @@ void Reconfigurer::go_on() {
       random_.below(8) == 0) {
     return finish(progress_.ready, true);
   }
+  if (draws_ && random_.below(kTicksBetweenRaises) == 0) return try_to_raise();
   if (has_stopped_ || world_.now() >= proposed_at_ + patience_) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
     return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
@@ -129,6 +133,15 @@ void Reconfigurer::go_on() {
       replies_[key] = std::move(reply);
     });
   }
+}
+
+void Reconfigurer::try_to_raise() {
+  phase_ = Phase::kOrdering;
+  world_.clients(site_).raise_rules(Rules::newest(), [this](const Result<Bytes>& result) {
+    phase_ = Phase::kPending;
+    if (!result || result->empty()) return;
+    world_.checker().violation("epochs: the cluster version is raised while a change is pending");
+  });
 }
 
 void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {

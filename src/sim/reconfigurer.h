@@ -1,6 +1,7 @@
 // An operator who changes the configuration of a simulated cluster, one change after the other, as
 // `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
-// long. Now and then it tries to finish a change early, which the cluster has to refuse.
+// long. Now and then it tries to finish a change early or to raise the cluster version meanwhile,
+// which the cluster has to refuse.
 #pragma once
 
 #include <deque>
@@ -47,6 +48,7 @@ class Reconfigurer {
   void propose(epochs::Proposal proposal);
   void follow(const wire::ChangeResult& result, Sequence position);
   void go_on();
+  void try_to_raise();
   void finish(const wire::AllReady& ready, bool is_early);
   void give_up();
 

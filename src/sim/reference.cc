@@ -47,7 +47,7 @@ bool Reference::admit(Sequence sequence, const wire::Update& update) {
 }
 
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
-                                        BytesView encoded) {
+                                        BytesView encoded, bool is_read_only) {
   if (!admit(sequence, update)) return std::nullopt;
   if (update.restores() && keys_->is_operator(update.client())) {
     wire::RestoreStep step;
@@ -58,6 +58,7 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
     return std::nullopt;
   }
   restored_.clear();
+  if (is_read_only) return Bytes();
   if (update.reconfigures() && keys_->is_operator(update.client())) return std::nullopt;
   if (wire::raises_rules(update) && keys_->is_operator(update.client())) {
     if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);

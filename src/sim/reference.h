@@ -25,8 +25,10 @@ class Reference {
 
   void begin_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
-  // a step of a restore or of a change of the configuration.
-  std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded);
+  // a step of a restore or of a change of the configuration. Simulated read-only clients only try
+  // to write, so their updates have no effect and an empty result.
+  std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
+                               bool is_read_only);
 
   // A restore that ends before any other update has the effect of these.
   void expect_restore(std::vector<wire::Update> history) { restored_ = std::move(history); }

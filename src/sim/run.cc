@@ -121,14 +121,11 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options) {
 }
 
 Result<Report> run(const ClusterConfig& config, const RunOptions& options, FaultPlan plan) {
-  if (options.reconfigure && std::ranges::any_of(config.sites, &SiteConfig::has_executors)) {
-    return bad_input("--reconfigure: a cluster with trusted nodes cannot change while it runs");
-  }
   DrawnRun drawn = draw_run(config, options);
   auto made = World::make(drawn.config, drawn.world);
   if (!made) return made.error();
   World& world = **made;
-  if (!options.reconfigure) world.checker().effects().bound_volume();
+  world.checker().effects().bound_volume();
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corrupt_at_random();
   world.schedule(plan);

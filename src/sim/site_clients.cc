@@ -1,8 +1,10 @@
 #include "sim/site_clients.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "client/cluster_options.h"
+#include "common/probe.h"
 #include "service/kv/kv.pb.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -100,6 +102,7 @@ void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
 
 void SiteClients::tick_watch() {
   ask_members(watch_.on_tick());
+  release_answers();
   env_.events.after(client::EpochWatch::kTick, [this] { tick_watch(); });
 }
 
@@ -112,8 +115,11 @@ void SiteClients::hear(wire::EpochReply reply) {
   *message.mutable_epoch_reply() = std::move(reply);
   if (!watch_.on_answer(message)) return;
   list_servers();
-  const client::Options cluster =
-      client::options_for(watch_.chain().current().config, watch_.site());
+  held_.clear();
+  const epochs::Epoch& now = watch_.chain().current();
+  client::Options cluster = client::options_for(now.config, watch_.site());
+  cluster.read_receipt = client::receipt_reader(now.config, watch_.site(), now.keys);
+  cluster.epoch_start = now.initial_state().position();
   for (client::Client& client : clients_) client.change_servers(cluster);
   connect_();
 }
@@ -132,17 +138,31 @@ void SiteClients::connected(const Bytes& server) {
 
 void SiteClients::disconnected(const Bytes& server) {
   watch_.disconnected(id_of(server));
+  std::erase_if(held_, [&server](const Held& one) { return one.from == server; });
   for (client::Client& client : clients_) {
     client::Output output;
     client.disconnected(index_of(server), output);
     perform(client, std::move(output));
   }
+  release_answers();
 }
 
 void SiteClients::receive(std::size_t process, const Bytes& from,
                           const wire::ClientMessage& message) {
   if (!talks_to(from)) return;
-  if (ask_) ask_members(watch_.on_message(id_of(from), message));
+  if (!ask_) return take(process, from, message);
+  ask_members(watch_.on_message(id_of(from), message));
+  held_.push_back({process, from, message});
+  release_answers();
+}
+
+void SiteClients::release_answers() {
+  if (held_.empty()) return;
+  if (watch_.is_in_doubt()) return probe<"client holds answers back while its epoch is in doubt">();
+  for (const Held& one : std::exchange(held_, {})) take(one.process, one.from, one.message);
+}
+
+void SiteClients::take(std::size_t process, const Bytes& from, const wire::ClientMessage& message) {
   client::Output output;
   clients_[process].received(index_of(from), message, output);
   perform(clients_[process], std::move(output));
@@ -272,11 +292,12 @@ void SiteClients::query(Bytes payload, Done done) {
   perform(clients_.front(), std::move(output));
 }
 
-void SiteClients::raise_rules(Rules rules) {
+void SiteClients::raise_rules(Rules rules, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, [](const client::Completion&) {}};
+  asked_[token] = {{}, false, with_result(std::move(done))};
   client::Output output;
-  clients_.front().raise_rules(rules.number(), token, workload_.deadline, output);
+  clients_.front().raise_rules(rules.number(), watch_.chain().current().id(), token,
+                               workload_.deadline, output);
   perform(clients_.front(), std::move(output));
 }
 

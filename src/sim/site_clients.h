@@ -72,7 +72,7 @@ class SiteClients {
   using Done = std::function<void(const Result<Bytes>& result)>;
   void submit(Bytes payload, Done done, bool packed = false);
   void query(Bytes payload, Done done);
-  void raise_rules(Rules rules);
+  void raise_rules(Rules rules, Done done);
   void restore(Bytes step, Done done);
   using Completed = std::function<void(const client::Completion& completion)>;
   void reconfigure(Bytes step, Completed completed);
@@ -108,11 +108,19 @@ class SiteClients {
     std::uint64_t request = 0;  // as in Hops
   };
 
+  struct Held {
+    std::size_t process = 0;
+    Bytes from;
+    wire::ClientMessage message;
+  };
+
   ServerIndex index_of(const Bytes& server) const;
   ServerId id_of(const Bytes& server) const;
   void list_servers();
   void ask_members(const std::vector<epochs::Member>& members);
   void tick_watch();
+  void release_answers();
+  void take(std::size_t process, const Bytes& from, const wire::ClientMessage& message);
   void send(std::size_t process, const client::Send& send);
   Duration waited(const User& user) const;  // for what it asked last, as far as it counts
   void ask(std::size_t user);
@@ -130,6 +138,7 @@ class SiteClients {
   const Workload workload_;
   const Carry carry_;
   client::EpochWatch watch_;  // All processes share it.
+  std::vector<Held> held_;    // while the epoch is in doubt
   Ask ask_;
   std::function<void()> connect_;
   std::vector<Bytes> servers_;  // their keys, by their index in a client

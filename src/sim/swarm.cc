@@ -103,8 +103,7 @@ class MechanismDraw {
     draw_values();
     draw_admission();
     draw_renewal();
-    // A change of the configuration would end the restore.
-    if (!options_.reconfigure && chosen("the cluster starts from a snapshot", 8)) {
+    if (chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     }
   }

@@ -65,7 +65,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
           config_, events_, random_.fork(),
           [this](ServerId from, ServerId to, const Frame& f) { deliver(from, to, f); },
           [this](ServerId from, ServerId to, const Frame& f) {
-            if (chain_.current().number == 0) machine(to).receive_damaged(from, f);
+            if (Machine* receiver = receiver_of(from, to, *f)) receiver->receive_damaged(from, f);
           }),
       ambushes_(
           config_, events_, [this](const Fault& fault) { inject(fault); },
@@ -106,9 +106,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
     checker_.on_violation(
         [this](const std::string& what) { tell_(events_.now(), "VIOLATION " + what); });
   }
-  checker_.sites().look_at_disks([this](SiteId site, Sequence batch) {
-    return chain_.current().number > 0 || quorum_holds(site, batch);
-  });
+  watch_disks(chain_.epochs().front());
   network_.lose([this](ServerId from, ServerId to, const Bytes& frame) {
     return ambushes_.withholds(from, to, frame);
   });
@@ -149,7 +147,9 @@ void World::start_clients() {
 
 // Bad clients begin during the restore, and may end it.
 void World::start_with_restore(SiteId site) {
+  is_restoring_ = true;
   const auto start_users = [this] {
+    is_restoring_ = false;
     if (has_stopped_clients_) return;
     for (const auto& clients : clients_) clients->start();
   };
@@ -197,7 +197,7 @@ bool World::settled() {
   }
   return epochs_are_settled() && std::ranges::all_of(hosts_, [this](const auto& entry) {
            Machine& each = *entry.second;
-           return !each.running() || each.is_corrupt() ||
+           return !each.running() || each.is_corrupt() || is_left_behind(each) ||
                   (each.server().executed() == checker_.agreed() &&
                    !each.server().waits_for_repair() && !each.is_rotten());
          });
@@ -252,14 +252,25 @@ void World::distrust_site(SiteId site) {
   STEWARD_CHECK(bearable || beyond_ > 0);
 }
 
+void World::watch_disks(const epochs::EpochPtr& epoch) {
+  checker_.of_epoch(epoch->number)
+      .sites()
+      .look_at_disks(
+          [this, epoch](SiteId site, Sequence batch) { return quorum_holds(*epoch, site, batch); });
+}
+
 // Those who lie or have forgotten count as if they did: they are the f that a quorum allows for.
-bool World::quorum_holds(SiteId site, Sequence batch) {
-  const SiteConfig& each = config_.sites[site];
+// So do those who have left the epoch, and have erased its log.
+bool World::quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence batch) {
+  const SiteConfig& each = epoch.config.sites[site];
   std::uint32_t holders = 0;
-  for (const auto& [id, machine] : machines_) {
-    const bool holds = checker_.distrusts(id) || lost_.contains(id) ||
-                       holds_batch(machine->disk(), each.protocol, batch);
-    holders += id.site == site && !machine->is_executor() && holds ? 1U : 0U;
+  for (ServerIndex index = 0; index < each.servers.size(); ++index) {
+    const ServerId id{site, index};
+    const Machine& one = host(epoch.keys->sites[site].servers[index]);
+    const bool is_excused = checker_.of_epoch(epoch.number).distrusts(id) || lost_.contains(id) ||
+                            one.epoch() > epoch.number;
+    const bool holds = one.epoch() == epoch.number && holds_batch(one.disk(), each.protocol, batch);
+    holders += is_excused || holds ? 1U : 0U;
   }
   return holders >= each.quorums().quorum();
 }

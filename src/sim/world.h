@@ -59,6 +59,7 @@ class World {
   void start_clients();
   // Instead of that: the users start when an operator of this site has restored a snapshot.
   void start_with_restore(SiteId site);
+  bool is_restoring() const { return is_restoring_; }
   void stop_clients();  // what is under way goes on
   // Runs until no client waits and all servers that run have executed the same history, which is
   // compared; at most for `bound`. False, and a violation, when that was not enough.
@@ -152,10 +153,11 @@ class World {
   void watch_epochs(SiteId site);
   std::unique_ptr<Machine> make_machine(ServerId id, Identity identity);
   Checker& checker_of(const epochs::Chain& chain);
-  void enter(const epochs::Epoch& epoch);
+  void enter(const epochs::EpochPtr& entered);
   void on_end(Machine& host, step::Then then);
   bool holds_seat(const Machine& host) const;
   Machine* receiver_of(ServerId from, ServerId to, const Bytes& frame);
+  bool is_left_behind(const Machine& host) const;
   bool epochs_are_settled();
   void ask_as_member(Machine& asker, const step::Question& question);
   void ask(ServerId from, const Bytes& key, const Bytes& member, const wire::EpochRequest& request,
@@ -164,7 +166,8 @@ class World {
   void distrust(ServerId server);
   void distrust_site(SiteId site);
   std::vector<std::string> corrupt_sites_at_random();
-  bool quorum_holds(SiteId site, Sequence batch);
+  void watch_disks(const epochs::EpochPtr& epoch);
+  bool quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence batch);
   void draw_twin_sides(ServerId server, Duration interval);
   void sample();
   bool settled();
@@ -239,6 +242,7 @@ class World {
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   std::unique_ptr<RestoredStart> restore_;
+  bool is_restoring_ = false;
   bool has_stopped_clients_ = false;
   // To each running server, by its key, the connection of the first process of the first site.
   // Those of the other processes follow it, and then those of the following sites.

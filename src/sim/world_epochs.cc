@@ -65,16 +65,18 @@ Checker& World::checker_of(const epochs::Chain& chain) {
     checker_.violation("epochs: two servers have different chains");
   }
   for (std::size_t number = chain_.epochs().size(); number < chain.epochs().size(); ++number) {
-    enter(*chain.epochs()[number]);
+    enter(chain.epochs()[number]);
   }
   if (is_new) chain_ = chain;
   return checker_.of_epoch(chain.current().number);
 }
 
 // From now on the faults of a replaced server strike the new one.
-void World::enter(const epochs::Epoch& epoch) {
+void World::enter(const epochs::EpochPtr& entered) {
+  const epochs::Epoch& epoch = *entered;
   tell("EPOCH " + std::to_string(epoch.number) + " begins");
   Checker& checker = checker_.begin_epoch(epoch.keys, wire::domain_of(*epoch.keys, config_.epoch));
+  watch_disks(entered);
   if (epoch.initial_state().position() != checker_.agreed()) {
     checker_.violation("epochs: updates were executed after the end of an epoch");
   }
@@ -127,11 +129,16 @@ Machine* World::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
   return host->is_linked_with(epoch->member(from).key) ? host : nullptr;
 }
 
+// An executor of a removed site cannot retire once its trusted nodes have.
+bool World::is_left_behind(const Machine& host) const {
+  return host.is_executor() && !epochs::find_site(chain_.current().config, host.member().site);
+}
+
 bool World::epochs_are_settled() {
   if (reconfigurer_ && !reconfigurer_->is_idle()) return false;
   return std::ranges::all_of(hosts_, [this](const auto& entry) {
     Machine& host = *entry.second;
-    if (!host.running() || host.is_corrupt()) return true;
+    if (!host.running() || host.is_corrupt() || is_left_behind(host)) return true;
     return chain_.current().has_member(host.key()) && host.epoch() == chain_.current().number;
   });
 }
@@ -145,6 +152,9 @@ void World::ask_as_client(SiteId site, const Bytes& member, const wire::EpochReq
 
 void World::ask_as_member(Machine& asker, const step::Question& question) {
   if (!reconfigurer_) return;  // Nobody has news then.
+  if (has_host(question.member) && !asker.member().is_linked_with(host(question.member).member())) {
+    checker_.violation("epochs: an executor and another site talk to each other");
+  }
   const auto hear = [&asker, run = asker.runs(), member = question.member](wire::EpochReply reply) {
     if (asker.running() && asker.runs() == run) asker.hear(member, std::move(reply));
   };

@@ -106,7 +106,7 @@ void World::apply(const Rot& fault) {
 
 void World::apply(const RaiseRules& fault) {
   for (const auto& [id, machine] : machines_) machine->expect_rules(Rules::newest());
-  clients(fault.site).raise_rules(Rules::newest());
+  clients(fault.site).raise_rules(Rules::newest(), [](const Result<Bytes>&) {});
 }
 
 void World::reload(ServerId server) {

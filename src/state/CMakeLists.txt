@@ -1,9 +1,9 @@
 # A trusted node uses this part, and must not link the records.
 steward_library(state_without_records
-  SOURCES client_table.cc fork_watch.cc
+  SOURCES change_state.cc client_table.cc fork_watch.cc
   DEPS steward_step HEADERS wire JOINED)
 steward_library(state
-  SOURCES change_state.cc checkpoint_store.cc client_answers.cc execution.cc routes.cc
+  SOURCES checkpoint_store.cc client_answers.cc execution.cc routes.cc
     idle_compaction.cc order_trace.cc page_set.cc page_staging.cc record_maintenance.cc
     record_repair.cc restore.cc restore_steps.cc scrubber.cc snapshot_holder.cc snapshot_walk.cc
     snapshots.cc state_donor.cc state_fetch.cc state_transfer.cc

@@ -1,7 +1,6 @@
 #include "state/change_state.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "common/probe.h"
@@ -17,11 +16,12 @@ std::string name_of_change(const Bytes& change) {
   return "change " + crypto::sha256(change).hex().substr(0, kDigits);
 }
 
-std::set<Bytes> awaited_members(const wire::Change& change) {
-  std::set<Bytes> members;
+// Whether each of them holds the state.
+std::map<Bytes, bool> awaited_members(const wire::Change& change) {
+  std::map<Bytes, bool> members;
   for (const wire::KeysOfSite& site : change.next().sites()) {
-    members.insert(site.servers().begin(), site.servers().end());
-    members.insert(site.executors().begin(), site.executors().end());
+    for (const Bytes& key : site.servers()) members[key] = site.executors().empty();
+    for (const Bytes& key : site.executors()) members[key] = true;
   }
   for (const Bytes& key : change.absent()) members.erase(key);
   return members;
@@ -91,12 +91,15 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   if (std::cmp_less(pending.signatures_size(), keys_->operators_needed)) {
     return bad_input("too few operators have approved the change");
   }
-  std::set<Bytes> awaited = awaited_members(change);
-  const Bytes statement =
-      wire::ready_statement(keys_->cluster_id().view(), pending.change(), ready.state());
+  std::map<Bytes, bool> awaited = awaited_members(change);
+  const Bytes cluster = keys_->cluster_id().str();
+  const Bytes with_state = wire::ready_statement(cluster, pending.change(), ready.state());
+  const Bytes without_state = wire::ready_statement(cluster, pending.change(), {});
   for (const wire::KeySignature& one : ready.signatures()) {
-    if (awaited.erase(one.key()) == 0 ||
-        !keys_->signatures->verify(one.key(), statement, one.signature())) {
+    const auto member = awaited.extract(one.key());
+    if (member.empty() ||
+        !keys_->signatures->verify(one.key(), member.mapped() ? with_state : without_state,
+                                   one.signature())) {
       return bad_input("the members are ready for another change than the pending one");
     }
   }
@@ -104,6 +107,13 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   probe<"epoch ends">();
   page_.set_ended_at(sequence);
   return "finish " + name_of_change(pending.change());
+}
+
+// A server that joins has not been asked whether it knows the new rules.
+bool ChangeState::allows_raise(BytesView epoch_id) const {
+  if (epoch_id == keys_->epoch_id && !page_.has_pending()) return true;
+  probe<"raise of the cluster version refused">();
+  return false;
 }
 
 void ChangeState::begin_epoch() {

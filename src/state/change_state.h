@@ -27,6 +27,8 @@ class ChangeState {
 
   // Executes an encoded ChangeStep of an operator, in the batch with this sequence number.
   Outcome execute(BytesView encoded, Sequence sequence);
+  // Whether an operator who has asked the members of this epoch may raise the cluster version.
+  bool allows_raise(BytesView epoch_id) const;
   void begin_epoch();
 
   // As in steward::StateMachine.

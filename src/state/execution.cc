@@ -5,6 +5,8 @@
 #include "common/probe.h"
 #include "records/tree.h"
 #include "service/batch_budget.h"
+#include "state/update_kind.h"
+#include "steward/read_only.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -116,12 +118,10 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
   table_.record(key, sequence, std::move(result), owner);
 }
 
-// Of anybody else it is an update like any other, as for the first release, which may have ordered
-// some that are executed again.
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
-  if (is_operator && update.restores() && !wire::raises_rules(update) &&
-      rules_.has(Feature::kRestore)) {
+  const UpdateKind kind = kind_of(update, is_operator, rules_);
+  if (kind == UpdateKind::kRestoreStep) {
     Bytes result = restore_.execute(update.payload(), updates_++);
     if (const auto words = restore_.take_order()) {
       orders_.add(position(), update.client(), *words, rules_);
@@ -129,17 +129,8 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
     return result;
   }
   restore_.abandon();
-  if (is_operator && update.reconfigures() && rules_.has(Feature::kReconfiguration)) {
-    return reconfigure(update);
-  }
-  if (is_operator && wire::raises_rules(update)) {
-    const Rules raised(update.raise_rules());
-    if (!rules_.includes(raised)) set_rules(raised);
-    probe<"cluster version raised">();
-    orders_.add(position(), update.client(), "rules " + std::to_string(rules_.number()), rules_);
-    ++updates_;
-    return std::to_string(rules_.number());
-  }
+  if (kind == UpdateKind::kChangeStep) return reconfigure(update);
+  if (kind == UpdateKind::kRaise) return raise(update);
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
     return serve({update.client(), signed_part, is_operator}, update.payload());
   }
@@ -161,8 +152,31 @@ Bytes Execution::reconfigure(const wire::Update& update) {
   return outcome.result.SerializeAsString();
 }
 
+// The result is the cluster version, or empty if the order is refused.
+Bytes Execution::raise(const wire::Update& update) {
+  ++updates_;
+  if (!change_.allows_raise(update.payload())) return {};
+  const Rules raised(update.raise_rules());
+  if (!rules_.includes(raised)) set_rules(raised);
+  probe<"cluster version raised">();
+  orders_.add(position(), update.client(), "rules " + std::to_string(rules_.number()), rules_);
+  return std::to_string(rules_.number());
+}
+
+bool Execution::serves_readers() const {
+  return dynamic_cast<const ReadOnlyClients*>(service_.get()) != nullptr;
+}
+
+// No member whose service lacks the interface gets ready for a change that adds such a client.
+Bytes Execution::serve_reader(const Author& author, BytesView payload) {
+  probe<"update of a read-only client executed">();
+  auto* service = dynamic_cast<ReadOnlyClients*>(service_.get());
+  return service == nullptr ? Bytes() : service->apply_read_only(author, payload);
+}
+
 Bytes Execution::serve(const Author& author, BytesView payload) {
-  Bytes result = service_->apply_from(author, payload);
+  const bool is_reader = keys_ != nullptr && keys_->is_reader(author.client);
+  Bytes result = is_reader ? serve_reader(author, payload) : service_->apply_from(author, payload);
   STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
   ++updates_;
   if (pages_.forest()->has_written()) pages_.forest()->compact();  // one batch may write gigabytes
@@ -265,7 +279,6 @@ void Execution::install(Sequence sequence) {
   if (sequence == 0) {  // It is the final state of the epoch before.
     base_ += std::exchange(executed_, 0);
     change_.begin_epoch();
-    initial_.reset();
   }
   STEWARD_CHECK(executed_ == sequence);
 }
@@ -333,7 +346,6 @@ bool Execution::load(const Pages* before) {
   executed_ = page.sequence();
   updates_ = page.updates();
   base_ = page.base();
-  if (has_state()) initial_.reset();
   if (!change_.load(pages_.range(kChangePage, kRestorePage))) return false;
   const Rules stored(page.rules());
   if (!stored.is_known()) return false;

@@ -64,9 +64,10 @@ class Execution : public site::Application, public step::OrderState {
   // A state as servers of other sites have it at this sequence, fetched whole, for install.
   void hold(Sequence sequence, Pages pages) { held_.emplace(sequence, std::move(pages)); }
   void forget_held() { held_.reset(); }
-  void hold_initial(Pages pages) { initial_ = std::move(pages); }
+  void hold_initial(std::optional<Pages> pages) { initial_ = std::move(pages); }
+  const std::optional<Pages>& initial() const { return initial_; }
   bool holds(Sequence sequence) const {
-    return sequence == 0 ? initial_.has_value() : held_ && held_->first == sequence;
+    return sequence == 0 ? initial_ && !has_state() : held_ && held_->first == sequence;
   }
   // The newest state at a checkpoint since the last call, to be given to others.
   std::optional<std::pair<Sequence, Pages>> take_checkpoint() {
@@ -85,7 +86,8 @@ class Execution : public site::Application, public step::OrderState {
   const wire::ChangePage& change() const { return change_.page(); }
   // The batches after the end of an epoch are counted, but nothing in them is executed.
   bool has_ended() const { return change().ended_at() > 0; }
-  Pages final_pages();  // as they were at that end
+  bool serves_readers() const;  // whether the service can have read-only clients
+  Pages final_pages();          // as they were at that end
   // The states that operators have marked for joining members since the last call, by position.
   std::map<Sequence, Pages> take_marked_states() { return std::exchange(marked_states_, {}); }
 
@@ -120,9 +122,11 @@ class Execution : public site::Application, public step::OrderState {
  private:
   void execute_update(Sequence sequence, BytesView signed_update);
   Bytes reconfigure(const wire::Update& update);
+  Bytes raise(const wire::Update& update);
   Bytes execution_page(Sequence sequence) const;
   Bytes apply(const wire::Update& update, BytesView signed_part);
   Bytes serve(const Author& author, BytesView payload);
+  Bytes serve_reader(const Author& author, BytesView payload);
   void set_rules(Rules rules);
   std::vector<Records*> all_records();
   void flush_records();

@@ -58,14 +58,19 @@ step::OrderingPages StateTransfer::ordering_pages() const {
 
 step::OrderingPages StateTransfer::sessions_at(Sequence checkpoint) const {
   const auto kept = snapshots_.kept(true).find(checkpoint);
-  if (kept == snapshots_.kept(true).end()) return {};
+  const bool is_kept = kept != snapshots_.kept(true).end();
+  if (checkpoint == 0 ? !execution_.initial() : !is_kept) return {};
   PageSet state;
-  state.replace(kept->second);
-  step::OrderingPages pages = {{kExecutionPage, *find_page(kept->second, kExecutionPage)->content}};
+  state.replace(checkpoint == 0 ? *execution_.initial() : kept->second);
+  step::OrderingPages pages;
+  for (const PageKey key : {kExecutionPage, kChangePage}) {
+    if (const StoredPage* page = find_page(state.pages(), key)) pages[key] = *page->content;
+  }
   wire::ExecutionPage execution;
   ClientTable table(execution_.table().limits());
-  const bool loaded = execution.ParseFromString(pages.at(kExecutionPage)) &&
-                      table.load(state.range(kTablePages, kRecordsPages), checkpoint);
+  const bool loaded =
+      execution.ParseFromString(pages.at(kExecutionPage)) &&
+      table.load(state.range(kTablePages, kRecordsPages), execution.base() + execution.sequence());
   STEWARD_CHECK(loaded);
   if (Rules(execution.rules()).has(Feature::kBoundedTablePages)) table.bound_pages();
   table.drop_results();

@@ -24,7 +24,8 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   step::OrderingPages install(const PageChanges& changed) override;
   void discard() override;
   void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override {
-    snapshots_.fetch_wide(certificate, first_source);
+    // The server fetches the initial state of an epoch by itself.
+    if (certificate.sequence() > 0) snapshots_.fetch_wide(certificate, first_source);
   }
   void stop_wide() override { snapshots_.stop_wide(); }
   bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }

@@ -112,7 +112,8 @@ class SessionExport {
   virtual ~SessionExport() = default;
 
   // The pages that a trusted node has at this wide checkpoint, which hold the sessions without
-  // their results. They are empty if the server no longer has that checkpoint.
+  // their results. They are empty if the server no longer has that checkpoint. The checkpoint 0 is
+  // the initial state of the epoch.
   virtual OrderingPages sessions_at(Sequence checkpoint) const = 0;
 };
 

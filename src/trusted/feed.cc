@@ -80,19 +80,20 @@ void Feed::deliver() {
 }
 
 void Feed::announce(const Needs& needs) {
-  const Sequence wanted = needs.wanted == nullptr ? 0 : needs.wanted->sequence();
-  const bool asks_anew = wanted != announced_.wanted().sequence();
+  const bool wants = needs.wanted != nullptr;
+  const bool asks_anew = wants != announced_.has_wanted() ||
+                         (wants && needs.wanted->sequence() != announced_.wanted().sequence());
   const bool has_news = delivered_ != announced_.delivered() || needs.reads != announced_.reads();
   if (timer_.is_running() && !asks_anew && !(is_idle_ && has_news)) return;
   announced_.Clear();
   announced_.set_delivered(delivered_);
   announced_.set_reads(needs.reads);
   announced_.set_wants_receipt(needs.wants_receipt);
-  if (needs.wanted != nullptr) *announced_.mutable_wanted() = state_at(*needs.wanted);
+  if (wants) *announced_.mutable_wanted() = state_at(*needs.wanted);
   wire::TrustedSiteMessage message;
   *message.mutable_position() = announced_;
   box_.send(all_executors(), wire::KIND_TRUSTED_SITE, message);
-  is_idle_ = !has_news && wanted == 0 && !needs.wants_receipt;
+  is_idle_ = !has_news && !wants && !needs.wants_receipt;
   const TimeoutConfig& timeouts = epoch_.cluster.timeouts;
   timer_.restart(is_idle_ ? timeouts.idle_status_interval : timeouts.status_interval);
 }

@@ -6,6 +6,8 @@
 #include "ordering/composed/composed_ordering.h"
 #include "ordering/operator_commands.h"
 #include "ordering/updates.h"
+#include "replica/epoch/epoch_exchange.h"
+#include "replica/epoch/outsider.h"
 #include "site/machine_timers.h"
 #include "trusted/counters.h"
 #include "trusted/feed.h"
@@ -29,7 +31,7 @@ class Node final : public replica::Server {
   step::Output step(replica::Input input) override;
   Status replay_only() override { return bad_input("a trusted node holds no data of the service"); }
   crypto::Digest state_digest() override { return table_.checkpoint(); }
-  Sequence executed() const override { return table_.executed(); }
+  Sequence executed() const override { return table_.position(); }
   wire::StatusReply status() override;
   bool is_spare(const wire::AgreementMessage& body) const override {
     return ordering_.is_spare(body);
@@ -40,13 +42,17 @@ class Node final : public replica::Server {
   void check_invariants() const override;
 
  private:
+  Sequence ordered() const { return table_.executed(); }  // in this epoch
   void step_while_stopped(const replica::Input& input);
   void on_server_message(ServerId from, const verify::Inbound& message);
   void on_report(ServerIndex from, const verify::Reported& in);
   void on_client_message(step::ConnectionId connection, const verify::ClientInbound& message);
   void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
   void on_query(step::ConnectionId connection, const wire::Query& query);
+  void on_question(step::ConnectionId connection, const verify::EpochAsked& asked);
+  void on_answer(const replica::Answered& in);
   void on_timer(step::TimerName timer);
+  void follow_change();
   void follow_executors();
   void confirm_checkpoint();
   wire::Reads reads() const;
@@ -64,6 +70,7 @@ class Node final : public replica::Server {
   Relay relay_;
   Pace pace_;
   LogCheck log_check_;
+  replica::EpochExchange exchange_;
   std::set<Bytes> heavy_keys_;  // as the host has named them
   bool holds_back_ = false;     // the updates of all clients
   Sequence voted_for_ = 0;      // the checkpoint, since the last position timer
@@ -73,7 +80,8 @@ class Node final : public replica::Server {
 Node::Node(Options& options, const step::layout::Stored& stored)
     : epoch_(replica::take_epoch(options)),
       box_(epoch_.self, epoch_.site().servers.size()),
-      table_(*epoch_.keys, options.table, box_),
+      table_(*epoch_.keys, options.table, box_,
+             crypto::Digest::from(options.chain->current().initial_state().digest())),
       reports_(epoch_.site()),
       snapshots_(table_, box_),
       forks_(epoch_.cluster, box_),
@@ -83,7 +91,9 @@ Node::Node(Options& options, const step::layout::Stored& stored)
       feed_(epoch_, ordering_.machine(), reports_, box_),
       relay_(epoch_.cluster, box_),
       pace_(box_),
-      log_check_(epoch_, box_) {}
+      log_check_(epoch_, box_),
+      exchange_(*options.chain, options.chain->current().member(epoch_.self),
+                std::move(options.signer), box_) {}
 
 Status Node::open(const step::layout::Stored& stored) {
   if (Status opened = ordering_.open_core(stored.records); !opened) return opened;
@@ -101,6 +111,7 @@ step::Output Node::start() {
   ordering_.start(std::nullopt);
   forks_.start();
   feed_.start();
+  exchange_.start();
   return finish_step();
 }
 
@@ -120,7 +131,7 @@ step::Output Node::step(replica::Input input) {
         heavy_keys_ = std::move(in.clients);
         if (!holds_back_) ordering_.throttle(heavy_keys_);
       },
-      [](replica::Answered&) {}};
+      [&](replica::Answered& in) { on_answer(in); }};
   std::visit(take, input);
   return finish_step();
 }
@@ -145,6 +156,7 @@ void Node::step_while_stopped(const replica::Input& input) {
 
 void Node::on_server_message(ServerId from, const verify::Inbound& message) {
   const Overloaded take{
+      [&](const verify::OtherEpoch&) { exchange_.on_other_epoch(from); },
       [&](const verify::Reported& in) { on_report(from.server, in); },
       [&](const wire::TrustedSiteMessage& in) {
         if (in.has_batch_request()) feed_.on_request(from.server, in.batch_request());
@@ -179,7 +191,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
       },
       [&](const wire::StatusRequest& in) { box_.tell_status(connection, in.id(), status()); },
       [](const wire::SnapshotRequest&) {},  // Only the executors have the state.
-      [](const verify::EpochAsked&) {},     // Its cluster has only one epoch.
+      [&](const verify::EpochAsked& in) { on_question(connection, in); },
       [&](const verify::DeclaredGone& in) {
         ordering::declare_gone(in, epoch_, ordering_, box_);
         box_.tell_status(connection, in.request.id(), status());
@@ -193,7 +205,7 @@ void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate&
     step::ToClient answer{connection, key.client, {}};
     *answer.message.mutable_reply() = std::move(*refusal);
     box_.output().to_clients.push_back(std::move(answer));
-  } else if (table_.settled(key)) {
+  } else if (table_.settled(key)) {  // also after the end of the epoch
     box_.output().settled.push_back(key);
   } else if (log_check_.has_passed()) {
     ordering_.submit(update);
@@ -202,12 +214,31 @@ void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate&
   }
 }
 
-// The answer to a probe only shows the client that this node is alive.
+// The answer to a probe shows the client that this node is alive, and in which epoch.
 void Node::on_query(step::ConnectionId connection, const wire::Query& query) {
   if (!wire::is_probe(query)) return box_.count(counters::kReadAtNode);
   step::ToClient answer{connection, {}, {}};
-  answer.message.mutable_query_reply()->set_id(query.id());
+  wire::QueryReply& reply = *answer.message.mutable_query_reply();
+  reply.set_id(query.id());
+  reply.set_epoch(exchange_.chain().current().number);
+  reply.set_rules(table_.rules().number());
   box_.output().to_clients.push_back(std::move(answer));
+}
+
+void Node::on_question(step::ConnectionId connection, const verify::EpochAsked& asked) {
+  const auto asker = exchange_.routes().take(connection, asked);
+  if (!asker || asked.request.has_part()) return;
+  wire::EpochReply reply = exchange_.answer(asker->key, asked.request);
+  if (asked.request.ready_at() > 0 && epoch_.keys->is_operator(asker->key)) {
+    *reply.mutable_readiness() = exchange_.readiness({}, replica::obstacle_in(status()));
+  }
+  exchange_.routes().answer(*asker, std::move(reply));
+}
+
+void Node::on_answer(const replica::Answered& in) {
+  if (const auto source = exchange_.routes().take(in.member, in.reply)) {
+    exchange_.on_reply(*source, in.reply);
+  }
 }
 
 void Node::on_timer(step::TimerName timer) {
@@ -218,7 +249,8 @@ void Node::on_timer(step::TimerName timer) {
   if (type == Class::kSupply) return feed_.on_supply_timer();
   if (type == Class::kRelay) return relay_.on_timer();
   if (type == Class::kPace) return pace_.on_timer();
-  if (type == Class::kLogCheck) return log_check_.on_timer(executed());
+  if (type == Class::kLogCheck) return log_check_.on_timer(ordered());
+  if (type == Class::kEpochPoll || type == Class::kEpochRelay) return exchange_.on_timer(type);
   if (type != Class::kPosition) return ordering_.on_timer(timer);
   feed_.on_position_timer();
   voted_for_ = 0;  // The last votes may have been lost.
@@ -234,6 +266,7 @@ step::Output Node::finish_step() {
 
   // 2. The ordering may have executed batches, installed a snapshot or begun a transfer.
   confirm_checkpoint();
+  follow_change();
   transfers_.finish_step();
   const auto& wanted = transfers_.wanted();
   forks_.on_transfer(wanted || transfers_.is_fetching());
@@ -250,15 +283,20 @@ step::Output Node::finish_step() {
   return std::exchange(out, {});
 }
 
+void Node::follow_change() {
+  if (table_.rules().has(Feature::kReconfiguration)) exchange_.begin_asking();
+  exchange_.follow(table_.change());
+  exchange_.finish_step();
+}
+
 // A node that is behind a receipt asks for empty batches. They make a new leader finish what a
 // crashed one has delivered.
 void Node::follow_executors() {
-  for (const verify::CheckedUpdate& update : log_check_.follow(executed()))
-    ordering_.submit(update);
+  for (const verify::CheckedUpdate& update : log_check_.follow(ordered())) ordering_.submit(update);
   const Sequence interval = epoch_.cluster.ordering.wide_checkpoint_interval;
-  const bool wants_wide = reports_.want_checkpoint(executed() / interval * interval);
-  snapshots_.set_wishes({log_check_.is_behind(executed()), log_check_.has_passed() && wants_wide});
-  const bool holds_back = pace_.holds_back(executed(), reports_.executed());
+  const bool wants_wide = reports_.want_checkpoint(ordered() / interval * interval);
+  snapshots_.set_wishes({log_check_.is_behind(ordered()), log_check_.has_passed() && wants_wide});
+  const bool holds_back = pace_.holds_back(ordered(), reports_.executed());
   if (holds_back == std::exchange(holds_back_, holds_back)) return;
   const std::vector<Bytes>& all = epoch_.keys->clients;
   ordering_.throttle(holds_back ? std::set<Bytes>(all.begin(), all.end()) : heavy_keys_);
@@ -284,8 +322,8 @@ void Node::confirm_checkpoint() {
 
 wire::Reads Node::reads() const {
   if (ordering_.may_read()) return wire::READS_ALLOWED;
-  return ordering_.machine().memory().outdated(executed()) ? wire::READS_OUTDATED
-                                                           : wire::READS_UNKNOWN;
+  return ordering_.machine().memory().outdated(ordered()) ? wire::READS_OUTDATED
+                                                          : wire::READS_UNKNOWN;
 }
 
 // --- questions
@@ -295,6 +333,8 @@ wire::StatusReply Node::status() {
   reply.set_site(epoch_.self.site);
   reply.set_server(epoch_.self.server);
   reply.set_sequence(executed());
+  reply.set_epoch(exchange_.chain().current().number);
+  reply.set_change_is_pending(table_.is_changing());
   reply.set_updates_executed(table_.updates());
   reply.set_sessions(table_.table().sessions());
   reply.set_rules(table_.rules().number());
@@ -326,6 +366,10 @@ Result<std::unique_ptr<replica::Server>> open_node(replica::Server::Options opti
                                                    const storage::Store& store) {
   if (!Rules(options.keys->rules).has(Feature::kSessionOwners)) {
     return bad_input("the keys are of a cluster version that has no trusted nodes: make new ones");
+  }
+  if (!options.chain) options.chain.emplace(options.config, options.keys);
+  if (replica::is_outsider(options)) {
+    return std::unique_ptr<replica::Server>(std::make_unique<replica::Outsider>(options));
   }
   const auto stored = step::layout::load(store);
   if (!stored) return stored.error();

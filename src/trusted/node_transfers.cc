@@ -7,6 +7,12 @@
 #include "common/probe.h"
 
 namespace steward::trusted {
+namespace {
+
+// For step::Fetched::gone, which cannot name the initial state of an epoch.
+Sequence as_gone(Sequence checkpoint) { return std::max<Sequence>(checkpoint, 1); }
+
+}  // namespace
 
 NodeTransfers::NodeTransfers(const ordering::EpochConfig& epoch, OrderTable& table,
                              NodeSnapshots& snapshots, const ExecutorReports& reports,
@@ -104,12 +110,12 @@ step::Fetched NodeTransfers::on_offer() {
     sessions_.start({sequence, agreed->offer.digest(), agreed->offer.bytes()}, sources);
     return {};
   }
-  return {true, reports_.have_moved_on_from(sequence) ? sequence : 0};
+  return {true, reports_.have_moved_on_from(sequence) ? as_gone(sequence) : 0};
 }
 
 // The vote that the node holds the sessions leaves after this write.
 step::Fetched NodeTransfers::follow_sessions(PageFetch::Outcome outcome) {
-  if (outcome.has_failed) return {true, wanted_.value().sequence()};
+  if (outcome.has_failed) return {true, as_gone(wanted_.value().sequence())};
   if (!outcome.pages) return {};
   probe<"trusted node fetches sessions from executors">();
   const Sequence sequence = wanted_.value().sequence();

@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "state/page_keys.h"
+#include "state/update_kind.h"
 #include "wire/sessions.h"
 #include "wire/state.pb.h"
 
@@ -10,8 +11,8 @@ namespace steward::trusted {
 using Verdict = state::ClientTable::Verdict;
 
 OrderTable::OrderTable(const crypto::KeyDirectory& keys, const state::ClientTable::Limits& limits,
-                       step::Outbox& box)
-    : keys_(keys), box_(box), table_(limits) {
+                       step::Outbox& box, std::optional<crypto::Digest> initial)
+    : keys_(keys), box_(box), table_(limits), change_(&keys), initial_(initial) {
   set_rules(Rules(keys.rules));
 }
 
@@ -24,8 +25,9 @@ void OrderTable::set_rules(Rules rules) {
 void OrderTable::execute(Sequence sequence, const wire::BatchPtr& batch) {
   STEWARD_CHECK(sequence == executed_ + 1);
   executed_ = sequence;
+  if (has_ended()) return;
   for (const Bytes& update : batch->items) execute_update(update);
-  box_.output().executed.push_back({sequence, batch});
+  box_.output().executed.push_back({position(), batch});
 }
 
 // It must decide exactly as state::Execution does.
@@ -41,10 +43,16 @@ void OrderTable::execute_update(BytesView signed_update) {
   const Verdict verdict = table_.judge(key);
   if (verdict == Verdict::kExecute || verdict == Verdict::kExpired) finished_.push_back(key);
   if (verdict != Verdict::kExecute) return;
-  const Rules raised(update.raise_rules());
-  if (keys_.is_operator(update.client()) && !rules_.includes(raised)) set_rules(raised);
+  if (keys_.is_operator(update.client())) follow_operator(update);
   ++updates_;
-  table_.record(key, executed_, {}, owner);
+  table_.record(key, position(), {}, owner);
+}
+
+void OrderTable::follow_operator(const wire::Update& update) {
+  const state::UpdateKind kind = state::kind_of(update, /*is_operator=*/true, rules_);
+  if (kind == state::UpdateKind::kChangeStep) (void)change_.execute(update.payload(), executed_);
+  if (kind != state::UpdateKind::kRaise || !change_.allows_raise(update.payload())) return;
+  if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);
 }
 
 std::vector<site::UpdateKey> OrderTable::send_replies() {
@@ -55,11 +63,11 @@ std::vector<site::UpdateKey> OrderTable::send_replies() {
 
 bool OrderTable::settled(const site::UpdateKey& key) const {
   const Verdict verdict = table_.judge(key);
-  return verdict == Verdict::kDuplicate || verdict == Verdict::kExpired;
+  return has_ended() || verdict == Verdict::kDuplicate || verdict == Verdict::kExpired;
 }
 
 bool OrderTable::due(const site::UpdateKey& key) const {
-  return table_.judge(key) == Verdict::kExecute;
+  return !has_ended() && table_.judge(key) == Verdict::kExecute;
 }
 
 bool OrderTable::has_reply(const site::UpdateKey& key, BytesView origin) const {
@@ -82,7 +90,9 @@ const delivery::PageImage& OrderTable::pages() {
   page.set_sequence(executed_);
   page.set_updates(updates_);
   page.set_rules(rules_.number());
+  page.set_base(base_);
   pages_.put(state::kExecutionPage, page.SerializeAsString());
+  pages_.apply(change_.collect(), state::kChangePage);
   pages_.apply(table_.collect(), state::kTablePages);
   return pages_;
 }
@@ -94,15 +104,22 @@ bool OrderTable::load(const delivery::PageImage& pages) {
   if (!Rules(page.rules()).is_known()) return false;
   executed_ = page.sequence();
   updates_ = page.updates();
+  base_ = page.base();
   set_rules(Rules(page.rules()));
   pages_ = delivery::PageImage(pages.contents(state::kExecutionPage, 0));
-  return table_.load(pages.contents(state::kTablePages, 0, state::kTablePages), executed_);
+  return change_.load(pages.contents(state::kChangePage, 0, state::kChangePage)) &&
+         table_.load(pages.contents(state::kTablePages, state::kChangePage, state::kTablePages),
+                     position());
 }
 
 // A correct executor has vouched for the pages, so a failure to load them is this program's bug.
 void OrderTable::install(Sequence sequence) {
   STEWARD_CHECK(holds(sequence));
   const bool loaded = load(std::exchange(held_, std::nullopt)->second);
+  if (sequence == 0) {  // It is the final state of the epoch before.
+    base_ += std::exchange(executed_, 0);
+    change_.begin_epoch();
+  }
   STEWARD_CHECK(loaded && executed_ == sequence);
 }
 

@@ -3,10 +3,10 @@
 // Not thread-safe.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <utility>
 
+#include "step/relay_allowance.h"
 #include "step/route.h"
 #include "step/timer.h"
 
@@ -14,7 +14,6 @@ namespace steward::trusted {
 
 class Relay {
  public:
-  static constexpr std::int64_t kRequestBytesInSecond = 64 << 10;
   // An asker repeats a request that is late, and the answers to both may come.
   static constexpr int kMostUnanswered = 3;
 
@@ -28,17 +27,13 @@ class Relay {
   void on_timer();
 
  private:
-  std::int64_t answer_bytes_in_second() const;
-  bool charge_source(const wire::StateAnswer& answer);
+  step::RelayAllowance& allowance_of(ServerIndex executor);
 
   const ClusterConfig& config_;
   step::Outbox& box_;
   step::Timer timer_;
   std::map<std::pair<ServerId, ServerId>, int> unanswered_;  // requests, by asker and source
-  // The bytes of each executor's requests that neither time nor answers have paid for.
-  std::map<ServerIndex, std::int64_t> debts_;
-  // The bytes of each executor's answers that time has not paid for.
-  std::map<ServerIndex, std::int64_t> answer_debts_;
+  std::map<ServerIndex, step::RelayAllowance> allowances_;
 };
 
 }  // namespace steward::trusted

@@ -76,7 +76,7 @@ TEST_F(RelayTest, ALateAnswerLeavesRoomForTheAnswerToTheRepeatedRequest) {
 }
 
 TEST_F(RelayTest, TimeAndAnswersPayForTheRequestsOfEachExecutor) {
-  constexpr std::size_t kQuarter = Relay::kRequestBytesInSecond / 4;
+  constexpr std::size_t kQuarter = step::RelayAllowance::kRequestBytesInSecond / 4;
   for (int i = 0; i < 4; ++i) EXPECT_TRUE(ask(out_, kQuarter));
   EXPECT_FALSE(ask(out_));
   EXPECT_FALSE(ask(out_, 0, true));

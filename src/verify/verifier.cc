@@ -281,7 +281,10 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   if (!keys_->is_client(update->client())) return bad_input("an update of an unknown client");
   // Of others it is an update like any other, as to the first release, which may have ordered some.
   if (wire::raises_rules(*update) && keys_->is_operator(update->client())) {
-    const bool good = update->payload().empty() && Rules(update->raise_rules()).is_known();
+    // The payload names an epoch. Execution ignores a raise of another one, whatever its version.
+    const Bytes& epoch = update->payload();
+    const bool good = epoch == keys_->epoch_id ? Rules(update->raise_rules()).is_known()
+                                               : epoch.size() <= keys_->epoch_id.size();
     if (!good) return bad_input("an order of rules that are not known here");
   }
   work.bytes += encoded.size();

@@ -15,7 +15,8 @@ from demolib.cluster import OPERATOR, free_ports
 
 Json = dict[str, Any]
 
-NEW_SERVER = re.compile(r"Move (\S+/server-(\d+)-(\d+)) to the host of [\d.]+:(\d+),")
+NEW_SERVER = re.compile(r"Move (\S+) to the host of [\d.]+:(\d+),.*\n"
+                        r"  (steward\S*) .* --site (\d+) --server (\d+) ")
 NEW_SHARE = re.compile(r"Move (\S+) into the key folder of the server at [\d.]+:(\d+)\.")
 NEW_CLIENT = re.compile(r"Move (\S+) to the machine of that client")
 
@@ -45,7 +46,7 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
 
     def follow(self, command: list[str]) -> str:
         """Runs a command, follows its instructions as they appear, and returns all its output."""
-        said = ""
+        said = instruction = ""
         with subprocess.Popen(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               cwd=self.directory) as process:
             watchdog = threading.Timer(2 * PATIENCE_S, process.kill)
@@ -53,7 +54,8 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
             try:
                 for line in process.stdout or ():
                     said += line
-                    self.obey(line)
+                    instruction = instruction + line if line.startswith(" ") else line
+                    self.obey(instruction)
                 process.wait()
             finally:
                 watchdog.cancel()
@@ -64,11 +66,12 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
 
     def obey(self, instruction: str) -> None:
         if server := NEW_SERVER.match(instruction):
-            folder, site, number, port = server.groups()
+            folder, port, program, site, number = server.groups()
             keys = self.keys_at(int(port))
             shutil.move(self.directory / folder, keys)
             self._spawn(f"joined-{port}", "server", "--keys", str(keys), "--site", site,
-                        "--server", number, "--data", str(self.directory / "data" / port))
+                        "--server", number, "--data", str(self.directory / "data" / port),
+                        program=[self.trusted_program()] if program == "steward-trusted" else ())
         elif share := NEW_SHARE.match(instruction):
             shutil.move(self.directory / share[1], self.keys_at(int(share[2])))
         elif client := NEW_CLIENT.match(instruction):
@@ -100,8 +103,10 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
             servers: list[Json] = self.health()[1]["servers"]
             if not all(one["reachable"] and not one["silent"] for one in servers):
                 return None
-            states = {(one["epoch"], one["sequence"], one["state_digest"]) for one in servers}
-            return servers if len(states) == 1 and servers[0]["epoch"] == epoch else None
+            places = {(one["epoch"], one["sequence"]) for one in servers}
+            states = {one["state_digest"] for one in servers if one["role"] != "trusted"}
+            is_settled = len(places) == len(states) == 1 and servers[0]["epoch"] == epoch
+            return servers if is_settled else None
 
         servers: list[Json] = wait_for(f"all servers have one state in epoch {epoch}", settled)
         return servers

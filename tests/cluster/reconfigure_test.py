@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from changing_cluster import ChangingCluster, CountingClient, new_address
-from cluster_case import PATIENCE_S, ClusterCase, Redis, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, Redis, ReplyError, wait_for
 
 
 class ChangingCase(ClusterCase):
@@ -70,6 +70,59 @@ class UnderLoad(ChangingCase):
                                  capture_output=True, timeout=PATIENCE_S)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("disabled", refused.stderr)
+
+
+class TrustedNodes(ChangingCase):
+    local = "trusted"
+    sites = 1
+
+    def test_members_of_both_roles_and_whole_sites_come_and_go(self):
+        cluster = self.cluster
+        counter = self.count_at(cluster.gateway_ports[0])
+        changes = [
+            ("cluster replace-server", "--site=0", "--server=3", "--address", new_address()),
+            ("cluster replace-server", "--site=0", "--server=0", "--address", new_address()),
+            ("cluster remove-server", "--site=0", "--server=1", "--faults=0"),
+            ("cluster move-server", "--site=0", "--server=4", "--address", new_address()),
+            ("cluster add-site", "--name=boston", "--address", *(new_address() for _ in range(3)),
+             "--executor", *(new_address() for _ in range(3))),
+            ("cluster remove-site", "--site=amsterdam"),
+        ]
+        refused = cluster.ask("cluster add-site", "--name=boston", "--address", new_address(), code=3)
+        self.assertIn("--executor", refused["error"])
+        for epoch, change in enumerate(changes, 1):
+            self.assertIn(f"Epoch {epoch} is in force.", cluster.change(*change))
+            print(f"longest pause of `steward {change[0]}`: {counter.take_longest_pause():.2f} s")
+            self.assertEqual(counter.faults, [])
+        counter.stop()
+        cluster.wait_settled(len(changes))
+        wait_for("all former members exit", lambda: len(cluster.retired()) == 8)
+        with self.redis() as redis:
+            key = f"{self.id()}:{cluster.gateway_ports[0]}"
+            self.assertEqual(int(redis.command("GET", key)), counter.count)
+
+
+class ReadOnlyClients(ChangingCase):
+    local = "paxos"
+    sites = 1
+    top = ("accountability = true",)
+
+    def test_reads_are_answered_and_writes_refused(self):
+        cluster = self.cluster
+        with self.redis() as redis:
+            redis.command("SET", "key", "kept")
+        cluster.change("client add", "reports", "--read-only")
+        self.assertEqual(cluster.ask("client list")["clients"][-1]["role"], "read-only")
+        port = cluster.start_gateway(0, "reports")
+        wait_for("the gateway listens", lambda: self.listens(port))
+        with Redis("127.0.0.1", port, timeout_s=PATIENCE_S) as redis:
+            for write in ("SET", "key", "lost"), ("DEL", "key"), ("INCR", "count"):
+                with self.assertRaisesRegex(ReplyError, "NOPERM"):
+                    redis.command(*write)
+            answers = redis.pipeline([("MULTI",), ("SET", "key", "lost"), ("GET", "key"), ("EXEC",)])
+            self.assertEqual(answers[-1][1], b"kept")
+            self.assertEqual(redis.command("MGET", "key", "count"), [b"kept", None])
+        cluster.wait_settled(1)
 
 
 class Latecomers(ChangingCase):

@@ -1,31 +1,11 @@
-// Changes of the configuration under load and faults (docs/protocols/reconfiguration.md). In every
-// run the checker also holds the cluster to one history, in which each update counts once. Forged
+// Changes of the configuration under load and faults (docs/protocols/reconfiguration.md). Forged
 // links and unsafe changes have unit tests in src/epochs/.
-#include <gtest/gtest.h>
+#include "reconfiguration.h"
 
-#include <functional>
-
-#include "common/probe.h"
 #include "sim/attacks.h"
-#include "sim/testing/clusters.h"
-#include "sim/world.h"
 
 namespace steward::sim {
 namespace {
-
-using Edit = Reconfigurer::Edit;
-
-Edit replacing(ServerId server) {
-  return [server](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
-    draft.replace_server(server, new_key(), {});
-  };
-}
-
-Edit adding_client(const std::string& name) {
-  return [name](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
-    draft.add_client(name, new_key(), wire::ROLE_CLIENT);
-  };
-}
 
 // As the leader, it orders updates but no timeout for the first second of a later epoch.
 class DelaysTheInitialState final : public Strategy {
@@ -42,63 +22,6 @@ class DelaysTheInitialState final : public Strategy {
   std::optional<Duration> until_;
 };
 
-class Reconfiguration : public testing::Test {
- protected:
-  void make(ClusterConfig config, WorldOptions options = {}) {
-    config.ordering.checkpoint_interval = 16;
-    config.ordering.local_window = 8;
-    config.ordering.wide_checkpoint_interval = 16;
-    options.workload.users = 2;
-    options.workload.think = 100ms;
-    world_ = *World::make(config, options);
-    (void)take_probe_counts();
-  }
-  void start() {
-    world_->reconfigurer();
-    world_->start_clients();
-    world_->run_for(1s);
-  }
-
-  std::uint32_t epoch() const { return world_->chain().current().number; }
-  bool within(Duration bound, const std::function<bool()>& condition, Duration step = 20ms) {
-    const Duration end = world_->now() + bound;
-    while (!condition() && world_->now() < end) world_->run_for(step);
-    return condition();
-  }
-  bool changes(Edit edit) {
-    const std::uint32_t before = epoch();
-    world_->reconfigurer().change(std::move(edit));
-    return within(60s, [this] { return world_->reconfigurer().is_idle(); }) && epoch() > before;
-  }
-  bool serves(SiteId site) {
-    const auto& answers = world_->clients(site).update_latencies();
-    const std::size_t before = answers.size();
-    return within(60s, [&] { return answers.size() >= before + 5; });
-  }
-  // Runs until some server has executed the final batch.
-  bool ends() {
-    return within(
-        30s, [this] { return reached("epoch ends"); }, 1ms);
-  }
-  bool reached(const std::string& probe) {
-    for (const auto& [name, count] : take_probe_counts()) probes_[name] += count;
-    return probes_.at(probe) > 0;
-  }
-  template <class Fault>
-  void strike(SiteId site) {
-    for (const ServerId id : world_->servers_of(site)) world_->inject(Fault{id});
-  }
-  void TearDown() override {
-    world_->heal();
-    world_->stop_clients();
-    EXPECT_TRUE(world_->settle(120s));
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
-  }
-
-  std::unique_ptr<World> world_;
-  ProbeCounts probes_;
-};
-
 class ChangeOf : public Reconfiguration, public testing::WithParamInterface<NamedCluster> {
  protected:
   static SiteId last_site() { return static_cast<SiteId>(GetParam().config.sites.size() - 1); }
@@ -112,6 +35,8 @@ INSTANTIATE_TEST_SUITE_P(
         NamedCluster{"PaxosOverPaxos", test_cluster(3, 3, LocalProtocol::kPaxos)},
         NamedCluster{"FlatPbft", test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft)},
         NamedCluster{"OneSite", test_cluster(1, 4)},
+        NamedCluster{"Trusted", test_cluster(3, 3, LocalProtocol::kTrusted)},
+        NamedCluster{"OneTrustedSite", test_cluster(1, 3, LocalProtocol::kTrusted)},
         NamedCluster{"Steward", test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward)}),
     testing::PrintToStringParamName());
 
@@ -197,8 +122,10 @@ TEST_F(Reconfiguration, ASiteThatWasCutOffFetchesACheckpointOfTheNewestEpoch) {
 TEST_F(Reconfiguration, ServersOfOneSiteStartAlikeFromDifferentStates) {
   make(test_cluster(3, 4));
   start();
+  const Sequence first = world_->machine({2, 0}).server().executed();
   world_->inject(Crash{{2, 0}});
-  world_->run_for(1s);
+  ASSERT_TRUE(serves(2));
+  ASSERT_GT(world_->machine({2, 1}).server().executed(), first);
   world_->inject(Crash{{2, 1}});
   ASSERT_TRUE(changes(adding_client("late")));
   for (const ServerId id : {ServerId{2, 0}, {2, 1}}) world_->inject(Restart{id});
@@ -308,8 +235,9 @@ TEST_F(Reconfiguration, ADisabledClientNeitherWritesNorMakesALeaderLookSlow) {
   options.bad_clients = 1;
   make(test_cluster(1, 4), options);
   start();
-  ASSERT_TRUE(changes(
-      [](epochs::Draft& draft, const auto&) { EXPECT_TRUE(draft.disable_client("client-1")); }));
+  ASSERT_TRUE(changes([](epochs::Draft& draft, const auto&) {
+    EXPECT_TRUE(draft.set_role("client-1", wire::ROLE_DISABLED));
+  }));
   world_->clients(0).stop();
   world_->run_for(2s);
   const std::uint64_t updates = world_->checker().updates_executed();

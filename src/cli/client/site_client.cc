@@ -42,8 +42,9 @@ Result<Bytes> SiteClient::submit(Bytes update) {
   return wait();
 }
 
-Result<Bytes> SiteClient::raise_rules(std::uint32_t rules) {
-  backend_->raise_rules(rules, [this](auto answer) { answer_ = std::move(answer); });
+Result<Bytes> SiteClient::raise_rules(std::uint32_t rules, Bytes epoch_id) {
+  backend_->raise_rules(rules, std::move(epoch_id),
+                        [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 

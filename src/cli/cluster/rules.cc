@@ -130,12 +130,19 @@ int run(const RulesFlags& flags) {
   if (!config) return process::report(config.error());
   if (!flags.raise) return show(connection, *config);
   if (Status may = check_operator(connection); !may) return process::report(may.error());
+  const auto own = own_client(connection);
+  if (!own) return process::report(own.error());
   auto client = SiteClient::open(flags.client);
   if (!client) return process::report(client.error());
   if (const Status ready = make_all_ready(connection, *config); !ready)
     return process::report(ready.error());
-  const auto rules = (*client)->raise_rules(kNewestRules);
+  const auto rules = (*client)->raise_rules(kNewestRules, (*own)->chain.current().id());
   if (!rules) return process::report(rules.error());
+  if (rules->empty()) {
+    return process::report(
+        bad_input("a change of the configuration is pending or has just come into force: see "
+                  "`steward cluster show`, and try again"));
+  }
   fmt::print("the cluster follows rules {}\n", presentable(*rules));
   const Status moved = finish_move(**client, flags.client, *config);
   return moved ? process::kExitOk : process::report(moved.error());

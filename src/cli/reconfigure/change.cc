@@ -129,8 +129,10 @@ Result<std::set<Bytes>> absent_members(const ChangeFlags& flags, const ChangeRun
   }
   std::set<Bytes> absent;
   for (const wire::KeysOfSite& site : next.sites()) {
-    for (const Bytes& key : site.servers()) {
-      if (away.contains(key)) absent.insert(key);
+    for (const auto* keys : {&site.servers(), &site.executors()}) {
+      for (const Bytes& key : *keys) {
+        if (away.contains(key)) absent.insert(key);
+      }
     }
   }
   return absent;
@@ -231,11 +233,10 @@ int make_change(const ChangeFlags& flags, const Edit& edit) {
   if (!proposal) return report.fail(proposal.error());
   report.describe(run.chain().current(), *proposal, run.silent());
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
-  if (keys.has_secrets() && flags.out.empty()) {
+  if (keys.has_files(run.chain(), *proposal) && flags.out.empty()) {
     return report.fail(bad_input("the change needs new keys: give --out DIRECTORY for them"));
   }
-  const auto instructions =
-      keys.write(flags.out, flags.connection.keys, run.chain(), *proposal->next);
+  const auto instructions = keys.write(flags.out, flags.connection.keys, run.chain(), *proposal);
   if (!instructions) return report.fail(instructions.error());
   report.instruct(*instructions);
   return follow_change(flags, run, proposal->encoded(), report);

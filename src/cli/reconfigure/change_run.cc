@@ -10,7 +10,6 @@
 #include "cli/reconfigure/difference.h"
 #include "common/features.h"
 #include "epochs/draft.h"
-#include "epochs/safety.h"
 #include "process/backend.h"
 #include "process/chain_file.h"
 #include "process/output.h"
@@ -43,9 +42,6 @@ bool has_passed(std::optional<ChangeRun::Clock::time_point> deadline) {
 Result<std::unique_ptr<ChangeRun>> ChangeRun::open(const OperatorOptions& options) {
   const auto own = own_client(options);
   if (!own) return own.error();
-  if (Status possible = epochs::check_changeable((*own)->chain.current()); !possible) {
-    return possible.error();
-  }
   if (Status allowed = check_operator(options); !allowed) return allowed.error();
   std::unique_ptr<ChangeRun> run(new ChangeRun(**own));
   const auto site = run->survey();
@@ -81,7 +77,7 @@ Result<SiteId> ChangeRun::survey() {
       raised.insert(member.key);
     }
   }
-  if (!now.is_quorum(answering)) {
+  if (!now.is_quorum_with_state(answering)) {
     return Error{ErrorCode::kUnavailable,
                  "a change needs a quorum, and these servers do not answer:" + unreachable +
                      "; see `steward status`"};

@@ -53,13 +53,21 @@ void add_server_name(const EditVerb& edit) {
 
 void add_faults(const EditVerb& edit) {
   edit.verb.add_option("--faults", edit.flags.faults,
-                       "How many of the site's servers may fail (f)");
+                       "How many of the site's servers or trusted nodes may fail (f)");
+  edit.verb.add_option("--executor-faults", edit.flags.executor_faults,
+                       "How many of the site's executors may be compromised");
+}
+
+void add_executors(const EditVerb& edit) {
+  edit.verb.add_option("--executor", edit.flags.executors,
+                       "HOST:PORT of each new executor, in a site with trusted nodes.\n"
+                       "There, --address names trusted nodes");
 }
 
 void add_public_keys(const EditVerb& edit) {
   edit.verb.add_option("--public-key", edit.flags.change.public_keys,
                        "Use this key from `steward keys new` instead of making one. With\n"
-                       "several addresses, give the keys in the same order");
+                       "several addresses, give the keys in the same order, executors last");
 }
 
 void add_server_verbs(process::Verb cluster, int& exit_code) {
@@ -84,7 +92,8 @@ void add_server_verbs(process::Verb cluster, int& exit_code) {
                "Paxos site two. Add them at once, with --faults.",
                add_servers, exit_code);
   add_site_name(add);
-  add.verb.add_option("--address", add.flags.addresses, "HOST:PORT of each new server").required();
+  add.verb.add_option("--address", add.flags.addresses, "HOST:PORT of each new server");
+  add_executors(add);
   add_faults(add);
   add_public_keys(add);
 
@@ -114,8 +123,11 @@ void add_site_verbs(process::Verb cluster, int& exit_code) {
   add.verb.add_option("--name", add.flags.name, "The name of the new site").required();
   add.verb.add_option("--address", add.flags.addresses, "HOST:PORT of each of its servers")
       .required();
-  add.verb.add_option("--protocol", add.flags.protocol, "By default, that of the first site")
-      .one_of({"pbft", "paxos", "single"});
+  add.verb
+      .add_option("--protocol", add.flags.protocol,
+                  "By default, trusted with --executor, and otherwise that of the first site")
+      .one_of({"pbft", "paxos", "single", "trusted"});
+  add_executors(add);
   add_faults(add);
   add.verb.add_option("--gateway", add.flags.gateway, "HOST:PORT at which its gateway listens");
   add_public_keys(add);
@@ -184,6 +196,7 @@ void add_client(process::Verb app, int& exit_code) {
   const EditVerb add = add_edit(client, "add", "Add a client.", add_client_key, exit_code);
   add.verb.add_option("NAME", add.flags.name, "The new client's name").required();
   add.verb.add_flag("--operator", add.flags.is_operator, "It may also run admin commands");
+  add.verb.add_flag("--read-only", add.flags.is_read_only, "The service refuses its writes");
   add_public_keys(add);
   const EditVerb disable =
       add_edit(client, "disable", "Revoke a client's key for good.", disable_client_key, exit_code);

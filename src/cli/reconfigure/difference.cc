@@ -84,8 +84,8 @@ void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Line
 }
 
 std::string member_text(const epochs::Member& member) {
-  return fmt::format("server {} at {}, key {}", to_string(member.id), address_text(member.address),
-                     short_key(member.key));
+  return fmt::format("{} {} at {}, key {}", role_name(member.role), to_string(member.id),
+                     address_text(member.address), short_key(member.key));
 }
 
 void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Lines& lines) {
@@ -133,7 +133,13 @@ std::string short_key(BytesView key) {
 
 const char* role_name(wire::ClientRole role) {
   if (role == wire::ROLE_DISABLED) return "disabled";
+  if (role == wire::ROLE_READER) return "read-only";
   return role == wire::ROLE_OPERATOR ? "operator" : "client";
+}
+
+const char* role_name(epochs::Role role) {
+  if (role == epochs::Role::kTrustedNode) return "trusted node";
+  return role == epochs::Role::kExecutor ? "executor" : "server";
 }
 
 std::vector<std::string> differences(const epochs::Epoch& before, const epochs::Epoch& after) {
@@ -149,10 +155,14 @@ std::string tolerance_text(const epochs::Epoch& epoch, const std::set<Bytes>& ab
   const epochs::Tolerance tolerance = epochs::tolerance_of(epoch, absent);
   if (tolerance.sites < 0) return "nothing, because too many servers are absent";
   Lines sites;
-  for (SiteId id = 0; id < tolerance.servers.size(); ++id) {
-    const std::string& name = epoch.config.sites[id].name;
-    const std::int64_t servers = tolerance.servers[id];
-    sites.push_back(servers < 0 ? name + " has failed" : fmt::format("{} in {}", servers, name));
+  for (SiteId id = 0; id < tolerance.by_site.size(); ++id) {
+    const SiteConfig& site = epoch.config.sites[id];
+    const epochs::Tolerance::OfSite& left = tolerance.by_site[id];
+    const std::string count = site.has_executors()
+                                  ? fmt::format("{} of the trusted nodes and {} of the executors",
+                                                left.servers, left.executors)
+                                  : std::to_string(left.servers);
+    sites.push_back(left.has_failed() ? site.name + " has failed" : count + " in " + site.name);
   }
   return fmt::format("{} site{}; servers: {}", tolerance.sites, tolerance.sites == 1 ? "" : "s",
                      fmt::join(sites, ", "));

@@ -12,6 +12,7 @@ namespace steward::cli {
 std::string address_text(const ServerConfig& address);
 std::string short_key(BytesView key);  // its first hexadecimal digits
 const char* role_name(wire::ClientRole role);
+const char* role_name(epochs::Role role);
 
 // One line for each thing that differs. Sites are matched by name, and servers by key.
 std::vector<std::string> differences(const epochs::Epoch& before, const epochs::Epoch& after);

@@ -36,20 +36,25 @@ Result<ServerConfig> address_in(const std::string& option, const std::string& te
 }
 
 Status add_to_site(const EditFlags& flags, SiteId site, epochs::Draft& draft, NewKeys& keys) {
-  for (const std::string& text : flags.addresses) {
-    const auto address = address_in("--address", text);
-    if (!address) return address.error();
-    auto key = keys.identity();
-    if (!key) return key.error();
-    draft.add_server(site, std::move(*key), *address);
+  for (const bool are_executors : {false, true}) {
+    for (const std::string& text : are_executors ? flags.executors : flags.addresses) {
+      const auto address = address_in(are_executors ? "--executor" : "--address", text);
+      if (!address) return address.error();
+      const auto key = keys.identity();
+      if (!key) return key.error();
+      are_executors ? draft.add_executor(site, *key, *address)
+                    : draft.add_server(site, *key, *address);
+    }
   }
   return {};
 }
 
 void apply_faults(const EditFlags& flags, SiteConfig& site) {
-  if (!flags.faults) return;
-  site.faults = static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(*flags.faults, limits::kMaxServersPerSite));
+  const auto bounded = [](std::uint64_t faults) {
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(faults, limits::kMaxServersPerSite));
+  };
+  site.faults = bounded(flags.faults.value_or(site.faults));
+  site.executor_faults = bounded(flags.executor_faults.value_or(site.executor_faults));
 }
 
 }  // namespace
@@ -67,6 +72,9 @@ Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& key
 }
 
 Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  if (flags.addresses.empty() && flags.executors.empty()) {
+    return bad_input("give --address for each new server, or --executor for each new executor");
+  }
   const auto site = site_in(draft.config(), flags.site);
   if (!site) return site.error();
   apply_faults(flags, draft.config().sites[*site]);
@@ -88,7 +96,7 @@ Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys
   if (!id) return id.error();
   const auto address = address_in("--address", flags.addresses.at(0));
   if (!address) return address.error();
-  draft.config().sites[id->site].servers[id->server] = *address;
+  draft.move_server(*id, *address);
   return {};
 }
 
@@ -100,6 +108,15 @@ Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
   if (flags.protocol == "pbft") site.protocol = LocalProtocol::kPbft;
   if (flags.protocol == "paxos") site.protocol = LocalProtocol::kPaxos;
   if (flags.protocol == "single") site.protocol = LocalProtocol::kSingle;
+  if (flags.protocol == "trusted" || (flags.protocol.empty() && !flags.executors.empty())) {
+    site.protocol = LocalProtocol::kTrusted;
+  }
+  if (site.protocol == LocalProtocol::kTrusted && flags.executors.empty()) {
+    return bad_input(
+        "a site with trusted nodes needs executors: give --executor, or another --protocol");
+  }
+  if (!flags.executors.empty())
+    site.executor_faults = static_cast<std::uint32_t>(flags.executors.size() - 1) / 2;
   const auto others = static_cast<std::uint32_t>(flags.addresses.size() - 1);
   site.faults = site.protocol == LocalProtocol::kPbft ? others / 3 : others / 2;
   apply_faults(flags, site);
@@ -124,14 +141,17 @@ Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys
 }
 
 Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  if (flags.is_operator && flags.is_read_only)
+    return bad_input("an operator cannot be read-only: leave one option out");
   const auto key = keys.identity();
   if (!key) return key.error();
-  draft.add_client(flags.name, *key, flags.is_operator ? wire::ROLE_OPERATOR : wire::ROLE_CLIENT);
+  const wire::ClientRole role = flags.is_read_only ? wire::ROLE_READER : wire::ROLE_CLIENT;
+  draft.add_client(flags.name, *key, flags.is_operator ? wire::ROLE_OPERATOR : role);
   return {};
 }
 
 Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
-  return draft.disable_client(flags.name);
+  return draft.set_role(flags.name, wire::ROLE_DISABLED);
 }
 
 }  // namespace steward::cli

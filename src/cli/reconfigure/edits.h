@@ -16,11 +16,14 @@ struct EditFlags {
   std::string site;
   std::string server;
   std::vector<std::string> addresses;
+  std::vector<std::string> executors;
   std::optional<std::uint64_t> faults;
+  std::optional<std::uint64_t> executor_faults;
   std::string protocol;
   std::string gateway;
   std::string name;
   bool is_operator = false;
+  bool is_read_only = false;
 };
 
 Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);

@@ -13,6 +13,7 @@
 #include "epochs/safety.h"
 #include "process/chain_file.h"
 #include "process/output.h"
+#include "process/own_server.h"
 
 namespace steward::cli {
 namespace {
@@ -26,6 +27,12 @@ Status make_directory(const std::string& folder) {
   std::error_code ignored;
   return std::filesystem::is_directory(folder, ignored) ? Status()
                                                         : crypto::make_new_directory(folder);
+}
+
+// Other executors find their site in the chain.
+bool needs_invitation(const epochs::Chain& chain, const epochs::Member& member) {
+  return member.role == epochs::Role::kExecutor &&
+         !epochs::find_site(chain.current().config, member.site);
 }
 
 // With the chain, the new party finds the current members by itself.
@@ -84,15 +91,23 @@ const crypto::Ed25519Signer* NewKeys::made_for(BytesView key) const {
   return found == made_.end() ? nullptr : found->get();
 }
 
-// The instruction is empty for a server that gets nothing and runs already.
+bool NewKeys::has_files(const epochs::Chain& chain, const epochs::Proposal& proposal) const {
+  const auto is_invited = [&chain](const auto& one) { return needs_invitation(chain, one); };
+  return !made_.empty() || !deals_.empty() ||
+         std::ranges::any_of(proposal.next->members(), is_invited);
+}
+
+// The instruction is empty for a server that gets nothing.
 Result<std::string> NewKeys::write_server(const std::string& directory, const std::string& keys,
-                                          const epochs::Chain& chain, const epochs::Epoch& next,
+                                          const epochs::Chain& chain,
+                                          const epochs::Proposal& proposal,
                                           const epochs::Member& member) const {
-  const Bytes site_key = next.keys->sites[member.id.site].site->identity();
+  const Bytes site_key = proposal.next->keys->sites[member.id.site].site->identity();
   const auto deal =
       std::ranges::find(deals_, site_key, [](const auto& one) { return one.key->identity(); });
   const crypto::Ed25519Signer* signer = made_for(member.key);
-  if (signer == nullptr && deal == deals_.end()) return std::string();
+  if (signer == nullptr && deal == deals_.end() && !needs_invitation(chain, member))
+    return std::string();
   const std::string folder = crypto::server_folder(directory, member.id);
   const crypto::ClusterKeys first = first_keys_of(chain);
   Status status = signer == nullptr ? make_directory(folder) : make_key_folder(folder, keys, chain);
@@ -100,28 +115,35 @@ Result<std::string> NewKeys::write_server(const std::string& directory, const st
     status =
         crypto::write_server_key(crypto::server_key_path(folder), first, member.id, *signer, {});
   }
-  const std::string share = deal == deals_.end() ? "" : crypto::share_path(folder, *deal->key);
-  if (status && !share.empty()) {
-    status =
-        crypto::ShareFile::create(share, first, member.id, *deal->shares[member.id.server], {});
+  std::string file;
+  if (status && member.role == epochs::Role::kExecutor) {
+    file = process::invitation_path(folder);
+    status = crypto::write_new_file(file, proposal.signed_change.SerializeAsString(),
+                                    crypto::kPublicFileMode);
+  } else if (status && deal != deals_.end()) {
+    file = crypto::share_path(folder, *deal->key);
+    status = crypto::ShareFile::create(file, first, member.id, *deal->shares[member.id.server], {});
   }
   if (!status) return status.error();
   if (signer == nullptr) {
-    return fmt::format("Move {} into the key folder of the server at {}.", share,
+    return fmt::format("Move {} into the key folder of the server at {}.", file,
                        address_text(member.address));
   }
   return fmt::format(
       "Move {} to the host of {}, with the cluster file, and run there:\n"
-      "  steward server --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
-      folder, address_text(member.address), member.id.site, member.id.server);
+      "  {} --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
+      folder, address_text(member.address),
+      member.role == epochs::Role::kTrustedNode ? "steward-trusted" : "steward server",
+      member.id.site, member.id.server);
 }
 
 Result<std::vector<std::string>> NewKeys::write(const std::string& directory,
                                                 const std::string& keys, const epochs::Chain& chain,
-                                                const epochs::Epoch& next) const {
+                                                const epochs::Proposal& proposal) const {
+  const epochs::Epoch& next = *proposal.next;
   std::vector<std::string> instructions;
   for (const epochs::Member& member : next.members()) {
-    auto instruction = write_server(directory, keys, chain, next, member);
+    auto instruction = write_server(directory, keys, chain, proposal, member);
     if (!instruction) return instruction.error();
     if (!instruction->empty()) instructions.push_back(std::move(*instruction));
   }

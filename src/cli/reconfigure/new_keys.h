@@ -25,19 +25,19 @@ class NewKeys {
   Result<crypto::SitePublicKeyPtr> site_key(const ClusterConfig& config, SiteId site,
                                             const std::vector<Bytes>& servers);
 
-  bool has_secrets() const { return !made_.empty() || !deals_.empty(); }
+  bool has_files(const epochs::Chain& chain, const epochs::Proposal& proposal) const;  // to write
   bool has_unused_keys() const { return used_ < given_.size(); }
 
   // Writes the secrets into `directory`, and returns what the operator has to do with them. `keys`
   // is a directory that has cluster.pub.
   Result<std::vector<std::string>> write(const std::string& directory, const std::string& keys,
                                          const epochs::Chain& chain,
-                                         const epochs::Epoch& next) const;
+                                         const epochs::Proposal& proposal) const;
 
  private:
   const crypto::Ed25519Signer* made_for(BytesView key) const;
   Result<std::string> write_server(const std::string& directory, const std::string& keys,
-                                   const epochs::Chain& chain, const epochs::Epoch& next,
+                                   const epochs::Chain& chain, const epochs::Proposal& proposal,
                                    const epochs::Member& member) const;
 
   const std::vector<std::string> given_;

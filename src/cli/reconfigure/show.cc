@@ -104,11 +104,13 @@ nlohmann::json sites_json(const epochs::Epoch& now, const Survey& survey) {
     sites.push_back({{"name", site.name},
                      {"protocol", to_string(site.protocol)},
                      {"faults", site.faults},
+                     {"executor_faults", site.executor_faults},
                      {"scheme", now.keys->sites[sites.size()].site->scheme()}});
   }
   for (const epochs::Member& member : now.members()) {
     sites[member.id.site]["servers"].push_back(
         {{"id", to_string(member.id)},
+         {"role", role_name(member.role)},
          {"address", address_text(member.address)},
          {"key", to_hex(member.key)},
          {"answers", survey.answering.contains(member.key)}});
@@ -132,8 +134,9 @@ void print_cluster(const epochs::Chain& chain, const Survey& survey, const nlohm
       fmt::print("Site {}: {}, f = {}, signs with {}\n", site.name, to_string(site.protocol),
                  site.faults, now.keys->sites[member.id.site].site->scheme());
     }
-    fmt::print("  {:<6} {:<28} key {}{}\n", to_string(member.id), address_text(member.address),
+    fmt::print("  {:<6} {:<28} key {}{}{}\n", to_string(member.id), address_text(member.address),
                short_key(member.key),
+               site.has_executors() ? fmt::format("  {}", role_name(member.role)) : "",
                survey.answering.contains(member.key) ? "" : "  does not answer");
   }
   fmt::print("Further faults tolerated: {}\n", shown["tolerates"].get<std::string>());
@@ -153,8 +156,7 @@ int show_cluster(const OperatorOptions& options, bool as_json) {
   const Survey survey = survey_members(chain, poll);
   std::set<Bytes> silent;
   for (const epochs::Member& member : now.members()) {
-    const bool votes = !now.config.sites[member.id.site].is_executor(member.id.server);
-    if (votes && !survey.voting.contains(member.key)) silent.insert(member.key);
+    if (!survey.voting.contains(member.key)) silent.insert(member.key);
   }
   const nlohmann::json shown = {
       {"cluster", now.config.name},

@@ -35,7 +35,6 @@ bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId 
 }
 
 std::string how_to_replace(const ClusterConfig& config, ServerId id) {
-  if (std::ranges::any_of(config.sites, &SiteConfig::has_executors)) return "replace it";
   return fmt::format(
       "replace it: steward cluster replace-server --site {} --server {} --address HOST:PORT --out "
       "DIRECTORY",

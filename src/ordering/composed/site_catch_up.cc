@@ -48,7 +48,6 @@ void SiteCatchUp::finish_step() {
 // The first source is in the site that showed the certificate, and differs from server to server.
 void SiteCatchUp::fetch_wanted_state() {
   const auto& [certificate, site] = *machine_.wanted_state();
-  if (certificate.sequence() == 0) return;  // The server fetches an initial state by itself.
   const SiteConfig& there = epoch_.cluster.sites[site];
   transfers_.fetch_wide(certificate,
                         {site, there.first_holder() + epoch_.self.server % there.holders().peers});

@@ -1,5 +1,7 @@
 #include "replica/epoch/epoch_exchange.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/probe.h"
@@ -22,19 +24,26 @@ bool is_same_end(const wire::EpochEnd& one, const wire::EpochEnd& other) {
 
 }  // namespace
 
-void answer_asker(step::ConnectionId connection, wire::EpochReply reply, step::Outbox& box) {
-  step::ToClient answer{connection, {}, {}};
-  *answer.message.mutable_epoch_reply() = std::move(reply);
-  box.output().to_clients.push_back(std::move(answer));
+std::string obstacle_in(const wire::StatusReply& status) {
+  if (!status.silent().empty()) return status.silent();
+  if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
+  if (status.fork().sites_size() > 0) return "holds another state than some other site";
+  const std::string& phase = status.refresh_phase();
+  const bool is_renewing = !phase.empty() && phase != "idle" && phase != "paused";
+  if (is_renewing || status.own_share_epoch() != status.share_epoch()) {
+    return "waits for a renewed key share";
+  }
+  return {};
 }
 
-EpochExchange::EpochExchange(epochs::Chain chain, std::shared_ptr<const crypto::Signer> signer,
-                             step::Outbox& box)
+EpochExchange::EpochExchange(epochs::Chain chain, epochs::Member self,
+                             std::shared_ptr<const crypto::Signer> signer, step::Outbox& box)
     : chain_(std::move(chain)),
       newest_(chain_),
       signer_(std::move(signer)),
-      identity_(signer_ ? signer_->public_key() : Bytes()),
+      self_(std::move(self)),
       box_(box),
+      routes_(self_, chain_.current().config.ordering, box),
       timer_(step::TimerClass::kEpochPoll, box) {}
 
 bool EpochExchange::takes_part(const Bytes& key) const {
@@ -42,28 +51,44 @@ bool EpochExchange::takes_part(const Bytes& key) const {
          (proposal_ && proposal_->is_approved && proposal_->next->has_member(key));
 }
 
-void EpochExchange::start() { name_guests(); }
+// Only an executor whose site has been removed has to look further back.
+const epochs::Epoch& EpochExchange::within_reach() const {
+  if (self_.role != epochs::Role::kExecutor || takes_part(self_.key)) return chain_.current();
+  const auto has_site = [this](const epochs::EpochPtr& epoch) {
+    return epochs::find_site(epoch->config, self_.site).has_value();
+  };
+  const auto& all = chain_.epochs();
+  const auto newest = std::find_if(all.rbegin(), all.rend(), has_site);
+  return newest == all.rend() ? chain_.current() : **newest;
+}
 
-// Executors must stay out of reach of other sites, and their clusters have only one epoch.
-void EpochExchange::name_guests() {
-  if (chain_.current().keys->has_executors()) return;
-  std::set<Bytes> guests = chain_.all_members();
+void EpochExchange::start() { name_members(); }
+
+void EpochExchange::name_members() {
+  std::vector<epochs::Member> members = chain_.current().members();
   if (proposal_ && proposal_->is_approved) {
-    for (const epochs::Member& member : proposal_->next->members()) guests.insert(member.key);
+    std::ranges::copy(proposal_->next->members(), std::back_inserter(members));
   }
-  box_.output().guests = std::move(guests);
+  routes_.set_members(members);
+  for (const epochs::EpochPtr& epoch : chain_.epochs()) {
+    std::ranges::copy(epoch->members(), std::back_inserter(members));
+  }
+  std::set<Bytes>& guests = box_.output().guests.emplace();
+  for (const epochs::Member& member : members) {
+    if (self_.is_linked_with(member)) guests.insert(member.key);
+  }
 }
 
 // --- asking
 
 void EpochExchange::begin_asking() {
-  if (!signer_ || chain_.current().keys->has_executors() || std::exchange(is_asking_, true)) return;
-  if (const auto self = chain_.current().keys->find_server(identity_)) turn_ = self->server;
+  if (!signer_ || std::exchange(is_asking_, true)) return;
+  turn_ = self_.id.server;
   timer_.restart(is_member() ? interval() : Duration(0));
 }
 
 Duration EpochExchange::interval() const {
-  if (votes_.contains(identity_) || newest_.current().number > chain_.current().number) {
+  if (votes_.contains(self_.key) || newest_.current().number > chain_.current().number) {
     return kWhileEnding;
   }
   return page_.has_pending() || !is_member() ? kWhilePending : kWhileCalm;
@@ -71,12 +96,13 @@ Duration EpochExchange::interval() const {
 
 // The sender may lie, so this does not make the server ask anybody else.
 void EpochExchange::on_other_epoch(ServerId from) {
-  if (!signer_ || chain_.current().keys->has_executors()) return;
+  if (!signer_) return;
   if (asked_for_epoch_.insert(from).second) ask(chain_.current().member(from));
   timer_.start(kWhilePending);
 }
 
-void EpochExchange::on_timer() {
+void EpochExchange::on_timer(step::TimerClass timer) {
+  if (timer == step::TimerClass::kEpochRelay) return routes_.on_timer();
   timer_.on_fired();
   asked_for_epoch_.clear();
   if (!is_asking_) return;
@@ -84,14 +110,15 @@ void EpochExchange::on_timer() {
   if (interval() < kWhileCalm) {
     ask_all();
   } else {
-    const std::vector<epochs::Member> members = chain_.current().members();
+    std::vector<epochs::Member> members = chain_.current().members();
+    std::erase_if(members, [this](const auto& one) { return !self_.is_linked_with(one); });
     ask(members[++turn_ % members.size()]);
   }
   timer_.restart(interval());
 }
 
 void EpochExchange::ask_all() {
-  for (const epochs::Member& member : chain_.current().members()) ask(member);
+  for (const epochs::Member& member : within_reach().members()) ask(member);
   if (!proposal_ || !proposal_->is_approved) return;
   for (const epochs::Member& member : proposal_->next->members()) {
     const auto now = chain_.current().keys->find_server(member.key);
@@ -104,12 +131,12 @@ void EpochExchange::ask_all() {
 }
 
 void EpochExchange::ask(const epochs::Member& member) {
-  if (member.key == identity_) return;
+  if (member.key == self_.key) return;
   wire::EpochRequest request = newest_.request();
   request.set_wants_page(!is_member());
-  const auto own = votes_.find(identity_);
+  const auto own = votes_.find(self_.key);
   if (own != votes_.end()) *request.mutable_vote() = own->second;
-  box_.output().questions.push_back({member.key, member.address, std::move(request)});
+  routes_.ask(member, std::move(request));
 }
 
 // --- the pending change
@@ -127,14 +154,17 @@ void EpochExchange::follow(const wire::ChangePage& page) {
   } else {
     safety_ = proposal.error();
   }
-  name_guests();
+  name_members();
   if (is_asking_) ask_soon();
   form_link();
 }
 
-wire::Readiness EpochExchange::sign_ready(const wire::SharedState& state) const {
+wire::Readiness EpochExchange::readiness(const wire::SharedState& state,
+                                         const std::string& obstacle) const {
   wire::Readiness readiness;
-  if (!page_.has_pending() || !signer_) {
+  if (!obstacle.empty()) {
+    readiness.set_obstacle(obstacle);
+  } else if (!page_.has_pending() || !signer_) {
     readiness.set_obstacle("knows of no pending change");
   } else if (!safety_) {
     readiness.set_obstacle("refuses the change: " + safety_.error().message);
@@ -149,10 +179,10 @@ wire::Readiness EpochExchange::sign_ready(const wire::SharedState& state) const 
 // --- the end of the epoch
 
 void EpochExchange::vote(const wire::EpochEnd& end) {
-  if (!signer_ || votes_.contains(identity_)) return;
-  wire::EndVote& own = votes_[identity_];
+  if (!signer_ || votes_.contains(self_.key)) return;
+  wire::EndVote& own = votes_[self_.key];
   *own.mutable_end() = end;
-  own.mutable_by()->set_key(identity_);
+  own.mutable_by()->set_key(self_.key);
   own.mutable_by()->set_signature(signer_->sign(wire::end_statement(chain_.cluster_id(), end)));
   is_asking_ = true;
   ask_all();
@@ -178,7 +208,16 @@ void EpochExchange::take_vote(const Bytes& from, const wire::EndVote& vote) {
   end.set_rules(vote.end().rules());
   kept.mutable_by()->set_key(from);
   kept.mutable_by()->set_signature(vote.by().signature());
+  if (self_.role == epochs::Role::kTrustedNode) vote_with_executors(end);
   form_link();
+}
+
+// A trusted node cannot compute the end. It believes f+1 of its executors, or a quorum.
+void EpochExchange::vote_with_executors(const wire::EpochEnd& end) {
+  const epochs::Epoch& now = chain_.current();
+  const std::set<Bytes> voters = voters_for(end);
+  const bool is_vouched_for = is_member() && now.includes_correct_of(self_.id.site, voters);
+  if (is_vouched_for || now.is_quorum_with_state(voters)) vote(end);
 }
 
 // A vote may be that of a server which only an earlier change would have added.
@@ -195,7 +234,7 @@ std::optional<wire::EpochEnd> EpochExchange::agreed_end() const {
   for (const auto& [key, vote] : votes_) {
     std::set<Bytes>& same = voters[vote.end().SerializeAsString()];
     same.insert(key);
-    if (chain_.current().is_quorum(same)) return vote.end();
+    if (chain_.current().is_quorum_with_state(same)) return vote.end();
   }
   return std::nullopt;
 }
@@ -204,7 +243,9 @@ void EpochExchange::form_link() {
   const auto end = agreed_end();
   if (!end || !proposal_ || newest_.current().number > chain_.current().number) return;
   const std::set<Bytes> voters = voters_for(*end);
-  if (!proposal_->next->is_quorum(voters)) return probe<"end of an epoch waits for a new member">();
+  if (!proposal_->next->is_quorum_with_state(voters)) {
+    return probe<"end of an epoch waits for a new member">();
+  }
   wire::EpochLink link;
   *link.mutable_change() = proposal_->signed_change;
   *link.mutable_end() = *end;
@@ -225,7 +266,7 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   if (request.wants_page() && now.number == 0 && now.keys->is_operator(asker)) {
     reply.set_cluster_file(now.listed.cluster_file());
   }
-  const auto own = votes_.find(identity_);
+  const auto own = votes_.find(self_.key);
   if (own != votes_.end()) *reply.mutable_vote() = own->second;
   return reply;
 }
@@ -239,7 +280,7 @@ void EpochExchange::on_reply(const Bytes& from, const wire::EpochReply& reply) {
 
 void EpochExchange::finish_step() {
   if (newest_.current().number == chain_.current().number) return;
-  const bool is_near_the_end = is_member() && page_.has_pending() && !votes_.contains(identity_);
+  const bool is_near_the_end = is_member() && page_.has_pending() && !votes_.contains(self_.key);
   if (is_near_the_end && ticks_since_link_ < kTicksToReachTheEnd) return;
   step::Output& out = box_.output();
   put_links(newest_, chain_.current().number, out.write);

@@ -7,22 +7,29 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "crypto/signature.h"
 #include "epochs/chain.h"
+#include "replica/epoch/question_routes.h"
 #include "step/timer.h"
+#include "wire/client.pb.h"
 
 namespace steward::replica {
 
 class EpochExchange {
  public:
   // `box` outlives it. Without a signer, as in a tool, it asks nobody.
-  EpochExchange(epochs::Chain chain, std::shared_ptr<const crypto::Signer> signer,
-                step::Outbox& box);
+  EpochExchange(epochs::Chain chain, epochs::Member self,
+                std::shared_ptr<const crypto::Signer> signer, step::Outbox& box);
 
   const epochs::Chain& chain() const { return chain_; }
   const std::optional<epochs::Proposal>& proposal() const { return proposal_; }
-  const Bytes& identity() const { return identity_; }
+  const epochs::Member& self() const { return self_; }
+  QuestionRoutes& routes() { return routes_; }
+  // The newest epoch with members that this server has connections to.
+  const epochs::Epoch& within_reach() const;
   // Whether the current or the approved next configuration has this member.
   bool takes_part(const Bytes& key) const;
 
@@ -31,37 +38,40 @@ class EpochExchange {
   // before this call.
   void begin_asking();
   void ask_soon() { timer_.restart(Duration(0)); }
-  void on_other_epoch(ServerId from);  // It has sent a message of another epoch.
-  void on_timer();                     // TimerClass::kEpochPoll
+  void on_other_epoch(ServerId from);     // It has sent a message of another epoch.
+  void on_timer(step::TimerClass timer);  // kEpochPoll or kEpochRelay
 
   // The page is the server's own, or one whose change it has verified.
   void follow(const wire::ChangePage& page);
-  // The final state has to be durable here.
+  // The final state has to be durable here. A trusted node votes without this call.
   void vote(const wire::EpochEnd& end);
   // The end for which a quorum of the current epoch has voted.
   std::optional<wire::EpochEnd> agreed_end() const;
   // Why the pending change cannot come into force, or this member's signature that it is ready.
-  wire::Readiness sign_ready(const wire::SharedState& state) const;
+  // `obstacle` is empty unless the caller knows of a reason.
+  wire::Readiness readiness(const wire::SharedState& state, const std::string& obstacle = {}) const;
 
   wire::EpochReply answer(const Bytes& asker, const wire::EpochRequest& request);
   void on_reply(const Bytes& from, const wire::EpochReply& reply);
   void finish_step();
 
  private:
-  bool is_member() const { return chain_.current().has_member(identity_); }
+  bool is_member() const { return chain_.current().has_member(self_.key); }
   void ask(const epochs::Member& member);
   void ask_all();
   Duration interval() const;
   void take_vote(const Bytes& from, const wire::EndVote& vote);
   std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
+  void vote_with_executors(const wire::EpochEnd& end);
   void form_link();
-  void name_guests();
+  void name_members();
 
   const epochs::Chain chain_;
   epochs::Chain newest_;  // It is longer once the epoch is over.
   const std::shared_ptr<const crypto::Signer> signer_;
-  const Bytes identity_;
+  const epochs::Member self_;
   step::Outbox& box_;
+  QuestionRoutes routes_;
   step::Timer timer_;
   wire::ChangePage page_;
   std::optional<epochs::Proposal> proposal_;
@@ -73,6 +83,7 @@ class EpochExchange {
   std::uint32_t ticks_since_link_ = 0;
 };
 
-void answer_asker(step::ConnectionId connection, wire::EpochReply reply, step::Outbox& box);
+// Why a member with this status could not take part in the next epoch. Empty if it could.
+std::string obstacle_in(const wire::StatusReply& status);
 
 }  // namespace steward::replica

@@ -110,7 +110,10 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     const auto stored = step::layout::load(store);
     if (!stored) return stored.error();
     step::layout::erase_epoch(batch);
-    pass_state_on(*stored, newest.initial_state().position(), batch);
+    const epochs::Member self = newest.member(newest.keys->find_server(identity).value());
+    if (self.role != epochs::Role::kTrustedNode) {
+      pass_state_on(*stored, newest.initial_state().position(), batch);
+    }
     pass_doubts_on(*stored, batch);
     Bytes number;
     append_u32(number, newest.number);

@@ -1,27 +1,12 @@
 #include "replica/epoch/handover.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "common/probe.h"
 
 namespace steward::replica {
-namespace {
-
-// Empty if the server could take part in the next epoch.
-std::string obstacle_in(const wire::StatusReply& status) {
-  if (!status.silent().empty()) return status.silent();
-  if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
-  if (status.fork().sites_size() > 0) return "holds another state than some other site";
-  const std::string& phase = status.refresh_phase();
-  const bool is_renewing = !phase.empty() && phase != "idle" && phase != "paused";
-  if (is_renewing || status.own_share_epoch() != status.share_epoch()) {
-    return "waits for a renewed key share";
-  }
-  return {};
-}
-
-}  // namespace
 
 Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
                    state::Execution& execution, state::Snapshots& snapshots, step::Outbox& box)
@@ -30,10 +15,8 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
       snapshots_(snapshots),
       box_(box),
       stored_(snapshots.pages().forest(), box),
-      offers_(epoch.cluster, box),
-      pull_(exchange.chain().current(), epoch.site().name,
-            exchange.chain().current().member(epoch.self).key, epoch.nonce,
-            snapshots.pages().forest(), box) {}
+      offers_(epoch.cluster, exchange.routes(), box),
+      pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {}
 
 // Only the records of a snapshot can be repaired, so a damaged state is fetched again.
 void Handover::open(step::layout::Stored& stored) {
@@ -59,47 +42,52 @@ void Handover::take_inherited() {
 void Handover::on_request(step::ConnectionId connection, const verify::EpochAsked& asked,
                           const std::function<wire::StatusReply()>& status) {
   const wire::EpochRequest& request = asked.request;
-  const bool takes_part = exchange_.takes_part(asked.asker);
+  const auto asker = exchange_.routes().take(connection, asked);
+  if (!asker) return;
+  const bool takes_part = exchange_.takes_part(asker->key);
   if (request.has_part()) {
-    if (takes_part) offers_.on_request(connection, asked.asker, request.part());
+    if (takes_part) offers_.on_request(*asker, request.part());
     return;
   }
-  const bool is_operator = exchange_.chain().current().keys->is_operator(asked.asker);
-  wire::EpochReply reply = exchange_.answer(asked.asker, request);
+  const bool is_operator = exchange_.chain().current().keys->is_operator(asker->key);
+  wire::EpochReply reply = exchange_.answer(asker->key, request);
   if (takes_part || is_operator) offers_.list_in(reply);
   if (is_operator && request.ready_at() > 0) {
     *reply.mutable_readiness() = readiness(reply, request.ready_at(), status());
   }
-  answer_asker(connection, std::move(reply), box_);
+  exchange_.routes().answer(*asker, std::move(reply));
 }
 
 wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
                                     const wire::StatusReply& status) const {
   const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
-  wire::Readiness readiness;
-  readiness.set_obstacle(obstacle_in(status));
-  if (!readiness.obstacle().empty()) return readiness;
-  if (state != reply.offers().end()) return exchange_.sign_ready(*state);
-  readiness.set_obstacle("has not caught up with the others");
-  return readiness;
+  const auto& proposal = exchange_.proposal();
+  std::string obstacle = obstacle_in(status);
+  if (proposal && !proposal->next->keys->readers.empty() && !execution_.serves_readers()) {
+    obstacle = "runs a service that cannot have read-only clients";
+  }
+  if (state != reply.offers().end()) return exchange_.readiness(*state, obstacle);
+  return exchange_.readiness({}, obstacle.empty() ? "has not caught up with the others" : obstacle);
 }
 
 step::Fetched Handover::on_reply(const Bytes& from, const wire::EpochReply& reply) {
-  if (reply.has_part()) return follow(pull_.on_answer(from, reply.part(), inherited_));
-  exchange_.on_reply(from, reply);
+  const auto source = exchange_.routes().take(from, reply);
+  if (!source) return {};
+  if (reply.has_part()) return follow(pull_.on_answer(*source, reply.part(), inherited_));
+  exchange_.on_reply(*source, reply);
   return {};
 }
 
 step::Fetched Handover::on_timer(step::TimerClass timer) {
   if (timer == step::TimerClass::kPrefetch) return follow(pull_.on_timer());
   if (timer == step::TimerClass::kHandover) offers_.on_timer();
-  if (timer == step::TimerClass::kEpochPoll) exchange_.on_timer();
+  if (timer == step::TimerClass::kEpochPoll) exchange_.on_timer(timer);
   if (timer == step::TimerClass::kFinalStateStored) exchange_.vote(end_.value());
   return {};
 }
 
 step::Fetched Handover::follow(StatePull::Outcome outcome) {
-  step::Fetched fetched{true, outcome.is_gone ? initial().position() : 0};
+  step::Fetched fetched{true, outcome.is_gone ? 1U : 0U};
   if (!outcome.pages) return fetched;
   probe<"member fetches the initial state of its epoch">();
   stored_.erase_up_to(outcome.position);
@@ -140,8 +128,9 @@ void Handover::follow_initial_state(Sequence stable) {
   if (!execution_.has_state() || inherited_.empty()) return;
   // A logical machine also takes checkpoints while it waits for its state.
   if (!state_since_) state_since_ = std::max<Sequence>(snapshots_.stored().sequence, 1);
-  if (stable < *state_since_) return;
+  if (std::min(stable, snapshots_.stored().sequence) < *state_since_) return;
   inherited_.clear();
+  execution_.hold_initial(std::nullopt);
   offers_.forget_initial();
   stored_.erase_up_to(initial().position());
 }

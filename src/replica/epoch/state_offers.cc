@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "replica/epoch/epoch_exchange.h"
-
 namespace steward::replica {
 namespace {
 
@@ -15,8 +13,8 @@ state::StateDonor donor_for(const ClusterConfig& config) {
 
 }  // namespace
 
-StateOffers::StateOffers(const ClusterConfig& config, step::Outbox& box)
-    : box_(box),
+StateOffers::StateOffers(const ClusterConfig& config, QuestionRoutes& routes, step::Outbox& box)
+    : routes_(routes),
       timer_(step::TimerClass::kHandover, box),
       donors_{donor_for(config), donor_for(config)} {}
 
@@ -43,11 +41,11 @@ void StateOffers::list_in(wire::EpochReply& reply) const {
   }
 }
 
-void StateOffers::on_request(step::ConnectionId connection, const Bytes& asker,
+void StateOffers::on_request(const QuestionRoutes::Asker& asker,
                              const wire::StateRequest& request) {
   const ServerIndex index =
-      askers_.try_emplace(asker, static_cast<ServerIndex>(askers_.size())).first->second;
-  connections_[index] = connection;
+      askers_.try_emplace(asker.key, static_cast<ServerIndex>(askers_.size())).first->second;
+  ways_back_[index] = asker;
   const bool is_initial = donors_[kInitial].snapshots().contains(request.sequence());
   state::StateDonor::Answers answers;
   donors_.at(is_initial ? kInitial : kLater).on_request(index, request, answers);
@@ -65,7 +63,7 @@ void StateOffers::send(state::StateDonor::Answers answers) {
   for (auto& [asker, answer] : answers) {
     wire::EpochReply reply;
     *reply.mutable_part() = std::move(answer);
-    answer_asker(connections_.at(asker), std::move(reply), box_);
+    routes_.answer(ways_back_.at(asker), std::move(reply));
   }
   if (donors_[kInitial].ticking() || donors_[kLater].ticking()) {
     timer_.start(state::StateDonor::kTick);

@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 
+#include "replica/epoch/question_routes.h"
 #include "state/state_donor.h"
 #include "step/timer.h"
 
@@ -12,8 +13,8 @@ namespace steward::replica {
 
 class StateOffers {
  public:
-  // `box` outlives it.
-  StateOffers(const ClusterConfig& config, step::Outbox& box);
+  // `routes` and `box` outlive it.
+  StateOffers(const ClusterConfig& config, QuestionRoutes& routes, step::Outbox& box);
 
   void keep_initial(Sequence position, state::Pages pages);
   void forget_initial() { donors_[kInitial].forget_all(); }
@@ -22,8 +23,7 @@ class StateOffers {
   void list_in(wire::EpochReply& reply) const;       // the newest of those
 
   // The caller lets only members ask, which bounds the number of askers.
-  void on_request(step::ConnectionId connection, const Bytes& asker,
-                  const wire::StateRequest& request);
+  void on_request(const QuestionRoutes::Asker& asker, const wire::StateRequest& request);
   void on_timer();  // TimerClass::kHandover
 
  private:
@@ -33,12 +33,12 @@ class StateOffers {
 
   void send(state::StateDonor::Answers answers);
 
-  step::Outbox& box_;
+  QuestionRoutes& routes_;
   step::Timer timer_;
   std::array<state::StateDonor, 2> donors_;
   std::map<Sequence, crypto::Digest> digests_;
   std::map<Bytes, ServerIndex> askers_;
-  std::map<ServerIndex, step::ConnectionId> connections_;  // the last of each
+  std::map<ServerIndex, QuestionRoutes::Asker> ways_back_;  // the last of each
 };
 
 }  // namespace steward::replica

@@ -10,11 +10,10 @@ constexpr std::uint64_t kMostUnsavedBytes = 256 << 10;  // of records, which a r
 
 }  // namespace
 
-StatePull::Sources StatePull::sources_in(const epochs::Epoch& epoch, const std::string& site,
-                                         const Bytes& identity) {
+StatePull::Sources StatePull::sources_in(const epochs::Epoch& epoch, const epochs::Member& own) {
   Sources sources;
   const auto sites = static_cast<SiteId>(epoch.config.sites.size());
-  const SiteId first = epochs::find_site(epoch.config, site).value_or(0);
+  const SiteId first = epochs::find_site(epoch.config, own.site).value_or(0);
   for (SiteId i = 0; i < sites; ++i) {
     const SiteId id = (first + i) % sites;
     const SiteConfig& one = epoch.config.sites[id];
@@ -25,7 +24,7 @@ StatePull::Sources StatePull::sources_in(const epochs::Epoch& epoch, const std::
       sources.far.push_back(one.holders());
       continue;
     }
-    const auto self = std::ranges::find(sources.members, identity, &epochs::Member::key);
+    const auto self = std::ranges::find(sources.members, own.key, &epochs::Member::key);
     sources.self = static_cast<ServerIndex>(self - sources.members.begin());
     if (self == sources.members.end()) sources.members.emplace_back();
     sources.near = {static_cast<std::uint32_t>(sources.members.size()), one.holders().faults};
@@ -33,10 +32,10 @@ StatePull::Sources StatePull::sources_in(const epochs::Epoch& epoch, const std::
   return sources;
 }
 
-StatePull::StatePull(const epochs::Epoch& epoch, const std::string& site, const Bytes& identity,
-                     std::uint64_t nonce, std::shared_ptr<records::Forest> forest,
-                     step::Outbox& box)
-    : sources_(sources_in(epoch, site, identity)),
+StatePull::StatePull(EpochExchange& exchange, std::uint64_t nonce,
+                     std::shared_ptr<records::Forest> forest, step::Outbox& box)
+    : sources_(sources_in(exchange.chain().current(), exchange.self())),
+      routes_(exchange.routes()),
       forest_(std::move(forest)),
       box_(box),
       timer_(step::TimerClass::kPrefetch, box),
@@ -75,9 +74,9 @@ StatePull::Outcome StatePull::perform(state::StateFetch::Actions actions) {
   for (const metrics::Counter* reason : actions.rejections) box_.count(*reason);
   for (auto& [to, part] : actions.requests) {
     if (part.wish()) continue;  // Each member is served by itself.
-    step::Question question{sources_.members[to].key, sources_.members[to].address, {}};
-    *question.request.mutable_part() = std::move(part);
-    box_.output().questions.push_back(std::move(question));
+    wire::EpochRequest request;
+    *request.mutable_part() = std::move(part);
+    routes_.ask(sources_.members[to], std::move(request));
   }
   Outcome outcome{actions.gone > 0};
   if (auto snapshot = fetch_.take_complete()) {

@@ -4,10 +4,9 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
-#include "epochs/epoch.h"
+#include "replica/epoch/epoch_exchange.h"
 #include "state/state_fetch.h"
 #include "step/timer.h"
 
@@ -21,9 +20,9 @@ class StatePull {
     std::optional<state::Pages> pages = {};  // The caller has to store them in this step.
   };
 
-  // `box` outlives it. `site` is the name of this server's site, which `epoch` may not have yet.
-  StatePull(const epochs::Epoch& epoch, const std::string& site, const Bytes& identity,
-            std::uint64_t nonce, std::shared_ptr<records::Forest> forest, step::Outbox& box);
+  // `exchange` and `box` outlive it. The current epoch may not have this server's site yet.
+  StatePull(EpochExchange& exchange, std::uint64_t nonce, std::shared_ptr<records::Forest> forest,
+            step::Outbox& box);
 
   // It does nothing while it fetches this state or a later one.
   void fetch(const wire::SharedState& state);
@@ -43,11 +42,11 @@ class StatePull {
     Quorums near;
     std::vector<Quorums> far;
   };
-  static Sources sources_in(const epochs::Epoch& epoch, const std::string& site,
-                            const Bytes& identity);
+  static Sources sources_in(const epochs::Epoch& epoch, const epochs::Member& own);
   Outcome perform(state::StateFetch::Actions actions);
 
   const Sources sources_;
+  QuestionRoutes& routes_;
   const std::shared_ptr<records::Forest> forest_;
   step::Outbox& box_;
   step::Timer timer_;

@@ -112,6 +112,14 @@ void AuditedService::set_rules(std::uint32_t rules) {
 // --- updates
 
 Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
+  return run(author, payload, &AuditedService::execute);
+}
+
+Bytes AuditedService::apply_read_only(const Author& author, BytesView payload) {
+  return run(author, payload, &AuditedService::execute_read_only);
+}
+
+Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_service) {
   Request request;
   Response response;
   took_long_ = true;
@@ -123,7 +131,7 @@ Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
   } else if (request.view() != VIEW_LIVE) {
     set_error(response, "TRYAGAIN", "the regenerated state is not ready everywhere");
   } else {
-    execute(author, request, response);
+    (this->*on_service)(author, request, response);
   }
   account_->settle();
   history_->advance(*account_, kStepsAnUpdate);
@@ -159,6 +167,16 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
   forget();
+}
+
+// It does not enter the history, so no regeneration can turn it into a write.
+void AuditedService::execute_read_only(const Author& author, const Request& request,
+                                       Response& response) {
+  auto* service = dynamic_cast<ReadOnlyClients*>(live_.service.get());
+  if (service == nullptr) return read(request, live_, response);
+  name_writers(touched_by(*live_.service, request.service(), rules_), live_, response);
+  response.set_service(service->apply_read_only(author, request.service()));
+  took_long_ = live_.service->took_long();
 }
 
 // What it reads of all records at once, and what its client has read and cannot name one by one.

@@ -17,6 +17,7 @@
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
 #include "service/hash_keyed.h"
+#include "steward/read_only.h"
 
 namespace steward::audit {
 
@@ -26,7 +27,10 @@ struct AuditOptions {
   std::uint64_t memory_bytes = 1ULL << 30;  // for these and the graph, half each
 };
 
-class AuditedService final : public StateMachine, public BatchBudget, public HashKeyed {
+class AuditedService final : public StateMachine,
+                             public BatchBudget,
+                             public HashKeyed,
+                             public ReadOnlyClients {
  public:
   // `fresh` is in its first state.
   AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options);
@@ -36,6 +40,7 @@ class AuditedService final : public StateMachine, public BatchBudget, public Has
   void begin_batch() override { begin_batch_of(*live_.service); }
   void adopt_hash_key(BytesView key) override;
   Bytes apply_from(const Author& author, BytesView payload) override;
+  Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override { return query_from({}, payload); }
   Bytes query_from(BytesView client, BytesView payload) const override;
   PageChanges collect() override;
@@ -56,7 +61,10 @@ class AuditedService final : public StateMachine, public BatchBudget, public Has
 
  private:
   bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
+  using Execute = void (AuditedService::*)(const Author&, const Request&, Response&);
+  Bytes run(const Author& author, BytesView payload, Execute on_service);
   void execute(const Author& author, const Request& request, Response& response);
+  void execute_read_only(const Author& author, const Request& request, Response& response);
   void add_unnamed_reads(const Request& request, const Touched& touched, std::vector<Node>& read);
   void forget();
   void follow(const Author& author, const Order& order, Response& response);

@@ -40,6 +40,14 @@ Bytes run_request(BytesView payload, Run run) {
 }  // namespace
 
 Bytes KvStore::apply_from(const Author& author, BytesView payload) {
+  return run(author, payload, Access::kReadWrite);
+}
+
+Bytes KvStore::apply_read_only(const Author& author, BytesView payload) {
+  return run(author, payload, Access::kReadOnly);
+}
+
+Bytes KvStore::run(const Author& author, BytesView payload, Access access) {
   order_.reset();
   work_ = 0;
   return run_request(payload, [&](const Request& request, Response& response) {
@@ -47,7 +55,7 @@ Bytes KvStore::apply_from(const Author& author, BytesView payload) {
     if (knows_memory && request.has_new_maxmemory() && request.commands_size() == 0) {
       order_maxmemory(author, request.new_maxmemory(), *response.add_values());
     } else {
-      work_ = run_update(map_, request, rules_, spent_by(author.client), response);
+      work_ = run_update(map_, request, rules_, spent_by(author.client), response, access);
       if (work_ > 0 && spent_) (*spent_)[Bytes(author.client)] += work_;
     }
     if (knows_memory && request.wants_memory()) tell_memory(memory(), response);

@@ -11,6 +11,7 @@
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
+#include "steward/read_only.h"
 #include "steward/state_machine.h"
 
 namespace steward::kv {
@@ -21,7 +22,8 @@ inline constexpr int kMaxRequestCommands = 1 << 16;
 class KvStore final : public TraceableService,
                       public audit::NamesRecords,
                       public BatchBudget,
-                      public HashKeyed {
+                      public HashKeyed,
+                      public ReadOnlyClients {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
@@ -30,6 +32,7 @@ class KvStore final : public TraceableService,
   void adopt_hash_key(BytesView key) override { map_.adopt_hash_key(key); }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
+  Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
   PageChanges collect() override { return map_.collect(); }
   bool load(const std::map<PageKey, Bytes>& pages) override { return map_.load(pages); }
@@ -62,6 +65,7 @@ class KvStore final : public TraceableService,
   void mark_all_changed() override { map_.mark_all_changed(); }
 
  private:
+  Bytes run(const Author& author, BytesView payload, Access access);
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
   std::uint64_t spent_by(BytesView client) const;
 

@@ -47,6 +47,7 @@ struct Budget {
   std::uint64_t request = kAnyWork;  // no search begins beyond this
   std::uint64_t search = kAnyWork;   // of one KEYS
   bool batch_is_spent = false;
+  Access access = Access::kReadWrite;
 };
 
 // `Map` is a const Keyspace for queries.
@@ -116,6 +117,8 @@ class Runner {
       if (reply.error() == kReplyTooLarge) return too_large;
     } else if constexpr (std::is_const_v<Map>) {
       set_error(reply, "ERR this query contains a command that writes");
+    } else if (budget_.access == Access::kReadOnly) {
+      set_error(reply, "NOPERM this client's key is read-only");
     } else {
       return try_write(*spec, call, reply);
     }
@@ -220,9 +223,10 @@ void discard(Response& response) {
 }  // namespace
 
 std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
-                         Response& response) {
+                         Response& response, Access access) {
   const bool has_budgets = rules.has(Feature::kWorkBudget);
   Budget budget = has_budgets ? budget_of(request, rules) : Budget();
+  budget.access = access;
   const bool undoes = rules.has(Feature::kReservedResults);
   if (undoes) {
     budget.search = std::min(budget.search, kMaxUnreservedWork);

@@ -18,10 +18,12 @@ inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 // most that one KEYS may cost in a request with a reservation.
 inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
 
+enum class Access { kReadWrite, kReadOnly };
+
 // Both return the work that the request has cost. `spent` is that of its client's key in this batch
 // so far.
 std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
-                         Response& response);
+                         Response& response, Access access = Access::kReadWrite);
 std::uint64_t run_query(const Keyspace& map, const Request& request, Rules rules,
                         Response& response);
 
