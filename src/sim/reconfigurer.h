@@ -29,7 +29,7 @@ class Reconfigurer {
   Reconfigurer(World& world, SiteId site, Random random);
 
   void change(Edit edit) { edits_.push_back(std::move(edit)); }
-  void draw_changes() { draws_ = true; }  // whenever it has nothing else to do
+  void draw_changes(bool on) { draws_ = on; }  // whenever it has nothing else to do
   // It begins no further change, and withdraws one that is not finished yet.
   void stop() { has_stopped_ = true; }
   void set_patience(Duration patience) { patience_ = patience; }

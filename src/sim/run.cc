@@ -129,7 +129,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corrupt_at_random();
   world.schedule(plan);
-  if (options.reconfigure) world.reconfigurer().draw_changes();
+  if (options.reconfigure) world.reconfigurer().draw_changes(true);
   drawn.restorer ? world.start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
@@ -138,8 +138,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
     world.run_for(std::min(kProbeInterval, options.duration - world.now()));
     if (options.probe) options.probe(world);
   }
-  if (options.reconfigure) world.reconfigurer().stop();
-  // A change that is already finished takes a quorum of two configurations, one after the other.
+  if (options.reconfigure) world.reconfigurer().draw_changes(false);
+  // A change that is under way takes a quorum of two configurations, one after the other.
   const Duration bound = options.bound.value_or(
       progress_bound(config, options.duration) +
       (options.reconfigure ? progress_bound(world.chain().current().config, options.duration)

@@ -8,6 +8,8 @@
 namespace steward::sim {
 namespace {
 
+constexpr std::size_t kMostChangeBytes = 16 << 10;  // of a simulated operator's step
+
 constexpr std::uint64_t kFullLoad = 32;  // one run in so many
 constexpr Duration kShortestThought{10'000};
 constexpr Duration kLongestThought{200'000};
@@ -247,6 +249,7 @@ class MechanismDraw {
     replica::Admission::Limits limits;
     limits.source_bytes = frame * workload.users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
+    if (options_.reconfigure) limits.total_bytes += 2 * kMostChangeBytes;
     limits.open_updates = power_of_two(4) + workload.users / 2;
     limits.repeats = static_cast<int>(16 * power_of_two(4));
     limits.lease = run_.config.timeouts.client_retry;

@@ -230,7 +230,7 @@ void add_sim(process::Verb app, int& exit_code) {
   verb.add_flag("--calm", flags->calm, "Inject no faults");
   verb.add_flag("--reconfigure", flags->reconfigure,
                 "Also change the configuration again and again: servers, sites,\n"
-                "protocols, settings and clients. Not with trusted nodes");
+                "protocols, settings and clients");
   verb.add_flag("--byzantine", flags->byzantine,
                 "Make up to f servers of each PBFT site Byzantine. With wide-area\n"
                 "PBFT, most runs also make F whole sites Byzantine");
