@@ -82,7 +82,8 @@ class TrustedNodes(ChangingCase):
         changes = [
             ("cluster replace-server", "--site=0", "--server=3", "--address", new_address()),
             ("cluster replace-server", "--site=0", "--server=0", "--address", new_address()),
-            ("cluster remove-server", "--site=0", "--server=1", "--faults=0"),
+            ("cluster add-server", "--site=0", "--address", new_address()),
+            ("cluster remove-server", "--site=0", "--server=1"),
             ("cluster move-server", "--site=0", "--server=4", "--address", new_address()),
             ("cluster add-site", "--name=boston", "--address", *(new_address() for _ in range(3)),
              "--executor", *(new_address() for _ in range(3))),
@@ -96,7 +97,7 @@ class TrustedNodes(ChangingCase):
             self.assertEqual(counter.faults, [])
         counter.stop()
         cluster.wait_settled(len(changes))
-        wait_for("all former members exit", lambda: len(cluster.retired()) == 8)
+        wait_for("all former members exit", lambda: len(cluster.retired()) == 9)
         with self.redis() as redis:
             key = f"{self.id()}:{cluster.gateway_ports[0]}"
             self.assertEqual(int(redis.command("GET", key)), counter.count)

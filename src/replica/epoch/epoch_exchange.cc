@@ -258,6 +258,10 @@ void EpochExchange::form_link() {
 
 wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequest& request) {
   if (request.has_vote()) take_vote(asker, request.vote());
+  // A removed member sends no envelopes, and may be the only one within an executor's reach.
+  if (request.epoch() > newest_.current().number) {
+    if (const auto ahead = chain_.current().keys->find_server(asker)) on_other_epoch(*ahead);
+  }
   wire::EpochReply reply = newest_.answer(request);
   const bool is_trusted = takes_part(asker) || chain_.current().keys->is_client(asker);
   if (!is_trusted) return reply;
