@@ -74,7 +74,7 @@ ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
     const bool holds =
         keys->signatures->verify(nodes[header.server()], statement, header.signature());
     if (!holds || !delivery.ParseFromString(header.body())) return std::nullopt;
-    return wire::ordered_up_to(delivery);
+    return wire::executed_up_to(delivery);
   };
 }
 

@@ -101,6 +101,7 @@ void ExecutorOrdering::on_delivered(ServerId from, const verify::Delivered& in) 
 void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) {
   catch_up_.on_announced(from.server, in.delivered());
   reads_.on_position(from.server, in);
+  has_stable_ |= in.stable() > 0;
   if (in.reads() == wire::READS_ALLOWED && in.delivered() <= executed()) has_caught_up_ = true;
   if (!in.has_wanted() && !in.wants_receipt()) return;
   wire::TrustedSiteMessage answer = report();

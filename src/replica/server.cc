@@ -117,6 +117,10 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
 // --- opening and starting
 
 Status WiredServer::open(ordering::Ordering::Options options, const storage::Store& store) try {
+  if (!epoch_.keys->readers.empty() && !execution_.serves_readers()) {
+    return bad_input(
+        "the cluster has read-only clients, so its service has to implement ReadOnlyClients");
+  }
   if (Status opened = snapshots_.forest().open(store); !opened) return opened;
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();

@@ -5,6 +5,7 @@
 #include "sim/attacks.h"
 #include "site/machine_timers.h"
 #include "wire/limits.h"
+#include "wire/receipt.h"
 #include "wire/trusted.pb.h"
 
 namespace steward::sim {
@@ -226,11 +227,21 @@ class ClaimTheFuture final : public Strategy {
  public:
   std::string name() const override { return "claim the future"; }
 
-  std::optional<wire::ClientMessage> answer(const Scene& /*scene*/,
+  std::optional<wire::ClientMessage> answer(const Scene& scene,
                                             wire::ClientMessage answer) override {
-    if (answer.has_query_reply()) answer.mutable_query_reply()->set_sequence(1ULL << 60);
+    if (!answer.has_query_reply()) return answer;
+    if (!is_bold_) is_bold_ = scene.random.below(2) == 0;
+    wire::QueryReply& reply = *answer.mutable_query_reply();
+    wire::SignedHeader header;
+    wire::Delivery receipt;
+    if (header.ParseFromString(reply.receipt())) receipt.ParseFromString(header.body());
+    reply.set_sequence(*is_bold_ ? 1ULL << 60
+                                 : std::max(reply.sequence(), wire::ordered_up_to(receipt)));
     return answer;
   }
+
+ private:
+  std::optional<bool> is_bold_;  // Otherwise it claims only what its receipt seems to prove.
 };
 
 }  // namespace

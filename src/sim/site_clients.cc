@@ -384,6 +384,10 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
     env_.checker.violation("reads: a client does not find its own write at sequence " +
                            std::to_string(sequence));
   }
+  if (sequence > env_.checker.agreed()) {
+    env_.checker.violation("reads: a client is answered from sequence " + std::to_string(sequence) +
+                           ", which no server has executed");
+  }
   if (sequence < user.seen) {
     env_.checker.violation("reads: a client that has seen sequence " + std::to_string(user.seen) +
                            " was answered from " + std::to_string(sequence));

@@ -110,7 +110,8 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
 }
 
 // A server that joins has not been asked whether it knows the new rules.
-bool ChangeState::allows_raise(BytesView epoch_id) const {
+bool ChangeState::allows_raise(BytesView epoch_id, Rules rules) const {
+  if (!rules.has(Feature::kReconfiguration)) return true;
   if (epoch_id == keys_->epoch_id && !page_.has_pending()) return true;
   probe<"raise of the cluster version refused">();
   return false;

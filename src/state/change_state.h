@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "common/features.h"
 #include "crypto/key_directory.h"
 #include "steward/state_machine.h"
 #include "wire/epoch.pb.h"
@@ -28,7 +29,7 @@ class ChangeState {
   // Executes an encoded ChangeStep of an operator, in the batch with this sequence number.
   Outcome execute(BytesView encoded, Sequence sequence);
   // Whether an operator who has asked the members of this epoch may raise the cluster version.
-  bool allows_raise(BytesView epoch_id) const;
+  bool allows_raise(BytesView epoch_id, Rules rules) const;
   void begin_epoch();
 
   // As in steward::StateMachine.

@@ -145,8 +145,9 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
 }
 
 Bytes Execution::reconfigure(const wire::Update& update) {
-  const ChangeState::Outcome outcome = change_.execute(update.payload(), executed_);
+  ChangeState::Outcome outcome = change_.execute(update.payload(), executed_);
   if (!outcome.words.empty()) orders_.add(position(), update.client(), outcome.words, rules_);
+  outcome.result.set_rules(rules_.number());
   is_marked_ = true;
   ++updates_;
   return outcome.result.SerializeAsString();
@@ -155,7 +156,7 @@ Bytes Execution::reconfigure(const wire::Update& update) {
 // The result is the cluster version, or empty if the order is refused.
 Bytes Execution::raise(const wire::Update& update) {
   ++updates_;
-  if (!change_.allows_raise(update.payload())) return {};
+  if (!change_.allows_raise(update.payload(), rules_)) return {};
   const Rules raised(update.raise_rules());
   if (!rules_.includes(raised)) set_rules(raised);
   probe<"cluster version raised">();
@@ -167,11 +168,10 @@ bool Execution::serves_readers() const {
   return dynamic_cast<const ReadOnlyClients*>(service_.get()) != nullptr;
 }
 
-// No member whose service lacks the interface gets ready for a change that adds such a client.
 Bytes Execution::serve_reader(const Author& author, BytesView payload) {
   probe<"update of a read-only client executed">();
-  auto* service = dynamic_cast<ReadOnlyClients*>(service_.get());
-  return service == nullptr ? Bytes() : service->apply_read_only(author, payload);
+  STEWARD_CHECK(serves_readers());
+  return dynamic_cast<ReadOnlyClients&>(*service_).apply_read_only(author, payload);
 }
 
 Bytes Execution::serve(const Author& author, BytesView payload) {

@@ -18,9 +18,10 @@ wire::StateAt state_at(const wire::StableCheckpoint& checkpoint) {
 }  // namespace
 
 Feed::Feed(const ordering::EpochConfig& epoch, const site::LogicalMachine& machine,
-           const ExecutorReports& reports, step::Outbox& box)
+           const wire::ChangePage& change, const ExecutorReports& reports, step::Outbox& box)
     : epoch_(epoch),
       machine_(machine),
+      change_(change),
       reports_(reports),
       box_(box),
       supplier_(epoch.cluster, *this, box),
@@ -36,6 +37,7 @@ Sequence Feed::deliverable() const {
 step::Outgoing Feed::signed_delivery(Sequence sequence, wire::BatchPtr batch) const {
   wire::Delivery delivery;
   delivery.set_sequence(sequence);
+  delivery.set_ended_at(change_.ended_at());
   if (batch) delivery.set_digest(batch->digest.str());
   const wire::StableCheckpoint confirmed = machine_.wide_core().newest_checkpoint();
   if (confirmed.sequence() > 0) *delivery.mutable_confirmed() = state_at(confirmed);
@@ -87,6 +89,7 @@ void Feed::announce(const Needs& needs) {
   if (timer_.is_running() && !asks_anew && !(is_idle_ && has_news)) return;
   announced_.Clear();
   announced_.set_delivered(delivered_);
+  announced_.set_stable(machine_.wide().stable);
   announced_.set_reads(needs.reads);
   announced_.set_wants_receipt(needs.wants_receipt);
   if (wants) *announced_.mutable_wanted() = state_at(*needs.wanted);

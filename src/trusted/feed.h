@@ -6,6 +6,7 @@
 #include "ordering/epoch_config.h"
 #include "site/logical_machine.h"
 #include "trusted/executor_reports.h"
+#include "wire/epoch.pb.h"
 
 namespace steward::trusted {
 
@@ -20,7 +21,7 @@ class Feed final : private delivery::Stock {
 
   // All references outlive it.
   Feed(const ordering::EpochConfig& epoch, const site::LogicalMachine& machine,
-       const ExecutorReports& reports, step::Outbox& box);
+       const wire::ChangePage& change, const ExecutorReports& reports, step::Outbox& box);
 
   // The executors ask for what they lack of the batches before the start.
   void start() { delivered_ = deliverable(); }
@@ -45,6 +46,7 @@ class Feed final : private delivery::Stock {
 
   const ordering::EpochConfig& epoch_;
   const site::LogicalMachine& machine_;
+  const wire::ChangePage& change_;
   const ExecutorReports& reports_;
   step::Outbox& box_;
   delivery::Supplier supplier_;

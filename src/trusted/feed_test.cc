@@ -3,6 +3,7 @@
 #include "site/machine_timers.h"
 #include "trusted/order_table.h"
 #include "trusted/testing/node_part_test.h"
+#include "wire/receipt.h"
 
 namespace steward::trusted {
 namespace {
@@ -56,8 +57,18 @@ class FeedTest : public NodePartTest {
   OrderTable table_{*keys_.directory, {}, box_};
   site::LogicalMachine machine_{epoch_.cluster, epoch_.domain, 0, epoch_.site_key(), table_};
   ExecutorReports reports_{epoch_.site()};
-  Feed feed_{epoch_, machine_, reports_, box_};
+  wire::ChangePage change_;
+  Feed feed_{epoch_, machine_, change_, reports_, box_};
 };
+
+TEST_F(FeedTest, AReceiptAfterTheEndOfTheEpochProvesOnlyTheFinalBatch) {
+  order_up_to(3);
+  change_.set_ended_at(2);
+  ASSERT_EQ(delivered().size(), 3U);
+  const auto receipt = body_of<wire::Delivery>(ask(3, 3).at(0));
+  EXPECT_EQ(wire::ordered_up_to(receipt), 3U);
+  EXPECT_EQ(wire::executed_up_to(receipt), 2U);
+}
 
 TEST_F(FeedTest, DeliversEachBatchOnceToTheExecutorsThatHaveChosenThisNode) {
   reports_.on_report(4, {});

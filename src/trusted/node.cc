@@ -88,7 +88,7 @@ Node::Node(Options& options, const step::layout::Stored& stored)
       transfers_(epoch_, table_, snapshots_, reports_, forks_, box_),
       ordering_(epoch_, {std::move(options.share), options.restored}, stored,
                 {table_, table_, table_, snapshots_, transfers_}, box_),
-      feed_(epoch_, ordering_.machine(), reports_, box_),
+      feed_(epoch_, ordering_.machine(), table_.change(), reports_, box_),
       relay_(epoch_.cluster, box_),
       pace_(box_),
       log_check_(epoch_, box_),

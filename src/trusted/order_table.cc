@@ -51,7 +51,7 @@ void OrderTable::execute_update(BytesView signed_update) {
 void OrderTable::follow_operator(const wire::Update& update) {
   const state::UpdateKind kind = state::kind_of(update, /*is_operator=*/true, rules_);
   if (kind == state::UpdateKind::kChangeStep) (void)change_.execute(update.payload(), executed_);
-  if (kind != state::UpdateKind::kRaise || !change_.allows_raise(update.payload())) return;
+  if (kind != state::UpdateKind::kRaise || !change_.allows_raise(update.payload(), rules_)) return;
   if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);
 }
 

@@ -13,4 +13,10 @@ inline Sequence ordered_up_to(const Delivery& receipt) {
   return std::max<Sequence>(receipt.sequence(), receipt.confirmed().sequence());
 }
 
+// Batches after the end of an epoch are not executed, and the next epoch uses their positions.
+inline Sequence executed_up_to(const Delivery& receipt) {
+  const Sequence ordered = ordered_up_to(receipt);
+  return receipt.ended_at() == 0 ? ordered : std::min<Sequence>(ordered, receipt.ended_at());
+}
+
 }  // namespace steward::wire

@@ -69,13 +69,17 @@ class ChangingCluster(Cluster):  # type: ignore[misc]
             folder, port, program, site, number = server.groups()
             keys = self.keys_at(int(port))
             shutil.move(self.directory / folder, keys)
-            self._spawn(f"joined-{port}", "server", "--keys", str(keys), "--site", site,
-                        "--server", number, "--data", str(self.directory / "data" / port),
-                        program=[self.trusted_program()] if program == "steward-trusted" else ())
+            self.start_joining(keys, int(port), site, number, program == "steward-trusted")
         elif share := NEW_SHARE.match(instruction):
             shutil.move(self.directory / share[1], self.keys_at(int(share[2])))
         elif client := NEW_CLIENT.match(instruction):
             shutil.move(self.directory / client[1], self.keys)
+
+    def start_joining(self, keys: Path, port: int, site: str, number: str,
+                      is_trusted_node: bool = False) -> None:
+        self._spawn(f"joined-{port}", "server", "--keys", str(keys), "--site", site, "--server",
+                    number, "--data", str(self.directory / "data" / str(port)),
+                    program=[self.trusted_program()] if is_trusted_node else ())
 
     def keys_at(self, port: int) -> Path:
         """The key folder of the server that has had this port from its first start."""

@@ -3,11 +3,12 @@
 import collections
 import re
 import shlex
+import subprocess
 import unittest
 from pathlib import Path
 
 from changing_cluster import ChangingCluster, new_address
-from cluster_case import ClusterCase
+from cluster_case import PATIENCE_S, ClusterCase
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reconfiguration.md"
 
@@ -31,11 +32,27 @@ class Recipes(ClusterCase):
         _, group, verb, *arguments = shlex.split(line.replace("east", "amsterdam"))
         return self.cluster.follow(self.cluster.command(f"{group} {verb}", *arguments, client=client))
 
+    def finish_interrupted_changes(self, show, resume, withdraw):
+        self.run_line("steward cluster set timeouts.fair=30s --no-wait")
+        self.assertIn("It waits for:", self.run_line(show))
+        self.assertIn("is withdrawn", self.run_line(withdraw))
+        self.run_line("steward cluster set timeouts.fair=40s --no-wait")
+        return self.run_line(resume)
+
+    def replace_with_own_key(self, make, replace):
+        cluster = self.cluster
+        make = make.replace("DIRECTORY_WITH_CLUSTER_PUB", str(cluster.folder("client-operator")))
+        made = subprocess.run([cluster.steward, *make.split()[1:]], cwd=self.directory, text=True,
+                              stdout=subprocess.PIPE, check=True, timeout=PATIENCE_S).stdout
+        cluster.stop_server(0, 2)
+        cluster.start_joining(self.directory / "server-0-2", cluster.server_ports[0, 2], "0", "2")
+        return self.run_line(replace.replace("KEY", re.findall("[0-9a-f]{64}", made)[-1]))
+
     def test_each_recipe(self):
         recipes = commands_by_heading()
-        for heading in "What every change does", "The chain file", "Keys":
-            del recipes[heading]
-        said = ""
+        del recipes["The chain file"]
+        said = self.finish_interrupted_changes(*recipes.pop("What every change does"))
+        said += self.replace_with_own_key(*recipes.pop("Keys"))
         for heading, lines in recipes.items():
             self.assertTrue(lines, heading)
             for line in lines:

@@ -102,6 +102,11 @@ class TrustedNodes(ChangingCase):
             key = f"{self.id()}:{cluster.gateway_ports[0]}"
             self.assertEqual(int(redis.command("GET", key)), counter.count)
 
+        # No server of the cluster file is left, so a new client needs the chain in its key folder.
+        cluster.change("client add", "late", "--operator")
+        cluster.file.with_suffix(".chain").rename(self.directory / "hidden")
+        self.assertEqual(cluster.ask("cluster show", client="late")["epoch"], len(changes) + 1)
+
 
 class ReadOnlyClients(ChangingCase):
     local = "paxos"
@@ -282,6 +287,9 @@ class Refusals(ChangingCase):
         self.assertEqual(counter.faults, [])
         cluster.wait_settled(1)
         self.assertEqual(cluster.ask("cluster history")["epochs"][1]["approved_by"], ["operator"])
+        verified = subprocess.run([cluster.steward, "keys", "verify", cluster.folder("server-0-2")],
+                                  text=True, capture_output=True, timeout=PATIENCE_S)
+        self.assertIn("its identity key is usable", verified.stdout, verified.stderr)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Within packages.sh: the manual's recipes for passwords, TLS and repair work as they are printed.
+# Within packages.sh: the manual's recipes for passwords, TLS, repair and a new server work as they
+# are printed.
 set -euxo pipefail
 # shellcheck source=/dev/null
 source /srv/units.sh
@@ -11,7 +12,8 @@ recipe() {
   awk -v heading="## $2" -v wanted="$3" '
     /^## / { inside = $0 == heading }
     inside && /^    / { if (!code) block++; if (block == wanted) print substr($0, 5) }
-    { code = /^    / }' "/usr/share/doc/steward/docs/$1.md" | sed s/amsterdam/home/g | grep .
+    { code = /^    / }' "/usr/share/doc/steward/docs/$1.md" | sed 's/amsterdam/home/g; s/east/home/; s/10.0.1.9/127.0.0.9/' |
+    grep .
 }
 
 # PAGE HEADING NUMBER
@@ -23,6 +25,7 @@ follow() {
 
 # Stands in for systemd, which returns from a start when the unit listens.
 systemctl() {
+  [[ $2 != --now ]] || set -- start "$3"
   if [[ $1 != start && -n ${process_of[$2]:-} ]]; then
     kill "${process_of[$2]}"
     wait "${process_of[$2]}"
@@ -73,5 +76,16 @@ kill $!
 wait $!
 [[ -d $data/damaged-2 && -z $(find $data ! -user steward) ]]
 systemctl start steward-server@0-2
+
+# This machine is both the old host and the new one.
+systemctl stop steward-server@0-2
+rm -r /var/lib/steward/server-0-2 /etc/steward/server-0-2.env
+follow reconfiguration 'Replace a server' 1 > /srv/said &
+changing=$!
+until grep '^Move new/server-0-2' /srv/said; do kill -0 $changing; sleep 0.1; done
+mv new/server-0-2 .
+follow reconfiguration 'Replace a server' 3
+wait $changing
+until steward status; do sleep 0.2; done
 
 for unit in "${!process_of[@]}"; do systemctl stop "$unit"; done

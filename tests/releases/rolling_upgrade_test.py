@@ -244,15 +244,13 @@ class RollingUpgrade:
         self.mark_a_user("raised")
         self.stop_and_check()
 
-        # Only new clients can follow a change of the configuration.
-        writer = SlowWriter(self.new_gateway_port, "changing")
-        self.writers.append(writer)
-        self.progress()
+        # Old clients do not learn of the change, and go on with the three servers that remain.
+        self.start_writers("changing")
         self.cluster.change("cluster replace-server", "--site=0", "--server=1", "--address",
                             new_address())
         self.progress()
+        self.assertEqual([writer.failed for writer in self.writers], [0] * len(self.writers))
         self.stop_writers()
-        self.assertEqual(writer.failed, 0)
         self.cluster.wait_settled(1)
         with connect(self.cluster.gateway_ports[1], "inspector") as redis:
             for writer in self.stopped_writers:

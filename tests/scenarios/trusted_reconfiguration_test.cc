@@ -86,6 +86,22 @@ TEST_F(TrustedReconfiguration, ASiteThatMissedTheInitialStateTakesACheckpoint) {
   EXPECT_TRUE(reached("site misses the initial state of its epoch"));
 }
 
+// Sites 0 and 1 confirm a checkpoint that does not become stable, because site 2 only orders.
+TEST_F(TrustedReconfiguration, ExecutorsKeepTheInitialStateUntilACheckpointIsStableAmongTheSites) {
+  make(test_cluster(4, 3, LocalProtocol::kTrusted, WideProtocol::kPbft));
+  world_->inject(CutSite{3, true});
+  ASSERT_TRUE(changes(adding_client("later")));
+  world_->run_for(3s);
+  for (ServerIndex index = kFirstExecutor; index < 6; ++index) world_->inject(Crash{{2, index}});
+  world_->clients(0).start();
+  const Sequence start = world_->chain().current().initial_state().position();
+  ASSERT_TRUE(within(30s, [&] { return world_->checker().agreed() >= start + 32; }));
+  world_->run_for(2s);
+  strike<Crash>(2);
+  world_->inject(CutSite{3, false});
+  EXPECT_TRUE(serves(0));
+}
+
 // Only the leaving executor and one other, which could be faulty, have the final state.
 TEST_F(TrustedReconfiguration, NoLinkFormsWhileALeavingExecutorMayHoldTheOnlyCorrectCopy) {
   start_with(1);

@@ -215,13 +215,7 @@ Result<wire::ChangePage> with_change(Result<wire::ChangePage> page) {
   return page;
 }
 
-}  // namespace
-
-int make_change(const ChangeFlags& flags, const Edit& edit) {
-  ChangeReport report(flags.json);
-  const auto opened = ChangeRun::open(flags.connection);
-  if (!opened) return report.fail(opened.error());
-  ChangeRun& run = **opened;
+int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, ChangeReport& report) {
   const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
   if (page->has_pending()) {
@@ -242,11 +236,7 @@ int make_change(const ChangeFlags& flags, const Edit& edit) {
   return follow_change(flags, run, proposal->encoded(), report);
 }
 
-int resume_change(const ChangeFlags& flags) {
-  ChangeReport report(flags.json);
-  const auto opened = ChangeRun::open(flags.connection);
-  if (!opened) return report.fail(opened.error());
-  ChangeRun& run = **opened;
+int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
   const auto page = with_change(read_page(flags, run));
   if (!page) return report.fail(page.error());
   const auto proposal = run.chain().read(page->pending());
@@ -261,11 +251,7 @@ int resume_change(const ChangeFlags& flags) {
   return follow_change(flags, run, proposal->encoded(), report);
 }
 
-int withdraw_change(const ChangeFlags& flags) {
-  ChangeReport report(flags.json);
-  const auto opened = ChangeRun::open(flags.connection);
-  if (!opened) return report.fail(opened.error());
-  ChangeRun& run = **opened;
+int withdraw(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
   const auto page = with_change(flags.dry_run ? run.look() : run.mark());
   if (!page) return report.fail(page.error());
   if (const auto proposal = run.chain().read(page->pending())) {
@@ -277,6 +263,26 @@ int withdraw_change(const ChangeFlags& flags) {
   return report.end("withdrawn",
                     "The change is withdrawn. Stop any server that was started for it.");
 }
+
+template <class Command>
+int with_cluster(const ChangeFlags& flags, const Command& command) {
+  ChangeReport report(flags.json);
+  const auto run = ChangeRun::open(flags.connection);
+  return run ? command(flags, **run, report) : report.fail(run.error());
+}
+
+}  // namespace
+
+int make_change(const ChangeFlags& flags, const Edit& edit) {
+  return with_cluster(flags,
+                      [&edit](const ChangeFlags& given, ChangeRun& run, ChangeReport& report) {
+                        return propose_edit(given, edit, run, report);
+                      });
+}
+
+int resume_change(const ChangeFlags& flags) { return with_cluster(flags, resume); }
+
+int withdraw_change(const ChangeFlags& flags) { return with_cluster(flags, withdraw); }
 
 void add_report_options(process::Verb verb, ChangeFlags& flags) {
   add_operator_options(verb, flags.connection);

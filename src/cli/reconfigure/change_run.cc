@@ -124,6 +124,7 @@ Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
   if (result.epoch_id() != chain().current().id()) {
     return bad_input("the configuration has changed meanwhile: see `steward cluster history`");
   }
+  rules_ = result.rules();
   if (result.refusal().empty()) return result.page();
   return bad_input(presentable(result.refusal()) + ": see `steward cluster show`");
 }
@@ -153,6 +154,7 @@ Result<epochs::Progress> ChangeRun::await_mark(const epochs::Proposal& proposal,
   const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
   wire::EpochRequest request = chain().request();
   request.set_ready_at(client_->seen());
+  request.set_rules(rules_);
   for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
     epochs::Progress progress = epochs::progress_of(
         chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));

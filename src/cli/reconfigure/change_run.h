@@ -56,6 +56,7 @@ class ChangeRun {
   process::MemberPoll poll_;
   std::unique_ptr<SiteClient> client_;
   std::set<Bytes> silent_;
+  std::uint32_t rules_ = 0;             // the cluster version at the last step
   std::map<Bytes, std::string> shown_;  // why each member was last said to be waited for
 };
 

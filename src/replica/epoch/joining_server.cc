@@ -9,7 +9,6 @@
 #include "common/probe.h"
 #include "replica/epoch/outsider.h"
 #include "replica/epoch/state_pull.h"
-#include "state/page_keys.h"
 #include "state/state_donor.h"
 #include "state/stored_states.h"
 
@@ -30,7 +29,6 @@ class JoiningServer final : public Outsider {
   void on_timer(step::TimerClass timer) override;
   step::Output finish_step() override;
 
-  std::string obstacle(Sequence mark) const;
   void hold(Sequence position, state::Pages pages);
   void follow(StatePull::Outcome outcome);
   std::optional<wire::SharedState> newest_offer() const;
@@ -82,23 +80,15 @@ wire::StatusReply JoiningServer::status() {
   return reply;
 }
 
-std::string JoiningServer::obstacle(Sequence mark) const {
-  if (held_.position() != mark) {
-    wire::StatusReply now;
-    pull_.add_status(now);
-    return "fetches the state, and has " + std::to_string(now.transfer().fetched_bytes() >> 20) +
-           " MiB so far";
-  }
-  wire::ExecutionPage execution;
-  execution.ParseFromString(*state::find_page(pages_, state::kExecutionPage)->content);
-  if (Rules(execution.rules()).is_known()) return {};
-  return "runs a release that does not know cluster version " + std::to_string(execution.rules());
-}
-
 void JoiningServer::add_readiness(Sequence mark, wire::EpochReply& reply) {
   *reply.add_offers() = held_;
-  *reply.mutable_readiness() = exchange().readiness(held_, obstacle(mark));
-  if (held_.position() == mark) return;
+  if (held_.position() == mark) {
+    *reply.mutable_readiness() = exchange().readiness(held_);
+    return;
+  }
+  const std::uint64_t mebibytes = status().transfer().fetched_bytes() >> 20;
+  reply.mutable_readiness()->set_obstacle("fetches the state, and has " +
+                                          std::to_string(mebibytes) + " MiB so far");
   reply.mutable_readiness()->set_is_fetching(pull_.is_active());
   exchange().ask_soon();
 }

@@ -1,5 +1,6 @@
 #include "replica/epoch/outsider.h"
 
+#include <string>
 #include <utility>
 
 #include "common/overloaded.h"
@@ -76,6 +77,9 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
     reply.mutable_part()->set_sequence(asked.request.part().sequence());
     reply.mutable_part()->set_number(asked.request.part().number());
     reply.mutable_part()->set_lacking(true);
+  } else if (!Rules(asked.request.rules()).is_known()) {
+    reply.mutable_readiness()->set_obstacle("runs a release that does not know cluster version " +
+                                            std::to_string(asked.request.rules()));
   } else if (asked.request.ready_at() > 0 && epoch().keys->is_operator(asker->key)) {
     add_readiness(asked.request.ready_at(), reply);
   }

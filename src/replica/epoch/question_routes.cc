@@ -2,13 +2,17 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "common/probe.h"
+#include "wire/limits.h"
 
 namespace steward::replica {
 namespace {
 
-constexpr std::size_t kMostUnansweredOfPair = 4;
+constexpr std::size_t kMostUnansweredOfRoute = 4;
+constexpr std::size_t kMostBytesBesidePart = 1 << 10;  // A vote and the offers fit.
+constexpr std::size_t kRoomAroundRequest = 16;
 
 }  // namespace
 
@@ -28,9 +32,7 @@ void QuestionRoutes::set_members(const std::vector<epochs::Member>& members) {
       nodes_[member.site].push_back(member.key);
   }
   std::erase_if(attempts_, [this](const auto& entry) { return !members_.contains(entry.first); });
-  std::erase_if(unanswered_, [this](const auto& entry) {
-    return !members_.contains(entry.first.first) || !members_.contains(entry.first.second);
-  });
+  std::erase_if(unanswered_, [this](const auto& entry) { return !is_valid(entry.first); });
 }
 
 // --- the two ends
@@ -38,6 +40,11 @@ void QuestionRoutes::set_members(const std::vector<epochs::Member>& members) {
 // A question that got no answer makes the next one take other relays. Consecutive pairs of relays
 // differ in both where they can, and cover all combinations.
 QuestionRoutes::Route QuestionRoutes::route_to(const epochs::Member& source) {
+  const auto is_reachable = [this](const epochs::Member& end) {
+    return members_.contains(end.key) &&
+           (end.role != epochs::Role::kExecutor || nodes_.contains(end.site));
+  };
+  if (!is_reachable(self_) || !is_reachable(source)) return {};
   Attempts& attempts = attempts_[source.key];
   if (std::exchange(attempts.is_open, true)) ++attempts.failed;
   std::size_t pair = self_.id.server + source.id.server + attempts.failed;
@@ -58,8 +65,7 @@ QuestionRoutes::Route QuestionRoutes::route_to(const epochs::Member& source) {
 void QuestionRoutes::ask(const epochs::Member& source, wire::EpochRequest request) {
   if (self_.is_linked_with(source)) {
     box_.output().questions.push_back({source.key, source.address, std::move(request)});
-  } else if (members_.contains(self_.key) && members_.contains(source.key)) {
-    const Route route = route_to(members_.at(source.key));
+  } else if (const Route route = route_to(source); !route.empty()) {
     request.mutable_route()->Assign(route.begin(), route.end());
     send(route[1], std::move(request));
   }
@@ -70,7 +76,12 @@ void QuestionRoutes::send(const Bytes& next, wire::EpochRequest request) {
 }
 
 void QuestionRoutes::answer(const Asker& asker, wire::EpochReply reply) {
-  reply.mutable_route()->Assign(asker.route.begin(), asker.route.end());
+  if (!asker.route.empty()) {
+    reply.mutable_route()->Assign(asker.route.begin(), asker.route.end());
+    reply.clear_links();
+    reply.clear_page();
+    reply.clear_readiness();  // A relay's host would take it for its own.
+  }
   step::ToClient answer{asker.connection, {}, {}};
   *answer.message.mutable_epoch_reply() = std::move(reply);
   box_.output().to_clients.push_back(std::move(answer));
@@ -131,27 +142,31 @@ step::RelayAllowance& QuestionRoutes::allowance_of(const Bytes& executor) {
 
 void QuestionRoutes::relay(step::ConnectionId connection, const Bytes& next,
                            const wire::EpochRequest& request) {
-  const Bytes& asker = request.route(0);
-  if (is_own(asker) && !allowance_of(asker).take_request(request.ByteSizeLong())) return;
-  std::vector<step::ConnectionId>& open = unanswered_[{asker, *request.route().rbegin()}];
-  if (open.size() == kMostUnansweredOfPair) open.erase(open.begin());
+  // A request can grow when it is encoded again, and the receiver would close the connection.
+  const std::size_t bytes = request.ByteSizeLong();
+  if (bytes + kRoomAroundRequest > limits::kMaxGuestFrameBytes) return;
+  const Route route(request.route().begin(), request.route().end());
+  if (is_own(route.front()) && !allowance_of(route.front()).take_request(bytes)) return;
+  std::vector<step::ConnectionId>& open = unanswered_[route];
+  if (open.size() == kMostUnansweredOfRoute) open.erase(open.begin());
   open.push_back(connection);
   send(next, request);
 }
 
-// The connections of older questions may have been closed, so an answer takes the newest.
+// The connections of older questions may have been closed, so an answer takes the newest. Only the
+// parts of a state are paced by their source, so only they pay for further requests.
 void QuestionRoutes::relay(wire::EpochReply reply) {
   const Route route(reply.route().begin(), reply.route().end());
-  const auto open = unanswered_.find({route.front(), route.back()});
+  const auto open = unanswered_.find(route);
   if (open == unanswered_.end()) return;
   const Asker asker{route.front(), open->second.back(), route};
   open->second.pop_back();
   if (open->second.empty()) unanswered_.erase(open);
-  const std::size_t bytes = reply.ByteSizeLong();
+  const std::size_t bytes = reply.part().ByteSizeLong();
+  if (reply.ByteSizeLong() > bytes + kMostBytesBesidePart) return;
   if (is_own(route.back()) && !allowance_of(route.back()).take_answer(bytes)) return;
   if (is_own(asker.key)) allowance_of(asker.key).on_received(bytes);
   probe<"trusted node relays an answer about epochs">();
-  reply.clear_readiness();  // The host would take it for this node's own.
   answer(asker, std::move(reply));
 }
 

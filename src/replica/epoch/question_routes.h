@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "epochs/epoch.h"
@@ -35,6 +34,7 @@ class QuestionRoutes {
   void set_members(const std::vector<epochs::Member>& members);
 
   void ask(const epochs::Member& source, wire::EpochRequest request);
+  // A relayed answer has no links and no page, which an executor gets within its site.
   void answer(const Asker& asker, wire::EpochReply reply);
 
   // These two return who has made the message, or nullopt if it has been passed on or dropped.
@@ -49,7 +49,7 @@ class QuestionRoutes {
     bool is_open = false;
   };
 
-  Route route_to(const epochs::Member& source);
+  Route route_to(const epochs::Member& source);  // empty if there is none
   bool is_valid(const Route& route) const;
   bool is_own(const Bytes& key) const { return members_.at(key).site == self_.site; }
   step::RelayAllowance& allowance_of(const Bytes& executor);
@@ -64,8 +64,8 @@ class QuestionRoutes {
   std::map<Bytes, epochs::Member> members_;
   std::map<std::string, std::vector<Bytes>> nodes_;  // by site
   std::map<Bytes, Attempts> attempts_;               // by source
-  // The connections of relayed questions that have no answer yet, by asker and source.
-  std::map<std::pair<Bytes, Bytes>, std::vector<step::ConnectionId>> unanswered_;
+  // The connections of relayed questions that have no answer yet.
+  std::map<Route, std::vector<step::ConnectionId>> unanswered_;
   std::map<Bytes, step::RelayAllowance> allowances_;
 };
 

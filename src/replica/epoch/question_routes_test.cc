@@ -2,6 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <set>
+
+#include "wire/limits.h"
+
 namespace steward::replica {
 namespace {
 
@@ -98,12 +103,47 @@ TEST(QuestionRoutes, ANodeBoundsWhatItsExecutorSendsToOtherSites) {
 
   const Route back(kAcross.rbegin(), kAcross.rend());
   auto large = along<wire::EpochReply>(back);
-  large.set_cluster_file(std::string(4 << 10, 'x'));
+  large.mutable_part()->set_list(std::string(4 << 10, 'x'));
   for (int i = 0; i < 2; ++i) {
     (void)node.hear("b node 0", back);
     (void)node.routes.take("a executor", large);
   }
   EXPECT_EQ(node.box.output().to_clients.size(), 1U);
+}
+
+TEST(QuestionRoutes, AnswersOtherThanPartsAreSmallAndPayForNoQuestion) {
+  Party node("a node 0");
+  auto reply = along<wire::EpochReply>(kAcross);
+  reply.set_cluster_file(std::string(500, 'x'));
+  for (int i = 0; i < 10'000; ++i) {
+    (void)node.hear("a executor", kAcross);
+    (void)node.routes.take("b node 0", reply);
+  }
+  EXPECT_LT(node.box.output().questions.size(), 1'000U);
+
+  Party source("b executor");
+  reply.add_links();
+  reply.mutable_page()->set_serial(1);
+  source.routes.answer(source.hear("b node 0", kAcross).value(), reply);
+  const wire::EpochReply& sent = source.box.output().to_clients.at(0).message.epoch_reply();
+  EXPECT_TRUE(sent.links().empty() && !sent.has_page());
+}
+
+TEST(QuestionRoutes, ANodeSendsNoFrameThatIsTooLargeForAGuest) {
+  Party node("a node 0");
+  auto request = along<wire::EpochRequest>(kAcross);
+  request.mutable_part()->set_ranges(
+      Bytes(limits::kMaxGuestFrameBytes - request.ByteSizeLong() - 8, 'x'));
+  (void)node.routes.take(1, {request, "a executor"});
+  EXPECT_TRUE(node.box.output().questions.empty());
+}
+
+// An unsafe change can list such an executor.
+TEST(QuestionRoutes, AnExecutorWithoutTrustedNodesIsNotAsked) {
+  Party server("c server");
+  server.routes.set_members({member("c server"), member("a executor")});
+  server.routes.ask(member("a executor"), {});
+  EXPECT_TRUE(server.box.output().questions.empty());
 }
 
 }  // namespace
