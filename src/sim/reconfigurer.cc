@@ -122,7 +122,8 @@ void Reconfigurer::go_on() {
     return finish(progress_.ready, true);
   }
   if (draws_ && random_.below(kTicksBetweenRaises) == 0) return try_to_raise();
-  if (has_stopped_ || world_.now() >= proposed_at_ + patience_) return give_up();
+  const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
+  if (has_stopped_ || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
     return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
   }

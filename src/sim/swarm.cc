@@ -228,12 +228,15 @@ class MechanismDraw {
     run_.config.accountability.enabled =
         run_.config.accountability.enabled || chosen("accountability", 6);
     // The history would grow faster than a lost or late site could fetch it over the same full
-    // links (docs/protocols/site-state-transfer.md, "Limits").
+    // links (docs/protocols/site-state-transfer.md, "Limits"). A site that lags at the end of an
+    // epoch has to fetch it too.
     const auto loses_site = [](const Episode& one) {
       return std::holds_alternative<LoseSite>(one.fault) ||
              std::holds_alternative<DeclareGone>(one.fault);
     };
-    if (run_.config.accountability.enabled && std::ranges::any_of(run_.episodes, loses_site)) {
+    const bool site_may_fetch =
+        options_.reconfigure || std::ranges::any_of(run_.episodes, loses_site);
+    if (run_.config.accountability.enabled && site_may_fetch) {
       workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
     }
     // The checker's model of accountability knows no refused writes.
