@@ -66,6 +66,7 @@ std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
     return {};
   }
   may_change_ = true;
+  if (has_claimed_.insert(from).second) ticks_in_doubt_ = 0;
   if (!ahead_.insert(from).second) return {};
   return {chain_.current().member(from)};
 }
@@ -106,6 +107,7 @@ bool EpochWatch::on_answer(const wire::ClientMessage& message) {
   steward::probe<"client follows a change of the configuration">();
   level_.clear();
   ahead_.clear();
+  has_claimed_.clear();
   heard_of_.clear();
   ticks_in_doubt_ = 0;
   may_change_ = true;

@@ -50,7 +50,8 @@ class EpochWatch {
   const std::string site_;
   std::set<ServerId> level_;  // have said that they are in this epoch, or in an earlier one
   std::set<ServerId> ahead_;
-  std::set<ServerId> heard_of_;  // have answered a probe in this epoch, or could not be reached
+  std::set<ServerId> has_claimed_;  // a later epoch, which renews the doubt once for each server
+  std::set<ServerId> heard_of_;     // have answered a probe in this epoch, or could not be reached
   std::uint32_t ticks_in_doubt_ = 0;
   bool may_change_ = false;  // A server has said that the cluster's version allows it.
   std::uint32_t ticks_since_question_ = 0;

@@ -35,6 +35,17 @@ class EpochWatchTest : public ::testing::Test {
   EpochWatch watch_{cluster_.chain(), "site2"};
 };
 
+TEST_F(EpochWatchTest, AfterAnOutageEachClaimOfALaterEpochRenewsTheDoubtOnce) {
+  (void)asked_within(3);
+  ASSERT_FALSE(watch_.is_in_doubt());
+  (void)hear({2, 0}, 1);
+  EXPECT_TRUE(watch_.is_in_doubt());
+  (void)asked_within(3);
+  watch_.disconnected({2, 0});
+  (void)hear({2, 0}, 1);
+  EXPECT_FALSE(watch_.is_in_doubt());
+}
+
 TEST_F(EpochWatchTest, AServerThatClaimsALaterEpochHasToProveIt) {
   EXPECT_EQ(hear({2, 0}, 1), 1U);
   EXPECT_EQ(hear({2, 0}, 2), 0U);

@@ -26,6 +26,8 @@ constexpr step::TimerId kClientsTimer = 3;
 constexpr step::TimerId kPublishTimer = 4;
 
 constexpr Duration kPublishInterval = 1s;
+// Checking a protected key share takes a while, and an operator asks ten times a second.
+constexpr Duration kReadinessHolds = 3s;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -475,11 +477,12 @@ void ServerHost::check_readiness(wire::EpochReply& reply) {
     return refuse(
         "could not store its renewed key share: let it write its key folder, and restart it");
   const wire::SignedChange& pending = reply.page().pending();
-  if (!checked_change_.empty() && pending.change() == checked_change_) return;
+  if (pending.change() == checked_change_ && steady_time() < checked_until_) return;
   const auto proposal = options_.chain->read(pending);
   const Status fits = proposal ? options_.check_next(*proposal->next) : proposal.error();
   if (!fits) return refuse(fits.error().message);
   checked_change_ = pending.change();
+  checked_until_ = steady_time() + kReadinessHolds;
 }
 
 void ServerHost::answer(step::ToClient answer, bool executed) {

@@ -124,6 +124,7 @@ class ServerHost {
   bool share_kept_ = true;  // the file holds the last `new_share`
   bool has_ended_ = false;  // The server must not be called again.
   Bytes checked_change_;    // It has passed `check_next`.
+  Duration checked_until_{0};
   const wire::Domain domain_;
   const verify::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;

@@ -129,6 +129,7 @@ void Reconfigurer::go_on() {
   }
   wire::EpochRequest request = chain.request();
   request.set_ready_at(mark_);
+  request.set_rules(world_.checker().rules().number());
   for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
     world_.ask_as_client(site_, member.key, request, [this, key = member.key](auto reply) {
       replies_[key] = std::move(reply);

@@ -108,12 +108,12 @@ class TrustedNodes(ChangingCase):
         self.assertEqual(cluster.ask("cluster show", client="late")["epoch"], len(changes) + 1)
 
 
-class ReadOnlyClients(ChangingCase):
+class Roles(ChangingCase):
     local = "paxos"
     sites = 1
     top = ("accountability = true",)
 
-    def test_reads_are_answered_and_writes_refused(self):
+    def test_a_read_only_key_cannot_write_and_a_new_operator_can_mark(self):
         cluster = self.cluster
         with self.redis() as redis:
             redis.command("SET", "key", "kept")
@@ -128,7 +128,12 @@ class ReadOnlyClients(ChangingCase):
             answers = redis.pipeline([("MULTI",), ("SET", "key", "lost"), ("GET", "key"), ("EXEC",)])
             self.assertEqual(answers[-1][1], b"kept")
             self.assertEqual(redis.command("MGET", "key", "count"), [b"kept", None])
-        cluster.wait_settled(1)
+
+        cluster.change("client add", "auditor", "--operator")
+        subprocess.run(cluster.command("graph mark", "client:gateway-amsterdam", client="auditor"),
+                       check=True, stdout=subprocess.DEVNULL, timeout=PATIENCE_S)
+        for server in cluster.wait_settled(2):
+            self.assertEqual(server["graph"]["corrupt"], 1)
 
 
 class Latecomers(ChangingCase):

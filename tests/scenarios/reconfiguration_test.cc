@@ -3,6 +3,7 @@
 #include "reconfiguration.h"
 
 #include "sim/attacks.h"
+#include "state/testing/memory_store.h"
 
 namespace steward::sim {
 namespace {
@@ -228,6 +229,41 @@ TEST_F(Reconfiguration, AChangeThatCannotCompleteIsWithdrawnAndAnotherFollows) {
   EXPECT_EQ(epoch(), 0U);
   EXPECT_EQ(world_->reconfigurer().progress().waiting.at(0).member.key, joining);
   EXPECT_TRUE(changes(replacing({0, 3})));
+}
+
+TEST_F(Reconfiguration, NoServerIsReadyWhoseServiceCannotHaveTheReadOnlyClients) {
+  WorldOptions options;
+  options.service = [] { return std::make_unique<state::testing::Notebook>(); };
+  make(test_cluster(1, 4), options);
+  world_->reconfigurer().change([](epochs::Draft& draft, const auto& new_key) {
+    draft.add_client("reader", new_key(), wire::ROLE_READER);
+    draft.replace_server({0, 3}, new_key(), {});
+  });
+  const auto refuses = [](const epochs::Progress::Waiting& one) {
+    return one.reason.ends_with("read-only clients");
+  };
+  EXPECT_TRUE(within(3s, [&] {
+    return std::ranges::count_if(world_->reconfigurer().progress().waiting, refuses) == 4;
+  }));
+}
+
+TEST_F(Reconfiguration, AJoiningServerIsNotReadyForAClusterVersionThatItDoesNotKnow) {
+  make(test_cluster(1, 3, LocalProtocol::kTrusted));
+  Bytes joining;
+  world_->reconfigurer().change([&joining](epochs::Draft& draft, const auto& new_key) {
+    joining = new_key();
+    draft.replace_server({0, 0}, joining, {});
+  });
+  ASSERT_TRUE(within(
+      5s, [&] { return world_->has_host(joining); }, 1ms));
+  wire::EpochRequest request;
+  request.set_ready_at(1);
+  request.set_rules(kNewestRules + 1);
+  const auto said = std::make_shared<wire::Readiness>();
+  world_->ask_as_client(0, joining, request,
+                        [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
+  world_->run_for(10ms);
+  EXPECT_TRUE(said->obstacle().starts_with("runs a release that does not know"));
 }
 
 TEST_F(Reconfiguration, ADisabledClientNeitherWritesNorMakesALeaderLookSlow) {

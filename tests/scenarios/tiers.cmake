@@ -27,6 +27,7 @@ set(ci_scenarios
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks
+  TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
   Refresh.AServerThatMissedTheLastRenewalSignsAgain
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
   Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars

@@ -40,6 +40,7 @@ struct Survey {
   std::set<Bytes> voting;
   std::optional<epochs::Proposal> pending;
   Sequence mark = 0;
+  std::uint32_t rules = 0;  // as a correct member says
 };
 
 // The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
@@ -49,10 +50,14 @@ Survey survey_members(const epochs::Chain& chain, process::MemberPoll& poll) {
   question.mutable_status_request()->set_id(1);
   Survey survey;
   std::vector<epochs::Member> raised;
+  std::map<std::uint32_t, std::set<Bytes>> following;
   for (const auto& [key, answer] : poll.ask(now.members(), question, kPatienceWhileShowing)) {
     survey.answering.insert(key);
+    const std::uint32_t rules = answer.status_reply().rules();
+    following[rules].insert(key);
+    if (now.includes_correct(following[rules])) survey.rules = rules;
     if (answer.status_reply().silent().empty()) survey.voting.insert(key);
-    if (!Rules(answer.status_reply().rules()).has(Feature::kReconfiguration)) continue;
+    if (!Rules(rules).has(Feature::kReconfiguration)) continue;
     raised.push_back(now.member(now.keys->find_server(key).value()));
   }
   wire::EpochRequest request = chain.request();
@@ -80,6 +85,7 @@ nlohmann::json pending_json(const epochs::Chain& chain, const Survey& survey,
   std::vector<std::string> waiting;
   wire::EpochRequest request = chain.request();
   request.set_ready_at(std::max<Sequence>(survey.mark, 1));
+  request.set_rules(survey.rules);
   if (proposal.is_approved) {
     const auto replies =
         poll.ask(epochs::awaited_members(chain, proposal), request, kPatienceWhileShowing);

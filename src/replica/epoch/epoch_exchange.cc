@@ -168,6 +168,8 @@ wire::Readiness EpochExchange::readiness(const wire::SharedState& state,
     readiness.set_obstacle("knows of no pending change");
   } else if (!safety_) {
     readiness.set_obstacle("refuses the change: " + safety_.error().message);
+  } else if (refuses_readers_ && !proposal_->next->keys->readers.empty()) {
+    readiness.set_obstacle("runs a service that cannot have read-only clients");
   } else {
     const Bytes& change = page_.pending().change();
     readiness.set_signature(

@@ -33,6 +33,8 @@ class EpochExchange {
   // Whether the current or the approved next configuration has this member.
   bool takes_part(const Bytes& key) const;
 
+  // This member's service cannot have read-only clients, so it gets ready for no such change.
+  void refuse_readers() { refuses_readers_ = true; }
   void start();
   // Programs that do not know reconfiguration take its questions for an offence, so none is asked
   // before this call.
@@ -77,6 +79,7 @@ class EpochExchange {
   std::optional<epochs::Proposal> proposal_;
   Status safety_;  // of the pending change, which may not even be readable
   std::map<Bytes, wire::EndVote> votes_;
+  bool refuses_readers_ = false;
   bool is_asking_ = false;
   std::set<ServerId> asked_for_epoch_;  // since the last tick
   std::size_t turn_ = 0;

@@ -16,7 +16,9 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
       box_(box),
       stored_(snapshots.pages().forest(), box),
       offers_(epoch.cluster, exchange.routes(), box),
-      pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {}
+      pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {
+  if (!execution.serves_readers()) exchange.refuse_readers();
+}
 
 // Only the records of a snapshot can be repaired, so a damaged state is fetched again.
 void Handover::open(step::layout::Stored& stored) {
@@ -61,11 +63,7 @@ void Handover::on_request(step::ConnectionId connection, const verify::EpochAske
 wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
                                     const wire::StatusReply& status) const {
   const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
-  const auto& proposal = exchange_.proposal();
-  std::string obstacle = obstacle_in(status);
-  if (proposal && !proposal->next->keys->readers.empty() && !execution_.serves_readers()) {
-    obstacle = "runs a service that cannot have read-only clients";
-  }
+  const std::string obstacle = obstacle_in(status);
   if (state != reply.offers().end()) return exchange_.readiness(*state, obstacle);
   return exchange_.readiness({}, obstacle.empty() ? "has not caught up with the others" : obstacle);
 }

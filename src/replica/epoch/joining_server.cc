@@ -11,6 +11,7 @@
 #include "replica/epoch/state_pull.h"
 #include "state/state_donor.h"
 #include "state/stored_states.h"
+#include "steward/read_only.h"
 
 namespace steward::replica {
 namespace {
@@ -47,7 +48,10 @@ JoiningServer::JoiningServer(Options& options)
       forest_(std::make_shared<records::Forest>(options.records.cache_bytes,
                                                 options.records.slack_bytes)),
       stored_(forest_, box()),
-      pull_(exchange(), options.nonce, forest_, box()) {}
+      pull_(exchange(), options.nonce, forest_, box()) {
+  if (dynamic_cast<ReadOnlyClients*>(options.state_machine.get()) == nullptr)
+    exchange().refuse_readers();
+}
 
 Status JoiningServer::open(const storage::Store& store) {
   if (Status opened = forest_->open(store); !opened) return opened;

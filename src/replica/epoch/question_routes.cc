@@ -135,9 +135,9 @@ std::optional<Bytes> QuestionRoutes::take(const Bytes& from, const wire::EpochRe
 
 // --- at a trusted node
 
-step::RelayAllowance& QuestionRoutes::allowance_of(const Bytes& executor) {
+step::RelayAllowance& QuestionRoutes::allowance_of(const Bytes& member) {
   timer_.start(1s);
-  return allowances_.try_emplace(executor, full_allowance_).first->second;
+  return allowances_.try_emplace(member, full_allowance_).first->second;
 }
 
 void QuestionRoutes::relay(step::ConnectionId connection, const Bytes& next,
@@ -146,7 +146,7 @@ void QuestionRoutes::relay(step::ConnectionId connection, const Bytes& next,
   const std::size_t bytes = request.ByteSizeLong();
   if (bytes + kRoomAroundRequest > limits::kMaxGuestFrameBytes) return;
   const Route route(request.route().begin(), request.route().end());
-  if (is_own(route.front()) && !allowance_of(route.front()).take_request(bytes)) return;
+  if (!allowance_of(route.front()).take_request(bytes)) return;
   std::vector<step::ConnectionId>& open = unanswered_[route];
   if (open.size() == kMostUnansweredOfRoute) open.erase(open.begin());
   open.push_back(connection);
@@ -165,14 +165,14 @@ void QuestionRoutes::relay(wire::EpochReply reply) {
   const std::size_t bytes = reply.part().ByteSizeLong();
   if (reply.ByteSizeLong() > bytes + kMostBytesBesidePart) return;
   if (is_own(route.back()) && !allowance_of(route.back()).take_answer(bytes)) return;
-  if (is_own(asker.key)) allowance_of(asker.key).on_received(bytes);
+  allowance_of(asker.key).on_received(bytes);
   probe<"trusted node relays an answer about epochs">();
   answer(asker, std::move(reply));
 }
 
 void QuestionRoutes::on_timer() {
   timer_.on_fired();
-  for (auto& [executor, allowance] : allowances_) allowance.on_second();
+  for (auto& [member, allowance] : allowances_) allowance.on_second();
   std::erase_if(allowances_, [](const auto& entry) { return !entry.second.has_debt(); });
   if (!allowances_.empty()) timer_.start(1s);
 }

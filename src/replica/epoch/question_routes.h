@@ -52,7 +52,7 @@ class QuestionRoutes {
   Route route_to(const epochs::Member& source);  // empty if there is none
   bool is_valid(const Route& route) const;
   bool is_own(const Bytes& key) const { return members_.at(key).site == self_.site; }
-  step::RelayAllowance& allowance_of(const Bytes& executor);
+  step::RelayAllowance& allowance_of(const Bytes& member);
   void send(const Bytes& next, wire::EpochRequest request);
   void relay(step::ConnectionId connection, const Bytes& next, const wire::EpochRequest& request);
   void relay(wire::EpochReply reply);

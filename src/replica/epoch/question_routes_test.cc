@@ -129,6 +129,13 @@ TEST(QuestionRoutes, AnswersOtherThanPartsAreSmallAndPayForNoQuestion) {
   EXPECT_TRUE(sent.links().empty() && !sent.has_page());
 }
 
+TEST(QuestionRoutes, AnotherSiteCannotAskAnExecutorWithoutBound) {
+  Party node("a node 0");
+  for (int i = 0; i < 10'000; ++i)
+    (void)node.hear("c server", {"c server", "a node 0", "a executor"});
+  EXPECT_LT(node.box.output().questions.size(), 1'000U);
+}
+
 TEST(QuestionRoutes, ANodeSendsNoFrameThatIsTooLargeForAGuest) {
   Party node("a node 0");
   auto request = along<wire::EpochRequest>(kAcross);
