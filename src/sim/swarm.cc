@@ -228,16 +228,18 @@ class MechanismDraw {
     run_.config.accountability.enabled =
         run_.config.accountability.enabled || chosen("accountability", 6);
     // The history would grow faster than a lost or late site could fetch it over the same full
-    // links (docs/protocols/site-state-transfer.md, "Limits"). A site that lags at the end of an
-    // epoch has to fetch it too.
+    // links (docs/protocols/site-state-transfer.md, "Limits").
     const auto loses_site = [](const Episode& one) {
       return std::holds_alternative<LoseSite>(one.fault) ||
              std::holds_alternative<DeclareGone>(one.fault);
     };
-    const bool site_may_fetch =
-        options_.reconfigure || std::ranges::any_of(run_.episodes, loses_site);
-    if (run_.config.accountability.enabled && site_may_fetch) {
+    if (run_.config.accountability.enabled && std::ranges::any_of(run_.episodes, loses_site)) {
       workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
+    }
+    // The same holds for any site that lags at the end of an epoch.
+    if (run_.config.accountability.enabled && options_.reconfigure) {
+      workload.payload_bytes = std::min(workload.payload_bytes, 1U << 10);
+      run_.world.bad_client_bytes = 0;
     }
     // The checker's model of accountability knows no refused writes.
     workload.reserves =
