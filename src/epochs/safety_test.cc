@@ -99,7 +99,10 @@ TEST_F(Safety, AbsentMembersCountAsFaults) {
   const wire::Configuration next = cluster_.with_replaced({0, 2});
   std::set<Bytes> absent{key_of({0, 0}), key_of({1, 0}), key_of({1, 1}), key_of({2, 0})};
   const Tolerance tolerance = tolerance_of(cluster_.now(), absent);
-  EXPECT_EQ(tolerance.servers, (std::vector<std::int64_t>{0, -1, 0}));
+  ASSERT_EQ(tolerance.by_site.size(), 3U);
+  EXPECT_EQ(tolerance.by_site[0].servers, 0);
+  EXPECT_EQ(tolerance.by_site[1].servers, -1);
+  EXPECT_EQ(tolerance.by_site[2].servers, 0);
   EXPECT_EQ(tolerance.sites, 0);
   EXPECT_EQ(refusal_of(next, absent), "");
 
