@@ -566,8 +566,10 @@ TEST_F(TrustedHealth, OneTrustedNodeIsBelievedAndOneExecutorIsNot) {
 
 TEST_F(TrustedHealth, OnlyTheStatesOfExecutorsAreCompared) {
   statuses_.at({0, 4}).set_state_digest("other");
-  EXPECT_EQ(health().problems,
-            Lines{"server 0.4 holds another state than 2 others at sequence 7; replace it"});
+  EXPECT_EQ(
+      health().problems,
+      Lines{"server 0.4 holds another state than 2 others at sequence 7; replace it: steward "
+            "cluster replace-server --site a --server 4 --address HOST:PORT --out DIRECTORY"});
 }
 
 }  // namespace

@@ -67,10 +67,11 @@ inline Keys make_keys(const ClusterConfig& config) {
     crypto::SiteKeys& site_keys = directory->sites.emplace_back();
     site_keys.site = made.key;
     keys.shares.push_back(made.servers);
-    for (ServerIndex server = 0; server < servers; ++server) {
+    for (ServerIndex server = 0; server < each.members(); ++server) {
       const ServerId id{site, server};
       keys.servers[id] = authority.signer("server " + to_string(id));
-      site_keys.servers.push_back(keys.servers[id]->public_key());
+      (each.is_executor(server) ? site_keys.executors : site_keys.servers)
+          .push_back(keys.servers[id]->public_key());
     }
   }
   keys.client = authority.signer("client");
