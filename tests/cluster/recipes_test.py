@@ -29,7 +29,7 @@ class Recipes(ClusterCase):
     def run_line(self, line, client="operator"):
         """The page's addresses become free ports of this machine."""
         line = re.sub(r"\d+\.\d+\.\d+\.\d+:\d+", lambda found: self.addresses[found[0]], line)
-        _, group, verb, *arguments = shlex.split(line.replace("east", "amsterdam"))
+        _, group, verb, *arguments = shlex.split(line.replace("east", "amsterdam"), comments=True)
         return self.cluster.follow(self.cluster.command(f"{group} {verb}", *arguments, client=client))
 
     def finish_interrupted_changes(self, show, resume, withdraw):
