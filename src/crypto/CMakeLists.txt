@@ -6,7 +6,7 @@ steward_library(crypto
     ed25519.cc ed25519_multi.cc emsa_pss.cc fingerprint.cc ideal.cc key_directory.cc
     key_file_io.cc keygen.cc merkle.cc pem.cc plain_site_key.cc rsa_shoup_combine.cc
     rsa_shoup_dealer.cc rsa_shoup_key.cc rsa_shoup_lagrange.cc rsa_shoup_redeal.cc
-    rsa_shoup_share.cc secret.cc sha256.cc site_key.cc site_scheme.cc
+    rsa_shoup_share.cc secret.cc sha1.cc sha256.cc site_key.cc site_scheme.cc
   DEPS steward_common steward_blst OpenSSL::Crypto PkgConfig::sodium nlohmann_json::nlohmann_json
     Threads::Threads JOINED COLD)
 steward_test(crypto

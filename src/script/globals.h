@@ -1,0 +1,13 @@
+// The part of Lua's standard library that scripts may use. Each function is metered, and none can
+// reach a clock, a file, an address or bytecode.
+#pragma once
+
+#include <lua.hpp>
+
+namespace steward::script {
+
+void open_globals(lua_State* lua);
+// From now on, reading a missing global variable or creating one is an error, as in Redis.
+void seal_globals(lua_State* lua);
+
+}  // namespace steward::script
