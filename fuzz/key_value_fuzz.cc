@@ -48,7 +48,8 @@ void load_pages(fuzz::Input& in) {
   }
   kv::Keyspace map(kHashKey);
   if (!map.load(pages)) return;
-  // A page comes out as it went in.
+  // The buckets and the page of the limit come out as they went in. Later pages hold no keys.
+  pages.erase(pages.upper_bound(kv::Keyspace::kBuckets), pages.end());
   std::vector<std::pair<Bytes, Bytes>> pairs;
   map.scan(0, [&](RecordKey key) {
     pairs.emplace_back(key.name, map.get(key.name).value());

@@ -1,7 +1,7 @@
 add_library(steward_verbs OBJECT
   client/operator_client.cc client/presentable.cc client/site_client.cc client/witnesses.cc
   cluster/backup.cc cluster/cut.cc cluster/gateway.cc cluster/gone.cc cluster/host_archive.cc
-  cluster/gateway_monitor.cc
+  client/store_order.cc cluster/gateway_monitor.cc cluster/scripts.cc
   cluster/init.cc cluster/maxmemory.cc cluster/new_cluster.cc cluster/rules.cc cluster/server.cc
   cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc graph/archived_graph.cc
   graph/curve.cc graph/exported_updates.cc graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc

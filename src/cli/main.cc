@@ -53,6 +53,7 @@ int main(int argc, char** argv) {
     steward::cli::add_cut(program, exit_code);
     steward::cli::add_rules(program, exit_code);
     steward::cli::add_maxmemory(program, exit_code);
+    steward::cli::add_scripts(program, exit_code);
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);
     steward::cli::add_verify(program, exit_code);

@@ -48,6 +48,12 @@ enum class Feature : std::uint8_t {
   kShareRecovery,
   kRestore,
   kReconfiguration,
+  kAgreedTime,
+  kExpiry,
+  kConditionalWrites,
+  kScripts,
+  kMoreKeyCommands,
+  kReplayContext,
   kCount,
 };
 
@@ -118,6 +124,14 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "forget a deal that a server needs."},
     {Feature::kRestore, 7, "An operator can restore a snapshot into a new cluster."},
     {Feature::kReconfiguration, 7, "Operators can change the configuration of a running cluster."},
+    {Feature::kAgreedTime, 7, "Servers report their clocks, from which the agreed time follows."},
+    {Feature::kExpiry, 7, "Keys can have deadlines."},
+    {Feature::kConditionalWrites, 7, "The key-value store has WATCH, SET IFEQ and DELIFEQ."},
+    {Feature::kScripts, 7, "The key-value store runs the Lua scripts that operators allow."},
+    {Feature::kMoreKeyCommands, 7,
+     "The key-value store has RENAME, COPY and the remaining commands on strings."},
+    {Feature::kReplayContext, 7,
+     "The provenance log executes an update again under its own rules and agreed time."},
 }};
 
 // New clusters begin with these rules.

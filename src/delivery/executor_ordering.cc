@@ -74,6 +74,15 @@ std::optional<wire::StableCheckpoint> ExecutorOrdering::certificate_in(
 
 // --- inputs
 
+// A client has sent its update to the trusted nodes as well, and the executor answers in its turn.
+bool ExecutorOrdering::submit(const verify::CheckedUpdate& update) {
+  if (!update.reports_clock) return true;
+  wire::TrustedSiteMessage message = report();
+  message.mutable_report()->set_clock_report(update.encoded);
+  send_report(box_.others(), message);
+  return true;
+}
+
 void ExecutorOrdering::receive(ServerId from, const verify::Inbound& message) {
   if (const auto* in = std::get_if<verify::Delivered>(&message)) return on_delivered(from, *in);
   if (const auto* in = std::get_if<verify::Reported>(&message)) {

@@ -30,8 +30,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   std::optional<wire::StableCheckpoint> certificate_in(
       const verify::Inbound& message) const override;
 
-  // The client has sent it to the trusted nodes as well, and the executor answers in its turn.
-  bool submit(const verify::CheckedUpdate& /*update*/) override { return true; }
+  bool submit(const verify::CheckedUpdate& update) override;
   void receive(ServerId from, const verify::Inbound& message) override;
   void on_timer(step::TimerName timer) override;
   void on_fetched(const step::Fetched& fetched) override;

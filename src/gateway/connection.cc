@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "common/wall_clock.h"
 #include "gateway/describe.h"
 #include "gateway/local_commands.h"
+#include "gateway/replies.h"
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
-#include "wire/schema.h"
 
 namespace steward::gateway {
 namespace {
@@ -24,6 +25,11 @@ constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
 bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
+
+// These use or forget the watched keys, so the versions of those have to arrive first.
+bool ends_watching(std::string_view name) {
+  return name == "unwatch" || name == "exec" || name == "discard" || name == "reset";
+}
 
 // Whether it may choose another state to read from: what is asked before it is answered first.
 bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
@@ -44,24 +50,6 @@ bool allowed_to_strangers(const LocalCommand* command) {
 bool writes(const kv::Request& request) {
   return std::any_of(request.commands().begin(), request.commands().end(),
                      [](const auto& one) { return needs_update(*kv::find_command(one.args(0))); });
-}
-
-// How many commands an audit::Response answers.
-int values_in(const Bytes& result) {
-  audit::Response response;
-  if (!response.ParseFromString(result)) return 0;
-  return static_cast<int>(
-      wire::count_fields(response.service(), {kv::Response::kValuesFieldNumber}));
-}
-
-// Clients repeat by themselves what was answered CLUSTERDOWN, as they may with reads; an error that
-// they do not know they hand to whoever asked.
-std::string error_text(const Error& error, bool wrote) {
-  const bool unknown = error.code == ErrorCode::kUnknown;
-  if (unknown && wrote) return "UNKNOWN " + error.message;
-  const bool unavailable =
-      unknown || error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kUnhealthy;
-  return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;
 }
 
 }  // namespace
@@ -140,7 +128,8 @@ void Connection::end_broken_input() {
 std::size_t Connection::held_input() const {
   const std::size_t commands =
       backlog_.size() + session_.queued.size() + to_run_.size() + slots_.size();
-  return 2 * (backlog_cost_ + queued_cost_ + to_run_cost_ + round_cost_) +
+  return 2 * (backlog_cost_ + queued_cost_ + to_run_cost_ + round_cost_ +
+              session_.watched.bytes()) +
          commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) + parser_.held() +
          unparsed_.size() + session_.name.size() + session_.library_name.size() +
          session_.library_version.size();
@@ -186,11 +175,13 @@ Connection::Request Connection::make_request(std::size_t values) {
   const bool whole =
       request_.atomic() || (out.update && shared_.accountability &&
                             reader_.size() + round_arguments_ >= limits::kMaxDependencies);
+  const UnixMs now = wall_clock();
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
     more.add(request_.commands(asked_));
     if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
+    if (kv::may_use_time(request_.commands(asked_))) request_.set_client_time_ms(now);
   }
   asked_values_ = out.load.values;
   // The result of a read is not kept, and cannot be lost.
@@ -233,9 +224,10 @@ void Connection::wrap(Request& out) {
 bool Connection::fits_round(const ParsedCommand& next) const {
   if (round_closed_) return false;
   if (slots_.empty()) return true;
-  if (session_.in_transaction || shared_.accountability) {
+  if (session_.in_transaction || shared_.accountability || !session_.watched.empty()) {
     const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
     if (session_.in_transaction && name == "exec") return false;
+    if (!session_.watched.empty() && ends_watching(name)) return false;
     if (shared_.accountability && may_change_view(name)) return false;
     if (shared_.accountability && may_change_user(name, next.command)) return false;
   }
@@ -274,6 +266,7 @@ void Connection::take(ParsedCommand parsed) {
 // Before it runs. An EXEC takes its transaction with it.
 void Connection::reject(std::string_view name, std::string_view problem) {
   session_.transaction_failed |= session_.in_transaction;
+  if (name == "watch" && problem.find(" exceeds ") != BytesView::npos) session_.watched.fail();
   if (name != "exec") return reply_error(problem);
   end_transaction();
   if (problem.starts_with("ERR ")) problem.remove_prefix(4);
@@ -289,6 +282,8 @@ bool Connection::take_control(std::string_view name) {
       session_.in_transaction = true;
       reply_simple("OK");
     }
+  } else if (name == "watch" && session_.in_transaction) {
+    reply_error("ERR WATCH inside MULTI is not allowed");
   } else if (name == "exec") {
     exec();
   } else if (name == "discard") {
@@ -318,6 +313,7 @@ bool Connection::take_control(std::string_view name) {
 void Connection::end_transaction() {
   session_.in_transaction = false;
   session_.transaction_failed = false;
+  session_.watched = {};
   session_.queued = std::vector<ParsedCommand>();  // {} would keep the memory
   queued_cost_ = 0;
 }
@@ -327,12 +323,16 @@ void Connection::exec() {
   const bool failed = session_.transaction_failed;
   const std::size_t cost = queued_cost_;
   std::vector<ParsedCommand> queued = std::move(session_.queued);
+  const WatchedKeys watched = std::move(session_.watched);
   end_transaction();
   if (failed) {
     return reply_error("EXECABORT Transaction discarded because of previous errors.");
   }
+  if (watched.has_failed()) return ready(Bytes(aborted_transaction(session_.protocol)));
   round_closed_ = true;
   request_.set_atomic(true);
+  watched.add_to(request_);
+  if (!watched.empty()) ask_nothing({.kind = Slot::Kind::kCheck, .ordered = true});
   Bytes header;
   write_array_header(queued.size(), header);
   ready(std::move(header));
@@ -356,8 +356,9 @@ void Connection::run_queued() {
 }
 
 void Connection::queue(ParsedCommand parsed) {
-  if (queued_cost_ + parsed.cost > kMaxRequestCost ||
-      session_.queued.size() >= kv::kMaxRequestCommands) {
+  const std::size_t commands = session_.queued.size() + (session_.watched.empty() ? 0 : 1);
+  if (session_.watched.bytes() + queued_cost_ + parsed.cost > kMaxRequestCost ||
+      commands >= kv::kMaxRequestCommands) {
     session_.transaction_failed = true;
     return reply_error(kTransactionTooLarge);
   }
@@ -369,11 +370,16 @@ void Connection::queue(ParsedCommand parsed) {
 void Connection::run(kv::Command command) {
   if (const kv::CommandSpec* spec = kv::find_command(command.args(0))) {
     const bool live = session_.view == audit::VIEW_LIVE;
+    const bool watches = spec->name == "watch";
+    if (watches && (!live || !session_.watched.expect(command))) {
+      session_.watched.fail();
+      if (live) return reply_error(kv::kTooManyWatched);
+    }
     if (!live && needs_update(*spec)) {
       return reply_error("READONLY this state was regenerated for reading; SELECT 0 to write");
     }
     Slot slot;
-    slot.kind = Slot::Kind::kService;
+    slot.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService;
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
     return ask_service(std::move(command), std::move(slot));
   }
@@ -403,9 +409,13 @@ void Connection::run_info(const kv::Command& command) {
   ask_memory(std::move(slot));
 }
 
-// A slot needs a command; DBSIZE would make the connection rest on all who ever made a key.
 void Connection::ask_memory(Slot slot) {
   request_.set_wants_memory(true);
+  ask_nothing(std::move(slot));
+}
+
+// A slot needs a command; DBSIZE would make the connection rest on all who ever made a key.
+void Connection::ask_nothing(Slot slot) {
   kv::Command command;
   command.add_args(slot.keyspace ? "dbsize" : "exists");
   if (!slot.keyspace) command.add_args("");
@@ -478,6 +488,10 @@ void Connection::fill(const Bytes& result) {
   google::protobuf::Arena arena;
   auto& response = *google::protobuf::Arena::CreateMessage<kv::Response>(&arena);
   const bool parsed = response.ParseFromString(result);
+  if (parsed && response.conflict()) {
+    output_ += aborted_transaction(session_.protocol);
+    return finish_round();
+  }
   const kv::Stop stop = response.stop();
   const int most = stop == kv::STOP_NONE ? asked_ : asked_ - 1;
   if (!parsed || (stop == kv::STOP_NONE && response.values().empty()) ||
@@ -518,7 +532,8 @@ void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& value
   for (; done < slots_.size(); ++done) {
     const bool ready = slots_[done].kind == Slot::Kind::kReady;
     if (!ready && used == values.size()) break;
-    fill(slots_[done], ready ? kv::Value::default_instance() : values[used++]);
+    fill(slots_[done], used, ready ? kv::Value::default_instance() : values[used]);
+    if (!ready) ++used;
   }
   if (done == slots_.size()) return finish_round();
   // The rest of the round goes out next, because a limit has ended this request.
@@ -526,30 +541,28 @@ void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& value
   request_.mutable_commands()->DeleteSubrange(0, used);
 }
 
-// Appends one reply to the output.
-void Connection::fill(const Slot& slot, const kv::Value& value) {
+// Appends one reply to the output. `command` is the number of the slot's command, if it has one.
+void Connection::fill(const Slot& slot, int command, const kv::Value& value) {
   switch (slot.kind) {
     case Slot::Kind::kReady:
       output_ += slot.text;
       return;
-    case Slot::Kind::kService:
-      return write_value(value, slot.protocol, output_);
-    case Slot::Kind::kConfig: {
-      if (value.has_error()) return write_value(value, slot.protocol, output_);
-      kv::Value settings;
-      settings.ParseFromString(slot.text);
-      // Servers and rules that do not tell it have no limit.
-      maxmemory_in(settings)->set_bulk(std::to_string(memory_ ? memory_->limit() : 0));
-      return write_value(settings, slot.protocol, output_);
+    case Slot::Kind::kCheck:
+      return;
+    case Slot::Kind::kWatch:
+    case Slot::Kind::kService: {
+      const kv::Command& asked = request_.commands(command);
+      const auto too_old = version_error(asked, value);
+      const kv::Value& answer = too_old ? *too_old : value;
+      if (slot.kind == Slot::Kind::kService) return write_value(answer, slot.protocol, output_);
+      return write_value(session_.watched.take(asked, answer), slot.protocol, output_);
     }
-    case Slot::Kind::kInfo: {
-      kv::Value info;
-      std::string text = slot.text;
-      if (value.has_integer() && slot.memory && memory_) text += describe_memory(text, *memory_);
-      if (value.has_integer() && slot.keyspace) text += describe_keyspace(text, value.integer());
-      info.mutable_verbatim()->set_text(std::move(text));
-      return write_value(info, slot.protocol, output_);
-    }
+    case Slot::Kind::kConfig:
+      return write_value(value.has_error() ? value : with_maxmemory(slot.text, memory_),
+                         slot.protocol, output_);
+    case Slot::Kind::kInfo:
+      return write_value(completed_info({slot.text, slot.keyspace, slot.memory}, value, memory_),
+                         slot.protocol, output_);
   }
 }
 
@@ -560,7 +573,9 @@ void Connection::fill_all(std::string_view error) {
   if (request_.atomic() && !error.empty()) {
     write_value(value, session_.protocol, output_);
   } else {
-    for (const Slot& slot : slots_) fill(slot, value);
+    for (int command = 0; const Slot& slot : slots_) {
+      fill(slot, slot.kind == Slot::Kind::kReady ? 0 : command++, value);
+    }
   }
   finish_round();
 }

@@ -71,11 +71,12 @@ class Connection {
  private:
   // One reply to come, or text of finished ones.
   struct Slot {
-    enum class Kind { kReady, kService, kInfo, kConfig };
+    // kCheck has no reply. It makes a transaction with watched keys an update in any case.
+    enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck };
     Kind kind = Kind::kReady;
     bool ordered = false;  // kService: needs an update
     Protocol protocol = Protocol::kResp2;
-    Bytes text;  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
+    Bytes text = {};  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
     bool memory = false;  // kInfo: which sections follow
     bool keyspace = false;
   };
@@ -99,6 +100,7 @@ class Connection {
   void run(kv::Command command);
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
+  void ask_nothing(Slot slot);
   void ask_service(kv::Command command, Slot slot);
   void note_author(const kv::Command& command);
   void end_transaction();
@@ -108,7 +110,7 @@ class Connection {
   void reply_simple(std::string_view text);
   void ready(Bytes text);
 
-  void fill(const Slot& slot, const kv::Value& value);
+  void fill(const Slot& slot, int command, const kv::Value& value);
   void fill_all(std::string_view error);
   void fill(const Bytes& result);
   void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);

@@ -151,7 +151,7 @@ void run_command_getkeys(Shared& /*shared*/, Session& /*session*/, const kv::Com
   for (int i = 2; i < command.args_size(); ++i) inner.add_args(command.args(i));
   const kv::CommandSpec* spec = find_any(inner.args(0));
   if (spec == nullptr) return kv::set_error(reply, "ERR Invalid command specified");
-  if (spec->first_key == 0) {
+  if (spec->first_key == 0 && !spec->runs_script()) {
     return kv::set_error(reply, "ERR The command has no key arguments");
   }
   if (!spec->accepts(inner.args_size())) {
@@ -174,7 +174,11 @@ void run_command_info(Shared& shared, Session& session, const kv::Command& comma
 
 void run_command_list(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
                       kv::Value& reply) {
-  if (command.args_size() > 2) return kv::set_error(reply, kv::kSyntaxError);
+  if (command.args_size() > 2) {
+    const bool filters = kv::lower_case(command.args(2)) == "filterby";
+    return kv::set_error(reply,
+                         filters ? "ERR Steward does not support FILTERBY" : kv::kSyntaxError);
+  }
   kv::Values& names = *reply.mutable_array();
   for (const kv::CommandSpec* spec : all_commands()) {
     names.add_values()->set_bulk(std::string(spec->name));
@@ -263,10 +267,13 @@ std::string describe_memory(const std::string& before, const kv::Memory& memory)
          "\r\nmaxmemory:" + std::to_string(memory.limit()) + "\r\nmaxmemory_policy:noeviction\r\n";
 }
 
-std::string describe_keyspace(const std::string& before, std::int64_t keys) {
+std::string describe_keyspace(const std::string& before, std::int64_t keys,
+                              std::uint64_t deadlines) {
   std::string text = before.empty() ? "" : "\r\n";
   text += "# Keyspace\r\n";
-  if (keys > 0) text += "db0:keys=" + std::to_string(keys) + ",expires=0,avg_ttl=0\r\n";
+  if (keys > 0)
+    text += "db0:keys=" + std::to_string(keys) + ",expires=" + std::to_string(deadlines) +
+            ",avg_ttl=0\r\n";
   return text;
 }
 

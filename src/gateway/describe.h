@@ -37,6 +37,7 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command);
 
 // These sections, as they follow `before`.
 std::string describe_memory(const std::string& before, const kv::Memory& memory);
-std::string describe_keyspace(const std::string& before, std::int64_t keys);
+std::string describe_keyspace(const std::string& before, std::int64_t keys,
+                              std::uint64_t deadlines);
 
 }  // namespace steward::gateway

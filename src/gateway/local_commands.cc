@@ -8,6 +8,7 @@
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/reply.h"
+#include "service/kv/unsupported.h"
 
 namespace steward::gateway {
 namespace {
@@ -46,6 +47,12 @@ void run_select(Shared& shared, Session& session, const kv::Command& command, kv
   }
   if (*index != 0) return kv::set_error(reply, "ERR DB index is out of range");
   session.view = audit::VIEW_LIVE;
+  kv::set_ok(reply);
+}
+
+void run_unwatch(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
+                 kv::Value& reply) {
+  session.watched = {};
   kv::set_ok(reply);
 }
 
@@ -99,7 +106,12 @@ void run_client_info(Shared& /*shared*/, Session& session, const kv::Command& /*
 
 void run_client_list(Shared& shared, Session& /*session*/, const kv::Command& command,
                      kv::Value& reply) {
-  if (command.args_size() > 2) return kv::set_error(reply, kv::kSyntaxError);
+  if (command.args_size() > 2) {
+    const std::string filter = lower_case(command.args(2));
+    const bool is_known = filter == "type" || filter == "id";
+    return kv::set_error(reply, is_known ? "ERR Steward does not support the filters of CLIENT LIST"
+                                         : kv::kSyntaxError);
+  }
   std::string lines;
   for (const auto& [id, session] : shared.sessions) {
     lines += describe_session(*session) + "\n";
@@ -374,6 +386,8 @@ constexpr LocalCommand kLocalCommands[] = {
           "connection", "6.2.0", "Makes the connection as if it were new", nullptr),
     local("select", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
           "Selects a database; there is only 0", run_select),
+    local("unwatch", 1, kControlFlags, "fast transaction", "transactions", "2.2.0",
+          "Forgets the watched keys", run_unwatch),
 };
 
 const LocalCommand* find_row(std::string_view name) {
@@ -397,6 +411,17 @@ std::string unknown_subcommand_error(const LocalCommand& container, std::string_
   return "ERR unknown subcommand '" + std::string(quoted) + "'. Try " + name + " HELP.";
 }
 
+// It begins like Redis' error, by which libraries recognise a server that lacks a command.
+std::optional<std::string> unsupported_error(const kv::Command& command,
+                                             const kv::CommandSpec* container) {
+  const bool is_sub = container != nullptr;
+  const std::string word = command.args(is_sub ? 1 : 0).substr(0, 64);
+  const std::string prefix = is_sub ? std::string(container->name) + "|" : "";
+  if (!kv::is_unsupported(prefix + lower_case(word))) return std::nullopt;
+  return std::string("ERR unknown ") + (is_sub ? "subcommand '" : "command '") + word +
+         "': Steward does not support it";
+}
+
 }  // namespace
 
 std::span<const LocalCommand> local_commands() { return kLocalCommands; }
@@ -409,10 +434,11 @@ const LocalCommand* find_local(const kv::Command& command) {
 }
 
 std::optional<std::string> check_command(const kv::Command& command) {
-  if (kv::find_command(command.args(0)) != nullptr) return kv::check_call(command);
+  if (kv::find_command(command.args(0)) != nullptr) return kv::check_call(command, Rules::newest());
   const LocalCommand* row = find_local(command);
   if (row == nullptr) {
     const kv::CommandSpec* container = find_any(command.args(0));
+    if (auto error = unsupported_error(command, container)) return error;
     if (container == nullptr) return "ERR " + kv::unknown_command_error(command);
     return unknown_subcommand_error(*find_row(container->name), command.args(1));
   }

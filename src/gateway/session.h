@@ -13,6 +13,7 @@
 #include "gateway/access.h"
 #include "gateway/resp.h"
 #include "gateway/users.h"
+#include "gateway/watched_keys.h"
 #include "net/occasional_log.h"
 #include "service/audit/audit.pb.h"
 
@@ -37,6 +38,7 @@ struct Session {
   bool transaction_failed = false;
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
   std::vector<ParsedCommand> queued;    // by MULTI
+  WatchedKeys watched;
   Clock::time_point connected{};
   Clock::time_point active{};
 };

@@ -5,6 +5,7 @@
 #include <future>
 #include <thread>
 
+#include "common/wall_clock.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
 #include "process/backend.h"
@@ -108,7 +109,9 @@ class Client::Impl {
     kv::Request request;
     kv::Command& command = *request.add_commands();
     for (Bytes& word : words) command.add_args(std::move(word));
-    if (const auto problem = kv::check_call(command)) return done(bad_input(*problem));
+    if (const auto problem = kv::check_call(command, Rules::newest()))
+      return done(bad_input(*problem));
+    if (kv::may_use_time(command)) request.set_client_time_ms(wall_clock());
     const bool update = kv::find_command(command.args(0))->write != nullptr;
     Bytes payload = request.SerializeAsString();
     if (accountability_) payload = provenance_.request(std::move(payload), update);

@@ -1,6 +1,8 @@
 // What both architectures do with clients' updates in the same way.
 #pragma once
 
+#include <algorithm>
+#include <variant>
 #include <vector>
 
 #include "site/application.h"
@@ -14,6 +16,14 @@ inline constexpr Duration kGatherUpdatesFor = 2ms;
 
 inline site::UpdateKey key_of(const verify::CheckedUpdate& update) {
   return {update.client, update.session, update.timestamp};
+}
+
+// Below their cluster version, older programs may still run, and would refuse a batch that holds a
+// clock report. No correct server makes one then.
+inline bool forwards_early_clock_report(const verify::Inbound& message, Rules rules) {
+  const auto* in = std::get_if<verify::ForwardedUpdates>(&message);
+  return in != nullptr && !rules.has(Feature::kAgreedTime) &&
+         std::ranges::any_of(in->updates, &verify::CheckedUpdate::reports_clock);
 }
 
 // Sends encoded updates in as few messages as the limits allow. `overdue` tells a leader that it

@@ -4,7 +4,7 @@ steward_library(admission
     epoch/question_routes.cc heavy_keys.cc
   DEPS steward_verify steward_epochs HEADERS wire JOINED)
 steward_library(replica
-  SOURCES epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
+  SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
     server.cc
   DEPS steward_admission steward_delivery steward_state HEADERS wire JOINED)
 steward_test(replica

@@ -10,6 +10,8 @@
 #include "ordering/counters.h"
 #include "ordering/operator_commands.h"
 #include "ordering/ordering.h"
+#include "ordering/updates.h"
+#include "replica/clock_reporter.h"
 #include "replica/epoch/handover.h"
 #include "replica/epoch/joining_server.h"
 #include "replica/epoch/outsider.h"
@@ -73,7 +75,8 @@ class WiredServer final : public Server {
   void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
   void on_query(step::ConnectionId connection, const wire::Query& query);
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
-  void on_timer(step::TimerName timer);
+  void on_timer(step::TimerName timer, UnixMs clock);
+  void report_clock(UnixMs clock);
   void on_fetched(const step::Fetched& fetched);
   void on_initial_state(const step::Fetched& fetched);
   void step_while_stopped(const Input& input);
@@ -92,6 +95,7 @@ class WiredServer final : public Server {
   state::CheckpointStore checkpoints_;
   state::StateTransfer transfer_;
   state::SnapshotHolder holder_;
+  ClockReporter reporter_;
   EpochExchange exchange_;
   Handover handover_;
   std::unique_ptr<ordering::Ordering> ordering_;
@@ -105,12 +109,13 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
       maintenance_(epoch_.cluster, epoch_.nonce, options.records, snapshots_, box_),
       execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
-                 initial_digest(chain)),
+                 initial_digest(chain), state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
       answers_(execution_, box_, chain.current().number),
       forks_(epoch_.cluster, box_),
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
       transfer_(execution_, snapshots_, forks_),
       holder_(execution_, box_),
+      reporter_(epoch_, options.signer, execution_, box_),
       exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_) {}
 
@@ -242,7 +247,7 @@ step::Output WiredServer::step(Input input) try {
   const Overloaded take{
       [&](FromServer& in) { on_server_message(in); },
       [&](FromClient& in) { on_client_message(in); },
-      [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
+      [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer), in.clock); },
       [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
       [&](Resting& in) { ordering_->throttle(std::move(in.clients)); },
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
@@ -282,6 +287,7 @@ void WiredServer::on_server_message(const FromServer& input) {
     return snapshots_.on(snapshots_.routes().take(from, *request), *request);
   }
   if (!has_started_) return fetch_newer_snapshot(input);
+  if (ordering::forwards_early_clock_report(*input.message, execution_.rules())) return;
   if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
     const wire::Introduction& body = in->body;
     if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
@@ -346,7 +352,7 @@ void WiredServer::on_status_request(step::ConnectionId connection,
   box_.tell_status(connection, request.id(), std::move(reply));
 }
 
-void WiredServer::on_timer(step::TimerName timer) {
+void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
   using Class = step::TimerClass;
   const auto [type, number] = timer;
   if (type == Class::kFetch) return on_fetched(transfer_.on_timer(number != 0));
@@ -354,6 +360,7 @@ void WiredServer::on_timer(step::TimerName timer) {
   if (type == Class::kMovePages) return snapshots_.on_move_timer();
   if (type == Class::kReads) return answers_.on_timer(number);
   if (type == Class::kHold) return holder_.on_timer();
+  if (type == Class::kClock) return report_clock(clock);
   if (type == Class::kEpochPoll || type == Class::kHandover || type == Class::kPrefetch ||
       type == Class::kFinalStateStored) {
     return on_initial_state(handover_.on_timer(type));
@@ -367,6 +374,10 @@ void WiredServer::on_timer(step::TimerName timer) {
     return checkpoints_.on_timer(number, {own, wide}, maintenance_.repaired_bytes());
   }
   ordering_->on_timer(timer);
+}
+
+void WiredServer::report_clock(UnixMs clock) {
+  if (const auto report = reporter_.on_timer(clock)) (void)ordering_->submit(*report);
 }
 
 void WiredServer::on_fetched(const step::Fetched& fetched) {
@@ -410,6 +421,7 @@ step::Output WiredServer::finish_step() {
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   out.executed = execution_.take_executed();
   holder_.finish_step();
+  reporter_.finish_step();
   handover_.finish_step(fetchable_checkpoint());
 
   // 3. The ordering may have begun a transfer, and execution may have written records.

@@ -32,6 +32,7 @@ struct FromClient {
 };
 struct TimerFired {
   step::TimerId timer = 0;
+  UnixMs clock = 0;  // the host's time of day, which the server only reports
 };
 struct SigningDone {
   site::SigningResult result;

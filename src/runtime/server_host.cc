@@ -5,6 +5,7 @@
 
 #include "common/features.h"
 #include "common/log.h"
+#include "common/wall_clock.h"
 #include "crypto/secret.h"
 #include "runtime/agreed_settings.h"
 #include "runtime/counters.h"
@@ -78,7 +79,7 @@ ServerHost::ServerHost(ServerHostOptions options)
         if (timer == kClientsTimer) return from_clients_.resume();
         if (timer == kWriteTimer) return write(false, {});
         if (timer == kPublishTimer) return publish();
-        step(replica::TimerFired{timer});
+        step(replica::TimerFired{timer, wall_clock()});
       }),
       verifying_(options_.verify_threads),
       verifying_clients_(options_.verify_threads),

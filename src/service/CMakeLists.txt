@@ -5,10 +5,17 @@ steward_library(service
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/handlers.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
     kv/request_runner.cc kv/key_hash.cc audit/legacy/writer_buckets.cc
-  DEPS steward_records steward_accountability PkgConfig::sodium HEADERS wire JOINED)
+    audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/float_command.cc
+    kv/key_commands.cc kv/later_commands.cc kv/script_commands.cc kv/script_store.cc
+    kv/set_options.cc kv/unsupported.cc
+  DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
+  HEADERS wire JOINED)
+# Its header takes long to compile.
+set_source_files_properties(kv/float_command.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 steward_proto(steward_service audit/audit.proto kv/kv.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
     audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
     kv/kv_store_test.cc kv/legacy/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
     audit/history_in_records_test.cc kv/request_runner_test.cc kv/keyspace_test.cc
+    kv/expiry_test.cc audit/deadlines_and_scripts_test.cc
   DEPS steward_service HEADERS wire JOINED)

@@ -3,7 +3,7 @@ steward_library(sim
     attacks_forgery.cc
     attacks_leading.cc attacks_misfiled.cc attacks_mutation.cc attacks_site.cc attacks_steward.cc
     attacks_wide.cc bad_client.cc bit_rot.cc changes.cc checker.cc checker_steward.cc costs.cc
-    cpu.cc disk.cc     durability.cc effects.cc event_queue.cc fault_plan.cc flat.cc keys.cc liveness.cc machine.cc
+    cpu.cc disk.cc     durability.cc effects.cc event_queue.cc fault_plan.cc flat.cc keys.cc lease_users.cc liveness.cc machine.cc
     measurement.cc naive_account.cc network.cc reception.cc reconfigurer.cc
     reference.cc restored_start.cc run.cc
     seeds.cc shorten.cc site_checker.cc site_clients.cc steady_attack.cc steward_words.cc story.cc

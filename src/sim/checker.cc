@@ -189,6 +189,7 @@ void Checker::server_executed(ServerId server, const step::Executed& executed) {
   first_.agreed_ = sequence;
   first_.reference_->begin_batch();
   for (const Bytes& item : executed.batch->items) execute_update(sequence, item);
+  first_.reference_->end_batch();
 }
 
 void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
@@ -196,12 +197,17 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
   wire::Update update;
   const bool valid =
       outer.ParseFromString(signed_update) && update.ParseFromString(outer.update()) &&
-      keys_->is_client(update.client()) &&
+      (keys_->is_client(update.client()) ||
+       (keys_->find_server(update.client()) && update.payload().empty())) &&
       keys_->signatures->verify(update.client(), wire::client_statement(domain_, outer.update()),
                                 outer.signature());
   if (!valid) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;
+  }
+  if (!keys_->is_client(update.client())) {
+    ++first_.clock_reports_;
+    return first_.reference_->report_clock(sequence, update, config_, *keys_);
   }
   auto result = first_.reference_->execute(sequence, update, outer.update(),
                                            keys_->is_reader(update.client()));

@@ -2,7 +2,8 @@
 // Byzantine servers say of themselves is not listened to:
 //   agreement      the same batch at each global sequence at every server; equal state digests
 //   order          a server executes sequence after sequence; only a restart goes back
-//   validity       what is executed is, byte for byte, what a client of the cluster signed
+//   validity       what is executed is, byte for byte, what a client of the cluster signed, or a
+//                  server's clock report
 //   one word       one vote of a server for each slot in its whole life, and none below its promise
 //   persist        what a vote promises is durable when it leaves (durability.h)
 //   no going back  views, stable checkpoints and executed sequences only grow between restarts
@@ -49,6 +50,8 @@ class Checker {
   Checker& begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain);
   Checker& of_epoch(std::uint32_t number) { return number == 0 ? *this : *later_.at(number - 1); }
 
+  void count_clocks_as(const ClusterConfig& config) { config_ = config; }  // that of its epoch
+
   // From now on a Byzantine server.
   void distrust(ServerId server) { distrusted_.insert(server); }
   bool distrusts(ServerId server) const { return distrusted_.contains(server); }
@@ -91,6 +94,8 @@ class Checker {
   const std::vector<std::string>& violations() const { return violations_; }
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
   Rules rules() const { return reference_->rules(); }  // after that sequence
+  bool has_deadlines() const { return reference_->has_deadlines(); }
+  std::uint64_t clock_reports() const { return clock_reports_; }
   std::uint64_t updates_executed() const { return updates_; }
   std::uint64_t digests_compared() const { return digests_compared_; }
   // Where sites run Steward: Proposals and Accepts that were sent to other sites, each once for
@@ -136,6 +141,7 @@ class Checker {
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;
   const wire::Domain domain_;
+  ClusterConfig config_;
   Checker& first_ = *this;
   std::vector<std::unique_ptr<Checker>> later_;
   std::optional<Reference> reference_;  // only in the first
@@ -153,6 +159,7 @@ class Checker {
   std::set<ServerId> distrusted_;
   std::multimap<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
   std::uint64_t updates_ = 0;
+  std::uint64_t clock_reports_ = 0;
   std::uint64_t digests_compared_ = 0;
   std::uint64_t wide_proposals_ = 0;
   std::uint64_t wide_accepts_ = 0;

@@ -461,7 +461,8 @@ void Machine::set_timer(step::TimerId timer, Duration when) {
     timers_.erase(timer);
     env_.trace.add(Trace::Event::kTimer);
     env_.trace.add(timer);
-    step(std::make_shared<std::optional<replica::Input>>(replica::TimerFired{timer}));
+    const UnixMs clock = env_.clocks.of_server(self_, is_corrupt(), env_.events.now());
+    step(std::make_shared<std::optional<replica::Input>>(replica::TimerFired{timer, clock}));
   });
 }
 

@@ -19,6 +19,7 @@
 #include "sim/network.h"
 #include "sim/reception.h"
 #include "sim/trace.h"
+#include "sim/wall_clocks.h"
 #include "verify/verifier.h"
 
 namespace steward::sim {
@@ -50,6 +51,7 @@ struct Environment {
   bool throttles = false;                                    // heavy keys, as a real server does
   std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
   SharedCores* cores = nullptr;
+  WallClocks clocks = {};
 };
 
 // A server's key, and what it knows of its cluster apart from its disk.

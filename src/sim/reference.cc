@@ -6,6 +6,7 @@
 
 #include "crypto/sha256.h"
 #include "service/batch_budget.h"
+#include "service/timed.h"
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
 #include "wire/sessions.h"
@@ -28,6 +29,41 @@ void Reference::set_rules(Rules rules) {
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
   begin_batch_of(*service_);
+}
+
+void Reference::end_batch() {
+  if (has_deadlines()) dynamic_cast<Timed&>(*service_).remove_expired();
+}
+
+bool Reference::has_deadlines() const {
+  const auto* timed = dynamic_cast<const Timed*>(service_.get());
+  return timed != nullptr && timed->has_deadlines();
+}
+
+// It tries each reading as the time, and counts the servers and sites that have reached it.
+void Reference::report_clock(Sequence sequence, const wire::Update& report,
+                             const ClusterConfig& config, const crypto::KeyDirectory& keys) {
+  auto* timed = dynamic_cast<Timed*>(service_.get());
+  if (!admit(sequence, report) || timed == nullptr) return;
+  clocks_[report.client()] = report.clock_ms();
+  for (const auto& [unused, time] : clocks_) {
+    std::map<SiteId, std::uint32_t> reached;
+    for (const auto& [key, clock] : clocks_) {
+      if (const auto server = keys.find_server(key); server && clock >= time)
+        ++reached[server->site];
+    }
+    std::uint32_t holders = 0;
+    std::uint32_t servers = 0;
+    std::uint32_t sites = 0;
+    for (SiteId site = 0; site < config.sites.size(); ++site) {
+      holders += config.sites[site].holders().peers;
+      servers += reached[site];
+      sites += reached[site] >= config.sites[site].holders().one_correct() ? 1U : 0U;
+    }
+    if (sites >= config.quorums().one_correct() && servers >= std::min(holders, 2U)) {
+      timed->advance_time(time);
+    }
+  }
 }
 
 bool Reference::admit(Sequence sequence, const wire::Update& update) {
@@ -65,7 +101,8 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
     return std::to_string(rules_.number());
   }
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
-    return service_->apply_from({update.client(), encoded}, update.payload());
+    return service_->apply_from({update.client(), encoded, keys_->is_operator(update.client())},
+                                update.payload());
   }
   Bytes results;
   std::uint32_t number = 0;

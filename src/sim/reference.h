@@ -12,6 +12,7 @@
 #include "common/features.h"
 #include "common/ids.h"
 #include "crypto/key_directory.h"
+#include "steward/cluster_config.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
 
@@ -24,11 +25,17 @@ class Reference {
             std::size_t most_sessions);
 
   void begin_batch();
+  void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
   // a step of a restore or of a change of the configuration. Simulated read-only clients only try
   // to write, so their updates have no effect and an empty result.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
                                bool is_read_only);
+
+  // `config` and `keys` are those of the report's epoch.
+  void report_clock(Sequence sequence, const wire::Update& report, const ClusterConfig& config,
+                    const crypto::KeyDirectory& keys);
+  bool has_deadlines() const;
 
   // A restore that ends before any other update has the effect of these.
   void expect_restore(std::vector<wire::Update> history) { restored_ = std::move(history); }
@@ -53,6 +60,7 @@ class Reference {
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
+  std::map<Bytes, UnixMs> clocks_;  // by server
   std::vector<wire::Update> restored_;
 };
 

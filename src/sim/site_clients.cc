@@ -169,6 +169,7 @@ void SiteClients::take(std::size_t process, const Bytes& from, const wire::Clien
 }
 
 void SiteClients::start() {
+  has_started_ = true;
   stopped_ = false;
   for (std::size_t user = 0; user < users_.size(); ++user) {
     const auto place = static_cast<std::int64_t>(user);

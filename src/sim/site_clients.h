@@ -67,6 +67,8 @@ class SiteClients {
   // From now on they may not find what they wrote: an operator has it taken out of the state.
   void may_lose_writes() { may_lose_writes_ = true; }
   bool idle() const;
+  // Whether the users have started, have not been stopped, and can believe their answers.
+  bool are_asking() const { return has_started_ && !stopped_ && !deceived_; }
 
   // An operator of this site asks or gives an order, whose outcome the checker looks at like all.
   using Done = std::function<void(const Result<Bytes>& result)>;
@@ -148,6 +150,7 @@ class SiteClients {
   std::uint64_t next_name_ = 0;
   std::uint64_t next_nonce_ = 0;
   std::uint64_t requests_ = 0;
+  bool has_started_ = false;
   bool stopped_ = false;
   bool deceived_ = false;
   bool may_lose_writes_ = false;

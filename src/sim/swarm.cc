@@ -103,6 +103,7 @@ class MechanismDraw {
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
     draw_values();
+    draw_leases();
     draw_admission();
     draw_renewal();
     if (chosen("the cluster starts from a snapshot", 8)) {
@@ -244,6 +245,22 @@ class MechanismDraw {
     // The checker's model of accountability knows no refused writes.
     workload.reserves =
         !run_.config.accountability.enabled && chosen("results outgrow their reservations", 4);
+  }
+
+  // The checker's model of accountability knows no deadlines.
+  void draw_leases() {
+    if (run_.config.accountability.enabled || !chosen("users take leases", 4)) return;
+    run_.world.lease_users = 1;
+    run_.world.clocks.seed = random_.next();
+    run_.world.has_burst_of_deadlines = chosen("many keys expire at once", 4);
+    // Beside f Byzantine servers, a wrong clock would be one fault too many.
+    const auto& sites = run_.config.sites;
+    const bool has_two_clocks = sites.size() > 1 || sites[0].holders().peers > 1;
+    if (options_.byzantine || !has_two_clocks || !chosen("a clock is a year ahead", 2)) return;
+    const auto site = static_cast<SiteId>(random_.below(sites.size()));
+    const auto holder = static_cast<ServerIndex>(random_.below(sites[site].holders().peers));
+    run_.world.clocks.year_ahead = ServerId{site, sites[site].first_holder() + holder};
+    run_.world.clocks.corrected_at = 2 * some_moment();
   }
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.

@@ -18,6 +18,7 @@ constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
 
 // Adversaries draw apart from the world, so that one without is the same world otherwise.
 constexpr std::uint64_t kAdversarySeed = 0xadce54a21eULL;
+constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
 constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
 
 // Of the service's hash table; the same in every run.
@@ -93,7 +94,9 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    options.admission,
                    options.throttles,
                    options.bad_client_bytes,
-                   options.cores > 0 ? &cores_ : nullptr},
+                   options.cores > 0 ? &cores_ : nullptr,
+                   options.clocks},
+      lease_users_(environment_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines),
       chain_(keys_.first_epoch(config_)),
       processes_(options.workload.processes),
       disk_(options.disk),
@@ -116,6 +119,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
         [this, site](std::size_t process, const Bytes& to, const Frame& frame) {
           carry_to_server(site, process, to, frame);
         }));
+    for (std::uint32_t i = 0; i < options.lease_users; ++i) lease_users_.add(*clients_.back());
     for (ServerIndex index = 0; index < config_.sites[site].members(); ++index) {
       const ServerId id{site, index};
       machines_[id] = make_machine(id, {keys_.servers.at(id), chain_});
@@ -173,8 +177,9 @@ bool World::settle(Duration bound) {
   const Duration end = events_.now() + bound;
   while (!settled()) {
     if (events_.now() >= end) {
-      checker_.violation("liveness: after " + std::to_string(bound.count() / 1'000'000) +
-                         " s without faults clients still wait or servers still differ");
+      checker_.violation(
+          "liveness: after " + std::to_string(bound.count() / 1'000'000) +
+          " s without faults clients still wait, servers still differ or keys have not expired");
       return false;
     }
     run_for(kSettleStep);
@@ -192,6 +197,7 @@ bool World::settle(Duration bound) {
 }
 
 bool World::settled() {
+  if (checker_.has_deadlines()) return false;
   for (SiteId site = 0; site < clients_.size(); ++site) {
     if (!deceives_clients(site) && !clients_[site]->idle()) return false;
   }
@@ -253,6 +259,7 @@ void World::distrust_site(SiteId site) {
 }
 
 void World::watch_disks(const epochs::EpochPtr& epoch) {
+  checker_.of_epoch(epoch->number).count_clocks_as(epoch->config);
   checker_.of_epoch(epoch->number)
       .sites()
       .look_at_disks(

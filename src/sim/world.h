@@ -10,6 +10,7 @@
 #include "sim/attacks.h"
 #include "sim/bad_client.h"
 #include "sim/fault_plan.h"
+#include "sim/lease_users.h"
 #include "sim/reconfigurer.h"
 #include "sim/restored_start.h"
 #include "sim/site_clients.h"
@@ -35,6 +36,9 @@ struct WorldOptions {
   std::size_t bad_client_bytes = 0;
   std::optional<Testbed> testbed = {};  // in place of the links of the cluster file
   std::uint32_t cores = 0;              // that all servers share; 0: each has its own
+  std::uint32_t lease_users = 0;        // of each site (lease_users.h)
+  bool has_burst_of_deadlines = false;
+  WallClocks clocks = {};
   // What happens, for people to read, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;
 };
@@ -61,8 +65,9 @@ class World {
   void start_with_restore(SiteId site);
   bool is_restoring() const { return is_restoring_; }
   void stop_clients();  // what is under way goes on
-  // Runs until no client waits and all servers that run have executed the same history, which is
-  // compared; at most for `bound`. False, and a violation, when that was not enough.
+  // Runs until no client waits, no key has a deadline and all servers that run have executed the
+  // same history, which is compared; at most for `bound`. False, and a violation, when that was not
+  // enough.
   bool settle(Duration bound);
 
   // A server that crashed twice comes back with its second Restart.
@@ -125,6 +130,7 @@ class World {
   const std::map<ServerId, std::unique_ptr<Machine>>& machines() const { return machines_; }
   const std::vector<std::unique_ptr<SiteClients>>& all_clients() const { return clients_; }
   const std::vector<std::unique_ptr<BadClient>>& bad_clients() const { return bad_clients_; }
+  const LeaseUsers& lease_users() const { return lease_users_; }
   Network& network() { return network_; }
   const Network& network() const { return network_; }
   Checker& checker() { return checker_; }
@@ -231,6 +237,7 @@ class World {
   Ambushes ambushes_;
   SharedCores cores_;
   Environment environment_;
+  LeaseUsers lease_users_;
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Machine>> others_;  // that join, were added or were replaced
   std::vector<std::unique_ptr<Machine>> former_twins_;

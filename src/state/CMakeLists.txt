@@ -3,14 +3,14 @@ steward_library(state_without_records
   SOURCES change_state.cc client_table.cc fork_watch.cc
   DEPS steward_step HEADERS wire JOINED)
 steward_library(state
-  SOURCES checkpoint_store.cc client_answers.cc execution.cc routes.cc
+  SOURCES agreed_clock.cc checkpoint_store.cc client_answers.cc execution.cc routes.cc
     idle_compaction.cc order_trace.cc page_set.cc page_staging.cc record_maintenance.cc
     record_repair.cc restore.cc restore_steps.cc scrubber.cc snapshot_holder.cc snapshot_walk.cc
     snapshots.cc state_donor.cc state_fetch.cc state_transfer.cc
     stored_checkpoint.cc stored_records.cc stored_states.cc transfer.cc wishes.cc
   DEPS steward_state_without_records steward_records HEADERS wire JOINED)
 steward_test(state
-  SOURCES change_state_test.cc checkpoint_store_test.cc client_table_test.cc execution_test.cc
+  SOURCES agreed_clock_test.cc change_state_test.cc checkpoint_store_test.cc client_table_test.cc execution_test.cc
     fork_watch_test.cc
     idle_compaction_test.cc order_trace_test.cc page_set_test.cc page_staging_test.cc
     record_maintenance_test.cc record_repair_test.cc restore_test.cc routes_test.cc

@@ -53,7 +53,8 @@ std::vector<site::UpdateKey> ClientAnswers::send_replies() {
   std::vector<site::UpdateKey> answered;
   for (wire::Reply& reply : execution_.take_replies()) {
     answered.push_back({reply.client(), reply.session(), reply.timestamp()});
-    tell(std::move(reply));
+    // A server that is connected as a guest would take this for the answer to its question.
+    if (!execution_.clock().has_reading_of(reply.client())) tell(std::move(reply));
   }
   schedule_waiting();
   return answered;

@@ -15,6 +15,9 @@ inline constexpr metrics::Counter kTooManyReads{{
 inline constexpr metrics::Counter kHeldBackByRestore{{
     "state_held_back_by_restore", kMessages, "request: a restore is under way",
     "A client's request was dropped because a restore is under way."}};
+inline constexpr metrics::Counter kClockReports{{
+    "state_clock_reports", kEvents, "clock: reported",
+    "This server has reported its clock, because a deadline has passed."}};
 inline constexpr metrics::Counter kFilesRestored{{
     "state_files_restored", kEvents,
     "records: files were deleted while in use, and have been written again",

@@ -41,13 +41,16 @@ Bytes run_pack(BytesView pack, const StateMachine& service, Run run) {
 
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys,
-                     const ClientTable::Limits& table, std::optional<crypto::Digest> initial)
+                     const ClientTable::Limits& table, std::optional<crypto::Digest> initial,
+                     ClockQuorums clocks)
     : keys_(std::move(keys)),
       service_(std::move(service)),
+      timed_(dynamic_cast<Timed*>(service_.get())),
       pages_(pages),
       table_(table),
       restore_(*service_, pages),
       change_(keys_.get()),
+      clock_(std::move(clocks)),
       initial_digest_(initial) {
   set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
@@ -74,6 +77,7 @@ void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   const Sequence now = position();
   begin_batch_of(*service_);
   for (const Bytes& update : batch->items) execute_update(now, update);
+  if (deadlines() != nullptr) timed_->remove_expired();
   if (unmoved_bytes() > 0) service_->move_to_records(kMovedEachBatch);
   pages_.forest()->compact();
   done_.push_back({now, batch});
@@ -119,10 +123,17 @@ void Execution::execute_update(Sequence sequence, BytesView signed_update) {
 }
 
 Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
+  if (keys_ != nullptr && is_clock_report(update, *keys_, rules_)) {
+    ++updates_;
+    clock_.report(update.client(), update.clock_ms());
+    if (timed_ != nullptr) timed_->advance_time(clock_.now());
+    return {};
+  }
   const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
   const UpdateKind kind = kind_of(update, is_operator, rules_);
   if (kind == UpdateKind::kRestoreStep) {
-    Bytes result = restore_.execute(update.payload(), updates_++);
+    Bytes result = restore_.execute(update.payload(), updates_of_clients());
+    ++updates_;
     if (const auto words = restore_.take_order()) {
       orders_.add(position(), update.client(), *words, rules_);
     }
@@ -303,6 +314,7 @@ Bytes Execution::execution_page(Sequence sequence) const {
 
 void Execution::flush() {
   pages_.apply({{kExecutionPage, execution_page(executed_)}}, 0);
+  pages_.apply(clock_.collect(), kClockPage);
   pages_.apply(change_.collect(), kChangePage);
   pages_.apply(table_.collect(), kTablePages);
   pages_.apply(service_->collect(), kServicePages);
@@ -346,6 +358,7 @@ bool Execution::load(const Pages* before) {
   executed_ = page.sequence();
   updates_ = page.updates();
   base_ = page.base();
+  if (!clock_.load(pages_.range(kClockPage, kChangePage))) return false;
   if (!change_.load(pages_.range(kChangePage, kRestorePage))) return false;
   const Rules stored(page.rules());
   if (!stored.is_known()) return false;
@@ -359,7 +372,7 @@ bool Execution::load(const Pages* before) {
   if (restore == Restore::Loaded::kOtherKey) before = nullptr;
   if (!orders_.load(pages_.range(kOrdersPage, kServicePages))) return false;
   // The service is still in its first state, whose pages it may not be able to load.
-  if (restore_.has_spared_service(updates_)) return true;
+  if (restore_.has_spared_service(updates_of_clients())) return true;
   const auto take = [this](const PageChanges& changes) { return service_->load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
     return true;

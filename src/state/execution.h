@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "crypto/key_directory.h"
+#include "service/timed.h"
 #include "site/application.h"
+#include "state/agreed_clock.h"
 #include "state/change_state.h"
 #include "state/client_table.h"
 #include "state/order_trace.h"
@@ -33,7 +35,7 @@ class Execution : public site::Application, public step::OrderState {
   Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
             std::shared_ptr<const crypto::KeyDirectory> keys = nullptr,
             const ClientTable::Limits& table = {},
-            std::optional<crypto::Digest> initial = std::nullopt);
+            std::optional<crypto::Digest> initial = std::nullopt, ClockQuorums clocks = {});
 
   void execute(Sequence sequence, const wire::BatchPtr& batch) override;
   crypto::Digest checkpoint() override;
@@ -97,6 +99,11 @@ class Execution : public site::Application, public step::OrderState {
   std::uint64_t updates() const override { return updates_; }
   Rules rules() const override { return rules_; }
   const ClientTable& table() const { return table_; }
+  const AgreedClock& clock() const { return clock_; }
+  // Null unless the service has deadlines now.
+  const Timed* deadlines() const {
+    return timed_ != nullptr && timed_->has_deadlines() ? timed_ : nullptr;
+  }
   std::uint64_t records() const { return service_->size(); }
   std::uint64_t unmoved_bytes() const;  // of the service, on their way from pages to records
   void add_status(wire::StatusReply& reply);
@@ -120,6 +127,8 @@ class Execution : public site::Application, public step::OrderState {
   std::vector<std::string> take_orders() { return orders_.take_lines(); }
 
  private:
+  // A compromised server must not be able to prevent a restore with a clock report.
+  std::uint64_t updates_of_clients() const { return updates_ - clock_.reports(); }
   void execute_update(Sequence sequence, BytesView signed_update);
   Bytes reconfigure(const wire::Update& update);
   Bytes raise(const wire::Update& update);
@@ -134,11 +143,13 @@ class Execution : public site::Application, public step::OrderState {
 
   std::shared_ptr<const crypto::KeyDirectory> keys_;
   std::unique_ptr<StateMachine> service_;
+  Timed* const timed_;  // the service, if it can have deadlines
   PageSet& pages_;
   ClientTable table_;
   OrderTrace orders_;
   Restore restore_;
   ChangeState change_;
+  AgreedClock clock_;
   const std::optional<crypto::Digest> initial_digest_;
   std::optional<Pages> initial_;
   std::map<Sequence, Pages> marked_states_;

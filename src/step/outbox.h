@@ -48,6 +48,7 @@ enum class TimerClass : std::uint64_t {
   kPrefetch,
   kFinalStateStored,
   kEpochRelay,
+  kClock,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;

@@ -155,6 +155,7 @@ void Node::step_while_stopped(const replica::Input& input) {
 }
 
 void Node::on_server_message(ServerId from, const verify::Inbound& message) {
+  if (ordering::forwards_early_clock_report(message, table_.rules())) return;
   const Overloaded take{
       [&](const verify::OtherEpoch&) { exchange_.on_other_epoch(from); },
       [&](const verify::Reported& in) { on_report(from.server, in); },
@@ -180,6 +181,10 @@ void Node::on_report(ServerIndex from, const verify::Reported& in) {
   reports_.on_report(from, in.body);
   log_check_.on_report(from, in);
   if (in.body.has_sessions()) ordering_.on_fetched(transfers_.on_offer());
+  if (in.clock && table_.rules().has(Feature::kAgreedTime) && log_check_.has_passed() &&
+      table_.due(ordering::key_of(*in.clock))) {
+    ordering_.submit(*in.clock);
+  }
 }
 
 void Node::on_client_message(step::ConnectionId connection, const verify::ClientInbound& message) {

@@ -26,7 +26,8 @@ struct CheckedUpdate {
   std::uint64_t timestamp = 0;
   Bytes encoded;  // the SignedUpdate, as it travels and is ordered
   Bytes origin = {};
-  bool restores = false;  // It is an operator's step of a restore.
+  bool restores = false;       // It is an operator's step of a restore.
+  bool reports_clock = false;  // `client` is the key of a server.
 };
 
 struct LocalAgreement {
@@ -101,6 +102,7 @@ struct Delivered {
 struct Reported {
   wire::ExecutorReport body;
   Sequence proven = 0;  // by the receipt in it
+  std::optional<CheckedUpdate> clock = {};
 };
 
 // The sender is in an earlier or a later epoch, so its message means nothing here.

@@ -278,7 +278,10 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   if (!outer) return outer.error();
   auto update = read_any<wire::Update>(outer->update(), "update");
   if (!update) return update.error();
-  if (!keys_->is_client(update->client())) return bad_input("an update of an unknown client");
+  const bool reports_clock = !keys_->is_client(update->client());
+  if (reports_clock) {
+    if (Status sound = check_clock_report(*update, outer->update()); !sound) return sound.error();
+  }
   // Of others it is an update like any other, as to the first release, which may have ordered some.
   if (wire::raises_rules(*update) && keys_->is_operator(update->client())) {
     // The payload names an epoch. Execution ignores a raise of another one, whatever its version.
@@ -306,7 +309,22 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
                        update->timestamp(),
                        known.SerializeAsString(),
                        update->origin().substr(0, wire::kOriginBytes + 1),
-                       update->restores() && keys_->is_operator(update->client())};
+                       update->restores() && keys_->is_operator(update->client()),
+                       reports_clock};
+}
+
+// A server may sign nothing but its clock, so a compromised one cannot write to the service.
+Status Verifier::check_clock_report(const wire::Update& update, BytesView encoded) const {
+  const auto server = keys_->find_server(update.client());
+  if (!server || !config_.sites[server->site].holds_state(server->server)) {
+    return bad_input("an update of an unknown client");
+  }
+  const wire::Update usual =
+      wire::clock_report(update.client(), update.session(), update.timestamp(), update.clock_ms());
+  const bool is_sound = encoded == usual.SerializeAsString() &&
+                        update.session() <= wire::kClockSessions && update.clock_ms() > 0 &&
+                        update.clock_ms() <= kLatestTime;
+  return is_sound ? Status() : bad_input("an update of a server that is no clock report");
 }
 
 // What is proposed gets stored and sent on as it is, so nothing may stand beside the client's

@@ -111,6 +111,7 @@ class Verifier {
   Status check_timeout(const wire::LmTimeout& timeout, Work& work) const;
   Status check_header(const wire::SignedHeader& header, wire::Kind kind, Work& work) const;
   Result<CheckedUpdate> check_update(BytesView encoded, Work& work) const;
+  Status check_clock_report(const wire::Update& update, BytesView encoded) const;
   Status check_proposed_update(BytesView encoded, Work& work) const;
 
   // What sites say to each other, with a table of its own (verifier_wide.cc).

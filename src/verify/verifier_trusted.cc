@@ -90,7 +90,11 @@ Result<Inbound> Verifier::take_report(wire::ExecutorReport report, Work& work) c
     if (!receipt) return receipt.error();
     proven = wire::ordered_up_to(receipt->body);
   }
-  return Inbound(Reported{std::move(report), proven});
+  if (report.clock_report().empty()) return Inbound(Reported{std::move(report), proven});
+  auto clock = check_update(report.clock_report(), work);
+  if (!clock) return clock.error();
+  if (!clock->reports_clock) return bad_input("a client's update from an executor");
+  return Inbound(Reported{std::move(report), proven, std::move(*clock)});
 }
 
 // `sender` is the direction in which the sender must lie on the route.

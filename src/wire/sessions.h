@@ -6,6 +6,7 @@
 
 #include "common/bytes.h"
 #include "common/features.h"
+#include "common/time.h"
 #include "crypto/sha256.h"
 #include "wire/client.pb.h"
 
@@ -22,6 +23,19 @@ inline BytesView owner_of(BytesView origin) {
 // Zero is the absence of the field: no cluster is raised to the oldest rules.
 inline bool raises_rules(const Update& update) {
   return !Rules(update.raise_rules()).is(Rules::oldest());
+}
+
+// A server numbers the sessions of its clock reports from 1 (docs/protocols/agreed-time.md).
+inline constexpr std::uint64_t kClockSessions = 8;
+
+inline Update clock_report(BytesView server, std::uint64_t session, std::uint64_t timestamp,
+                           UnixMs clock) {
+  Update report;
+  report.set_client(Bytes(server));
+  report.set_session(session);
+  report.set_timestamp(timestamp);
+  report.set_clock_ms(clock);
+  return report;
 }
 
 // A probe asks where a server stands, and nothing of the service. To older programs it is a read.

@@ -76,16 +76,18 @@ cluster_test(failover soak ALONE)
 cluster_test(fairness soak ALONE)
 cluster_test(faults soak ALONE)
 cluster_test(graph_archive soak)
+cluster_test(libraries soak)
 cluster_test(lost_site soak ALONE)
 cluster_test(overload soak ALONE)
 cluster_test(recipes soak ALONE)
 cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
 
-# Selenium is installed for Debian's Python, which may not be the first on the PATH.
+# Selenium and redis-py are installed for Debian's Python, which may not be the first on the PATH.
 block()
   set(Python3_EXECUTABLE /usr/bin/python3)
   cluster_test(dashboard ci ALONE)
+  cluster_test(expiry quick)
 endblock()
 
 # Starts no process.

@@ -9,7 +9,7 @@ steward_test(scenarios
     effects_test.cc sessions_test.cc site_amnesia_test.cc start_wait_test.cc wide_views_test.cc
     packs_test.cc records_test.cc repair_sources_test.cc repair_test.cc admission_test.cc
     overload_test.cc share_recovery_test.cc cross_site_test.cc terms_test.cc
-    trusted_recovery_test.cc trusted_test.cc reconfiguration_test.cc
+    agreed_time_test.cc trusted_recovery_test.cc trusted_test.cc reconfiguration_test.cc
     reconfiguration_faults_test.cc reconfiguration_forgery_test.cc trusted_reconfiguration_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")

@@ -60,8 +60,8 @@ def check_scripts(problems: Problems) -> None:
 
 
 def check_javascript(files: list[Path], problems: Problems) -> None:
-    """Each folder with JavaScript has an .eslintrc.json and a tsconfig.json. Only CI insists on the
-    tools, because `tools/setup` installs them only with --ci."""
+    """Each folder with JavaScript has an .eslintrc.json and, outside tests, a tsconfig.json. Only CI
+    insists on the tools, because `tools/setup` installs them only with --ci."""
     if not (shutil.which("eslint") and shutil.which("tsc")):
         if os.environ.get("CI"):
             problems.add("tools/setup", 1, "eslint or tsc is missing: run tools/setup --ci")
@@ -70,7 +70,10 @@ def check_javascript(files: list[Path], problems: Problems) -> None:
     # A Node.js that is not Debian's does not look for Debian's modules by itself.
     environment = {**os.environ, "NODE_PATH": "/usr/share/nodejs:/usr/lib/nodejs"}
     for folder in sorted({str(path.parent) for path in files if path.suffix == ".js"}):
-        for command in (["eslint", "--format=unix", folder], ["tsc", "--project", folder]):
+        commands = [["eslint", "--format=unix", folder]]
+        if not folder.startswith("tests/"):
+            commands.append(["tsc", "--project", folder])
+        for command in commands:
             done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True)
             if done.returncode != 0:
                 problems.add(command[0], 1, (done.stdout + done.stderr).strip())

@@ -260,6 +260,11 @@ class Cluster:
         return self._run("maxmemory", "--keys", str(self.folder(f"client-{client}")),
                          "--client", client, *size, timeout_s=120).stdout
 
+    def scripts(self, *options: str, client: str = OPERATOR) -> str:
+        """What `steward scripts` says."""
+        return self._run("scripts", "--keys", str(self.folder(f"client-{client}")),
+                         "--client", client, *options, timeout_s=120).stdout
+
     def backup(self, site=0):
         """What `steward backup` writes."""
         return subprocess.run([self.steward, "backup", "--cluster", str(self.file),

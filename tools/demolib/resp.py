@@ -76,5 +76,5 @@ class Redis:
                 raise ConnectionError("the gateway closed the connection")
             return data[:-2]
         if kind == b"*":
-            return [self._read() for _ in range(int(rest))]
+            return None if int(rest) < 0 else [self._read() for _ in range(int(rest))]
         raise ConnectionError(f"not a Redis reply: {line[:60]!r}")

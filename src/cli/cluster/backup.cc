@@ -21,6 +21,7 @@ namespace steward::cli {
 namespace {
 
 constexpr int kKeysAtOnce = 1000;
+constexpr BytesView kNoDeadlines = "ERR unknown command 'PEXPIRETIME'";
 // Longer than a cluster takes to replace a leader, or a leader site.
 constexpr Duration kPatienceWithOrdering = 20s;
 
@@ -65,7 +66,7 @@ class Backup {
   }
 
  private:
-  // One value at least, and none that is an error.
+  // One value at least. The only error that it may hold is that older rules know no deadlines.
   Result<kv::Response> ask(const kv::Request& request, bool ordered) {
     audit::Provenance provenance;  // what rests on a backup is for people to say
     Bytes payload = request.SerializeAsString();
@@ -79,7 +80,8 @@ class Backup {
       return nonsense();
     }
     for (const kv::Value& value : response.values()) {
-      if (value.has_error()) return bad_input("the servers answer: " + presentable(value.error()));
+      const bool fails = value.has_error() && !value.error().starts_with(kNoDeadlines);
+      if (fails) return bad_input("the servers answer: " + presentable(value.error()));
     }
     return response;
   }
@@ -90,22 +92,32 @@ class Backup {
     while (done < keys.values_size()) {
       const int end = std::min(done + kKeysAtOnce, keys.values_size());
       kv::Request request;
-      for (int i = done; i < end; ++i) add_command(request, {"GET", keys.values(i).bulk()});
+      for (int i = done; i < end; ++i) {
+        add_command(request, {"GET", keys.values(i).bulk()});
+        add_command(request, {"PEXPIRETIME", keys.values(i).bulk()});
+      }
       const auto response = ask(request, false);
       if (!response) return response.error();
-      for (const kv::Value& value : response->values()) {
+      if (response->values_size() < 2) return nonsense();
+      for (int i = 0; i + 1 < response->values_size(); i += 2) {
         const Bytes& key = keys.values(done++).bulk();
+        const kv::Value& value = response->values(i);
         // A key that has gone since is no loss.
-        if (value.has_bulk()) write(key, value.bulk());
+        if (value.has_bulk()) write(key, value.bulk(), response->values(i + 1).integer());
       }
     }
     return {};
   }
 
-  void write(const Bytes& key, const Bytes& value) {
+  void write(const Bytes& key, const Bytes& value, std::int64_t deadline) {
     kv::Value command;
-    for (const Bytes& word : {Bytes("SET"), key, value}) {
+    const auto add = [&command](const Bytes& word) {
       command.mutable_array()->add_values()->set_bulk(word);
+    };
+    for (const Bytes& word : {Bytes("SET"), key, value}) add(word);
+    if (deadline > 0) {
+      add("PXAT");
+      add(std::to_string(deadline));
     }
     Bytes text;
     gateway::write_value(command, gateway::Protocol::kResp2, text);

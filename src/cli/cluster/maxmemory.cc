@@ -3,13 +3,12 @@
 
 #include <memory>
 
-#include "cli/client/site_client.h"
+#include "cli/client/store_order.h"
 #include "cli/commands.h"
 #include "cli/status/stored.h"
 #include "config/units.h"
 #include "process/exit_code.h"
 #include "process/options.h"
-#include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::cli {
@@ -19,26 +18,6 @@ struct MaxmemoryFlags {
   SiteClientOptions client;
   std::string size;
 };
-
-// A question is ordered too, so that it shows what was set at another site a moment ago.
-Result<MemoryFigures> submit_maxmemory(SiteClient& client, const kv::Request& request,
-                                       bool accountability) {
-  audit::Provenance provenance;
-  Bytes payload = request.SerializeAsString();
-  if (accountability) payload = provenance.request(std::move(payload), true);
-  Result<Bytes> result = client.submit(std::move(payload));
-  if (result.ok() && accountability) result = provenance.result(*result);
-  if (!result) return result.error();
-  kv::Response response;
-  if (!response.ParseFromString(*result)) return bad_input("the servers' answer makes no sense");
-  for (const kv::Value& value : response.values()) {
-    if (value.has_error()) return bad_input("the servers answer: " + value.error());
-  }
-  if (!response.has_memory()) {
-    return bad_input("the cluster's rules know no maxmemory: see `steward rules --raise`");
-  }
-  return MemoryFigures{response.memory().used(), response.memory().limit()};
-}
 
 int run(const MaxmemoryFlags& flags) {
   kv::Request request;
@@ -52,13 +31,13 @@ int run(const MaxmemoryFlags& flags) {
     }
     request.set_new_maxmemory(*bytes);
   }
-  const auto cluster = current_config(flags.client.connection);
-  if (!cluster) return process::report(cluster.error());
-  const auto client = SiteClient::open(flags.client);
-  if (!client) return process::report(client.error());
-  const auto memory = submit_maxmemory(**client, request, cluster->accountability.enabled);
-  if (!memory) return process::report(memory.error());
-  fmt::print("{}", describe_stored(*memory));
+  const auto response = submit_store_order(flags.client, request);
+  if (!response) return process::report(response.error());
+  if (!response->has_memory()) {
+    return process::report(
+        bad_input("the cluster's rules know no maxmemory: see `steward rules --raise`"));
+  }
+  fmt::print("{}", describe_stored({response->memory().used(), response->memory().limit()}));
   return process::kExitOk;
 }
 

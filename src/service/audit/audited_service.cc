@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "service/audit/execution_trace.h"
 #include "service/audit/order_words.h"
 #include "service/audit/questions.h"
 #include "wire/limits.h"
@@ -60,15 +61,6 @@ Pages part(const Pages& pages, PageKey begin, PageKey end) {
   return out;
 }
 
-bool writes_any(const Touched& touched) { return !touched.writes.empty() || touched.writes_all; }
-
-// An error, too, may tell of what was read.
-void keep_writes(Touched done, Touched& touched) {
-  touched.writes = std::move(done.writes);
-  touched.deletes = std::move(done.deletes);
-  touched.writes_all = done.writes_all;
-}
-
 void set_error(Response& response, BytesView code, const std::string& message) {
   response.set_error(Bytes(code) + " " + message);
 }
@@ -97,6 +89,7 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
           fresh->clone(),
           History::Limits{options_.history, options_.memory_bytes / 2 / kCopiesOfPayloads})) {
   live_.service = std::move(fresh);
+  timed_ = dynamic_cast<Timed*>(live_.service.get());
 }
 
 void AuditedService::set_rules(std::uint32_t rules) {
@@ -140,19 +133,20 @@ Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_se
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
-  Touched touched = touched_by(*live_.service, request.service(), rules_);
-  // The update may delete a record, and its last writer with it.
-  std::vector<Node> read = live_.writers_of(touched.reads, *account_);
+  ExecutionTrace trace(live_, request.service(), *account_, true);
+  const Touched& touched = trace.touched();
   const std::vector<Node> told_of = live_.writers_of(touched.tells_of, *account_);
   response.set_service(live_.service->apply_from(author, request.service()));
   took_long_ = live_.service->took_long();
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
   std::optional<AcceptedPart> accepted;
-  if (rules_.has(Feature::kRefusedWritesIgnored) && writes_any(touched)) {
+  if (rules_.has(Feature::kRefusedWritesIgnored) && trace.may_write()) {
     accepted = live_.service->accepted(request.service(), response.service());
   }
-  if (accepted) keep_writes(touched_by(*live_.service, accepted->payload, rules_), touched);
-  if (!writes_any(touched)) return name_writers(touched, live_, response);
+  if (accepted) trace.keep_writes_of(accepted->payload);
+  trace.finish();
+  if (!trace.writes()) return name_writers(touched, live_, response);
+  std::vector<Node> read = trace.read();
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
   add_unnamed_reads(request, touched, read);
@@ -161,12 +155,26 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
     response.set_adoptions(account_->adoptions());
   }
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
-  history_->add({node, short_digest(result), payload});
+  history_->add({node, short_digest(result), payload, context()});
   live_.note(touched, node, *account_);
   *response.mutable_written() = account_->dependency(node);
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
   forget();
+}
+
+std::optional<Executed::Context> AuditedService::context() const {
+  const auto* service = dynamic_cast<const NamesRecords*>(live_.service.get());
+  if (service == nullptr || !rules_.has(Feature::kReplayContext)) return std::nullopt;
+  return Executed::Context{rules_, service->time()};
+}
+
+void AuditedService::advance_time(UnixMs now) {
+  if (timed_ != nullptr) timed_->advance_time(now);
+}
+
+std::optional<UnixMs> AuditedService::next_expiry(UnixMs after) const {
+  return timed_ == nullptr ? std::nullopt : timed_->next_expiry(after);
 }
 
 // It does not enter the history, so no regeneration can turn it into a write.
@@ -276,7 +284,11 @@ Status AuditedService::adopt(const Adoption& adoption) {
   if (!adopted) return adopted.error();
   adopted->state.service->set_rules(rules_.number());
   adopted->state.service->set_memory_limit(memory().limit);
+  if (auto* service = dynamic_cast<NamesRecords*>(adopted->state.service.get())) {
+    service->continue_from(*live_.service);
+  }
   live_ = std::move(adopted->state);
+  timed_ = dynamic_cast<Timed*>(live_.service.get());
   account_->note_adoption(
       adopted->amendments, [this](Node update) { return history_->is_left_out(update); },
       history_->keeps_forgotten_taint());
@@ -359,6 +371,7 @@ void AuditedService::read_regenerated(const Request& request, Response& response
   if (!made->complete()) {
     return set_error(response, "TRYAGAIN", "the state is being regenerated");
   }
+  if (context()) made->state().service->set_rules(rules_.number());  // for the later commands
   read(request, made->state(), response);
 }
 
@@ -388,10 +401,13 @@ void AuditedService::adopt_hash_key(BytesView key) {
 std::vector<Records*> AuditedService::records_of_state() {
   std::vector<Records*> all;
   for (State* state : states()) {
-    std::ranges::copy(state->service->records_of_state(), std::back_inserter(all));
+    std::ranges::copy(state->records_of_service().first, std::back_inserter(all));
     std::ranges::copy(state->writers.records_of_state(), std::back_inserter(all));
   }
   for (PagedLog* log : history_->logs()) all.push_back(&log->records());
+  for (State* state : states()) {
+    std::ranges::copy(state->records_of_service().later, std::back_inserter(all));
+  }
   return all;
 }
 

@@ -17,6 +17,7 @@
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
 #include "service/hash_keyed.h"
+#include "service/timed.h"
 #include "steward/read_only.h"
 
 namespace steward::audit {
@@ -30,7 +31,8 @@ struct AuditOptions {
 class AuditedService final : public StateMachine,
                              public BatchBudget,
                              public HashKeyed,
-                             public ReadOnlyClients {
+                             public ReadOnlyClients,
+                             public Timed {
  public:
   // `fresh` is in its first state.
   AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options);
@@ -56,6 +58,11 @@ class AuditedService final : public StateMachine,
   std::uint64_t unmoved_bytes() const override;
   void move_to_records(std::uint64_t bytes) override;
 
+  void advance_time(UnixMs now) override;
+  void remove_expired() override { live_.remove_expired(kRemovedEachBatch, *account_); }
+  bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
+  std::optional<UnixMs> next_expiry(UnixMs after) const override;
+
   const Account& graph() const { return *account_; }
   Node base() const { return history_->base(); }
 
@@ -66,6 +73,7 @@ class AuditedService final : public StateMachine,
   void execute(const Author& author, const Request& request, Response& response);
   void execute_read_only(const Author& author, const Request& request, Response& response);
   void add_unnamed_reads(const Request& request, const Touched& touched, std::vector<Node>& read);
+  std::optional<Executed::Context> context() const;
   void forget();
   void follow(const Author& author, const Order& order, Response& response);
   Status follow(const Order& order);
@@ -82,6 +90,7 @@ class AuditedService final : public StateMachine,
   const AuditOptions options_;
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   State live_;
+  Timed* timed_ = nullptr;  // the live service, if it can have deadlines
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;
   std::optional<Bytes> order_;

@@ -44,7 +44,6 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
   for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account, tags);
 }
 
-// A tag is the update's number plus 1, since 0 stands for none.
 void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account,
                            NamesRecords* tags) {
   if (!record.name.empty()) {
@@ -113,9 +112,9 @@ std::optional<LastWrite> LastWriters::find(const RecordId& id) const {
 
 // One that is over may have gone already.
 std::optional<Node> LastWriters::writer(const RecordId& record, const Account& account,
-                                        const NamesRecords* tags) const {
-  if (const std::uint64_t tag = tags == nullptr ? 0 : tags->tag_of(record); tag != 0) {
-    return std::max<Node>(tag - 1, of_all_.value_or(0));
+                                        const Tags& tags) const {
+  if (const std::uint64_t tag = tags(record); tag != 0) {
+    return std::max<Node>(writer_with(tag), of_all_.value_or(0));
   }
   const std::optional<LastWrite> one = find(record);
   return one && !one->is_over(account) ? one->update() : of_all_;
@@ -125,6 +124,13 @@ std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records, con
                                        const TraceableService& service) const {
   if (records.empty()) return {};
   const auto* tags = uses_tags(account) ? dynamic_cast<const NamesRecords*>(&service) : nullptr;
+  return writers(records, account, [tags](const RecordId& record) {
+    return tags == nullptr ? 0 : tags->tag_of(record);
+  });
+}
+
+std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records, const Account& account,
+                                       const Tags& tags) const {
   std::vector<Node> found;
   for (const RecordId& record : records) {
     const auto update = writer(record, account, tags);

@@ -22,11 +22,16 @@ class LastWriters {
   // The last page says who wrote everything at once.
   static constexpr PageKey kPages = WriterBuckets::kPages + 1;
 
+  // A tag is the update's number plus 1, since 0 stands for none.
+  static Node writer_with(std::uint64_t tag) { return tag - 1; }
+
   void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
   std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account,
                             const TraceableService& service) const;
+  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account,
+                            const Tags& tags) const;
 
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.
   void settle(const Account& account);
@@ -47,7 +52,7 @@ class LastWriters {
 
  private:
   std::optional<Node> writer(const RecordId& record, const Account& account,
-                             const NamesRecords* tags) const;
+                             const Tags& tags) const;
   void note_one(const RecordId& record, std::uint64_t by, const Account& account,
                 NamesRecords* tags);
   void erase_unnamed(std::uint64_t record);

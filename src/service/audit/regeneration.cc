@@ -3,40 +3,80 @@
 #include <limits>
 
 #include "common/check.h"
+#include "service/audit/execution_trace.h"
+#include "service/timed.h"
 
 namespace steward::audit {
 namespace {
 
 constexpr std::size_t kHeaderBytes = 16;
+constexpr std::size_t kContextBytes = 12;
+constexpr std::uint64_t kHasContext = std::uint64_t{1} << 63;  // in the number of the update
+// Expired keys leave a replayed state at least as fast as updates without scripts can add them.
+constexpr std::size_t kRemovedForEachUpdate = 16;
+constexpr std::size_t kBytesOfShortestDeadline = 16;
 constexpr std::size_t kMostDifferentNamed = 100;
 
 }  // namespace
 
+void State::remove_expired(std::size_t most, const Account& account) {
+  for (Expired& one : dynamic_cast<NamesRecords&>(*service).take_expired(most)) {
+    if (one.tag == 0) continue;  // Its last writer has an entry already.
+    Touched removal;
+    removal.deletes.push_back(std::move(one.record));
+    note(removal, LastWriters::writer_with(one.tag), account);
+  }
+}
+
+State::RecordsOfService State::records_of_service() const {
+  std::vector<Records*> all = service->records_of_state();
+  if (dynamic_cast<NamesRecords*>(service.get()) == nullptr) return {std::move(all), {}};
+  return {{all.front()}, {all.begin() + 1, all.end()}};
+}
+
 Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
-  const Touched touched = touched_by(*state.service, payload, account.rules());
-  if (amendments != nullptr && account.rules().has(Feature::kExposure)) {
-    auto more = account.amendment(update, state.writers_of(touched.reads, account),
-                                  touched.makes_or_deletes);
+  if (context) {
+    dynamic_cast<Timed&>(*state.service).advance_time(context->time);
+    state.remove_expired(kRemovedForEachUpdate + payload.size() / kBytesOfShortestDeadline,
+                         account);
+  }
+  const bool amends = amendments != nullptr && account.rules().has(Feature::kExposure);
+  ExecutionTrace trace(state, payload, account, amends);
+  auto* exact = dynamic_cast<NamesRecords*>(state.service.get());
+  Bytes now = exact == nullptr ? state.service->apply(payload)
+                               : exact->replay(payload, context ? context->rules : Rules::oldest());
+  trace.finish();
+  if (amends) {
+    auto more = account.amendment(update, trace.read(), trace.touched().makes_or_deletes);
     if (more) amendments->push_back(std::move(*more));
   }
-  Bytes now = state.service->apply(payload);
-  state.note(touched, update, account);
+  state.note(trace.touched(), update, account);
   return now;
 }
 
 Bytes Executed::encode() const {
   Bytes record;
-  record.reserve(kHeaderBytes + payload.size());
-  append_u64(record, update);
+  record.reserve(kHeaderBytes + kContextBytes + payload.size());
+  append_u64(record, context ? update | kHasContext : update);
   append_u64(record, result);
+  if (context) {
+    append_u32(record, context->rules.number());
+    append_u64(record, context->time);
+  }
   record.append(payload);
   return record;
 }
 
 std::optional<Executed> Executed::decode(BytesView record) {
   if (record.size() < kHeaderBytes) return std::nullopt;
-  return Executed{read_u64(record, 0), read_u64(record, 8), record.substr(kHeaderBytes)};
+  const std::uint64_t first = read_u64(record, 0);
+  Executed one{first & ~kHasContext, read_u64(record, 8), record.substr(kHeaderBytes)};
+  if ((first & kHasContext) == 0) return one;
+  if (one.payload.size() < kContextBytes) return std::nullopt;
+  one.context = {Rules(read_u32(one.payload, 0)), read_u64(one.payload, 4)};
+  one.payload.remove_prefix(kContextBytes);
+  return one.context->rules.is_known() ? std::optional(one) : std::nullopt;
 }
 
 bool Regeneration::step(const Account& account, const PagedLog& payloads) {
@@ -74,7 +114,11 @@ void Regeneration::seal() {
     pages.append(crypto::sha256(*content).view());
   }
   if (state_.writers.uses_records()) {
-    for (const Records* records : state_.service->records_of_state()) pages += records->digest();
+    const auto [first, later] = state_.records_of_service();
+    for (const Records* records : first) pages += records->digest();
+    for (const Records* records : later) {
+      if (records->size() > 0) pages += records->digest();
+    }
   }
   digest_ = crypto::sha256_parts({"steward/regenerated", pages});
 }

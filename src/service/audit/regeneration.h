@@ -24,6 +24,8 @@ struct State {
   void note(const Touched& touched, Node update, const Account& account) {
     writers.note(touched, update, account, *service);
   }
+  // A reader who finds a key missing depends on the update that gave it its deadline.
+  void remove_expired(std::size_t most, const Account& account);
   void mark_all_changed() {
     service->mark_all_changed();
     writers.mark_all_changed();
@@ -32,14 +34,28 @@ struct State {
     service->use_records(empty);
     writers.use_records(empty);
   }
+  // The key-value store had one tree at first. Its later ones must not change the numbers that
+  // stored trees have, nor the digests that older rules compute.
+  struct RecordsOfService {
+    std::vector<Records*> first;
+    std::vector<Records*> later;
+  };
+  RecordsOfService records_of_service() const;
   std::uint64_t unmoved_bytes() const { return service->unmoved_bytes() + writers.unmoved_bytes(); }
 };
 
 // What is kept of an update for executing it again: a record of the log of payloads.
 struct Executed {
+  struct Context {
+    Rules rules;
+    UnixMs time = 0;  // agreed
+  };
+
   Node update = 0;
   std::uint64_t result = 0;  // its short_digest()
   BytesView payload;
+  // From Feature::kReplayContext on. An update without one is executed under the oldest rules.
+  std::optional<Context> context = {};
 
   // How it ends now. What it does that the account lacks is added to `amendments`.
   Bytes apply_to(State& state, const Account& account,

@@ -7,10 +7,12 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "common/bytes.h"
 #include "common/features.h"
+#include "common/time.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {
@@ -32,6 +34,17 @@ struct Touched {
   bool writes_all = false;
   bool makes_or_deletes = false;
   std::vector<RecordId> tells_of;
+  // These two say that only the execution shows the rest (execution_trace.h).
+  bool may_delete_any = false;  // of the records that it writes
+  bool runs_scripts = false;
+};
+
+using Tags = std::function<std::uint64_t(const RecordId&)>;
+
+// A record that has been removed after its deadline, and the tag that it had.
+struct Expired {
+  RecordId record;
+  std::uint64_t tag = 0;
 };
 
 // An opt-in interface for a TraceableService, with which its provenance log is exact and cheap.
@@ -40,7 +53,7 @@ class NamesRecords {
   virtual ~NamesRecords() = default;
 
   // The footprint of this payload with a name for each record. It must not depend on the service's
-  // rules, because the clones that execute the history again are told none.
+  // rules, because the clones that execute the history again may have any.
   virtual Touched named_footprint(BytesView payload) const = 0;
 
   // The service keeps a number beside a record's value, as Records::tag does, so that noting the
@@ -53,6 +66,22 @@ class NamesRecords {
   // The shortest piece with at least so many bytes, if there are so many, at the beginning of such
   // a payload or of what is left of it.
   virtual BytesView first_piece(BytesView payload, std::size_t bytes) const = 0;
+
+  // Answers tag_of as the state is now, also after later updates. It is cheap to make.
+  virtual Tags saved_tags() const = 0;
+
+  // These two describe the state after the last update.
+  virtual Touched touched_by_scripts() const = 0;
+  virtual bool exists(const RecordId& record) const = 0;
+
+  // The service is also Timed. This removes at most so many records.
+  virtual UnixMs time() const = 0;
+  virtual std::vector<Expired> take_expired(std::size_t most) = 0;
+
+  // Executes an update of the history again. What has let it pass then is not checked again.
+  virtual Bytes replay(BytesView payload, Rules rules) = 0;
+  // A regenerated state replaces `live`, and takes over what the history does not hold.
+  virtual void continue_from(const TraceableService& live) = 0;
 };
 
 Touched touched_by(const TraceableService& service, BytesView payload, Rules rules);

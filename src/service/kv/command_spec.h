@@ -8,19 +8,33 @@
 #include <string_view>
 
 #include "common/bytes.h"
+#include "common/features.h"
+#include "common/time.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::kv {
 
 class Keyspace;
+class ScriptStore;
+struct RequestTrace;
+
+// What all commands of one request share. A query has neither scripts nor a trace.
+struct Setting {
+  Rules rules;
+  UnixMs client_time = 0;  // 0 if the client has sent none
+  ScriptStore* scripts = nullptr;
+  RequestTrace* trace = nullptr;
+  bool is_replay = false;  // The provenance log executes the request again.
+};
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without
 // bound stops soon after the budget is passed, or says kReplyTooLarge before it copies anything.
 struct Call {
   const Command& command;
   std::size_t reply_budget;
-  std::uint64_t& work;          // of the request so far; commands that search add theirs
+  std::uint64_t& work;          // of the request so far; searches and metered commands add theirs
   std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
+  const Setting& setting;
 };
 using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
 using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
@@ -41,6 +55,12 @@ struct CommandSpec {
   bool searches = false;       // its work is in proportion to neither request nor reply
   ReadHandler read = nullptr;  // both null: the gateway answers the command itself
   WriteHandler write = nullptr;
+  std::optional<Feature> feature = {};       // without which the command is unknown
+  bool is_metered = false;                   // a short request can cause much work
+  bool has_no_data = false;                  // it neither reads nor writes a key
+  std::size_t reply_bytes_per_argument = 0;  // beyond a short reply and the values of its keys
+
+  bool runs_script() const { return name == "eval" || name == "evalsha"; }
 
   bool accepts(int argument_count) const {
     return arity >= 0 ? argument_count == arity : argument_count >= -arity;

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
 #include "service/kv/handlers.h"
+#include "service/kv/later_commands.h"
 #include "service/kv/reply.h"
+#include "service/kv/set_options.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -231,10 +234,18 @@ constexpr CommandSpec kCommands[] = {
              .complexity = "O(log N)",
              .read = run_type}),
 };
-static_assert(std::is_sorted(std::begin(kCommands), std::end(kCommands),
-                             [](const auto& a, const auto& b) { return a.name < b.name; }));
 
-// As much of an argument as Redis quotes: up to `max` bytes or its first NUL, on one line.
+const std::vector<CommandSpec>& all_rows() {
+  static const std::vector<CommandSpec> rows = [] {
+    std::vector<CommandSpec> all(std::begin(kCommands), std::end(kCommands));
+    std::ranges::copy(later_commands(), std::back_inserter(all));
+    return all;
+  }();
+  return rows;
+}
+
+}  // namespace
+
 std::string quotable(std::string_view text, std::size_t max) {
   std::string quoted(text.substr(0, std::min(max, text.find('\0'))));
   std::replace(quoted.begin(), quoted.end(), '\r', ' ');
@@ -242,9 +253,7 @@ std::string quotable(std::string_view text, std::size_t max) {
   return quoted;
 }
 
-}  // namespace
-
-std::span<const CommandSpec> commands() { return kCommands; }
+std::span<const CommandSpec> commands() { return all_rows(); }
 
 std::string lower_case(std::string_view text) {
   std::string lower(text);
@@ -257,7 +266,7 @@ std::string lower_case(std::string_view text) {
 const CommandSpec* find_command(std::string_view name) {
   // Names are letters only, whose cases differ in one bit.
   const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
-  for (const CommandSpec& spec : kCommands) {
+  for (const CommandSpec& spec : all_rows()) {
     if (std::ranges::equal(name, spec.name, same)) return &spec;
   }
   return nullptr;
@@ -277,9 +286,11 @@ std::string arity_error(const CommandSpec& spec) {
   return "wrong number of arguments for '" + std::string(spec.name) + "' command";
 }
 
-std::optional<std::string> check_call(const Command& command) {
+std::optional<std::string> check_call(const Command& command, Rules rules) {
   const CommandSpec* spec = command.args_size() == 0 ? nullptr : find_command(command.args(0));
-  if (spec == nullptr) return "ERR " + unknown_command_error(command);
+  if (spec == nullptr || (spec->feature && !rules.has(*spec->feature))) {
+    return "ERR " + unknown_command_error(command);
+  }
   if (!spec->accepts(command.args_size())) return "ERR " + arity_error(*spec);
   bool keys_fit = true;
   for_each_key(*spec, command,
@@ -291,15 +302,22 @@ std::optional<std::string> check_call(const Command& command) {
   return std::nullopt;
 }
 
+bool is_of_newer_rules(const CommandSpec& spec, const Command& command) {
+  if (spec.name != "set" || command.args_size() <= 3) return spec.feature.has_value();
+  return !parse_set_options(command, Rules::oldest()) &&
+         parse_set_options(command, Rules::newest());
+}
+
+int declared_keys(const Command& script) {
+  const std::int64_t count = parse_integer(script.args(2)).value_or(0);
+  return count >= 0 && count <= script.args_size() - 3 ? static_cast<int>(count) : 0;
+}
+
 bool returns_values(const CommandSpec& spec, const Command& command) {
   if (spec.name != "set") return spec.name.starts_with("get") || spec.name == "mget";
   return std::any_of(command.args().begin() + 3, command.args().end(), [](const Bytes& option) {
     return option.size() == 3 && lower_case(option) == "get";
   });
-}
-
-bool searches(const Command& command) {
-  return !check_call(command) && find_command(command.args(0))->searches;
 }
 
 }  // namespace steward::kv

@@ -16,20 +16,38 @@ std::string lower_case(std::string_view text);
 // In any case. nullptr when the service has no such command.
 const CommandSpec* find_command(std::string_view name);
 
+// As much of an argument as Redis quotes: up to `max` bytes or its first NUL, on one line.
+std::string quotable(std::string_view text, std::size_t max);
+
 // Redis' texts, without "ERR ". The unknown-command error quotes up to 128 bytes of what came.
 std::string unknown_command_error(const Command& command);
 std::string arity_error(const CommandSpec& spec);
 
-// What can be said against a command before it runs: unknown, wrong number of arguments, a key or
-// value beyond limits.h. nullopt when there is nothing; the text then starts with its code.
-std::optional<std::string> check_call(const Command& command);
+// What can be said against a command before it runs: unknown under these rules, wrong number of
+// arguments, a key or value beyond limits.h. nullopt when there is nothing; the text then starts
+// with its code.
+std::optional<std::string> check_call(const Command& command, Rules rules);
 
-bool searches(const Command& command);  // its work grows with the number of keys
+// Whether it is unknown to older rules, or has an option that is.
+bool is_of_newer_rules(const CommandSpec& spec, const Command& command);
+// Whether its request needs the client's time.
+inline bool may_use_time(const Command& command) {
+  const CommandSpec* spec = find_command(command.args(0));
+  return spec != nullptr && is_of_newer_rules(*spec, command);
+}
+// How many keys a script is given, or 0 if the number is wrong.
+int declared_keys(const Command& script);
 bool returns_values(const CommandSpec& spec, const Command& command);  // one for each of its keys
+
+// Whether a command that writes leaves this one of its arguments unchanged.
+inline bool only_reads(const CommandSpec& spec, const Command& command, const Bytes& key) {
+  return spec.name == "copy" && &key == &command.args(1);
+}
 
 // Calls visit(key) for every key of a command that `spec` accepts.
 template <class Visit>
 void for_each_key(const CommandSpec& spec, const Command& command, Visit visit) {
+  for (int i = 0; spec.runs_script() && i < declared_keys(command); ++i) visit(command.args(3 + i));
   if (spec.first_key == 0) return;
   const int last = spec.last_key < 0 ? command.args_size() + spec.last_key : spec.last_key;
   for (int i = spec.first_key; i <= last; i += spec.key_step) visit(command.args(i));

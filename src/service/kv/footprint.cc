@@ -8,7 +8,8 @@
 
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
-#include "wire/limits.h"
+#include "service/kv/set_options.h"
+#include "service/kv/watch.h"
 #include "wire/sessions.h"
 
 namespace steward::kv {
@@ -17,19 +18,25 @@ namespace {
 constexpr std::size_t kMaxShownKey = 64;
 
 bool parse(BytesView payload, Request& request) {
-  return payload.size() <= limits::kMaxUpdateBytes &&
+  return payload.size() <= kMaxKeptRequestBytes &&
          request.ParseFromArray(payload.data(), static_cast<int>(payload.size())) &&
          request.commands_size() <= kMaxRequestCommands;
 }
 
 // A write that leaves the same behind whatever was there. DEL counts what it deletes, but a key is
 // gone either way.
-bool is_blind(const CommandSpec& spec, const Command& command) {
-  return spec.name == "del" || spec.name == "mset" ||
-         (spec.name == "set" && command.args_size() == 3);
+bool is_blind(const CommandSpec& spec, const Command& command, Rules rules) {
+  if (spec.name != "set") {
+    return spec.name == "del" || spec.name == "unlink" || spec.name == "mset" ||
+           spec.name.ends_with("setex");
+  }
+  const auto options = parse_set_options(command, rules);
+  return options && !options->is_conditional() && !options->get && !options->keeps_deadline;
 }
 
-bool deletes(const CommandSpec& spec) { return spec.name == "del" || spec.name == "getdel"; }
+bool deletes(const CommandSpec& spec) {
+  return spec.name == "del" || spec.name == "unlink" || spec.name == "getdel";
+}
 
 // Its condition did not hold: it has only read.
 bool was_declined(const Command& command, const Value& reply) {
@@ -45,27 +52,28 @@ bool was_declined(const Command& command, const Value& reply) {
   return says("xx") && reply.has_null();
 }
 
-bool has_short_reply(const Command& command) {
-  if (check_call(command)) return false;
+// A transaction in which a value becomes too long is undone as a whole.
+bool is_divisible_command(const Command& command, bool in_transaction) {
+  if (check_call(command, Rules::oldest())) return false;
   const std::string_view name = find_command(command.args(0))->name;
   if (name == "set") return command.args_size() == 3;
-  return name == "mset" || name == "setnx" || name == "del" || name == "append" ||
-         name.starts_with("incr") || name.starts_with("decr");
+  return name == "mset" || name == "setnx" || name == "del" ||
+         (name == "append" && !in_transaction) || name.starts_with("incr") ||
+         name.starts_with("decr");
 }
 
 // The first command that changes which keys there are finds them as they are now. So it is enough
 // to see whether any would change them now.
 template <class Touched, class Identify>
-Touched footprint_in(const Keyspace& map, BytesView payload, Identify identify) {
+Touched footprint_in(const Keyspace& map, const Request& request, Rules rules, Identify identify) {
   Touched touched;
-  Request request;
-  if (!parse(payload, request)) return touched;
   std::set<decltype(identify(BytesView()))> deleted;
   for (const Command& command : request.commands()) {
-    if (check_call(command)) continue;
+    if (check_call(command, rules)) continue;
     const CommandSpec& spec = *find_command(command.args(0));
+    if (spec.has_no_data || spec.runs_script()) continue;
     const bool writes = spec.write != nullptr;
-    const bool reads = !writes || !is_blind(spec, command);
+    const bool reads = !writes || !is_blind(spec, command, rules);
     if (spec.first_key == 0) {
       (writes ? touched.writes_all : touched.reads_all) = true;  // FLUSHALL; DBSIZE, KEYS, SCAN
       touched.makes_or_deletes |= writes;
@@ -74,7 +82,7 @@ Touched footprint_in(const Keyspace& map, BytesView payload, Identify identify) 
       const auto record = identify(key);
       if (reads) touched.reads.push_back(record);
       if (!reads && deletes(spec)) touched.tells_of.push_back(record);
-      if (!writes) return;
+      if (!writes || only_reads(spec, command, key)) return;
       touched.writes.push_back(record);
       touched.makes_or_deletes |= map.length(key).has_value() == deletes(spec);
       if (deletes(spec)) {
@@ -88,26 +96,75 @@ Touched footprint_in(const Keyspace& map, BytesView payload, Identify identify) 
   return touched;
 }
 
+// The history has to be executable without the cache of scripts.
+void spell_out_script(Command& command, const std::map<Bytes, Bytes>& sources) {
+  if (find_command(command.args(0))->name != "evalsha") return;
+  command.set_args(0, "eval");
+  command.set_args(1, sources.at(lower_case(command.args(1))));
+}
+
 }  // namespace
 
+// The rules that identify records by hashes have only the first commands.
 Footprint KvStore::footprint(BytesView payload) const {
-  return footprint_in<Footprint>(map_, payload, [this](BytesView key) { return map_.hash(key); });
+  Request request;
+  if (!parse(payload, request)) return {};
+  return footprint_in<Footprint>(map_, request, Rules::oldest(),
+                                 [this](BytesView key) { return map_.hash(key); });
 }
 
 // A long key is named by its digest. The prefix gives the empty key a name too.
+audit::RecordId KvStore::record_of(BytesView key) const {
+  return {map_.hash(key), "k" + wire::brief_of(key), Bytes(key)};
+}
+
 audit::Touched KvStore::named_footprint(BytesView payload) const {
-  return footprint_in<audit::Touched>(map_, payload, [this](BytesView key) {
-    return audit::RecordId{map_.hash(key), "k" + wire::brief_of(key), Bytes(key)};
-  });
+  Request request;
+  if (!parse(payload, request)) return {};
+  auto touched = footprint_in<audit::Touched>(map_, request, Rules::newest(),
+                                              [this](BytesView key) { return record_of(key); });
+  for (const Bytes& entry : request.watches()) {
+    touched.reads.push_back(record_of(Watch::decode(entry).key));
+  }
+  for (const Command& command : request.commands()) {
+    if (check_call(command, Rules::newest())) continue;
+    const CommandSpec& spec = *find_command(command.args(0));
+    touched.runs_scripts |= spec.runs_script();
+    touched.may_delete_any |= spec.write != nullptr && is_of_newer_rules(spec, command);
+  }
+  // A write also removes or keeps a deadline, and so decides whether the key is there later.
+  touched.makes_or_deletes |=
+      touched.may_delete_any || std::ranges::any_of(touched.writes, [this](const auto& record) {
+        return map_.deadline(record.key).has_value();
+      });
+  return touched;
+}
+
+audit::Tags KvStore::saved_tags() const {
+  return [this, values = map_.save().values](const audit::RecordId& record) {
+    return values.tag(map_.place_of(record.key));
+  };
+}
+
+audit::Touched KvStore::touched_by_scripts() const {
+  audit::Touched touched;
+  for (const Bytes& key : trace_.scripts.reads) touched.reads.push_back(record_of(key));
+  for (const Bytes& key : trace_.scripts.writes) touched.writes.push_back(record_of(key));
+  touched.reads_all = trace_.scripts.reads_all;
+  touched.writes_all = trace_.scripts.writes_all;
+  return touched;
 }
 
 // A request ends early when its replies fill the result, and each piece would have that room anew.
 // So only commands count whose replies are short whatever the state holds. A transaction may be
-// divided too, because the state that executes the history has no memory limit to undo it.
+// divided too, because the state that executes the history has no memory limit to undo it. The
+// later commands need the client's time, which only one piece would have.
 bool KvStore::is_divisible(BytesView payload) const {
   Request request;
   if (!parse(payload, request) || request.commands_size() > kMaxRequestCommands / 2) return false;
-  return std::ranges::all_of(request.commands(), has_short_reply);
+  return std::ranges::all_of(request.commands(), [&request](const Command& command) {
+    return is_divisible_command(command, request.atomic());
+  });
 }
 
 // An encoded request is a series of fields, most of them commands, and any part of it is a request.
@@ -123,9 +180,21 @@ BytesView KvStore::first_piece(BytesView payload, std::size_t bytes) const {
   return payload.substr(0, static_cast<std::size_t>(in.CurrentPosition()));
 }
 
-// A command that got an error, or no answer, has changed nothing. Without these the others have
-// more room for their replies, so they end as they did. Nor has a search, which in another state
-// could take any time.
+// A script that ends with an error keeps what it has written. DEL and UNLINK count as writes even
+// if the key was missing.
+bool KvStore::is_kept(const Command& command, int index, const Value& reply) const {
+  if (check_call(command, rules_)) return false;
+  const CommandSpec& spec = *find_command(command.args(0));
+  if (spec.write != nullptr && spec.name != "unlink" && is_of_newer_rules(spec, command)) {
+    return trace_.has_changed.at(static_cast<std::size_t>(index));
+  }
+  return !reply.has_error() && !spec.searches &&
+         !(rules_.has(Feature::kDeclinedWritesIgnored) && was_declined(command, reply));
+}
+
+// It is asked about the last update. A command that got an error, or no answer, has changed
+// nothing. Without these the others have more room for their replies, so they end as they did. Nor
+// has a search, which in another state could take any time.
 std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView result) const {
   Request request;
   Response response;
@@ -135,19 +204,18 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   }
   std::vector<int> kept;
   for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
-    if (response.values(i).has_error() || searches(request.commands(i))) continue;
-    if (!rules_.has(Feature::kDeclinedWritesIgnored) ||
-        !was_declined(request.commands(i), response.values(i)))
-      kept.push_back(i);
+    if (is_kept(request.commands(i), i, response.values(i))) kept.push_back(i);
   }
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
-      !response.has_memory()) {
+      !response.has_memory() && trace_.sources.empty()) {
     return std::nullopt;
   }
   Request done;
   Response answered;
   done.set_atomic(request.atomic());
+  if (rules_.has(Feature::kExpiry)) done.set_client_time_ms(request.client_time_ms());
   for (const int i : kept) {
+    spell_out_script(*request.mutable_commands(i), trace_.sources);
     done.add_commands()->Swap(request.mutable_commands(i));
     answered.add_values()->Swap(response.mutable_values(i));
   }
@@ -158,8 +226,8 @@ Bytes KvStore::describe(BytesView payload) const {
   Request request;
   if (!parse(payload, request) || request.commands_size() == 0) return "nothing";
   // What it writes says more than what it reads on the way.
-  const auto writes = [](const Command& command) {
-    return !check_call(command) && find_command(command.args(0))->write != nullptr;
+  const auto writes = [this](const Command& command) {
+    return !check_call(command, rules_) && find_command(command.args(0))->write != nullptr;
   };
   const auto found = std::find_if(request.commands().begin(), request.commands().end(), writes);
   const Command& first = found == request.commands().end() ? request.commands(0) : *found;

@@ -13,6 +13,8 @@
 #include "service/kv/keyspace.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
+#include "service/kv/set_options.h"
+#include "service/kv/storing.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -23,26 +25,13 @@ constexpr std::string_view kPatternTooLarge = "ERR pattern exceeds 1024 bytes";
 // One call of SCAN returns no more keys than this many bytes hold, or one bucket.
 constexpr std::size_t kScanBytes = 256 << 10;
 
-const std::string& key_of(const Call& call) { return call.command.args(1); }
-
-// On failure the reply says why.
-bool store(Keyspace& map, std::span<const Keyspace::Pair> pairs, Value& reply) {
-  if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;
-  if (!map.put(pairs)) return set_error(reply, kPageFull), false;
-  return true;
-}
-
-bool store(Keyspace& map, BytesView key, BytesView value, Value& reply) {
-  const Keyspace::Pair pair{key, value};
-  return store(map, {&pair, 1}, reply);
-}
-
 // Matches keys and counts the work, in units of about a nanosecond. Results of updates depend on
 // these prices, so they follow from sizes alone, whatever the matcher makes of them.
 class Search {
  public:
   Search(const Keyspace& map, BytesView pattern, std::uint64_t& work)
-      : glob_(pattern),
+      : map_(map),
+        glob_(pattern),
         per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
         per_byte_(2 + pattern.size() / 64),
         work_(work) {
@@ -53,7 +42,9 @@ class Search {
 
   bool finds(BytesView key) {
     work_ += per_key_ + per_byte_ * key.size();
-    return glob_.matches(key);
+    if (!glob_.matches(key)) return false;
+    if (map_.has_deadlines()) work_ += kPerKeyOnDisk;
+    return !map_.has_expired(key);
   }
 
  private:
@@ -62,6 +53,7 @@ class Search {
   static constexpr std::uint64_t kPerKeyOnDisk = 1024;
   static constexpr std::uint64_t kLikelyCached = 1 << 16;  // keys
 
+  const Keyspace& map_;
   Glob glob_;
   std::uint64_t per_key_;
   std::uint64_t per_byte_;
@@ -74,10 +66,6 @@ std::size_t field_bytes(std::size_t content) {
 }
 std::size_t encoded_bytes(const Keyspace& map, BytesView key) {
   return field_bytes(map.length(key).value_or(0));
-}
-
-void set_value(Value& reply, std::optional<Bytes> value) {
-  value ? reply.set_bulk(std::move(*value)) : set_null(reply);
 }
 
 // INCR and its family: adds `change` to the integer at the key.
@@ -93,28 +81,9 @@ void change_integer(Keyspace& map, const Call& call, std::int64_t change, Value&
   if (store(map, key_of(call), std::to_string(value), reply)) set_integer(reply, value);
 }
 
-struct SetOptions {
-  bool only_new = false;
-  bool only_present = false;
-  bool get = false;
-};
-
-// Expiry options are refused like any other unknown word: nothing here ever expires.
-std::optional<SetOptions> parse_set_options(const Command& command) {
-  SetOptions options;
-  for (int i = 3; i < command.args_size(); ++i) {
-    const std::string word = lower_case(command.args(i));
-    if (word == "nx" && !options.only_present) {
-      options.only_new = true;
-    } else if (word == "xx" && !options.only_new) {
-      options.only_present = true;
-    } else if (word == "get") {
-      options.get = true;
-    } else {
-      return std::nullopt;
-    }
-  }
-  return options;
+bool condition_holds(const Keyspace& map, BytesView key, const SetOptions& options) {
+  if (options.only_equal_to != nullptr) return has_value(map, key, *options.only_equal_to);
+  return !options.is_conditional() || map.length(key).has_value() == options.only_present;
 }
 
 struct ScanOptions {
@@ -273,14 +242,23 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_set(Keyspace& map, const Call& call, Value& reply) {
-  const auto options = parse_set_options(call.command);
+  const auto options = parse_set_options(call.command, call.setting.rules);
   if (!options) return set_error(reply, kSyntaxError);
-  const bool refused = (options->only_new || options->only_present) &&
-                       map.length(key_of(call)).has_value() == options->only_new;
+  std::optional<UnixMs> deadline;
+  if (options->time != nullptr) {
+    deadline = parse_deadline(map, call, *options->time, options->unit, Times::kPositive, reply);
+    if (!deadline) return;
+  }
+  const bool refused = !condition_holds(map, key_of(call), *options);
   if (options->get || refused)
     set_value(reply, options->get ? map.get(key_of(call)) : std::nullopt);
-  if (refused) return;
-  if (store(map, key_of(call), call.command.args(2), reply) && !options->get) set_ok(reply);
+  if (refused || !store(map, key_of(call), call.command.args(2), reply)) return;
+  if (deadline) {
+    expire_at(map, call, *deadline);
+  } else if (!options->keeps_deadline) {
+    map.set_deadline(key_of(call), std::nullopt);
+  }
+  if (!options->get) set_ok(reply);
 }
 
 void run_del(Keyspace& map, const Call& call, Value& reply) {
@@ -299,7 +277,9 @@ void run_mset(Keyspace& map, const Call& call, Value& reply) {
   for (int i = 1; i < call.command.args_size(); i += 2) {
     pairs.emplace_back(call.command.args(i), call.command.args(i + 1));
   }
-  if (store(map, pairs, reply)) set_ok(reply);
+  if (!store(map, pairs, reply)) return;
+  for (const auto& [key, value] : pairs) map.set_deadline(key, std::nullopt);
+  set_ok(reply);
 }
 
 void run_incr(Keyspace& map, const Call& call, Value& reply) {
@@ -338,7 +318,7 @@ void run_append(Keyspace& map, const Call& call, Value& reply) {
 
 void run_getset(Keyspace& map, const Call& call, Value& reply) {
   set_value(reply, map.get(key_of(call)));
-  store(map, key_of(call), call.command.args(2), reply);
+  replace(map, key_of(call), call.command.args(2), reply);
 }
 
 void run_getdel(Keyspace& map, const Call& call, Value& reply) {

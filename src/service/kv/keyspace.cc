@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <bit>
 
+#include "common/split_mix.h"
+#include "service/kv/bounded_records.h"
+
 namespace steward::kv {
 namespace {
 
 // It follows the pages of the buckets, and is absent without a limit.
 constexpr PageKey kLimitPage = Keyspace::kBuckets;
+// The time and the number of versions. It is absent while both are 0.
+constexpr PageKey kCountersPage = kLimitPage + 1;
 
 PageKey bucket_at(std::uint64_t position) {
   return static_cast<PageKey>(position >> Keyspace::kBucketShift);
@@ -16,20 +21,24 @@ PageKey bucket_at(std::uint64_t position) {
 }  // namespace
 
 std::optional<RecordKey> Keyspace::in_records(BytesView key) const {
-  if (!records_) return std::nullopt;
-  const std::uint64_t position = std::rotl(hash(key), 4);
-  if (buckets_.occupied().contains(bucket_at(position))) return std::nullopt;
-  return RecordKey{position, key};
+  if (!trees_) return std::nullopt;
+  const RecordKey place = place_of(key);
+  if (buckets_.occupied().contains(bucket_at(place.position))) return std::nullopt;
+  return place;
 }
 
+RecordKey Keyspace::place_of(BytesView key) const { return {std::rotl(hash(key), 4), key}; }
+
 std::optional<Bytes> Keyspace::get(BytesView key) const {
-  if (const auto record = in_records(key)) return records_->get(*record);
+  if (has_expired(key)) return std::nullopt;
+  if (const auto record = in_records(key)) return trees_->values.get(*record);
   const Bytes* value = buckets_.find(key);
   return value == nullptr ? std::nullopt : std::optional(*value);
 }
 
 std::optional<std::size_t> Keyspace::length(BytesView key) const {
-  if (const auto record = in_records(key)) return records_->length(*record);
+  if (has_expired(key)) return std::nullopt;
+  if (const auto record = in_records(key)) return trees_->values.length(*record);
   const Bytes* value = buckets_.find(key);
   return value == nullptr ? std::nullopt : std::optional(value->size());
 }
@@ -42,7 +51,7 @@ void Keyspace::scan(std::uint64_t from, const std::function<bool(RecordKey)>& vi
     const auto before_it = [&](RecordKey key) {
       return bucket_at(key.position) < end && (goes_on = visit(key));
     };
-    if (records_) records_->scan(from, before_it);
+    if (trees_) trees_->values.scan(from, before_it);
     if (!goes_on || bucket == occupied.end()) return;
     from = std::uint64_t{*bucket} << kBucketShift;
     for (const auto& [key, value] : buckets_.page(*bucket)) {
@@ -58,48 +67,123 @@ bool Keyspace::put(std::span<const Pair> pairs) {
                        [this](const Pair& pair) { return !in_records(pair.first); });
   if (!buckets_.put(in_buckets)) return false;
   for (const auto& [key, value] : pairs) {
-    if (const auto record = in_records(key)) records_->put(*record, value);
+    if (const auto record = in_records(key)) trees_->values.put(*record, value);
+    if (has_expired(key)) trees_->deadlines.set(place_of(key), std::nullopt);
+    note_write(key);
   }
   return true;
 }
 
 bool Keyspace::append(BytesView key, BytesView suffix) {
+  if (has_expired(key)) {
+    const Pair pair{key, suffix};
+    return put({&pair, 1});
+  }
   const auto record = in_records(key);
-  if (record) records_->append(*record, suffix);
-  return record || buckets_.append(key, suffix);
+  if (record) trees_->values.append(*record, suffix);
+  if (!record && !buckets_.append(key, suffix)) return false;
+  note_write(key);
+  return true;
 }
 
+// An expired key stays, because its tag has to be passed on when it is removed.
 bool Keyspace::erase(BytesView key) {
+  if (has_expired(key) || !erase_value(key)) return false;
+  note_write(key);
+  return true;
+}
+
+bool Keyspace::erase_value(BytesView key) {
+  if (has_deadlines()) trees_->deadlines.set(place_of(key), std::nullopt);
   const auto record = in_records(key);
-  return record ? records_->erase(*record) : buckets_.erase(key);
+  return record ? trees_->values.erase(*record) : buckets_.erase(key);
 }
 
 void Keyspace::clear() {
+  ++changes_;
   buckets_.clear();
-  if (records_) records_->clear();
+  if (!trees_) return;
+  trees_->values.clear();
+  trees_->deadlines.clear();
+}
+
+void Keyspace::note_write(BytesView key) {
+  ++changes_;
+  if (trees_ && trees_->versions.size() > 0) trees_->versions.erase(place_of(key));
 }
 
 std::uint64_t Keyspace::tag(BytesView key) const {
   const auto record = in_records(key);
-  return record ? records_->tag(*record) : 0;
+  return record ? trees_->values.tag(*record) : 0;
 }
 
 bool Keyspace::set_tag(BytesView key, std::uint64_t tag) {
   const auto record = in_records(key);
-  return record && records_->set_tag(*record, tag);
+  return record && trees_->values.set_tag(*record, tag);
 }
 
 void Keyspace::move_to_records(std::uint64_t bytes) {
   const std::uint64_t left = unmoved_bytes() - std::min(bytes, unmoved_bytes());
   while (unmoved_bytes() > left) {
-    for (const auto& [key, value] : buckets_.take_first()) records_->put(*in_records(key), value);
+    for (const auto& [key, value] : buckets_.take_first())
+      trees_->values.put(*in_records(key), value);
   }
+}
+
+// --- deadlines
+
+void Keyspace::advance_time(UnixMs now) {
+  counters_changed_ |= now > time_;
+  time_ = std::max(time_, now);
+}
+
+bool Keyspace::has_expired(BytesView key) const { return deadline(key).value_or(time_) < time_; }
+
+std::optional<UnixMs> Keyspace::deadline(BytesView key) const {
+  return has_deadlines() ? trees_->deadlines.of(place_of(key)) : std::nullopt;
+}
+
+void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
+  if (!deadline && !has_deadlines()) return;
+  trees_->deadlines.set(place_of(key), deadline);
+  note_write(key);
+}
+
+// It is no write: the key has been missing since it expired.
+std::uint64_t Keyspace::remove(BytesView expired) {
+  const std::uint64_t last_tag = tag(expired);
+  erase_value(expired);
+  return last_tag;
+}
+
+// --- versions
+
+// The lowest bit says whether the key exists, so that expiry and clear() change the version too.
+std::uint64_t Keyspace::watch(BytesView key) {
+  auto encoded = trees_->versions.get(place_of(key));
+  if (!encoded) {
+    append_u64(encoded.emplace(), ++versions_given_);
+    counters_changed_ = true;
+    put_bounded(trees_->versions, place_of(key), *encoded, kMaxWatched, mix(versions_given_));
+  }
+  return 2 * read_u64(*encoded, 0) + (length(key) ? 1 : 0);
+}
+
+bool Keyspace::has_version(BytesView key, std::uint64_t version) const {
+  const auto encoded = trees_->versions.get(place_of(key));
+  return encoded && version == 2 * read_u64(*encoded, 0) + (length(key) ? 1 : 0);
+}
+
+void Keyspace::continue_from(const Keyspace& live) {
+  time_ = live.time_;
+  versions_given_ = live.versions_given_;
+  counters_changed_ = true;
 }
 
 // --- the limit
 
 MemoryFigures Keyspace::memory() const {
-  return {buckets_.used_bytes() + (records_ ? records_->bytes() : 0), limit_};
+  return {buckets_.used_bytes() + (trees_ ? trees_->values.bytes() : 0), limit_};
 }
 
 void Keyspace::set_limit(std::uint64_t bytes) {
@@ -130,7 +214,7 @@ bool Keyspace::has_room(std::span<const Pair> pairs) const {
 }
 
 void Keyspace::begin_transaction() {
-  transaction_ = Before{memory().used, records_};
+  transaction_ = Before{memory().used, trees_};
   buckets_.begin_transaction();
 }
 
@@ -138,7 +222,7 @@ bool Keyspace::end_transaction(bool keep) {
   const auto [used, limit] = memory();
   const bool fits = keep && (limit == 0 || used <= std::max(limit, transaction_->used));
   buckets_.end_transaction(fits);
-  if (!fits) records_ = transaction_->records;
+  if (!fits) trees_ = transaction_->trees;
   transaction_.reset();
   return fits;
 }
@@ -151,34 +235,58 @@ void Keyspace::adopt_hash_key(BytesView key) {
   buckets_ = PagedMap(hash_key_);
 }
 
+std::vector<Records*> Keyspace::records_of_state() {
+  Deadlines& deadlines = trees_->deadlines;
+  return {&trees_->values, &deadlines.attributes(), &deadlines.index(), &trees_->versions};
+}
+
 PageChanges Keyspace::collect() {
   PageChanges changes = buckets_.collect();
   if (std::exchange(limit_changed_, false)) {
     std::optional<Bytes>& encoded = changes[kLimitPage];
     if (limit_ != 0) append_u64(encoded.emplace(), limit_);
   }
+  if (std::exchange(counters_changed_, false)) {
+    std::optional<Bytes>& encoded = changes[kCountersPage];
+    if (time_ == 0 && versions_given_ == 0) return changes;
+    append_u64(encoded.emplace(), time_);
+    append_u64(*encoded, versions_given_);
+  }
   return changes;
 }
 
 void Keyspace::mark_all_changed() {
   buckets_.mark_all_changed();
-  limit_changed_ = true;
+  limit_changed_ = counters_changed_ = true;
 }
 
 bool Keyspace::load(const std::map<PageKey, Bytes>& pages) {
   limit_ = 0;
   limit_changed_ = false;
-  if (!buckets_.load(pages) || pages.upper_bound(kLimitPage) != pages.end()) return false;
+  const auto counters = pages.find(kCountersPage);
+  if (!buckets_.load(pages) ||
+      !load_counters(counters == pages.end() ? std::optional<BytesView>() : counters->second)) {
+    return false;
+  }
   return !pages.contains(kLimitPage) || load_limit(pages.at(kLimitPage));
 }
 
 bool Keyspace::load_changes(const PageChanges& pages) {
-  if (!buckets_.load_changes(pages) || pages.upper_bound(kLimitPage) != pages.end()) return false;
+  if (!buckets_.load_changes(pages)) return false;
+  if (pages.contains(kCountersPage) && !load_counters(pages.at(kCountersPage))) return false;
   const auto limit = pages.find(kLimitPage);
   if (limit == pages.end()) return true;
   limit_ = 0;
   limit_changed_ = false;
   return !limit->second || load_limit(*limit->second);
+}
+
+bool Keyspace::load_counters(std::optional<BytesView> encoded) {
+  if (encoded && encoded->size() != sizeof time_ + sizeof versions_given_) return false;
+  time_ = encoded ? read_u64(*encoded, 0) : 0;
+  versions_given_ = encoded ? read_u64(*encoded, sizeof time_) : 0;
+  counters_changed_ = false;
+  return true;
 }
 
 bool Keyspace::load_limit(BytesView encoded) {

@@ -1,8 +1,10 @@
 // The service's keys and values, wherever they are: below rules 4 in the buckets of a PagedMap,
 // then in Records, to which the buckets move one by one. A key is in its bucket for as long as that
-// holds anything. One thread.
+// holds anything. A key that has expired counts as missing, although it is removed only later.
+// One thread.
 #pragma once
 
+#include "service/kv/deadlines.h"
 #include "service/kv/legacy/paged_map.h"
 #include "steward/records.h"
 
@@ -15,6 +17,8 @@ class Keyspace {
   static constexpr unsigned kBucketShift = 52;
 
   static constexpr PageKey kBuckets = PagedMap::kPages;
+  static constexpr PageKey kPages = kBuckets + 2;  // Loading ignores later ones.
+  static constexpr std::uint64_t kMaxWatched = 1 << 16;
 
   explicit Keyspace(const HashKey& hash_key)
       : first_key_(hash_key), hash_key_(hash_key), buckets_(hash_key) {}
@@ -23,17 +27,42 @@ class Keyspace {
 
   std::uint64_t hash(BytesView key) const { return hash_of(hash_key_, key); }
 
+  RecordKey place_of(BytesView key) const;  // in each tree
+
   std::optional<Bytes> get(BytesView key) const;
   std::optional<std::size_t> length(BytesView key) const;
   // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
+  // This and size() include expired keys.
   void scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const;
-  std::uint64_t size() const { return buckets_.size() + (records_ ? records_->size() : 0); }
+  std::uint64_t size() const { return buckets_.size() + (trees_ ? trees_->values.size() : 0); }
 
-  // As in PagedMap.
+  // As in PagedMap. A key keeps its deadline.
   [[nodiscard]] bool put(std::span<const Pair> pairs);
   [[nodiscard]] bool append(BytesView key, BytesView suffix);
   bool erase(BytesView key);
   void clear();
+
+  std::uint64_t changes() const { return changes_; }  // It grows with each write to a key.
+
+  // --- Deadlines, which need records.
+
+  UnixMs time() const { return time_; }
+  void advance_time(UnixMs now);
+  bool has_deadlines() const { return trees_ && !trees_->deadlines.empty(); }
+  bool has_expired(BytesView key) const;
+  std::optional<UnixMs> deadline(BytesView key) const;               // of a key that exists
+  void set_deadline(BytesView key, std::optional<UnixMs> deadline);  // likewise
+  const Deadlines& deadlines() const { return trees_->deadlines; }
+  std::uint64_t remove(BytesView expired);  // returns its tag
+
+  // --- A key has a version from when it is watched until it is written, or until kMaxWatched other
+  // keys displace it. No version is used twice.
+
+  std::uint64_t watch(BytesView key);
+  bool has_version(BytesView key, std::uint64_t version) const;
+
+  // For a regenerated state that replaces `live`.
+  void continue_from(const Keyspace& live);
 
   // As in Records. A key in a bucket has no tag.
   std::uint64_t tag(BytesView key) const;
@@ -50,10 +79,22 @@ class Keyspace {
   void begin_transaction();
   [[nodiscard]] bool end_transaction(bool keep);
 
+  // A copy of all that is in records. It is a savepoint once nothing is left in buckets.
+  struct Trees {
+    Records values;
+    Deadlines deadlines;
+    Records versions;
+  };
+  Trees save() const { return *trees_; }
+  void roll_back(const Trees& saved, std::uint64_t changes) {
+    trees_ = saved;
+    changes_ = changes;
+  }
+
   // As in steward::StateMachine.
-  void use_records(const Records& empty) { records_ = empty; }
-  bool uses_records() const { return records_.has_value(); }
-  std::vector<Records*> records_of_state() { return {&*records_}; }
+  void use_records(const Records& empty) { trees_ = {empty, Deadlines(empty), empty}; }
+  bool uses_records() const { return trees_.has_value(); }
+  std::vector<Records*> records_of_state();  // The values come first.
   void move_to_records(std::uint64_t bytes);
   std::uint64_t unmoved_bytes() const { return buckets_.encoded_bytes(); }
   PageChanges collect();
@@ -64,18 +105,25 @@ class Keyspace {
  private:
   struct Before {
     std::uint64_t used = 0;
-    std::optional<Records> records;
+    std::optional<Trees> trees;
   };
 
   std::optional<RecordKey> in_records(BytesView key) const;
+  bool erase_value(BytesView key);
+  void note_write(BytesView key);
   bool load_limit(BytesView encoded);
+  bool load_counters(std::optional<BytesView> encoded);
 
   HashKey first_key_;
   HashKey hash_key_;
   PagedMap buckets_;
   std::uint64_t limit_ = 0;
   bool limit_changed_ = false;
-  std::optional<Records> records_;
+  UnixMs time_ = 0;
+  std::uint64_t versions_given_ = 0;
+  bool counters_changed_ = false;
+  std::uint64_t changes_ = 0;
+  std::optional<Trees> trees_;
   std::optional<Before> transaction_;
 };
 

@@ -18,12 +18,11 @@ TEST(Keyspace, TheLimitIsThePageAfterTheBuckets) {
   EXPECT_TRUE(other.collect().empty());
 }
 
-TEST(Keyspace, RefusesAMalformedLimitAndLaterPages) {
+TEST(Keyspace, RefusesMalformedPages) {
   Keyspace keys(HashKey{});
   EXPECT_FALSE(keys.load({{4096, "too long for a limit"}}));
   EXPECT_FALSE(keys.load({{4096, Bytes(8, '\0')}}));
   EXPECT_FALSE(keys.load({{4097, "12345678"}}));
-  EXPECT_FALSE(keys.load_changes({{4097, std::nullopt}}));
 }
 
 }  // namespace

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "service/kv/reply.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
 namespace {
+
+constexpr PageKey kScriptsPage = Keyspace::kPages;
 
 Bytes only_error(std::string_view message) {
   Response response;
@@ -14,18 +17,20 @@ Bytes only_error(std::string_view message) {
   return response.SerializeAsString();
 }
 
-void tell_memory(const MemoryFigures& memory, Response& response) {
+void tell_memory(const Keyspace& map, Response& response) {
+  const MemoryFigures memory = map.memory();
+  response.mutable_memory()->set_deadlines(map.has_deadlines() ? map.deadlines().size() : 0);
   response.mutable_memory()->set_used(memory.used);
   response.mutable_memory()->set_limit(memory.limit);
 }
 
 template <class Run>
-Bytes run_request(BytesView payload, Run run) {
+Bytes run_request(BytesView payload, Run run, std::size_t most_bytes = limits::kMaxUpdateBytes) {
   // Most requests then allocate nothing but their long strings.
   alignas(8) char room[8 << 10];
   google::protobuf::Arena arena(room, sizeof room);
   auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
-  if (payload.size() > limits::kMaxUpdateBytes ||
+  if (payload.size() > most_bytes ||
       !request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     return only_error("ERR malformed request");
   }
@@ -49,17 +54,31 @@ Bytes KvStore::apply_read_only(const Author& author, BytesView payload) {
 
 Bytes KvStore::run(const Author& author, BytesView payload, Access access) {
   order_.reset();
-  work_ = 0;
+  cost_ = {};
+  trace_ = {};
   return run_request(payload, [&](const Request& request, Response& response) {
     const bool knows_memory = rules_.has(Feature::kWorkBudget);
     if (knows_memory && request.has_new_maxmemory() && request.commands_size() == 0) {
       order_maxmemory(author, request.new_maxmemory(), *response.add_values());
+    } else if (rules_.has(Feature::kScripts) && request.has_script_order() &&
+               request.commands_size() == 0) {
+      order_scripts(author, request.script_order(), response);
     } else {
-      work_ = run_update(map_, request, rules_, spent_by(author.client), response, access);
-      if (work_ > 0 && spent_) (*spent_)[Bytes(author.client)] += work_;
+      const Setting setting{rules_, request.client_time_ms(), &scripts_, &trace_};
+      cost_ = run_update(map_, request, setting, spent_by(author.client), response, access);
+      if (cost_.work > 0 && spent_) (*spent_)[Bytes(author.client)] += cost_.work;
     }
-    if (knows_memory && request.wants_memory()) tell_memory(memory(), response);
+    if (knows_memory && request.wants_memory()) tell_memory(map_, response);
   });
+}
+
+Bytes KvStore::replay(BytesView payload, Rules rules) {
+  trace_ = {};
+  const auto run = [&](const Request& request, Response& response) {
+    const Setting setting{rules, request.client_time_ms(), &scripts_, &trace_, true};
+    run_update(map_, request, setting, 0, response, Access::kReadWrite);
+  };
+  return run_request(payload, run, kMaxKeptRequestBytes);
 }
 
 std::uint64_t KvStore::spent_by(BytesView client) const {
@@ -75,12 +94,86 @@ void KvStore::order_maxmemory(const Author& author, std::uint64_t bytes, Value& 
   set_ok(reply);
 }
 
+void KvStore::order_scripts(const Author& author, const Bytes& encoded, Response& response) {
+  Value& reply = *response.add_values();
+  if (!author.is_operator) return set_error(reply, "NOPERM only operators decide about scripts");
+  ScriptOrder order;
+  if (!order.ParseFromString(encoded)) return set_error(reply, "ERR malformed request");
+  if (order.has_allow() || order.has_deny()) {
+    if (const Status status = scripts_.follow(order); !status) {
+      return set_error(reply, "ERR " + status.error().message);
+    }
+    const ScriptPolicy now = scripts_.policy();
+    order_ = "allowed scripts: " + (now.all() ? "all" : std::to_string(now.digests_size()));
+  }
+  *response.mutable_scripts() = scripts_.policy();
+  set_ok(reply);
+}
+
 Bytes KvStore::query(BytesView payload) const {
-  work_ = 0;
+  cost_ = {};
   return run_request(payload, [this](const Request& request, Response& response) {
-    work_ = run_query(map_, request, rules_, response);
-    if (request.wants_memory()) tell_memory(memory(), response);
+    cost_ = run_query(map_, request, rules_, response);
+    if (request.wants_memory()) tell_memory(map_, response);
   });
+}
+
+// --- deadlines
+
+std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
+  return has_deadlines() ? map_.deadlines().next_expiry(after) : std::nullopt;
+}
+
+std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
+  std::vector<audit::Expired> removed;
+  if (!has_deadlines()) return removed;
+  for (const Bytes& key : map_.deadlines().expired(map_.time(), most)) {
+    probe<"expired key removed">();
+    removed.push_back({record_of(key), map_.remove(key)});
+  }
+  return removed;
+}
+
+// --- the state
+
+void KvStore::continue_from(const TraceableService& live) {
+  const auto& store = dynamic_cast<const KvStore&>(live);
+  map_.continue_from(store.map_);
+  scripts_ = store.scripts_;
+  scripts_.mark_changed();
+}
+
+void KvStore::use_records(const Records& empty) {
+  map_.use_records(empty);
+  scripts_.use_records(empty);
+}
+
+std::vector<Records*> KvStore::records_of_state() {
+  std::vector<Records*> all = map_.records_of_state();
+  all.push_back(&scripts_.records());
+  return all;
+}
+
+void KvStore::mark_all_changed() {
+  map_.mark_all_changed();
+  scripts_.mark_changed();
+}
+
+PageChanges KvStore::collect() {
+  PageChanges changes = map_.collect();
+  if (scripts_.take_change()) changes[kScriptsPage] = scripts_.page();
+  return changes;
+}
+
+bool KvStore::load(const std::map<PageKey, Bytes>& pages) {
+  const auto policy = pages.find(kScriptsPage);
+  return pages.upper_bound(kScriptsPage) == pages.end() && map_.load(pages) &&
+         scripts_.load(policy == pages.end() ? std::optional<BytesView>() : policy->second);
+}
+
+bool KvStore::load_changes(const PageChanges& pages) {
+  return pages.upper_bound(kScriptsPage) == pages.end() && map_.load_changes(pages) &&
+         (!pages.contains(kScriptsPage) || scripts_.load(pages.at(kScriptsPage)));
 }
 
 }  // namespace steward::kv

@@ -11,19 +11,26 @@
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
+#include "service/kv/request_trace.h"
+#include "service/kv/script_store.h"
+#include "service/timed.h"
 #include "steward/read_only.h"
 #include "steward/state_machine.h"
+#include "wire/limits.h"
 
 namespace steward::kv {
 
 // More commands in one request are refused: the shortest replies of all must fit into one result.
 inline constexpr int kMaxRequestCommands = 1 << 16;
+// The provenance log keeps the source of each script in place of its digest.
+inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1 << 20);
 
 class KvStore final : public TraceableService,
                       public audit::NamesRecords,
                       public BatchBudget,
                       public HashKeyed,
-                      public ReadOnlyClients {
+                      public ReadOnlyClients,
+                      public Timed {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
@@ -34,18 +41,32 @@ class KvStore final : public TraceableService,
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
-  PageChanges collect() override { return map_.collect(); }
-  bool load(const std::map<PageKey, Bytes>& pages) override { return map_.load(pages); }
-  bool load_changes(const PageChanges& pages) override { return map_.load_changes(pages); }
+  PageChanges collect() override;
+  bool load(const std::map<PageKey, Bytes>& pages) override;
+  bool load_changes(const PageChanges& pages) override;
   std::uint64_t size() const override { return map_.size(); }
   MemoryFigures memory() const override { return map_.memory(); }
   std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
-  bool took_long() const override { return work_ > 0; }
-  void use_records(const Records& empty) override { map_.use_records(empty); }
-  std::vector<Records*> records_of_state() override { return map_.records_of_state(); }
+  bool took_long() const override { return cost_.is_high(); }
+  void use_records(const Records& empty) override;
+  std::vector<Records*> records_of_state() override;
   std::uint64_t unmoved_bytes() const override { return map_.unmoved_bytes(); }
   void move_to_records(std::uint64_t bytes) override { map_.move_to_records(bytes); }
 
+  void advance_time(UnixMs now) override { map_.advance_time(now); }
+  void remove_expired() override { (void)take_expired(kRemovedEachBatch); }
+  bool has_deadlines() const override { return map_.has_deadlines(); }
+  std::optional<UnixMs> next_expiry(UnixMs after) const override;
+
+  UnixMs time() const override { return map_.time(); }
+  std::vector<audit::Expired> take_expired(std::size_t most) override;
+  Bytes replay(BytesView payload, Rules rules) override;
+  void continue_from(const TraceableService& live) override;
+  audit::Tags saved_tags() const override;
+  audit::Touched touched_by_scripts() const override;
+  bool exists(const audit::RecordId& record) const override {
+    return map_.length(record.key).has_value();
+  }
   Footprint footprint(BytesView payload) const override;
   audit::Touched named_footprint(BytesView payload) const override;
   std::uint64_t tag_of(const audit::RecordId& record) const override {
@@ -62,17 +83,22 @@ class KvStore final : public TraceableService,
   std::unique_ptr<TraceableService> clone() const override {
     return std::make_unique<KvStore>(*this);
   }
-  void mark_all_changed() override { map_.mark_all_changed(); }
+  void mark_all_changed() override;
 
  private:
   Bytes run(const Author& author, BytesView payload, Access access);
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
+  void order_scripts(const Author& author, const Bytes& encoded, Response& response);
   std::uint64_t spent_by(BytesView client) const;
+  audit::RecordId record_of(BytesView key) const;
+  bool is_kept(const Command& command, int index, const Value& reply) const;
 
   Keyspace map_;
+  ScriptStore scripts_;
+  RequestTrace trace_;             // of the last update
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   std::optional<Bytes> order_;
-  mutable std::uint64_t work_ = 0;  // of the searches of the last request
+  mutable Cost cost_;  // of the last request
   // The work of each client key in this batch. A store that is told of no batches has no budgets.
   std::optional<std::map<Bytes, std::uint64_t, std::less<>>> spent_;
 };

@@ -29,6 +29,7 @@ inline constexpr std::string_view kPageFull =
 inline constexpr std::string_view kReplyTooLarge = "ERR reply would exceed the result limit";
 inline constexpr std::string_view kSearchTooLong =
     "ERR too many keys to search at once: use SCAN, or KEYS outside a transaction";
+inline constexpr std::string_view kTooManyWatched = "ERR a connection can watch at most 1024 keys";
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 

@@ -8,6 +8,8 @@
 #include "common/probe.h"
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
+#include "service/kv/request_trace.h"
+#include "service/kv/watch.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -25,18 +27,21 @@ constexpr int kMostPipelineParts = 32;
 
 // Kept free for each command of a transaction still to come, so that it can be told an error.
 constexpr std::size_t kReservePerCommand = 64;
-// No write replies with more than one value or a short line.
+// No write replies with more than one value or a short list. A script is undone if its reply does
+// not fit.
 constexpr std::size_t kMaxWriteReply = limits::kMaxValueBytes + 1024;
 constexpr std::size_t kShortReplyBytes = 128;
 // A search stops when its reply is too large, so the whole size is a guess.
 constexpr std::size_t kSearchGrowth = 8;
 constexpr std::size_t kFramingBytes = 8;  // tag and length of a value within a response
 
-// An upper bound of the room that the reply would take now, unless the command searches.
-std::size_t room_for(const Keyspace& map, const Command& command) {
+// An upper bound of the room that the reply would take now, unless the command searches or runs a
+// script.
+std::size_t room_for(const Keyspace& map, const Command& command, Rules rules) {
   std::size_t bytes = kShortReplyBytes;
-  if (check_call(command)) return bytes;
+  if (check_call(command, rules)) return bytes;
   const CommandSpec& spec = *find_command(command.args(0));
+  bytes += spec.reply_bytes_per_argument * static_cast<std::size_t>(command.args_size());
   if (!returns_values(spec, command)) return bytes;
   for_each_key(spec, command,
                [&](const Bytes& key) { bytes += map.length(key).value_or(0) + 2 * kFramingBytes; });
@@ -54,26 +59,37 @@ struct Budget {
 template <class Map>
 class Runner {
  public:
-  Runner(Map& map, const Request& request, Rules rules, Budget budget, Response& response)
+  Runner(Map& map, const Request& request, const Setting& setting, Budget budget,
+         Response& response)
       : map_(map),
         request_(request),
         response_(response),
+        setting_(setting),
         budget_(budget),
-        is_whole_(request.atomic() && rules.has(Feature::kReservedResults)),
-        reserves_(request.reserved_bytes() > 0 && rules.has(Feature::kReservedResults)) {}
+        is_whole_(request.atomic() && setting.rules.has(Feature::kReservedResults)),
+        reserves_(request.reserved_bytes() > 0 && setting.rules.has(Feature::kReservedResults) &&
+                  !setting.is_replay) {}
 
   // False means that a limit has struck inside a transaction, which the caller has to undo.
   bool run() {
+    if (has_conflict()) {
+      probe<"transaction meets a changed key">();
+      response_.set_conflict(true);
+      return true;
+    }
     for (const Command& command : request_.commands()) {
       if (!request_.atomic() && room_ < kReservePerCommand) return true;
+      const std::uint64_t changes = map_.changes();
       const Outcome outcome = try_command(command);
+      if (setting_.trace != nullptr)
+        setting_.trace->has_changed.push_back(map_.changes() != changes);
       if (outcome != Outcome::kDone && !goes_on_after(outcome)) return !is_whole_;
       room_ -= response_.values().rbegin()->ByteSizeLong() + kFramingBytes;
     }
     return true;
   }
 
-  std::uint64_t work() const { return work_; }
+  Cost cost() const { return {work_, has_searched_}; }
 
  private:
   // Unless a command is done, it has changed nothing.
@@ -85,6 +101,15 @@ class Runner {
     kSearchTooLong,
     kNoRoomInStore
   };
+
+  bool has_conflict() const {
+    const auto has_changed = [this](BytesView entry) {
+      const Watch watch = Watch::decode(entry);
+      return !map_.has_version(watch.key, watch.version);
+    };
+    return setting_.rules.has(Feature::kConditionalWrites) && !setting_.is_replay &&
+           std::ranges::any_of(request_.watches(), has_changed);
+  }
 
   // The room for the reply that was added last: in the largest result, and in the reservation.
   std::size_t room_in_result() const {
@@ -99,16 +124,19 @@ class Runner {
 
   Outcome try_command(const Command& command) {
     Value& reply = *response_.add_values();
-    if ((work_ >= budget_.request || budget_.batch_is_spent) && searches(command)) {
+    const auto problem = check_call(command, setting_.rules);
+    const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
+    is_metered_ = spec != nullptr && spec->is_metered;
+    const bool is_search = spec != nullptr && spec->searches;
+    if ((work_ >= budget_.request || budget_.batch_is_spent) && (is_search || is_metered_)) {
       return Outcome::kNoWork;
     }
+    has_searched_ |= is_search;
     const std::size_t in_result = room_in_result();
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
         in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
-    const Call call{command, std::min(in_result, in_reservation), work_, budget_.search};
-    const auto problem = check_call(command);
-    const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
+    const Call call{command, std::min(in_result, in_reservation), work_, budget_.search, setting_};
     if (problem) {
       set_error(reply, *problem);
     } else if (spec->read != nullptr) {
@@ -119,6 +147,11 @@ class Runner {
       set_error(reply, "ERR this query contains a command that writes");
     } else if (budget_.access == Access::kReadOnly) {
       set_error(reply, "NOPERM this client's key is read-only");
+    } else if (spec->runs_script()) {
+      spec->write(map_, call, reply);
+      if (std::exchange(setting_.trace->script_met_limit, false) && is_whole_) {
+        return Outcome::kNoRoomInStore;
+      }
     } else {
       return try_write(*spec, call, reply);
     }
@@ -128,7 +161,8 @@ class Runner {
   Outcome try_write(const CommandSpec& spec, const Call& call, Value& reply) {
     // The accountability history is executed under the oldest rules, which know only this test.
     if (room_in_result() < kMaxWriteReply) return Outcome::kNoRoom;
-    if (call.reply_budget < kMaxWriteReply && call.reply_budget < room_for(map_, call.command)) {
+    if (call.reply_budget < kMaxWriteReply &&
+        call.reply_budget < room_for(map_, call.command, setting_.rules)) {
       return Outcome::kBeyondReservation;
     }
     spec.write(map_, call, reply);
@@ -176,7 +210,7 @@ class Runner {
       needed += kSearchGrowth * response_.values(stopped).ByteSizeLong();
       const int end = request_.atomic() ? request_.commands_size() : stopped + 1;
       for (int i = stopped; i < end && needed < limits::kMaxResultBytes; ++i) {
-        needed += room_for(map_, request_.commands(i));
+        needed += room_for(map_, request_.commands(i), setting_.rules);
       }
       response_.set_needed_bytes(
           static_cast<std::uint32_t>(std::min(needed, limits::kMaxResultBytes)));
@@ -186,6 +220,7 @@ class Runner {
 
   bool pauses_for_work() {
     const int done = response_.values_size() - 1;
+    if (is_metered_ && !request_.atomic() && done > 0) return true;
     return !request_.atomic() && std::exchange(may_pause_, false) &&
            done * kMostPipelineParts >= request_.commands_size();
   }
@@ -198,12 +233,15 @@ class Runner {
   Map& map_;
   const Request& request_;
   Response& response_;
+  const Setting& setting_;
   const Budget budget_;
   const bool is_whole_;  // a transaction that no limit may split
   const bool reserves_;
   std::size_t room_ = limits::kMaxServiceResultBytes;
   std::uint64_t work_ = 0;
   bool may_pause_ = true;
+  bool is_metered_ = false;  // the last command
+  bool has_searched_ = false;
 };
 
 Budget budget_of(const Request& request, Rules rules) {
@@ -222,8 +260,9 @@ void discard(Response& response) {
 
 }  // namespace
 
-std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
-                         Response& response, Access access) {
+Cost run_update(Keyspace& map, const Request& request, const Setting& setting, std::uint64_t spent,
+                Response& response, Access access) {
+  const Rules rules = setting.rules;
   const bool has_budgets = rules.has(Feature::kWorkBudget);
   Budget budget = has_budgets ? budget_of(request, rules) : Budget();
   budget.access = access;
@@ -232,11 +271,12 @@ std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std
     budget.search = std::min(budget.search, kMaxUnreservedWork);
     budget.batch_is_spent = spent >= kMaxBatchWork;
   }
-  Runner runner(map, request, rules, budget, response);
+  Runner runner(map, request, setting, budget, response);
   const bool is_transaction = request.atomic() && has_budgets && (undoes || map.memory().limit > 0);
   if (is_transaction) map.begin_transaction();
   const bool is_done = runner.run();
-  if (!is_transaction || map.end_transaction(is_done)) return runner.work();
+  if (!is_transaction || map.end_transaction(is_done)) return runner.cost();
+  setting.trace->forget_writes();
   if (is_done) {
     response.set_discarded(true);
     for (Value& reply : *response.mutable_values()) set_error(reply, kOutOfMemory);
@@ -244,14 +284,14 @@ std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std
     probe<"transaction undone by a limit">();
     discard(response);
   }
-  return runner.work();
+  return runner.cost();
 }
 
-std::uint64_t run_query(const Keyspace& map, const Request& request, Rules rules,
-                        Response& response) {
-  Runner runner(map, request, rules, budget_of(request, rules), response);
+Cost run_query(const Keyspace& map, const Request& request, Rules rules, Response& response) {
+  const Setting setting{rules, request.client_time_ms()};
+  Runner runner(map, request, setting, budget_of(request, rules), response);
   if (!runner.run()) discard(response);
-  return runner.work();
+  return runner.cost();
 }
 
 }  // namespace steward::kv

@@ -6,13 +6,14 @@
 #include <cstdint>
 
 #include "common/features.h"
+#include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::kv {
 
 // Work is counted in units of about a nanosecond; handlers.cc has the prices.
-// No further KEYS or SCAN begins in a pipeline whose searches have cost so much.
+// No further search or metered command begins in a pipeline that has cost so much.
 inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 // The same for a transaction, and for all updates of one client key in one batch. It is also the
 // most that one KEYS may cost in a request with a reservation.
@@ -20,11 +21,17 @@ inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
 
 enum class Access { kReadWrite, kReadOnly };
 
-// Both return the work that the request has cost. `spent` is that of its client's key in this batch
-// so far.
-std::uint64_t run_update(Keyspace& map, const Request& request, Rules rules, std::uint64_t spent,
-                         Response& response, Access access = Access::kReadWrite);
-std::uint64_t run_query(const Keyspace& map, const Request& request, Rules rules,
-                        Response& response);
+struct Cost {
+  std::uint64_t work = 0;
+  bool has_searched = false;
+
+  // Whether the rest of a client's batch should go into another update.
+  bool is_high() const { return (has_searched && work > 0) || work >= kMaxRequestWork / 16; }
+};
+
+// `spent` is the work of its client's key in this batch so far.
+Cost run_update(Keyspace& map, const Request& request, const Setting& setting, std::uint64_t spent,
+                Response& response, Access access);
+Cost run_query(const Keyspace& map, const Request& request, Rules rules, Response& response);
 
 }  // namespace steward::kv

@@ -12,4 +12,13 @@ inline KvStore new_store(Rules rules = Rules::newest(), const HashKey& hash_key 
   return store;
 }
 
+// An operator's request.
+inline Request allowing_all_scripts() {
+  ScriptOrder order;
+  order.mutable_allow()->set_all(true);
+  Request request;
+  request.set_script_order(order.SerializeAsString());
+  return request;
+}
+
 }  // namespace steward::kv

@@ -16,8 +16,9 @@ namespace steward::audit {
 
 inline const Bytes kOperator(32, 'o');
 
-inline Bytes kv_request(std::initializer_list<std::vector<Bytes>> commands) {
+inline Bytes kv_request(std::initializer_list<std::vector<Bytes>> commands, UnixMs time = 0) {
   kv::Request request;
+  request.set_client_time_ms(time);
   for (const auto& command : commands) {
     kv::Command& out = *request.add_commands();
     for (const Bytes& argument : command) out.add_args(argument);
@@ -52,8 +53,8 @@ class AuditedServiceTest : public testing::Test {
 
   // As an ordered update; the first value as text.
   Bytes run(User& user, std::vector<Bytes> command) {
-    const Bytes request =
-        user.provenance.request(kv_request({std::move(command)}), true, VIEW_LIVE, user.name);
+    const Bytes request = user.provenance.request(kv_request({std::move(command)}, time_), true,
+                                                  VIEW_LIVE, user.name);
     const Response response = apply(user.key, request);
     last_ = response.written().update();
     return value(user.provenance.result(response.SerializeAsString()));
@@ -144,6 +145,7 @@ class AuditedServiceTest : public testing::Test {
   User ann_{Bytes(32, 'a'), {}};
   User bob_{Bytes(32, 'b'), {}};
   Node last_ = 0;
+  UnixMs time_ = 0;  // of the users' clocks
   std::uint64_t updates_ = 0;
 };
 

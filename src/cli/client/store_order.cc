@@ -1,0 +1,30 @@
+#include "cli/client/store_order.h"
+
+#include <utility>
+
+#include "service/audit/provenance.h"
+
+namespace steward::cli {
+
+Result<kv::Response> submit_store_order(const SiteClientOptions& options,
+                                        const kv::Request& request) {
+  const auto cluster = current_config(options.connection);
+  if (!cluster) return cluster.error();
+  const auto client = SiteClient::open(options);
+  if (!client) return client.error();
+  const bool accountability = cluster->accountability.enabled;
+  audit::Provenance provenance;
+  Bytes payload = request.SerializeAsString();
+  if (accountability) payload = provenance.request(std::move(payload), true);
+  Result<Bytes> result = (*client)->submit(std::move(payload));
+  if (result.ok() && accountability) result = provenance.result(*result);
+  if (!result) return result.error();
+  kv::Response response;
+  if (!response.ParseFromString(*result)) return bad_input("the servers' answer makes no sense");
+  for (const kv::Value& value : response.values()) {
+    if (value.has_error()) return bad_input("the servers answer: " + value.error());
+  }
+  return response;
+}
+
+}  // namespace steward::cli

@@ -1,0 +1,14 @@
+// Sends the key-value store a request without commands, such as an operator's setting.
+#pragma once
+
+#include "cli/client/site_client.h"
+#include "common/result.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::cli {
+
+// A question is ordered too, so that it shows what was set at another site a moment ago.
+Result<kv::Response> submit_store_order(const SiteClientOptions& options,
+                                        const kv::Request& request);
+
+}  // namespace steward::cli

@@ -1,0 +1,66 @@
+#include "gateway/replies.h"
+
+#include <utility>
+
+#include "gateway/local_commands.h"
+#include "service/audit/audit.pb.h"
+#include "service/kv/command_table.h"
+#include "service/kv/reply.h"
+#include "wire/schema.h"
+
+namespace steward::gateway {
+
+// Clients repeat by themselves what was answered CLUSTERDOWN, as they may with reads; an error that
+// they do not know they hand to whoever asked.
+std::string error_text(const Error& error, bool wrote) {
+  const bool unknown = error.code == ErrorCode::kUnknown;
+  if (unknown && wrote) return "UNKNOWN " + error.message;
+  const bool unavailable =
+      unknown || error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kUnhealthy;
+  return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;
+}
+
+std::optional<kv::Value> version_error(const kv::Command& command, const kv::Value& reply) {
+  if (!reply.has_error()) return std::nullopt;
+  const kv::CommandSpec& spec = *kv::find_command(command.args(0));
+  const bool is_unknown = spec.feature
+                              ? reply.error() == "ERR " + kv::unknown_command_error(command)
+                              : reply.error() == kv::kSyntaxError;
+  if (!is_unknown || !kv::is_of_newer_rules(spec, command)) return std::nullopt;
+  const Rules needed = Rules::first_with(spec.feature.value_or(Feature::kExpiry));
+  kv::Value error;
+  kv::set_error(error, (spec.feature ? "ERR unknown command '" : "ERR unknown option of '") +
+                           command.args(0) + "': Steward supports it from cluster version " +
+                           std::to_string(needed.number()) +
+                           " on, and an operator raises the version with `steward rules --raise`");
+  return error;
+}
+
+int values_in(const Bytes& result) {
+  audit::Response response;
+  if (!response.ParseFromString(result)) return 0;
+  return static_cast<int>(
+      wire::count_fields(response.service(), {kv::Response::kValuesFieldNumber}));
+}
+
+// Servers and rules that do not tell it have no limit.
+kv::Value with_maxmemory(const Bytes& settings, const std::optional<kv::Memory>& memory) {
+  kv::Value reply;
+  reply.ParseFromString(settings);
+  maxmemory_in(reply)->set_bulk(std::to_string(memory ? memory->limit() : 0));
+  return reply;
+}
+
+kv::Value completed_info(InfoText info, const kv::Value& keys,
+                         const std::optional<kv::Memory>& memory) {
+  std::string& text = info.text;
+  if (keys.has_integer() && info.wants_memory && memory) text += describe_memory(text, *memory);
+  if (keys.has_integer() && info.wants_keyspace) {
+    text += describe_keyspace(text, keys.integer(), memory ? memory->deadlines() : 0);
+  }
+  kv::Value reply;
+  reply.mutable_verbatim()->set_text(std::move(text));
+  return reply;
+}
+
+}  // namespace steward::gateway

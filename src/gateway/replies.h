@@ -1,0 +1,34 @@
+// Turns what the cluster answers into what a Redis client is told.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/result.h"
+#include "gateway/describe.h"
+#include "gateway/resp.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::gateway {
+
+// The error for a request without an answer. `wrote` says whether it had a write.
+std::string error_text(const Error& error, bool wrote);
+
+// The gateway has passed this command, so the cluster's version must be too old if the service
+// does not know it. Returns the error that says so.
+std::optional<kv::Value> version_error(const kv::Command& command, const kv::Value& reply);
+
+// How many commands an audit::Response answers.
+int values_in(const Bytes& result);
+
+// These add what only the cluster knows to the replies to CONFIG GET and INFO.
+kv::Value with_maxmemory(const Bytes& settings, const std::optional<kv::Memory>& memory);
+kv::Value completed_info(InfoText info, const kv::Value& keys,
+                         const std::optional<kv::Memory>& memory);
+
+// The reply to an EXEC whose watched keys have changed.
+inline BytesView aborted_transaction(Protocol protocol) {
+  return protocol == Protocol::kResp3 ? "_\r\n" : "*-1\r\n";
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,123 @@
+// The Accountability Graph follows deadlines, scripts and the other later commands.
+
+#include "service/audit/testing/audited_service_case.h"
+#include "service/testing/new_store.h"
+
+namespace steward::audit {
+namespace {
+
+class LaterCommands : public AuditedServiceTest {
+ protected:
+  LaterCommands() {
+    time_ = 1000;
+    set(kv::allowing_all_scripts());
+  }
+
+  void set(const kv::Request& order) {
+    service_->apply_from({kOperator, "order", true},
+                         Provenance().request(order.SerializeAsString(), true));
+  }
+
+  void pass_time(UnixMs now) {
+    service_->advance_time(time_ = now);
+    service_->remove_expired();
+  }
+  // The label of a write by a new user who has read only this key.
+  Label label_after_reading(const Bytes& key) {
+    User reader{Bytes(32, ++readers_), {}};
+    read(reader, key);
+    run(reader, {"SET", "unread", ""});
+    return label(last_);
+  }
+  void adopt_clean_state() {
+    regenerate(VIEW_CLEAN);
+    EXPECT_EQ(regenerated().different(), 0U);
+    ASSERT_FALSE(adopt(regenerated()).has_error());
+  }
+
+  char readers_ = 0;
+};
+
+TEST_F(LaterCommands, AKeyThatABadUpdateLetExpireTaintsItsReadersAndComesBack) {
+  run(ann_, {"SET", "a", "good"});
+  run(eve_, {"PEXPIRE", "a", "10"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  pass_time(2000);
+  EXPECT_EQ(service_->size(), 0U);
+  EXPECT_EQ(label_after_reading("a"), Label::kSuspect);
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "a"), "good");
+}
+
+TEST_F(LaterCommands, RegenerationExecutesEachUpdateAtItsOwnTime) {
+  run(ann_, {"SET", "n", "5", "PX", "100"});
+  EXPECT_EQ(run(ann_, {"INCR", "n"}), "6");
+  pass_time(2000);
+  EXPECT_EQ(run(ann_, {"INCR", "n"}), "1");
+  run(ann_, {"SET", "lease", "ann", "PX", "100"});
+  run(eve_, {"SET", "junk", ""});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  service_->advance_time(2050);
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "n"), "1");
+  EXPECT_EQ(run(bob_, {"PTTL", "lease"}), "50");
+  pass_time(3000);
+  EXPECT_EQ(read(bob_, "lease"), "nil");
+}
+
+TEST_F(LaterCommands, AScriptDependsOnWhatItReadsAndWritesOnlyWhatItChanges) {
+  run(eve_, {"SET", "bad", "1"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  run(ann_,
+      {"EVAL", "redis.call('set', 'copy', redis.call('getdel', 'bad')) error()", "1", "other"});
+  EXPECT_EQ(label(last_), Label::kSuspect);
+  EXPECT_EQ(label_after_reading("copy"), Label::kSuspect);
+  EXPECT_EQ(label_after_reading("bad"), Label::kSuspect);
+  EXPECT_EQ(label_after_reading("other"), Label::kNotAffected);
+}
+
+TEST_F(LaterCommands, AScriptIsExecutedAgainAlthoughItsSourceWasForgotten) {
+  const Bytes digest = run(eve_, {"SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])"});
+  run(ann_, {"EVALSHA", digest, "1", "n"});
+  run(eve_, {"SCRIPT", "FLUSH"});
+  run(eve_, {"SET", "junk", ""});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  adopt_clean_state();
+  EXPECT_EQ(run(bob_, {"EVAL", "return redis.call('get', 'n')", "0"}), "1");
+}
+
+TEST_F(LaterCommands, TaintFollowsAValueAndACommandThatIsDeclinedWashesNoneAway) {
+  run(eve_, {"SET", "a", "bad"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  const std::uint64_t updates = overview().updates();
+  run(ann_, {"SET", "a", "x", "IFEQ", "good"});
+  run(ann_, {"DELIFEQ", "a", "good"});
+  run(ann_, {"MSETNX", "a", "x"});
+  run(ann_, {"PERSIST", "a"});
+  run(ann_, {"WATCH", "a"});
+  EXPECT_EQ(overview().updates(), updates);
+  run(bob_, {"RENAME", "a", "b"});
+  EXPECT_EQ(label_after_reading("a"), Label::kSuspect);
+  EXPECT_EQ(label_after_reading("b"), Label::kSuspect);
+}
+
+TEST_F(LaterCommands, AScriptThatCopiesAKeyHasNotWrittenIt) {
+  run(ann_, {"SET", "a", "good"});
+  run(eve_, {"EVAL", "redis.call('copy', 'a', 'b')", "0"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  EXPECT_EQ(label_after_reading("a"), Label::kNotAffected);
+  EXPECT_EQ(label_after_reading("b"), Label::kSuspect);
+}
+
+// The state that executes the history has no limit, and would complete the script.
+TEST_F(LaterCommands, AScriptThatMeetsMaxmemoryIsUndoneAndLeavesNoUpdate) {
+  kv::Request limit;
+  limit.set_new_maxmemory(100);
+  set(limit);
+  run(ann_, {"EVAL", "redis.call('incr', 'a') redis.pcall('set', 'b', ('x'):rep(200))", "0"});
+  EXPECT_EQ(service_->size(), 0U);
+  EXPECT_EQ(overview().updates(), 0U);
+}
+
+}  // namespace
+}  // namespace steward::audit

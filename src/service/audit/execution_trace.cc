@@ -1,0 +1,51 @@
+#include "service/audit/execution_trace.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+namespace steward::audit {
+
+ExecutionTrace::ExecutionTrace(const State& state, BytesView payload, const Account& account,
+                               bool finds_writers)
+    : state_(state),
+      account_(account),
+      touched_(touched_by(*state.service, payload, account.rules())) {
+  if (!finds_writers) return;
+  if (touched_.runs_scripts) {
+    before_ = dynamic_cast<const NamesRecords&>(*state.service).saved_tags();
+  } else {
+    read_ = state.writers_of(touched_.reads, account);
+  }
+}
+
+// An error, too, may tell of what was read.
+void ExecutionTrace::keep_writes_of(BytesView accepted) {
+  Touched done = touched_by(*state_.service, accepted, account_.rules());
+  touched_.writes = std::move(done.writes);
+  touched_.deletes = std::move(done.deletes);
+  touched_.writes_all = done.writes_all;
+}
+
+void ExecutionTrace::finish() {
+  if (!touched_.may_delete_any) return;
+  const auto& service = dynamic_cast<const NamesRecords&>(*state_.service);
+  if (touched_.runs_scripts) add_scripts(service);
+  std::set<RecordId> gone;
+  for (const RecordId& record : touched_.writes) {
+    if (!service.exists(record)) gone.insert(record);
+  }
+  touched_.deletes.assign(gone.begin(), gone.end());
+}
+
+void ExecutionTrace::add_scripts(const NamesRecords& service) {
+  Touched scripts = service.touched_by_scripts();
+  std::ranges::move(scripts.reads, std::back_inserter(touched_.reads));
+  std::ranges::move(scripts.writes, std::back_inserter(touched_.writes));
+  touched_.reads_all |= scripts.reads_all;
+  touched_.writes_all |= scripts.writes_all;
+  if (before_) read_ = state_.writers.writers(touched_.reads, account_, before_);
+}
+
+}  // namespace steward::audit

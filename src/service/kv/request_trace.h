@@ -1,0 +1,35 @@
+// What only the execution of a request can show of it. The provenance log needs it
+// (footprint.cc).
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "common/bytes.h"
+
+namespace steward::kv {
+
+struct RequestTrace {
+  // What all its scripts have touched together.
+  struct Touches {
+    std::set<Bytes> reads;
+    std::set<Bytes> writes;
+    bool reads_all = false;
+    bool writes_all = false;
+  };
+
+  // Its transaction has been undone.
+  void forget_writes() {
+    scripts.writes.clear();
+    scripts.writes_all = false;
+    has_changed.assign(has_changed.size(), false);
+  }
+
+  Touches scripts;
+  bool script_met_limit = false;   // the last one
+  std::vector<bool> has_changed;   // by command: whether it has changed a key
+  std::map<Bytes, Bytes> sources;  // by digest, of the scripts that have changed one
+};
+
+}  // namespace steward::kv

@@ -1,0 +1,238 @@
+// EVAL, EVALSHA and SCRIPT: they connect the interpreter to the keys (docs/protocols/scripts.md).
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/probe.h"
+#include "crypto/sha1.h"
+#include "service/kv/command_table.h"
+#include "service/kv/later_commands.h"
+#include "service/kv/request_runner.h"
+#include "service/kv/request_trace.h"
+#include "service/kv/script_store.h"
+#include "service/kv/storing.h"
+#include "service/kv/unsupported.h"
+
+namespace steward::kv {
+namespace {
+
+using script::Reply;
+using End = script::Outcome::End;
+
+constexpr std::size_t kMostReplyBytesInScript = 4 << 20;
+constexpr std::uint64_t kPricePerWrite = 1024;
+
+// These undo the script. Scripts for Redis do not expect them, and the history is executed again
+// without maxmemory, so no script may act on one.
+constexpr std::array kErrorsOfLimits = {kOutOfMemory, kKeyTooLarge, kValueTooLarge, kReplyTooLarge,
+                                        kSearchTooLong};
+
+// NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
+
+Reply to_script(Value& value) {
+  if (value.has_integer()) return {Reply::Kind::kInteger, {}, value.integer()};
+  if (value.has_bulk()) return {Reply::Kind::kBulk, std::move(*value.mutable_bulk())};
+  if (value.has_simple()) return {Reply::Kind::kStatus, value.simple()};
+  if (value.has_error()) return {Reply::Kind::kError, value.error()};
+  if (!value.has_array()) return {};
+  Reply array{Reply::Kind::kArray};
+  for (Value& one : *value.mutable_array()->mutable_values())
+    array.elements.push_back(to_script(one));
+  return array;
+}
+
+void from_script(Reply& reply, Value& value) {
+  switch (reply.kind) {
+    case Reply::Kind::kNull:
+      return set_null(value);
+    case Reply::Kind::kInteger:
+      return set_integer(value, reply.integer);
+    case Reply::Kind::kBulk:
+      return value.set_bulk(std::move(reply.text));
+    case Reply::Kind::kStatus:
+      return value.set_simple(std::move(reply.text));
+    case Reply::Kind::kError:
+    case Reply::Kind::kLimit:
+      return set_error(value, reply.text);
+    case Reply::Kind::kArray:
+      Values& values = *value.mutable_array();
+      for (Reply& one : reply.elements) from_script(one, *values.add_values());
+  }
+}
+
+// NOLINTEND(misc-no-recursion)
+
+// Executes the commands of one script, and notes which keys they touch.
+class ScriptCommands {
+ public:
+  ScriptCommands(Keyspace& map, const Setting& setting) : map_(map), setting_(setting) {}
+
+  Reply run(std::vector<Bytes> words, std::uint64_t& work) {
+    Command command;
+    for (Bytes& word : words) command.add_args(std::move(word));
+    const CommandSpec* spec = find_command(command.args(0));
+    Value reply;
+    if (const Bytes name = lower_case(command.args(0).substr(0, 64));
+        spec == nullptr && is_unsupported(name)) {
+      set_error(reply, "ERR Steward does not support the command '" + name + "'");
+    } else if (spec == nullptr) {
+      set_error(reply, "ERR Unknown Redis command called from script");
+    } else if (!spec->accepts(command.args_size())) {
+      set_error(reply, "ERR Wrong number of args calling Redis command from script");
+    } else if (spec->flags.starts_with("noscript")) {
+      set_error(reply, "ERR This Redis command is not allowed from script");
+    } else if (const auto problem = check_call(command, setting_.rules)) {
+      set_error(reply, *problem);
+    } else {
+      execute(*spec, {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_}, reply);
+      // A search stops once it has passed the budget, so such a reply is incomplete.
+      if (reply.ByteSizeLong() > kMostReplyBytesInScript) set_error(reply, kReplyTooLarge);
+    }
+    const bool is_limit = std::ranges::count(kErrorsOfLimits, BytesView(reply.error())) > 0;
+    return is_limit ? Reply{Reply::Kind::kLimit, reply.error()} : to_script(reply);
+  }
+
+  // Reads count even if the script is undone, because its error may tell of them.
+  void add_writes_to_trace() {
+    setting_.trace->scripts.writes.merge(writes_);
+    setting_.trace->scripts.writes_all |= writes_all_;
+  }
+
+ private:
+  void execute(const CommandSpec& spec, const Call& call, Value& reply) {
+    const std::uint64_t changes = map_.changes();
+    spec.read != nullptr ? spec.read(map_, call, reply) : spec.write(map_, call, reply);
+    const bool has_changed = map_.changes() != changes;
+    call.work += kPricePerWrite * (map_.changes() - changes);
+    RequestTrace::Touches& touches = setting_.trace->scripts;
+    const bool is_of_all = spec.first_key == 0 && !spec.has_no_data;
+    touches.reads_all |= is_of_all && spec.read != nullptr;
+    writes_all_ |= is_of_all && has_changed;
+    for_each_key(spec, call.command, [&](const Bytes& key) {
+      touches.reads.insert(key);
+      if (has_changed && !only_reads(spec, call.command, key)) writes_.insert(key);
+    });
+  }
+
+  Keyspace& map_;
+  const Setting& setting_;
+  std::set<Bytes> writes_;
+  bool writes_all_ = false;
+};
+
+bool check_allowed(const Call& call, const Bytes& digest, Value& reply) {
+  if (call.setting.is_replay || call.setting.scripts->allows(digest)) return true;
+  set_error(reply,
+            "ERR this script is not allowed: an operator allows it with `steward scripts --allow " +
+                digest + "`, or all scripts with `--allow all`");
+  return false;
+}
+
+bool check_key_count(const Command& command, Value& reply) {
+  const auto count = parse_integer(command.args(2));
+  if (!count) {
+    set_error(reply, kNotAnInteger);
+  } else if (*count > command.args_size() - 3) {
+    set_error(reply, "ERR Number of keys can't be greater than number of args");
+  } else if (*count < 0) {
+    set_error(reply, "ERR Number of keys can't be negative");
+  }
+  return !reply.has_error();
+}
+
+void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Bytes& source,
+                Value& reply) {
+  const std::vector<BytesView> words(call.command.args().begin() + 3, call.command.args().end());
+  const auto keys = static_cast<std::size_t>(declared_keys(call.command));
+  const Keyspace::Trees before = map.save();
+  const std::uint64_t changes = map.changes();
+  ScriptCommands commands(map, call.setting);
+  script::Outcome outcome = call.setting.scripts->interpreter().run(
+      source, std::span(words).first(keys), std::span(words).subspan(keys),
+      [&commands](std::vector<Bytes> command, std::uint64_t& work) {
+        return commands.run(std::move(command), work);
+      });
+  probe<"script executed">();
+  call.work += outcome.work;
+  from_script(outcome.reply, reply);
+  if (outcome.end != End::kNotCompiled && !call.setting.is_replay) {
+    call.setting.scripts->keep(digest, source);
+  }
+  call.setting.trace->script_met_limit = outcome.end == End::kOverLimit;
+  if (outcome.end == End::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
+    probe<"script undone by a limit">();
+    return map.roll_back(before, changes);
+  }
+  commands.add_writes_to_trace();
+  if (map.changes() != changes) call.setting.trace->sources.emplace(digest, source);
+}
+
+void load_script(const Call& call, Value& reply) {
+  const Bytes& source = call.command.args(2);
+  const Bytes digest = crypto::sha1_hex(source);
+  if (!check_allowed(call, digest, reply)) return;
+  const script::Outcome outcome = call.setting.scripts->interpreter().compile(source);
+  call.work += outcome.work;
+  if (outcome.end != End::kReturned) return set_error(reply, outcome.reply.text);
+  call.setting.scripts->keep(digest, source);
+  reply.set_bulk(digest);
+}
+
+void flush_scripts(const Call& call, Value& reply) {
+  const Command& command = call.command;
+  const std::string mode = command.args_size() == 3 ? lower_case(command.args(2)) : "";
+  if (command.args_size() > 2 && mode != "sync" && mode != "async") {
+    return set_error(reply, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+  }
+  call.setting.scripts->forget_all();
+  set_ok(reply);
+}
+
+}  // namespace
+
+void run_eval(Keyspace& map, const Call& call, Value& reply) {
+  constexpr BytesView kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
+  const Bytes& given = call.command.args(1);
+  const bool is_named = lower_case(call.command.args(0)) == "evalsha";
+  const Bytes digest = is_named ? lower_case(given) : crypto::sha1_hex(given);
+  if (!ScriptStore::is_digest(digest)) return set_error(reply, kNoScript);
+  if (!check_key_count(call.command, reply) || !check_allowed(call, digest, reply)) return;
+  if (map.unmoved_bytes() > 0) {
+    return set_error(
+        reply, "ERR the state is still moving to disk: finish that with `steward rules --raise`");
+  }
+  const auto source = is_named ? call.setting.scripts->find(digest) : given;
+  source ? run_source(map, call, digest, *source, reply) : set_error(reply, kNoScript);
+}
+
+void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
+  const Command& command = call.command;
+  const std::string name = lower_case(command.args(1));
+  const int operands = command.args_size() - 2;
+  if (name == "flush") return flush_scripts(call, reply);
+  if (name == "load" && operands == 1) return load_script(call, reply);
+  if (name == "kill" && operands == 0) {
+    return set_error(reply, "NOTBUSY No scripts in execution right now.");
+  }
+  if (operands > static_cast<int>(ScriptStore::kMaxCached)) {
+    return set_error(reply, "ERR more than 1024 arguments");
+  }
+  if (name == "exists" && operands > 0) {
+    for (int i = 2; i < command.args_size(); ++i) {
+      const bool is_there = call.setting.scripts->has(lower_case(command.args(i)));
+      set_integer(*reply.mutable_array()->add_values(), is_there ? 1 : 0);
+    }
+  } else if (name == "load" || name == "kill" || name == "exists") {
+    set_error(reply, "ERR wrong number of arguments for 'script|" + name + "' command");
+  } else {
+    set_error(reply, "ERR unknown subcommand '" + quotable(command.args(1), 128) +
+                         "': Steward supports SCRIPT LOAD, EXISTS, FLUSH and KILL");
+  }
+}
+
+}  // namespace steward::kv

@@ -1,0 +1,48 @@
+// What the commands that store or return values share.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "service/kv/command_spec.h"
+#include "service/kv/keyspace.h"
+#include "service/kv/reply.h"
+
+namespace steward::kv {
+
+inline const Bytes& key_of(const Call& call) { return call.command.args(1); }
+
+// The keys keep their deadlines. On failure the reply says why.
+inline bool store(Keyspace& map, std::span<const Keyspace::Pair> pairs, Value& reply) {
+  if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;
+  if (!map.put(pairs)) return set_error(reply, kPageFull), false;
+  return true;
+}
+
+inline bool store(Keyspace& map, BytesView key, BytesView value, Value& reply) {
+  const Keyspace::Pair pair{key, value};
+  return store(map, {&pair, 1}, reply);
+}
+
+// The same, but the key loses its deadline.
+inline bool replace(Keyspace& map, BytesView key, BytesView value, Value& reply) {
+  if (!store(map, key, value, reply)) return false;
+  map.set_deadline(key, std::nullopt);
+  return true;
+}
+
+inline void set_value(Value& reply, std::optional<Bytes> value) {
+  value ? reply.set_bulk(std::move(*value)) : set_null(reply);
+}
+
+// It reads no value that is longer than the request.
+inline bool has_value(const Keyspace& map, BytesView key, BytesView value) {
+  return map.length(key) == value.size() && map.get(key) == value;
+}
+
+// A metered command pays for a value that it reads or writes whole.
+inline void charge_for_value(const Call& call, std::size_t bytes) { call.work += 2 * bytes; }
+
+}  // namespace steward::kv

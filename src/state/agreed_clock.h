@@ -1,0 +1,57 @@
+// The cluster's clock, which follows from the clock reports that have been ordered
+// (docs/protocols/agreed-time.md). Replicated state. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "common/bytes.h"
+#include "common/time.h"
+#include "crypto/key_directory.h"
+#include "steward/cluster_config.h"
+#include "steward/state_machine.h"
+
+namespace steward::state {
+
+// Whose clocks count, and how many of them have to reach a time.
+struct ClockQuorums {
+  struct Site {
+    std::vector<Bytes> servers;  // the keys of those that hold the state
+    std::uint32_t needed = 1;
+  };
+  std::vector<Site> sites;
+  std::uint32_t sites_needed = 1;
+
+  static ClockQuorums of(const ClusterConfig& config, const crypto::KeyDirectory& keys);
+};
+
+class AgreedClock {
+ public:
+  explicit AgreedClock(ClockQuorums quorums = {}) : quorums_(std::move(quorums)) {}
+
+  // A report replaces the server's last one, also if that was later, so a clock can be corrected.
+  void report(const Bytes& server, UnixMs clock);
+
+  UnixMs now() const { return now_; }
+  UnixMs reading_of(const Bytes& server) const;  // 0 if it has made no report
+  // Whether its reading was among those that last advanced the time. At first that is true of all.
+  bool relies_on(const Bytes& server) const { return now_ == 0 || setters_.contains(server); }
+  std::uint64_t reports() const { return reports_; }
+  bool has_reading_of(const Bytes& key) const { return readings_.contains(key); }
+
+  PageChanges collect();
+  bool load(const std::map<PageKey, Bytes>& pages);
+
+ private:
+  ClockQuorums quorums_;
+  std::map<Bytes, UnixMs> readings_;
+  std::set<Bytes> setters_;
+  UnixMs now_ = 0;
+  std::uint64_t reports_ = 0;
+  bool has_changed_ = false;
+};
+
+}  // namespace steward::state
