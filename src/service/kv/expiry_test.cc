@@ -9,6 +9,7 @@
 #include "crypto/sha1.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/later_commands.h"
+#include "service/kv/reply.h"
 #include "service/testing/new_store.h"
 
 namespace steward::kv {
@@ -188,7 +189,8 @@ TEST_F(TimedStore, AScriptThatReachesALimitUndoesItsTransaction) {
   allow("all");
   for (const char* source :
        {"while 1 do end", "redis.pcall('setrange', 'b', 1e6, 'x')",
-        "redis.pcall('set', 'b', ('x'):rep(6e5))", "redis.pcall('get', ('x'):rep(2000))"}) {
+        "redis.pcall('set', 'b', ('x'):rep(6e5))", "redis.pcall('get', ('x'):rep(2000))",
+        "redis.pcall('keys', ('x'):rep(2000))"}) {
     Request request = request_with({{"set", "a", ""}, {"eval", source, "0"}, {"set", "c", ""}});
     request.set_atomic(true);
     EXPECT_TRUE(send(request).discarded()) << source;

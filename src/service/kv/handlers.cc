@@ -20,8 +20,6 @@
 namespace steward::kv {
 namespace {
 
-constexpr std::string_view kPatternTooLarge = "ERR pattern exceeds 1024 bytes";
-
 // One call of SCAN returns no more keys than this many bytes hold, or one bucket.
 constexpr std::size_t kScanBytes = 256 << 10;
 

@@ -6,6 +6,8 @@
 
 namespace steward::kv {
 
+inline constexpr std::string_view kPatternTooLarge = "ERR pattern exceeds 1024 bytes";
+
 void run_get(const Keyspace& map, const Call& call, Value& reply);
 void run_exists(const Keyspace& map, const Call& call, Value& reply);
 void run_mget(const Keyspace& map, const Call& call, Value& reply);

@@ -11,6 +11,7 @@
 #include "common/probe.h"
 #include "crypto/sha1.h"
 #include "service/kv/command_table.h"
+#include "service/kv/handlers.h"
 #include "service/kv/later_commands.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
@@ -29,8 +30,8 @@ constexpr std::uint64_t kPricePerWrite = 1024;
 
 // These undo the script. Scripts for Redis do not expect them, and the history is executed again
 // without maxmemory, so no script may act on one.
-constexpr std::array kErrorsOfLimits = {kOutOfMemory, kKeyTooLarge, kValueTooLarge, kReplyTooLarge,
-                                        kSearchTooLong};
+constexpr std::array kErrorsOfLimits = {kOutOfMemory,   kKeyTooLarge,   kValueTooLarge,
+                                        kReplyTooLarge, kSearchTooLong, kPatternTooLarge};
 
 // NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
 
