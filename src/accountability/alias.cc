@@ -28,6 +28,21 @@ std::optional<Bytes> from_base64(std::string_view text) {
   return out;
 }
 
+constexpr std::string_view kDecimals = "0123456789";
+
+// The position of the first colon before a version, as in org.x:log:1.0, and not in org.x:3d.
+std::size_t colon_before_version(std::string_view word, std::size_t begin) {
+  for (std::size_t colon = word.find(':', begin); colon != std::string_view::npos;
+       colon = word.find(':', colon + 1)) {
+    const std::size_t first = colon + (word.substr(colon).starts_with(":v") ? 2 : 1);
+    const std::size_t end = word.find_first_not_of(kDecimals, first);
+    if (end == std::string_view::npos) return colon;
+    const std::string_view next = end > first ? ".:+-" : "=<>~^![(*";
+    if (next.find(word[end]) != std::string_view::npos) return colon;
+  }
+  return std::string_view::npos;
+}
+
 }  // namespace
 
 std::string percent_decoded(std::string_view text) {
@@ -62,6 +77,10 @@ std::optional<PackageUrl> parse_purl(std::string_view text) {
   out.type = lower(parts[0]);
   for (std::size_t i = out.is_of_distribution() ? parts.size() - 1 : 1; i < parts.size(); ++i) {
     out.package += (out.package.empty() ? "" : "/") + lower(percent_decoded(parts[i]));
+  }
+  if (out.type == "golang") {  // Scanners differ on the standard library.
+    if (out.package == "std") out.package = "stdlib";
+    if (out.version.starts_with("go")) out.version.erase(0, 2);
   }
   if (out.type == "pypi") {
     std::ranges::replace_if(
@@ -107,6 +126,43 @@ AliasView take_alias(std::string_view& aliases) {
   std::string_view line = take_until(aliases, '\n');
   const std::string_view name = take_until(line, '\t');
   return {name, line};
+}
+
+std::string_view bare_name(std::string_view name) {
+  const std::size_t digits = name.find_last_not_of(kDecimals) + 1;
+  const std::string_view before = name.substr(0, digits);
+  if (digits < name.size() && (before.ends_with("/v") || before.ends_with(".v"))) {
+    name = name.substr(0, digits - 2);
+  }
+  return name.substr(name.find_last_of("/:") + 1);
+}
+
+bool is_ecosystem(std::string_view word) {
+  constexpr std::string_view kEcosystems[] = {"npm", "pypi",   "pip",   "maven", "cargo",
+                                              "go",  "golang", "nuget", "gem",   "rubygems",
+                                              "deb", "debian", "rpm",   "apk",   "composer"};
+  return std::ranges::count(kEcosystems, lower(word)) > 0;
+}
+
+AliasView split_version(std::string_view word) {
+  if (parse_cpe(word) || parse_checksum(word)) return {word, {}};
+  const bool is_purl = parse_purl(word).has_value();
+  if (is_purl) word = word.substr(0, word.find_first_of("?#"));
+  const std::size_t first_colon = word.find(':');
+  if (first_colon != colon_before_version(word, 0) && is_ecosystem(word.substr(0, first_colon))) {
+    word.remove_prefix(first_colon + 1);
+  }
+  const std::size_t begin = is_purl ? word.rfind('/') + 2 : word.starts_with("src:") ? 5 : 1;
+  const std::size_t end = std::min(
+      {word.size(), word.find_first_of("@=<>~^![", begin), colon_before_version(word, begin)});
+  std::string_view version = word.substr(end);
+  version.remove_prefix(std::min(version.size(), version.find_first_not_of("@=:")));
+  // Maven's scope may follow, as in org.x:log:jar:1.0:compile.
+  const std::size_t scope = version.rfind(':');
+  if (version.find_first_of(kDecimals, scope) == std::string_view::npos) {
+    version = version.substr(0, scope);
+  }
+  return {word.substr(0, end), version};
 }
 
 }  // namespace steward::accountability

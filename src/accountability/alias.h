@@ -4,6 +4,7 @@
 //   cpe:vendor:product    a CPE 2.2 or 2.3
 //   sum:HEX               a checksum, of whichever algorithm
 //   src:NAME              a distribution's source package
+//   makes:NAME            a binary package that is built from this source
 //   client:NAME           somebody else who had a hand in it
 //   anything else         an SPDX id, or another name
 //
@@ -53,5 +54,14 @@ struct AliasView {
   auto operator<=>(const AliasView&) const = default;
 };
 AliasView take_alias(std::string_view& aliases);
+
+// The name without its kind, group, vendor or module suffix: "bus" of pkg:golang/x.org/bus/v2.
+std::string_view bare_name(std::string_view name);
+
+bool is_ecosystem(std::string_view word);
+
+// Splits what people write as [ECOSYSTEM:]NAME, with a version or a range behind '=', '@', ':' or a
+// comparison. The qualifiers of a purl are dropped.
+AliasView split_version(std::string_view word);
 
 }  // namespace steward::accountability

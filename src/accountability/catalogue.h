@@ -40,12 +40,15 @@ struct Facts {
   // Its name is PACKAGE[=VERSION], and perhaps more that tells it from others.
   std::uint32_t package_bytes = 0;
   std::uint32_t version_bytes = 0;
-  bool is_product = false;     // what a file is of
-  bool is_incomplete = false;  // it rests on something of which nothing is known
-  bool is_essential = false;   // others may need it without saying so
-  std::string ecosystem;       // as in version.h; empty: not known
-  std::string aliases;         // as in alias.h
-  std::vector<Need> needs;     // in a catalogue: as they were before circles were condensed
+  bool is_product = false;       // what a file is of
+  bool is_incomplete = false;    // it rests on something of which nothing is known
+  bool is_essential = false;     // others may need it without saying so
+  std::string ecosystem;         // as in version.h; empty: not known
+  std::string aliases;           // as in alias.h
+  std::vector<Need> needs;       // in a catalogue: as they were before circles were condensed
+  std::vector<ItemIndex> parts;  // These are bad whenever the item itself is.
+  std::string file;              // Only a product has the name of its file,
+  std::string caveat;            // and a sentence on what that file cannot tell.
 };
 
 // What became of the links in one file.
@@ -131,8 +134,8 @@ using ImportProgress = std::function<void(std::uint64_t done, std::uint64_t tota
 // not exist and for releases in the wrong order, kTooLarge beyond the limits.
 Result<Catalogue> build_catalogue(Draft draft, const ImportProgress& progress = {});
 
-// Printable UTF-8, at most kMaxNameBytes, with '?' for the rest: what files call things may be
-// anything.
+// Printable UTF-8 that cannot change the direction of a line, at most kMaxNameBytes, with '?' for
+// the rest: what files call things may be anything.
 std::string clean_name(std::string_view name);
 
 }  // namespace steward::accountability

@@ -4,11 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <vector>
 
 #include "accountability/catalogue.h"
 #include "accountability/json_excerpt.h"
+#include "accountability/plain_text.h"
 
 namespace steward::accountability {
 namespace {
@@ -69,7 +71,34 @@ class XmlExcerpt {
   struct Open {
     json* value = nullptr;  // null: it is left out
     std::string text;
+    std::vector<std::string> prefixes;  // that it binds to a namespace
   };
+
+  // Expat's own handling of namespaces would refuse a whole file for a prefix that is not bound.
+  std::vector<std::string> bind_prefixes(const char** attributes) {
+    std::vector<std::string> prefixes;
+    for (; *attributes != nullptr; attributes += 2) {
+      std::string_view prefix = attributes[0];
+      if (take_until(prefix, ':') != "xmlns") continue;
+      namespaces_[prefixes.emplace_back(prefix)].emplace_back(attributes[1]);
+    }
+    return prefixes;
+  }
+
+  std::string_view namespace_of(std::string_view name) const {
+    const std::size_t colon = name.find(':');
+    const auto bound =
+        namespaces_.find(colon == std::string_view::npos ? "" : name.substr(0, colon));
+    return bound == namespaces_.end() || bound->second.empty() ? std::string_view()
+                                                               : bound->second.back();
+  }
+
+  // CycloneDX's own extensions are not foreign.
+  bool is_foreign(std::string_view name) {
+    const std::string_view space = namespace_of(name);
+    if (open_.empty()) own_namespace_ = space;
+    return !space.empty() && space != own_namespace_ && !space.starts_with("http://cyclonedx.org/");
+  }
 
   void refuse(std::string why) {
     refusal_ = std::move(why);
@@ -92,6 +121,8 @@ class XmlExcerpt {
   }
 
   void enter(std::string_view name, const char** attributes) {
+    std::vector<std::string> prefixes = bind_prefixes(attributes);
+    const bool is_left_out = is_foreign(name);
     name.remove_prefix(name.rfind(':') + 1);
     if (open_.empty() && name != "bom") {
       refuse(
@@ -101,8 +132,8 @@ class XmlExcerpt {
     }
     if (open_.size() >= kMaxJsonDepth)
       refuse(fmt::format("is nested more than {} deep", kMaxJsonDepth));
-    json* const value = place_of(name);
-    open_.push_back({value, {}});
+    json* const value = is_left_out ? nullptr : place_of(name);
+    open_.push_back({value, {}, std::move(prefixes)});
     if (value == nullptr) return;
     const bool is_list = open_.size() > 1 && std::ranges::count(kXmlLists, name) > 0;
     if (is_list && value->is_array()) return;  // it comes a second time
@@ -115,6 +146,7 @@ class XmlExcerpt {
   void leave() {
     const Open open = std::move(open_.back());
     open_.pop_back();
+    for (const std::string& prefix : open.prefixes) namespaces_[prefix].pop_back();
     if (open.value == nullptr || open.text.find_first_not_of(" \t\n") == std::string::npos) return;
     (open.value->empty() ? *open.value : (*open.value)["content"]) = open.text;
   }
@@ -124,7 +156,9 @@ class XmlExcerpt {
   const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser_{XML_ParserCreate("UTF-8"),
                                                                         &XML_ParserFree};
   json root_;
-  std::vector<Open> open_;  // the outermost first
+  std::vector<Open> open_;                                                   // the outermost first
+  std::map<std::string, std::vector<std::string>, std::less<>> namespaces_;  // by prefix, as nested
+  std::string own_namespace_;
   std::string refusal_;
 };
 

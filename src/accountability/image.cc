@@ -48,14 +48,58 @@ Status read_node(NumberReader& reader, std::vector<Timestamp>& times, Graph& gra
   return node ? Status() : damaged(node.error().message);
 }
 
+// Calls `visit(std::string_view)` for each line; stops at false.
+template <class Visit>
+bool for_each_line(std::string_view text, Visit visit) {
+  while (!text.empty()) {
+    const std::size_t end = text.find('\n');
+    if (end == std::string_view::npos || !visit(text.substr(0, end))) return false;
+    text.remove_prefix(end + 1);
+  }
+  return true;
+}
+
+// These lines stand behind the aliases. They have no name, so that no release takes one for an
+// alias.
+constexpr std::string_view kFileLine = "\tfile ";
+constexpr std::string_view kCaveatLine = "\tcaveat ";
+constexpr std::string_view kPartLine = "\tpart ";
+
+std::string with_remarks(const Facts& facts) {
+  std::string lines = facts.aliases;
+  if (!facts.file.empty()) lines += fmt::format("{}{}\n", kFileLine, facts.file);
+  if (!facts.caveat.empty()) lines += fmt::format("{}{}\n", kCaveatLine, facts.caveat);
+  for (const ItemIndex part : facts.parts) lines += fmt::format("{}{}\n", kPartLine, part);
+  return lines;
+}
+
+// The inverse of with_remarks. What is shown of the aliases is cleaned then.
+bool read_lines(std::string_view lines, std::uint64_t items, Facts& facts) {
+  return for_each_line(lines, [&](std::string_view line) {
+    if (line.starts_with(kFileLine)) {
+      facts.file = clean_name(line.substr(kFileLine.size()));
+    } else if (line.starts_with(kCaveatLine)) {
+      facts.caveat = clean_name(line.substr(kCaveatLine.size()));
+    } else if (line.starts_with(kPartLine)) {
+      ItemIndex& part = facts.parts.emplace_back();
+      const auto read =
+          std::from_chars(line.data() + kPartLine.size(), line.data() + line.size(), part);
+      return read.ec == std::errc() && part < items;
+    } else {
+      (facts.aliases += line) += '\n';
+    }
+    return true;
+  });
+}
+
 void append_facts(Bytes& out, const Facts& facts) {
   append_number(out, facts.package_bytes);
   append_number(out, facts.version_bytes);
   append_number(out, (facts.is_product ? 1U : 0U) | (facts.is_incomplete ? 2U : 0U) |
                          (facts.is_essential ? 4U : 0U));
-  for (const std::string* text : {&facts.ecosystem, &facts.aliases}) {
-    append_number(out, text->size());
-    out += *text;
+  for (const std::string& text : {facts.ecosystem, with_remarks(facts)}) {
+    append_number(out, text.size());
+    out += text;
   }
   append_number(out, facts.needs.size());
   for (const Need& need : facts.needs) {
@@ -73,7 +117,9 @@ Status read_facts(NumberReader& reader, std::uint64_t items, Facts& facts) {
   facts.is_incomplete = (flags & 2) != 0;
   facts.is_essential = (flags & 4) != 0;
   facts.ecosystem = clean_name(reader.text(reader.next()));
-  facts.aliases = reader.text(reader.next());  // what is shown of them is cleaned then
+  if (!read_lines(reader.text(reader.next()), items, facts)) {
+    return damaged("the names or parts of an item make no sense");
+  }
   for (std::uint64_t needs = reader.next(); needs > 0 && !reader.failed(); --needs) {
     Need& need = facts.needs.emplace_back();
     for (std::uint64_t size = reader.next(); size > 0 && !reader.failed(); --size) {
@@ -125,17 +171,6 @@ Status read_graph(BytesView bytes, std::size_t named, const ImportProgress& prog
   }
   if (Status status = has_origin ? read_origin(reader, out) : Status(); !status) return status;
   return reader.at_end() ? Status() : damaged("it has more than its nodes");
-}
-
-// Calls `visit(std::string_view)` for each line; stops at false.
-template <class Visit>
-bool for_each_line(std::string_view text, Visit visit) {
-  while (!text.empty()) {
-    const std::size_t end = text.find('\n');
-    if (end == std::string_view::npos || !visit(text.substr(0, end))) return false;
-    text.remove_prefix(end + 1);
-  }
-  return true;
 }
 
 bool read_node_number(std::string_view& line, const Graph& graph, Node& out) {

@@ -7,6 +7,7 @@
 //            "steward-graph-2\n" is the same with more behind the nodes: the Origin, the number of
 //            Facts, and of each its two sizes, its three flags as bits, ecosystem and aliases with
 //            their sizes before them, and its needs, like cells but with numbers of items.
+//            Its file, its caveat and each of its parts are further lines among the aliases.
 //   items    a line each: own node, whole node, name, with tabs between
 //   clients  a line each: the name
 //

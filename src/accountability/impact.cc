@@ -1,6 +1,7 @@
 #include "accountability/impact.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "accountability/explanation.h"
@@ -44,18 +45,22 @@ std::vector<Node> Impact::causes_of(Node node) const {
   return causes;
 }
 
-// A need that an alternative meets is no way; within a circle that is not told apart.
+// A need that an alternative meets is no way; within a circle that is not told apart. Nor does a
+// way go on from a corrupt item to its parts, which are corrupt because of it.
 void Impact::link_packages() {
   const auto is_hit = [this](ItemIndex item) { return is_affected(verdicts_.of_item(item)); };
   for (const ItemIndex index : affected_) {
     const Item& item = catalogue_.items[index];
+    std::set<ItemIndex> itself = {index};
+    const std::vector<ItemIndex>& parts = catalogue_.facts[index].parts;
+    if (is_corrupt(item.own)) itself.insert(parts.begin(), parts.end());
     for (const Need& need : catalogue_.facts[index].needs) {
       const auto is_within = [&](ItemIndex one) {
         return catalogue_.items[one].whole == item.whole;
       };
       const bool fails = std::ranges::none_of(need, is_within) && std::ranges::all_of(need, is_hit);
       for (const ItemIndex one : need) {
-        if (one != index && is_hit(one) && (fails || is_within(one))) {
+        if (!itself.contains(one) && is_hit(one) && (fails || is_within(one))) {
           rests_on_[item.own].push_back(catalogue_.items[one].own);
         }
       }

@@ -88,6 +88,7 @@ class Release {
   // `before` may be null.
   Status add(const Release* before) {
     has_binaries_ = !std::ranges::all_of(packages_, &Package::is_source);
+    has_several_files_ = !packages_.empty() && packages_.front().file != packages_.back().file;
     for (std::size_t i = 0; i < packages_.size(); ++i) {
       if (Status status = add_item(i); !status) return status;
     }
@@ -115,6 +116,7 @@ class Release {
     std::string_view version;  // empty: none, which satisfies no relation
   };
   using Versions = std::map<std::string_view, std::vector<std::size_t>>;  // sorted: oldest first
+  using Offers = std::map<std::size_t, Need>;  // the alternatives of a need, by file
   using NameAndVersion = std::pair<std::string_view, std::string_view>;
 
   FileNotes& notes_of(const Package& package) { return draft_.notes.files[package.file]; }
@@ -154,6 +156,7 @@ class Release {
     if (package.is_removed()) return {};
     if (!is_source && package.architecture != "all") architectures_.insert(package.architecture);
     facts.is_essential |= is_same_word(package.essential, "yes");
+    if (is_source != has_binaries_) offered_[package.package].push_back(index);
     if (!std::exchange(known->second.is_there, true)) {
       (is_source ? sources_ : binaries_)[package.package].push_back(index);
       built_of_[package.its_source()].push_back(index);
@@ -164,12 +167,11 @@ class Release {
   // Without binaries, a source stands for those that it makes.
   Status add_provides(std::size_t index) {
     const Package& package = packages_[index];
-    if (!has_binaries_) {
-      for (const std::string_view name : parts_of(package.binary, ",")) {
-        providers_[name].push_back({index, package.version});
-        add_alias(facts_of(package.item).aliases,
-                  {std::string(name), std::string(package.version)});
-      }
+    for (const std::string_view name : parts_of(package.binary, ",")) {
+      if (!has_binaries_) providers_[name].push_back({index, package.version});
+      add_alias(
+          facts_of(package.item).aliases,
+          {(has_binaries_ ? "makes:" : "") + std::string(name), std::string(package.version)});
     }
     for (const std::string_view part : parts_of(package.provides, ",")) {
       const auto relation = parse_relation(part);
@@ -237,29 +239,41 @@ class Release {
   }
 
   Status add_group(const Package& package, std::string_view group) {
-    Need need;
+    Offers offers;
     for (const std::string_view part : parts_of(group, "|")) {
       const auto relation = parse_relation(part);
       if (!relation) return unreadable(package, "dependencies", part);
       // The version of a binary need not be that of its source.
-      meet(has_binaries_ ? *relation : Relation{relation->name, {}, {}}, need);
+      meet(has_binaries_ ? *relation : Relation{relation->name, {}, {}}, offers);
       if (Status status = check_steps(package); !status) return status;
     }
-    std::sort(need.begin(), need.end());
-    need.erase(std::unique(need.begin(), need.end()), need.end());
-    if (need.empty() && !may_apply(group)) {
-      ++notes_of(package).skipped["needs on other architectures"];
-    } else if (need.empty()) {
+    if (!offers.empty()) {
+      ++notes_of(package).followed;
+      add_offers(package, std::move(offers));
+    } else if (may_apply(group)) {
       give_up(package, group);
     } else {
-      ++notes_of(package).followed;
-      if (package.is_source()) {
-        for (const ItemIndex item : need) add_need(package, {item});
-      } else {
-        add_need(package, std::move(need));
-      }
+      ++notes_of(package).skipped["needs on other architectures"];
     }
     return {};
+  }
+
+  // One more file must not clear a package. So the offers of each file are a need of their own, to
+  // which only the package's own file adds alternatives.
+  void add_offers(const Package& package, Offers offers) {
+    const auto own = offers.find(package.file);
+    std::set<Need> needs;
+    for (auto& [file, need] : offers) {
+      if (package.is_source()) {
+        for (const ItemIndex item : need) needs.insert({item});
+        continue;
+      }
+      if (own != offers.end()) std::ranges::copy(Need(own->second), std::back_inserter(need));
+      std::ranges::sort(need);
+      need.erase(std::unique(need.begin(), need.end()), need.end());
+      needs.insert(need);
+    }
+    for (const Need& need : needs) add_need(package, need);
   }
 
   // Unless each alternative is for other architectures than the release has binaries of.
@@ -286,31 +300,40 @@ class Release {
 
   void add_built_using(const Package& package, const Relation& source) {
     ++notes_of(package).followed;
-    const auto there = built_of_.find({source.name, source.version});
-    if (there == built_of_.end()) return add_need(package, {gone_source(package, source)});
-    steps_ += there->second.size();
-    for (const std::size_t index : there->second) add_need(package, {packages_[index].item});
+    const auto [known, is_new] = built_in_.try_emplace({source.name, source.version});
+    if (is_new) known->second = items_built_in(package, source);
+    steps_ += known->second.size();
+    for (const ItemIndex item : known->second) add_need(package, {item});
   }
 
-  ItemIndex gone_source(const Package& user, const Relation& source) {
-    const auto [known, is_new] = gone_.try_emplace({source.name, source.version});
-    if (!is_new) return known->second;
-    const std::string version(source.version);
+  // The source and its binaries of that version. One further item stands for those that are gone.
+  std::vector<ItemIndex> items_built_in(const Package& user, const Relation& source) {
+    std::vector<ItemIndex> items;
+    std::set<std::string_view> gone;
+    std::set<std::string_view> there;
     std::string_view maintainer;
-    std::string aliases;
-    add_alias(aliases, {std::string(source.name), version});
     for (auto other = built_of_.lower_bound({source.name, {}});
          other != built_of_.end() && other->first.first == source.name; ++other) {
+      const bool is_that_version = other->first.second == source.version;
       for (const std::size_t index : other->second) {
-        maintainer = packages_[index].maintainer;
-        add_alias(aliases, {std::string(packages_[index].package), version});
+        const Package& package = packages_[index];
+        steps_ += 1 + package.package.size() / kBytesOfStep;
+        maintainer = package.maintainer;
+        if (is_that_version) items.push_back(package.item);
+        if (!package.is_source()) (is_that_version ? there : gone).insert(package.package);
       }
     }
-    steps_ += aliases.size() / kBytesOfStep;
-    known->second = new_item("src:" + std::string(source.name), version, maintainer);
-    facts_of(known->second).aliases = std::move(aliases);
+    std::erase_if(gone, [&there](std::string_view name) { return there.contains(name); });
+    if (!items.empty() && gone.empty()) return items;
+    if (items.empty()) gone.insert(source.name);
+    const std::string version(source.version);
+    const std::string kind = items.empty() ? "src:" : "binaries:";
+    items.push_back(new_item(kind + std::string(source.name), version, maintainer));
+    for (const std::string_view name : gone) {
+      add_alias(facts_of(items.back()).aliases, {std::string(name), version});
+    }
     ++notes_of(user).items;
-    return known->second;
+    return items;
   }
 
   void add_need(const Package& package, Need need) {
@@ -318,23 +341,33 @@ class Release {
   }
 
   // Adds the newest version that satisfies the relation, of the package itself and of each that
-  // provides it.
-  void meet(const Relation& relation, Need& need) {
+  // provides it. It is an offer of each file that has any such version.
+  void meet(const Relation& relation, Offers& offers) {
     ++steps_;
-    if (const Package* named = newest_for(relation)) need.push_back(named->item);
+    if (const Package* named = newest_for(relation)) {
+      offers[named->file].push_back(named->item);
+      if (has_several_files_) add_other_offers(relation, named->item, offers);
+    }
     const auto provided = providers_.find(relation.name);
     if (provided == providers_.end()) return;
-    std::string_view taken;
+    const Package* newest = nullptr;
     for (const Provider& provider : provided->second) {
       const Package& package = packages_[provider.package];
       steps_ += 1 + package.package.size() / kBytesOfStep;
       const bool is_versioned = !provider.version.empty();
-      if (package.package == taken) continue;
       if (!relation.relation.empty() && (!is_versioned || !satisfies(provider.version, relation))) {
         continue;
       }
-      taken = package.package;
-      need.push_back(package.item);
+      if (newest == nullptr || newest->package != package.package) newest = &package;
+      offers[package.file].push_back(newest->item);
+    }
+  }
+
+  void add_other_offers(const Relation& relation, ItemIndex newest, Offers& offers) {
+    for (const std::size_t index : offered_.at(relation.name)) {
+      ++steps_;
+      if (satisfies(packages_[index].version, relation))
+        offers[packages_[index].file].push_back(newest);
     }
   }
 
@@ -370,15 +403,17 @@ class Release {
   std::string suffix_;
   Draft& draft_;
   bool has_binaries_ = false;
+  bool has_several_files_ = false;
   std::uint64_t steps_ = 0;
   // By whether it is a source, name and version.
   std::map<std::tuple<bool, std::string_view, std::string_view>, Known> items_;
   std::set<std::string_view> architectures_;
   Versions binaries_;
   Versions sources_;
+  Versions offered_;  // all that can meet a need, unsorted and with those that come again
   std::map<std::string_view, std::vector<Provider>> providers_;
   std::map<NameAndVersion, std::vector<std::size_t>> built_of_;  // by source; with that itself
-  std::map<NameAndVersion, ItemIndex> gone_;                     // sources that are only named
+  std::map<NameAndVersion, std::vector<ItemIndex>> built_in_;    // by the source that is named
 };
 
 }  // namespace

@@ -100,6 +100,12 @@ class SbomLinker {
     return are_all;
   }
 
+  void add_parts(const Items& wholes, const Items& parts) {
+    for (const ItemIndex whole : wholes) {
+      std::ranges::copy(parts, std::back_inserter(draft_.entries[whole].facts.parts));
+    }
+  }
+
   void follow_links(SbomItems& file) {
     const Sbom& sbom = file.sbom();
     std::vector<const std::string*> texts(sbom.next_reference);
@@ -119,10 +125,12 @@ class SbomLinker {
         give_up(own, fmt::format("{}: {} is only named", sbom.notes.name, *texts[one]));
       }
     }
-    for (const auto& [who, what] : sbom.links) {
+    for (const auto& [who, what, is_part] : sbom.links) {
       if (matched_ > kMaxMatchedLinks) return;
       const Items from = file.items_of(who);
-      if (link_all(from, file.describes(what) ? file.items_of(what) : elsewhere(what))) {
+      const Items to = file.describes(what) ? file.items_of(what) : elsewhere(what);
+      if (link_all(from, to)) {
+        if (is_part) add_parts(from, to);
         ++file.notes().followed;
         continue;
       }

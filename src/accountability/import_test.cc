@@ -210,9 +210,10 @@ TEST(ImportSbom, ReadsSpdxAndLinksReleases) {
   EXPECT_EQ(draft->notes.unresolved, 0U);
   const auto catalogue = build_catalogue(std::move(*draft));
   ASSERT_TRUE(catalogue);
-  EXPECT_EQ(tainted_if(*catalogue, "lib@1"), (Names{"app=1@1", "app=1@2", "lib@1", "lib@2"}));
-  EXPECT_EQ(tainted_if(*catalogue, "tool@2"), (Names{"app=1@2", "tool@2"}));
-  EXPECT_EQ(tainted_if(*catalogue, "docs@2"), (Names{"docs@2"}));
+  EXPECT_EQ(tainted_if(*catalogue, "lib@1"),
+            (Names{"1.json@1", "2.json@2", "app=1@1", "app=1@2", "lib@1", "lib@2"}));
+  EXPECT_EQ(tainted_if(*catalogue, "tool@2"), (Names{"2.json@2", "app=1@2", "tool@2"}));
+  EXPECT_EQ(tainted_if(*catalogue, "docs@2"), (Names{"2.json@2", "docs@2"}));
 }
 
 TEST(ImportSbom, ASpdxPackageRestsOnItsFiles) {
@@ -229,9 +230,7 @@ TEST(ImportSbom, ASpdxPackageRestsOnItsFiles) {
 TEST(ImportSbom, RefusesOtherDocuments) {
   for (const char* text :
        {"", "[]", "{}", "null", "{\"bomFormat\": 7}", "{\"bomFormat\"",
-        "{\"bomFormat\": \"CycloneDX\", \"components\": [{}]}",
-        "{\"bomFormat\": \"CycloneDX\", \"components\": [7]}", "{\"spdxVersion\": \"SPDX-3.0\"}",
-        "{\"spdxVersion\": \"SPDX-2.3\", \"packages\": [{\"name\": \"x\"}]}"}) {
+        "{\"bomFormat\": \"CycloneDX\", \"components\": [7]}", "{\"spdxVersion\": \"SPDX-3.0\"}"}) {
     EXPECT_FALSE(read_one(Format::kCycloneDxJson, text)) << text;
     const auto spdx = read_one(Format::kSpdxJson, text);
     ASSERT_FALSE(spdx) << text;

@@ -1,5 +1,7 @@
 #include "accountability/package_index.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -19,8 +21,14 @@ char folded(char c) {
 
 std::uint64_t hash_of(std::string_view name) {
   std::uint64_t sum = 0xcbf29ce484222325;
-  for (const char c : name) sum = (sum ^ static_cast<unsigned char>(folded(c))) * 0x100000001b3;
+  for (const char c : bare_name(name)) {
+    sum = (sum ^ static_cast<unsigned char>(folded(c))) * 0x100000001b3;
+  }
   return sum;
+}
+
+bool is_same_folded(std::string_view a, std::string_view b) {
+  return std::ranges::equal(a, b, {}, folded, folded);
 }
 
 // "Organization: Acme (a@acme.org)", "Ann <ann@example.org>", or either part alone.
@@ -62,7 +70,7 @@ PackageIndex::PackageIndex(const Catalogue& catalogue) : catalogue_(catalogue) {
       entries_.push_back({hash_of(take_alias(rest).name), item, offset});
     }
   }
-  std::ranges::sort(entries_, {}, &Entry::hash);
+  std::ranges::stable_sort(entries_, {}, &Entry::hash);
 }
 
 std::span<const PackageIndex::Entry> PackageIndex::hashed_like(std::string_view name) const {
@@ -81,7 +89,9 @@ AliasView PackageIndex::alias_of(const Entry& entry) const {
 
 std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view text) {
   std::vector<Wanted> out = {{{std::string(text), ""}}};
-  if (const auto url = parse_purl(text)) {
+  const AliasView split = split_version(text);
+  if (auto url = parse_purl(text)) {
+    if (is_range(url->version)) url->version.clear();
     out.push_back({url->alias()});
     out.push_back({{url->package, url->version}, url->type});
     if (url->type == "maven") out.push_back({{url->last_name(), url->version}, url->type});
@@ -100,11 +110,14 @@ std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view tex
     const std::size_t begin = std::min(text.size(), text.find_first_not_of("=@ ", end));
     out.push_back({{std::string(trim(text.substr(0, end))), std::string(text.substr(begin))}});
   }
+  out.push_back(
+      {{std::string(split.name), std::string(is_range(split.version) ? "" : split.version)}});
   for (std::size_t i = 0, others = out.size(); i < others; ++i) {
     const Alias given = out[i].alias;
     const std::vector<std::string_view> maven = parts_of(given.name, ":");
     if (maven.size() < 2 || maven[0].find('.') == std::string_view::npos) continue;
-    const std::string version(maven.size() > 2 ? maven.back() : given.version);
+    const std::string version(maven.size() > 2 && given.version.empty() ? maven.back()
+                                                                        : given.version);
     out.push_back({{std::string(maven[0]) + "/" + std::string(maven[1]), version}});
     out.push_back({{std::string(maven[1]), version}, "maven"});
   }
@@ -117,9 +130,8 @@ std::vector<PackageIndex::Entry> PackageIndex::namesakes(const Wanted& wanted) c
   for (const Entry& entry : hashed_like(name)) {
     const std::string_view has = alias_of(entry).name;
     const Facts& facts = catalogue_.facts[entry.item];
-    const bool is_same = facts.ecosystem == "pypi"
-                             ? std::ranges::equal(has, name, {}, folded, folded)
-                             : is_same_word(has, name);
+    const bool is_same =
+        facts.ecosystem == "pypi" ? is_same_folded(has, name) : is_same_word(has, name);
     if (!is_same || has.starts_with("client:")) continue;
     if (wanted.ecosystem) {
       const bool has_purl = facts.aliases.find("pkg:") != std::string::npos;
@@ -142,17 +154,45 @@ void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to)
   }
 }
 
-std::vector<ItemIndex> PackageIndex::may_be(std::string_view text) const {
-  std::set<ItemIndex> vague;
-  std::set<ItemIndex> plain;  // by any of their names
+std::optional<std::string> PackageIndex::why_near(const Entry& entry, const Alias& wanted) const {
+  const auto [name, version] = alias_of(entry);
+  const std::string_view bare = bare_name(name);
+  if (!is_same_folded(bare, bare_name(wanted.name)) || name.starts_with("client:")) return {};
+  const bool is_same_name = is_same_folded(name, wanted.name);
+  // Without a version and an ecosystem, a longer name is the path of a file or the id of an
+  // element.
+  const Facts& facts = catalogue_.facts[entry.item];
+  if (!is_same_name && version.empty() && facts.ecosystem.empty() && bare != name &&
+      !name.starts_with("cpe:")) {
+    return {};
+  }
+  if (!wanted.version.empty() && !is_plain_version(version)) {
+    if (is_plain_version(catalogue_.version(entry.item))) return {};
+    return "its file gives no single version";
+  }
+  if (!wanted.version.empty() && !are_builds_of_one_version(version, wanted.version)) return {};
+  if (is_same_name) return fmt::format("{} may be a build of {}", version, wanted.version);
+  if (name.starts_with("src:")) return fmt::format("its source package is {}", bare);
+  if (name.starts_with("makes:")) return fmt::format("it is the source package of {}", bare);
+  return fmt::format("{} differs only in its group, vendor or module suffix", name);
+}
+
+std::vector<PackageIndex::NearMatch> PackageIndex::find_near(std::string_view text) const {
+  if (text.find('=') != std::string_view::npos && !with_suffix(text).empty()) return {};
+  const std::vector<ItemIndex> exact = find(text);
+  std::set<ItemIndex> done(exact.begin(), exact.end());
+  std::vector<NearMatch> out;
   for (const Wanted& wanted : readings_of(text)) {
-    if (wanted.alias.version.empty()) continue;
-    for (const Entry& entry : namesakes(wanted)) {
-      (is_plain_version(alias_of(entry).version) ? plain : vague).insert(entry.item);
+    // A reading that has left the version in the name would match by a part of that.
+    if (!split_version(wanted.alias.name).version.empty()) continue;
+    for (const Entry& entry : hashed_like(wanted.alias.name)) {
+      const auto reason = done.contains(entry.item) ? std::nullopt : why_near(entry, wanted.alias);
+      if (!reason) continue;
+      done.insert(entry.item);
+      out.push_back({entry.item, clean_name(*reason)});
     }
   }
-  std::vector<ItemIndex> out;
-  std::ranges::set_difference(vague, plain, std::back_inserter(out));
+  std::ranges::sort(out, {}, &NearMatch::item);
   return out;
 }
 
@@ -163,9 +203,9 @@ std::vector<ItemIndex> PackageIndex::with_their_like(std::vector<ItemIndex> item
       if (const AliasView alias = take_alias(rest); alias.identifies()) identifiers.insert(alias);
     }
   }
-  std::string_view done;
+  std::set<std::uint64_t> done;
   for (const AliasView& one : identifiers) {
-    if (std::exchange(done, one.name) == one.name) continue;
+    if (!done.insert(hash_of(one.name)).second) continue;
     for (const Entry& entry : hashed_like(one.name)) {
       if (identifiers.contains(alias_of(entry))) items.push_back(entry.item);
     }
@@ -188,25 +228,28 @@ std::vector<ItemIndex> PackageIndex::newest_first(std::vector<ItemIndex> items) 
   return items;
 }
 
+// Those of one file, or one of several there.
+std::vector<ItemIndex> PackageIndex::with_suffix(std::string_view text) const {
+  const std::size_t suffix = text.find_last_not_of("0123456789@#") + 1;
+  const std::size_t begin = text.find_first_of("@#", suffix);
+  if (suffix == 0 || begin == std::string_view::npos) return {};
+  const std::string_view end = text.substr(begin);
+  const bool has_version = text.find('=') != std::string_view::npos;
+  std::vector<ItemIndex> items = find(text.substr(0, begin));
+  std::erase_if(items, [&](ItemIndex item) {
+    const std::string& name = catalogue_.items[item].name;
+    const std::size_t own = catalogue_.package(item).size() + catalogue_.version(item).size();
+    const std::string its = name.substr(std::min(name.size(), name.find_first_of("@#", own)));
+    return (!its.ends_with(end) && !(its + "@").starts_with(std::string(end) + "@")) ||
+           (!has_version && !catalogue_.version(item).empty());
+  });
+  return items;
+}
+
 std::vector<ItemIndex> PackageIndex::find(std::string_view text) const {
-  std::vector<ItemIndex> items;
-  // Of one file, or one of several there.
-  if (const std::size_t suffix = text.find_last_not_of("0123456789@#") + 1; suffix > 0) {
-    const std::size_t begin = std::min(text.size(), text.find_first_of("@#", suffix));
-    const std::string_view end = text.substr(begin);
-    if (!end.empty()) items = find(text.substr(0, begin));
-    std::erase_if(items, [&](ItemIndex item) {
-      const std::string& name = catalogue_.items[item].name;
-      const std::size_t own = catalogue_.package(item).size() + catalogue_.version(item).size();
-      const std::string its = name.substr(std::min(name.size(), name.find_first_of("@#", own)));
-      return !its.ends_with(end) && !(its + "@").starts_with(std::string(end) + "@");
-    });
-    // NAME@1 is a version, too.
-    if (text.substr(0, begin).find('=') == std::string_view::npos) {
-      std::erase_if(items, [&](ItemIndex item) { return !catalogue_.version(item).empty(); });
-    }
-    if (!items.empty()) return newest_first(std::move(items));
-  }
+  std::vector<ItemIndex> items = with_suffix(text);
+  // NAME@1 may be a version, too.
+  if (!items.empty() && text.find('=') != std::string_view::npos) return newest_first(items);
   for (const Wanted& wanted : readings_of(text)) add_matches(wanted, items);
   items = newest_first(with_their_like(std::move(items)));
   std::stable_partition(items.begin(), items.end(),

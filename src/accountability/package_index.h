@@ -1,5 +1,6 @@
 // Finds packages by what people and advisories call them: NAME, NAME=VERSION (or with @, ==, or
-// Maven's colons), a purl, a CPE, an SPDX id, a checksum, src:NAME; letters in either case.
+// colons), a purl, a CPE, an SPDX id, a checksum, src:NAME; letters in either case. A range of
+// versions counts as all versions.
 //
 // Thread-safe.
 #pragma once
@@ -22,8 +23,18 @@ class PackageIndex {
   // is called just so, then the newest. With #N or @N at its end an item's name means that alone.
   std::vector<ItemIndex> find(std::string_view text) const;
 
-  // Where a version is asked for: those of that name whose file gives none, or a range.
-  std::vector<ItemIndex> may_be(std::string_view text) const;
+  // Whether the whole text is a name or an alias of some item.
+  bool has_name(std::string_view text) const {
+    return !namesakes({{std::string(text), ""}}).empty();
+  }
+
+  struct NearMatch {
+    ItemIndex item;
+    std::string reason;  // a clause, such as "its file gives no single version"
+  };
+  // The items that find() does not return and that may be meant all the same. One of their names
+  // has the same bare_name(), and their version is a build of the wanted one or is not known.
+  std::vector<NearMatch> find_near(std::string_view text) const;
 
   // As find(), of whichever version.
   std::vector<ItemIndex> versions_of(std::string_view text) const;
@@ -49,6 +60,8 @@ class PackageIndex {
 
   static std::vector<Wanted> readings_of(std::string_view text);
   std::span<const Entry> hashed_like(std::string_view name) const;
+  std::vector<ItemIndex> with_suffix(std::string_view text) const;
+  std::optional<std::string> why_near(const Entry& entry, const Alias& wanted) const;
   AliasView alias_of(const Entry& entry) const;
   std::vector<Entry> namesakes(const Wanted& wanted) const;
   void add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const;
@@ -56,7 +69,7 @@ class PackageIndex {
   std::vector<ItemIndex> newest_first(std::vector<ItemIndex> items) const;
 
   const Catalogue& catalogue_;
-  std::vector<Entry> entries_;  // by hash of the name
+  std::vector<Entry> entries_;  // by the hash of the bare name
 };
 
 }  // namespace steward::accountability

@@ -63,6 +63,16 @@ Sbom::Reference Sbom::reference(std::string_view text) {
 
 Sbom::Reference Sbom::new_reference() { return next_reference++; }
 
+void Sbom::add(Component component, std::string_view id) {
+  if (component.package.empty()) {
+    const std::optional<PackageUrl> url = parse_purl(component.purl);
+    component.package = url ? url->package : id.empty() ? "(no name)" : id;
+    if (url && component.version.empty()) component.version = url->version;
+    if (!url && !component.is_file) unknown(component.reference, "an entry without a name");
+  }
+  components.push_back(std::move(component));
+}
+
 void Sbom::skip(std::string_view kind, std::uint64_t count) {
   if (count > 0) notes.skipped[clean_name(kind.substr(0, 60))] += count;
 }

@@ -37,11 +37,14 @@ struct Sbom {
   struct Link {
     Reference who;  // rests on
     Reference what;
+    bool is_part = false;
   };
 
   Reference reference(std::string_view text);  // made if there is none yet
   Reference new_reference();                   // of what has no name
   void link(Reference who, Reference what) { links.push_back({who, what}); }
+  // One without a name is called by its purl, or else by `id`, and may then be anything.
+  void add(Component component, std::string_view id);
   void skip(std::string_view kind, std::uint64_t count = 1);
   void unknown(Reference who, std::string_view kind);
 
@@ -53,6 +56,7 @@ struct Sbom {
   std::vector<Reference> stand_ins;   // components that were made up for what is only named
   bool lists_dependencies = false;    // a product that names none depends on all that is listed
 
+  std::string caveat;  // what the format cannot tell, as a sentence
   std::string name;    // of the document
   Reference self = 0;  // the document as a whole
   // Another file refers to what is called X here as `prefix` X; and this one to others' as

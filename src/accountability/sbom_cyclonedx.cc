@@ -145,11 +145,11 @@ class CycloneDx {
 
   // A component or a service; `metadata` has more on the product.
   Result<Reference> add(const json& from, bool is_listed, const json& metadata = {}) {
+    if (!from.is_object()) return bad_input("a component is no object");
     const std::string name = text_at(from, "name");
     const std::string group = text_at(from, "group");
-    if (name.empty()) return bad_input("a component has no name");
     Component one;
-    one.package = group.empty() ? name : group + "/" + name;
+    one.package = group.empty() || name.empty() ? name : group + "/" + name;
     one.version = text_at(from, "version");
     one.is_listed = is_listed;
     one.is_file = text_at(from, "type") == "file";
@@ -174,8 +174,13 @@ class CycloneDx {
     const Reference added = one.reference = is_taken      ? sbom_.new_reference()
                                             : own.empty() ? sbom_.reference(fallback)
                                                           : reference(own);
-    sbom_.components.push_back(std::move(one));
+    sbom_.add(std::move(one), own);
     add_external(from, added);
+    // The dependency graph of CycloneDX 1.1 is an extension, which may stand within a component.
+    for (const json& dependency : list_at(from, "dependencies")) {
+      sbom_.link(added, reference_in(dependency));
+      if (Status status = add_dependency(dependency); !status) return status.error();
+    }
     for (const json& data :
          list_at(member(member(from, "modelCard"), "modelParameters"), "datasets")) {
       if (data.is_string() || data.contains("ref")) {
@@ -196,7 +201,7 @@ class CycloneDx {
       for (const json& part : list_at(from, list)) {
         const auto added = add(part, false);
         if (!added) return added.error();
-        sbom_.link(whole, *added);
+        sbom_.links.push_back({whole, *added, /*is_part=*/whole != sbom_.self});
       }
     }
     return {};

@@ -79,7 +79,8 @@ void SbomItems::describe_what_is_missing() {
 }
 
 // A document that describes itself, or several things, is the item that holds all. One that does
-// not say what it is of is of the package that it is named after.
+// not say what it is of is of the package that it is named after, or of the only one that nothing
+// depends on. Otherwise it is the product itself.
 void SbomItems::choose_products() {
   if (sbom_.products.empty()) {
     for (const Component& one : sbom_.components) {
@@ -87,10 +88,17 @@ void SbomItems::choose_products() {
     }
   }
   std::set<Sbom::Reference> described(sbom_.products.begin(), sbom_.products.end());
-  const bool is_linked = std::ranges::any_of(
-      sbom_.links, [this](const Sbom::Link& link) { return link.who == sbom_.self; });
-  const bool is_needed =
-      described.size() > 1 || described.contains(sbom_.self) || (described.empty() && is_linked);
+  std::vector<bool> is_used(sbom_.next_reference);
+  bool is_linked = false;
+  for (const Sbom::Link& link : sbom_.links) {
+    is_used[link.what] = true;
+    is_linked |= link.who == sbom_.self;
+  }
+  const auto tops = std::ranges::count_if(sbom_.components, [&is_used](const Component& one) {
+    return one.is_listed && !is_used[one.reference];
+  });
+  const bool is_needed = described.size() > 1 || described.contains(sbom_.self) ||
+                         (described.empty() && (is_linked || tops > 1));
   if (!is_needed) return;
   Component& document = sbom_.components.emplace_back();
   document.reference = sbom_.self;
@@ -220,12 +228,19 @@ void SbomItems::contain_what_is_listed(ItemIndex product) {
   }
 }
 
+void SbomItems::make_product(ItemIndex item) {
+  Facts& facts = draft_.entries[item].facts;
+  facts.is_product = true;
+  facts.file = clean_name(sbom_.notes.name);
+  facts.caveat = sbom_.caveat;
+}
+
 void SbomItems::finish() {
   for (const Sbom::Reference who : std::set(sbom_.incomplete.begin(), sbom_.incomplete.end())) {
     for (const ItemIndex item : items_of(who)) draft_.entries[item].facts.is_incomplete = true;
   }
   if (products_.empty()) {
-    for (const ItemIndex item : tops_of(is_listed_)) draft_.entries[item].facts.is_product = true;
+    for (const ItemIndex item : tops_of(is_listed_)) make_product(item);
     return;
   }
   const ItemIndex whole = items_[sbom_.self] == kNoItem ? products_[0] : items_[sbom_.self];
@@ -234,7 +249,7 @@ void SbomItems::finish() {
       std::ranges::any_of(sbom_.open, [&](Sbom::Reference who) { return items_[who] == whole; });
   const bool contains = !is_open || (sbom_.lists_dependencies && needs.empty());
   for (const ItemIndex item : products_) {
-    draft_.entries[item].facts.is_product = true;
+    make_product(item);
     if (item != whole) needs.push_back({item});
   }
   if (contains) contain_what_is_listed(whole);

@@ -42,6 +42,7 @@ class SbomItems {
   void merge(Component& component, ItemIndex item);
   std::vector<bool> reached(std::vector<ItemIndex> from) const;
   std::vector<ItemIndex> tops_of(const std::vector<bool>& among) const;
+  void make_product(ItemIndex item);
   void contain_what_is_listed(ItemIndex product);
 
   Sbom sbom_;

@@ -33,6 +33,7 @@ void flatten(const json& package, const std::string& folder, json::object_t& pac
     const std::string inner_folder = folder_of(folder, name);
     std::string version = text_at(inner, "version");
     json& flat = packages[inner_folder] = {{"integrity", member(inner, "integrity")},
+                                           {"peer", member(inner, "peer")},
                                            {"dependencies", members_at(inner, "requires")}};
     if (const std::size_t at = version.rfind('@');
         version.starts_with("npm:") && at != version.npos) {
@@ -105,6 +106,17 @@ class NpmLock {
   Sbom sbom_;
 };
 
+// Version 1 lists neither the project's own dependencies nor the peer dependencies of any package.
+void note_gaps_of_version_1(const json::object_t& packages, Sbom& sbom) {
+  sbom.caveat = "version 1 of the lock file does not say which dependencies are direct";
+  const auto is_peer = [](const auto& one) { return member(one.second, "peer") == true; };
+  if (std::ranges::none_of(packages, is_peer)) return;
+  for (const auto& [folder, package] : packages) {
+    if (!folder.empty())
+      sbom.unknown(sbom.reference(folder), "version 1 does not say who needs a peer");
+  }
+}
+
 }  // namespace
 
 Result<Sbom> read_npm_lock(std::string_view text) {
@@ -116,7 +128,9 @@ Result<Sbom> read_npm_lock(std::string_view text) {
   if (lock->contains("packages")) return NpmLock(members_at(*lock, "packages")).read(*lock);
   json::object_t packages = {{"", json::object()}};
   flatten(*lock, "", packages);
-  return NpmLock(packages).read(*lock);
+  Result<Sbom> sbom = NpmLock(packages).read(*lock);
+  if (sbom) note_gaps_of_version_1(packages, *sbom);
+  return sbom;
 }
 
 }  // namespace steward::accountability

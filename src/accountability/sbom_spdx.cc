@@ -71,6 +71,11 @@ constexpr std::string_view kSpdxBackward[] = {
     "PREREQUISITE_FOR", "PROVIDED_DEPENDENCY_OF", "RUNTIME_DEPENDENCY_OF",
     "TEST_CASE_OF",     "TEST_DEPENDENCY_OF",     "TEST_OF",
     "TEST_TOOL_OF",     "EXPANDED_FROM_ARCHIVE"};
+// The specification's other types, through which nothing becomes part of anything.
+constexpr std::string_view kSpdxSkipped[] = {
+    "AMENDS",           "DESCRIBED_BY", "DESCRIBES", "DOCUMENTATION_OF",
+    "EXAMPLE_OF",       "FILE_DELETED", "OTHER",     "REQUIREMENT_DESCRIPTION_FOR",
+    "SPECIFICATION_FOR"};
 
 class Spdx2 {
  public:
@@ -116,11 +121,7 @@ class Spdx2 {
     const std::string id = text_at(element, "SPDXID");
     Component one;
     one.package = text_at(element, name_field);
-    if (one.package.empty() && list == "snippets") one.package = id;
-    if (id.empty() || one.package.empty()) {
-      return bad_input(fmt::format("an entry of {} has no SPDXID or no {}", list, name_field));
-    }
-    one.reference = sbom_.reference(id);
+    one.reference = id.empty() ? sbom_.new_reference() : sbom_.reference(id);
     one.is_file = list != "packages";
     one.version = text_at(element, "versionInfo");
     if (one.version == "NOASSERTION") one.version.clear();
@@ -137,7 +138,7 @@ class Spdx2 {
     }
     for (const char* role : {"supplier", "originator"}) one.add_party(text_at(element, role));
     add_alias(one.aliases, {id, ""});
-    sbom_.components.push_back(std::move(one));
+    sbom_.add(std::move(one), id);
     for (const json& file : list_at(element, "hasFiles")) {
       if (!file.is_string()) return bad_input("a hasFiles holds what is not text");
       relate(id, "CONTAINS", file.get<std::string>());
@@ -154,7 +155,10 @@ class Spdx2 {
     if (forward || backward) return;
     const bool describes = type == "DESCRIBES" && first.starts_with("SPDXRef-DOCUMENT");
     const bool is_described = type == "DESCRIBED_BY" && second.starts_with("SPDXRef-DOCUMENT");
-    if (!describes && !is_described) return sbom_.skip(type.empty() ? "no type" : type);
+    if (std::ranges::count(kSpdxSkipped, type) == 0) {
+      return sbom_.unknown(sbom_.reference(first), type.empty() ? "no type" : type);
+    }
+    if (!describes && !is_described) return sbom_.skip(type);
     sbom_.products.push_back(sbom_.reference(describes ? second : first));
     ++sbom_.notes.followed;
   }
@@ -167,7 +171,8 @@ class Spdx2 {
       sbom_.unknown(sbom_.reference(who), "NOASSERTION");
       if (type == "DEPENDS_ON") sbom_.open.push_back(sbom_.reference(who));
     } else {
-      sbom_.link(sbom_.reference(who), sbom_.reference(what));
+      sbom_.links.push_back(
+          {sbom_.reference(who), sbom_.reference(what), /*is_part=*/type.starts_with("CONTAIN")});
     }
   }
 

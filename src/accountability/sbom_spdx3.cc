@@ -4,6 +4,7 @@
 
 #include "accountability/alias.h"
 #include "accountability/json_excerpt.h"
+#include "accountability/plain_text.h"
 #include "accountability/sbom.h"
 
 namespace steward::accountability {
@@ -31,6 +32,7 @@ constexpr std::string_view kSpdx3Members[] = {"type",
                                               "suppliedBy",
                                               "originatedBy",
                                               "rootElement",
+                                              "element",
                                               "@graph",
                                               "predicate"};
 constexpr std::string_view kSpdx3Lists[] = {"@graph"};
@@ -68,6 +70,47 @@ constexpr std::string_view kSpdx3Forward[] = {"contains",
 constexpr std::string_view kSpdx3Backward[] = {
     "ancestorOf", "configures", "copiedTo",  "expandsTo", "generates", "hasDistributionArtifact",
     "hasOutput",  "hasVariant", "packagedBy"};
+// The specification's other types, through which nothing becomes part of anything.
+constexpr std::string_view kSpdx3Skipped[] = {"affects",
+                                              "amendedBy",
+                                              "availableFrom",
+                                              "coordinatedBy",
+                                              "delegatedTo",
+                                              "describes",
+                                              "doesNotAffect",
+                                              "exploitCreatedBy",
+                                              "fixedBy",
+                                              "fixedIn",
+                                              "foundBy",
+                                              "hasAssessmentFor",
+                                              "hasAssociatedVulnerability",
+                                              "hasConcludedLicense",
+                                              "hasDeclaredLicense",
+                                              "hasDeletedFile",
+                                              "hasDocumentation",
+                                              "hasEvidence",
+                                              "hasExample",
+                                              "hasRequirement",
+                                              "hasSpecification",
+                                              "invokedBy",
+                                              "other",
+                                              "publishedBy",
+                                              "reportedBy",
+                                              "republishedBy",
+                                              "serializedInArtifact",
+                                              "underInvestigationFor"};
+
+// Some tools write dependsOn as DEPENDS_ON.
+std::string spelled_as_in(std::span<const std::string_view> known, const std::string& word) {
+  const auto letters_of = [](std::string_view text) {
+    std::string letters = lower(text);
+    std::erase_if(letters, [](char c) { return c == '_' || c == '-'; });
+    return letters;
+  };
+  if (std::ranges::count(known, word) > 0) return word;
+  const auto found = std::ranges::find(known, letters_of(word), letters_of);
+  return found == known.end() ? word : std::string(*found);
+}
 
 class Spdx3 {
  public:
@@ -77,7 +120,11 @@ class Spdx3 {
     if (std::ranges::count(kSpdx3Artifacts, type) > 0) add(type, element);
     if (std::ranges::count(kSpdx3Agents, type) > 0)
       agents_[id_of(element)] = text_at(element, "name");
+    if (element.contains("identifier") || element.contains("hashValue")) {
+      identifiers_[id_of(element)] = identifier_in(element);
+    }
     if (element.contains("relationshipType")) relate(element);
+    for (const json& inner : list_at(element, "element")) take(inner);
     if (type != "SpdxDocument" && type != "software_Sbom" && type != "Bom") return;
     // Those that are collections themselves are no component, and so no product.
     for (const json& root : list_at(element, "rootElement")) {
@@ -89,6 +136,13 @@ class Spdx3 {
   }
 
   Sbom finish() {
+    for (const auto& [component, id] : identified_) {
+      Component& one = sbom_.components[component];
+      const auto known = identifiers_.find(id);
+      if (known == identifiers_.end())
+        sbom_.unknown(one.reference, "an identifier that is only named");
+      identify(one, known == identifiers_.end() ? id : known->second);
+    }
     for (const auto& [component, agent] : parties_) {
       const auto known = agents_.find(agent);
       if (known == agents_.end() && agent.ends_with("NoAssertionElement")) continue;
@@ -108,6 +162,16 @@ class Spdx3 {
     return text_at(element, element.contains("spdxId") ? "spdxId" : "@id");
   }
 
+  static std::string identifier_in(const json& element) {
+    return text_at(element, element.contains("identifier") ? "identifier" : "hashValue");
+  }
+
+  static void identify(Component& component, const std::string& identifier) {
+    component.add_purl(identifier);
+    component.add_cpe(identifier);
+    if (identifier.find(':') == std::string::npos) component.add_checksum(identifier);
+  }
+
   // An element may stand in the place of its name.
   std::string named(const json& value) {
     if (value.is_string()) return value.get<std::string>();
@@ -120,36 +184,40 @@ class Spdx3 {
     Component one;
     one.reference = id.empty() ? sbom_.new_reference() : sbom_.reference(id);
     one.package = text_at(element, "name");
-    if (one.package.empty()) one.package = id.empty() ? type : id;
     one.version = text_at(element, "software_packageVersion");
     one.is_listed = type != "Tool" && type != "build_Build";
+    if (one.package.empty() && !one.is_listed) one.package = id.empty() ? type : id;
     one.is_file = type == "software_File" || type == "software_Snippet";
     one.add_purl(text_at(element, "software_packageUrl"));
-    for (const json& external : list_at(element, "externalIdentifier")) {
-      one.add_purl(text_at(external, "identifier"));
-      one.add_cpe(text_at(external, "identifier"));
-    }
-    for (const json& hash : list_at(element, "verifiedUsing")) {
-      one.add_checksum(text_at(hash, "hashValue"));
+    const std::size_t place = sbom_.components.size();
+    for (const char* list : {"externalIdentifier", "verifiedUsing"}) {
+      for (const json& identifier : list_at(element, list)) {
+        if (identifier.is_string()) identified_.emplace_back(place, identifier.get<std::string>());
+        identify(one, identifier_in(identifier));
+      }
     }
     add_alias(one.aliases, {id, ""});
     const Sbom::Reference added = one.reference;
-    const std::size_t place = sbom_.components.size();
-    sbom_.components.push_back(std::move(one));
+    sbom_.add(std::move(one), id.empty() ? type : id);
     for (const char* role : {"suppliedBy", "originatedBy"}) {
       for (const json& agent : list_at(element, role)) parties_.emplace_back(place, named(agent));
     }
     for (const json& file : list_at(element, "software_snippetFromFile")) {
-      sbom_.link(sbom_.reference(named(file)), added);
+      sbom_.links.push_back({sbom_.reference(named(file)), added, /*is_part=*/true});
     }
   }
 
   void relate(const json& relationship) {
-    const std::string type = text_at(relationship, "relationshipType");
+    std::string type = text_at(relationship, "relationshipType");
+    type = spelled_as_in(kSpdx3Skipped,
+                         spelled_as_in(kSpdx3Backward, spelled_as_in(kSpdx3Forward, type)));
     const bool forward = std::ranges::count(kSpdx3Forward, type) > 0;
     const bool backward = std::ranges::count(kSpdx3Backward, type) > 0;
     const Sbom::Reference from = sbom_.reference(named(member(relationship, "from")));
-    const std::string completeness = text_at(relationship, "completeness");
+    if (!forward && !backward && std::ranges::count(kSpdx3Skipped, type) == 0) {
+      return sbom_.unknown(from, type.empty() ? "no type" : type);
+    }
+    const std::string completeness = lower(text_at(relationship, "completeness"));
     if (forward && !completeness.empty() && completeness != "complete") {
       sbom_.unknown(from, "completeness " + completeness);
     }
@@ -163,7 +231,8 @@ class Spdx3 {
       } else if (to.ends_with("NoAssertionElement")) {
         sbom_.unknown(forward ? from : sbom_.self, "NoAssertionElement");
       } else {
-        if (forward) sbom_.link(from, sbom_.reference(to));
+        if (forward)
+          sbom_.links.push_back({from, sbom_.reference(to), /*is_part=*/type == "contains"});
         if (backward) sbom_.link(sbom_.reference(to), from);
       }
     }
@@ -172,6 +241,8 @@ class Spdx3 {
   Sbom sbom_;
   std::map<std::string, std::string> agents_;                 // their names
   std::vector<std::pair<std::size_t, std::string>> parties_;  // components, and agents
+  std::map<std::string, std::string> identifiers_;  // those that are elements, by their ids
+  std::vector<std::pair<std::size_t, std::string>> identified_;  // components, and such ids
   std::vector<Sbom::Reference> collections_;
 };
 

@@ -1,6 +1,32 @@
 #include "accountability/verdicts.h"
 
+#include <algorithm>
+#include <iterator>
+#include <set>
+
 namespace steward::accountability {
+namespace {
+
+// Marks for all parts of these items, and for the parts of those, unless they are cleared.
+std::vector<Mark> marks_of_parts(const Catalogue& catalogue, const Classification& labels,
+                                 std::vector<ItemIndex> wholes) {
+  std::vector<Mark> marks;
+  std::vector<bool> is_done(catalogue.facts.size());
+  while (!wholes.empty()) {
+    const ItemIndex whole = wholes.back();
+    wholes.pop_back();
+    for (const ItemIndex part : catalogue.facts[whole].parts) {
+      const Item& item = catalogue.items[part];
+      if (is_done[part] || labels.is_marked(item.whole, MarkKind::kCleared)) continue;
+      is_done[part] = true;
+      wholes.push_back(part);
+      marks.push_back(honest_bad(item.own));
+    }
+  }
+  return marks;
+}
+
+}  // namespace
 
 bool is_one_user(std::string_view client) {
   const std::size_t slash = client.find('/');
@@ -29,13 +55,23 @@ Result<Verdicts> Verdicts::of(const Catalogue& catalogue, const std::vector<Mark
     out.labels_.follow_exposure(
         [&catalogue](Client client) { return is_one_user(catalogue.clients[client]); });
   }
+  std::set<Node> doubtful;
+  for (const Mark& mark : worst) doubtful.insert(mark.node);
+  std::vector<ItemIndex> bad_wholes;
+  std::vector<ItemIndex> doubtful_wholes;
   for (ItemIndex i = 0; i < catalogue.facts.size(); ++i) {
     const Item& item = catalogue.items[i];
+    if (out.labels_.label(item.own) == Label::kCorrupt) bad_wholes.push_back(i);
+    if (doubtful.contains(item.own)) doubtful_wholes.push_back(i);
     if (catalogue.facts[i].is_incomplete &&
         !out.labels_.is_marked(item.whole, MarkKind::kCleared)) {
       worst.push_back(honest_bad(item.own));
     }
   }
+  const std::vector<Mark> bad_parts = marks_of_parts(catalogue, out.labels_, bad_wholes);
+  if (!bad_parts.empty()) STEWARD_CHECK(out.labels_.mark_all(bad_parts).ok());
+  std::ranges::copy(marks_of_parts(catalogue, out.labels_, doubtful_wholes),
+                    std::back_inserter(worst));
   if (!worst.empty()) STEWARD_CHECK(out.at_worst_.emplace(out.labels_).mark_all(worst).ok());
   return out;
 }

@@ -1,7 +1,8 @@
 // What all verbs say of the items of a catalogue under a set of marks: the labels of a
 // Classification, with circles as wholes and the second degree where there is one. And a third
 // answer beside affected and not affected: an item is *unknown* if it would be tainted, were all
-// incomplete items bad, and all that are marked as doubtful.
+// incomplete items bad, and all that are marked as doubtful. The parts of a corrupt item are
+// corrupt, and those of a doubtful one are doubtful.
 //
 // Not thread-safe.
 #pragma once

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "accountability/debian_version.h"
@@ -117,6 +118,24 @@ Pieces pieces_of(std::string_view ecosystem, std::string_view text) {
   return common_pieces(ecosystem, text);
 }
 
+// Without the epoch. A distribution that goes back to an older version writes it behind "really".
+std::string_view shipped_version(std::string_view version) {
+  constexpr std::string_view kReally = "really";
+  (void)take_epoch(version);
+  const std::size_t really = version.rfind(kReally);
+  if (really == std::string_view::npos) return version;
+  version.remove_prefix(really + kReally.size());
+  return version.substr(std::min(version.size(), version.find_first_not_of(".-+")));
+}
+
+// The numbers that a version begins with, and what follows them.
+std::pair<std::string_view, std::string_view> numbers_and_rest(std::string_view version) {
+  version = shipped_version(version);
+  if (version.starts_with('v')) version.remove_prefix(1);
+  const std::size_t end = std::min(version.size(), version.find_first_not_of("0123456789."));
+  return {version.substr(0, end), version.substr(end)};
+}
+
 }  // namespace
 
 int compare_versions(std::string_view ecosystem, std::string_view a, std::string_view b) {
@@ -136,12 +155,28 @@ bool is_plain_version(std::string_view text) {
          !lower(text).ends_with(".x");
 }
 
+bool is_range(std::string_view text) {
+  if (text.starts_with('v')) text.remove_prefix(1);
+  return !text.empty() && !is_alphabetic(text[0]) && !is_plain_version(text);
+}
+
+bool are_builds_of_one_version(std::string_view a, std::string_view b) {
+  const auto [numbers_of_a, rest_of_a] = numbers_and_rest(a);
+  const auto [numbers_of_b, rest_of_b] = numbers_and_rest(b);
+  if (numbers_of_a.empty() || compare_versions("", numbers_of_a, numbers_of_b) != 0) return false;
+  const auto extends = [](std::string_view longer, std::string_view shorter) {
+    return longer.starts_with(shorter) &&
+           (longer.size() == shorter.size() || !is_decimal(longer[shorter.size()]));
+  };
+  return extends(rest_of_a, rest_of_b) || extends(rest_of_b, rest_of_a);
+}
+
 bool is_packaging_of(std::string_view ecosystem, std::string_view version,
                      std::string_view upstream) {
   if (!ecosystem.empty() && ecosystem != "deb" && ecosystem != "rpm" && ecosystem != "apk")
     return false;
-  (void)take_epoch(version);
-  (void)take_epoch(upstream);
+  version = shipped_version(version);
+  upstream = shipped_version(upstream);
   if (!version.starts_with(upstream)) return false;
   version.remove_prefix(upstream.size());
   // Beyond a revision, all but a new build may be the repair.

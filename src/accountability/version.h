@@ -18,8 +18,15 @@ int compare_versions(std::string_view ecosystem, std::string_view a, std::string
 // One version: no range, pattern or word such as "latest".
 bool is_plain_version(std::string_view text);
 
+// Whether it stands for several versions, like ^2.0 or 2.x. A word such as "main" does not.
+bool is_range(std::string_view text);
+
+// Whether one is the other with something behind it that names a build: 2.1.0+cpu and 2.1.0, or
+// 1.9.redhat-1 and 1.9.
+bool are_builds_of_one_version(std::string_view a, std::string_view b);
+
 // Whether `version` is a distribution's packaging of `upstream`: 1:5.6.0-2+b1 of 5.6.0, or of
-// 5.6.0-2.
+// 5.6.0-2. 5.6.1+really5.4.5-1 is one of 5.4.5.
 bool is_packaging_of(std::string_view ecosystem, std::string_view version,
                      std::string_view upstream);
 

@@ -4,6 +4,7 @@ add_library(steward_verbs OBJECT
   client/store_order.cc cluster/gateway_monitor.cc cluster/scripts.cc
   cluster/init.cc cluster/maxmemory.cc cluster/new_cluster.cc cluster/rules.cc cluster/server.cc
   cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc graph/archived_graph.cc
+  graph/advisory_columns.cc graph/graph_doubts.cc
   graph/curve.cc graph/exported_updates.cc graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc
   graph/graph_bad.cc graph/graph_export.cc graph/graph_impact.cc graph/graph_import.cc
   graph/graph_input.cc graph/graph_live.cc graph/graph_names.cc graph/graph_picture.cc
@@ -46,6 +47,7 @@ add_dependencies(steward_without_sim steward-trusted)
 
 steward_test(cli
   SOURCES client/presentable.cc client/presentable_test.cc client/witnesses.cc graph/advisory.cc
+    graph/advisory_columns.cc
     graph/advisory_test.cc graph/archived_graph.cc graph/archived_graph_test.cc graph/curve.cc
     graph/curve_test.cc graph/exported_updates.cc graph/graph_names.cc graph/graph_names_test.cc
     graph/time_of_day.cc graph/time_of_day_test.cc snapshot/certificate.cc

@@ -27,11 +27,21 @@ inline std::size_t character_bytes(std::string_view text) {
   return is_character && (code & 0xfffe) != 0xfffe ? size : 0;
 }
 
-// With '?' for each byte that belongs to no such character.
+// Whether this character of UTF-8 changes the direction in which the rest of a line is shown.
+inline bool is_direction_mark(std::string_view character) {
+  const auto is_within = [character](std::string_view first, std::string_view last) {
+    return character >= first && character <= last;
+  };
+  return character == "\xd8\x9c" || is_within("\xe2\x80\x8e", "\xe2\x80\x8f") ||
+         is_within("\xe2\x80\xaa", "\xe2\x80\xae") || is_within("\xe2\x81\xa6", "\xe2\x81\xa9");
+}
+
+// With '?' for each byte that belongs to no such character, or to a direction mark.
 inline std::string only_characters(std::string_view bytes) {
   std::string out(bytes);
   for (std::size_t i = 0; i < out.size();) {
-    const std::size_t size = character_bytes(bytes.substr(i));
+    std::size_t size = character_bytes(bytes.substr(i));
+    if (size > 1 && is_direction_mark(bytes.substr(i, size))) size = 0;
     if (size == 0) out[i] = '?';
     i += std::max<std::size_t>(size, 1);
   }

@@ -53,7 +53,8 @@ def split_field(field):
 
 
 class Package:
-    def __init__(self, fields):
+    def __init__(self, fields, file):
+        self.files = {file}
         self.name, self.version = fields["Package"], fields["Version"]
         self.item = f"{self.name}={self.version}"
         self.depends = (split_field(fields.get("Pre-Depends", "")) +
@@ -74,11 +75,11 @@ class Package:
 def read_packages(texts):
     """Of one release: {item: Package}. What comes twice counts once."""
     packages = {}
-    for text in texts:
+    for file, text in enumerate(texts):
         for paragraph in text.split("\n\n"):
             if fields := dict(FIELD.findall(paragraph)):
-                package = Package(fields)
-                packages.setdefault(package.item, package)
+                package = Package(fields, file)
+                packages.setdefault(package.item, package).files.add(file)
     return packages
 
 
@@ -92,13 +93,16 @@ def needs_of(packages):
     for same in versions.values():
         same.sort(key=lambda package: order_of(package.version), reverse=True)
 
-    def newest(group):
+    def needs_in(group, own_files):
+        offers = defaultdict(set)  # by file
         for name, _, relation, wanted in group:
             for other in {name} | providers.get(name, set()):
-                yield from [package.item for package in versions.get(other, [])
-                            if package.meets(name, relation, wanted)][:1]
+                able = [one for one in versions.get(other, []) if one.meets(name, relation, wanted)]
+                for file in chain.from_iterable(one.files for one in able):
+                    offers[file].add(able[0].item)
+        return [offer | offers.get(own, set()) for offer in offers.values() for own in own_files]
 
-    needs = {item: [found for group in package.depends if (found := set(newest(group)))]
+    needs = {item: [need for group in package.depends for need in needs_in(group, package.files)]
              for item, package in packages.items()}
     for same in versions.values():
         for newer, older in zip(same, same[1:]):

@@ -27,7 +27,7 @@ class Impact(GraphCase):
         self.assertEqual([[(one["name"], one["client"]) for one in level] for level in found["levels"]],
                          [[("log=2.0", "L")], [("net=1", "<N> & sons")], [("web=1", None)], [("shop=1", "Us")]])
         said = self.ask("impact", "log", "--ways", "2")
-        self.assertIn("  shop=1\n    by log=2.0\n    by web=1 > log=2.0\n    … and other ways", said)
+        self.assertIn("0.json)\n    by log=2.0\n    by web=1 > log=2.0\n    … and other ways", said)
         self.assertIn("  level 1: 1\n    net=1   <N> & sons\n", said)
 
     def test_all_ways_and_a_right_order_in_any_graph(self):

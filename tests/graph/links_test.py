@@ -136,13 +136,14 @@ class Spdx(GraphCase):
         DATA_FILE_OF TEST_CASE_OF BUILD_TOOL_OF DEV_TOOL_OF TEST_OF TEST_TOOL_OF OPTIONAL_COMPONENT_OF
         METAFILE_OF PACKAGE_OF PREREQUISITE_FOR EXPANDED_FROM_ARCHIVE""".split()
     COUNTED = """DESCRIBES DESCRIBED_BY EXAMPLE_OF FILE_DELETED DOCUMENTATION_OF AMENDS
-        REQUIREMENT_DESCRIPTION_FOR SPECIFICATION_FOR OTHER OF_A_LATER_VERSION""".split()
+        REQUIREMENT_DESCRIPTION_FOR SPECIFICATION_FOR OTHER""".split()
 
     def test_each_relationship_is_followed_or_counted(self):
         for kind in {*self.FIRST_RESTS, *self.SECOND_RESTS, *self.COUNTED}:
             [file] = self.take(spdx("ab", [f"a {kind} b"]))
             self.assertEqual(("a" in self.tainted("b"), "b" in self.tainted("a"), file["skipped"]),
-                             (kind in self.FIRST_RESTS, kind in self.SECOND_RESTS,
+                             (kind in self.FIRST_RESTS or kind == "CONTAINED_BY",
+                              kind in self.SECOND_RESTS or kind == "CONTAINS",
                               {kind: 1} if kind in self.COUNTED else {}), kind)
 
     def test_a_document_that_describes_itself_holds_all(self):
@@ -173,7 +174,7 @@ class Spdx(GraphCase):
         self.assertEqual((file["items"], file["skipped"]), (4, {"DOCUMENTATION_OF": 1}))
         self.assertEqual(self.tainted("./log.c"), ["./log.c", "log=2.0", "shop=1"])
         for bad in "pkg:npm/log@2.0", "cpe:/a:example:log:2.0", "client:Log Ltd", "SPDXRef-log":
-            self.assertEqual(self.tainted(bad), ["log=2.0", "shop=1"])
+            self.assertEqual(self.tainted(bad), ["./log.c", "log=2.0", "shop=1"])
 
     def test_version_3(self):
         [file] = self.take("shop.spdx3.json")
@@ -262,11 +263,11 @@ class Unknown(GraphCase):
 class Identity(GraphCase):
     def test_without_a_supplier_each_stands_by_itself(self):
         self.take("no-supplier.json")
-        self.assertEqual(self.tainted("corrupt:a"), ["a=1"])
+        self.assertEqual(self.tainted("corrupt:a"), [str(FILES / "no-supplier.json"), "a=1"])
 
     def test_the_order_of_a_file_is_no_time(self):
-        self.take(cyclonedx(None, [component(name, publisher="P") for name in "abc"]))
-        self.assertEqual(self.tainted("corrupt:c"), ["a=1", "b=1", "c=1"])
+        self.take(cyclonedx(component("p"), [component(name, publisher="P") for name in "abc"]))
+        self.assertEqual(self.tainted("corrupt:c"), ["a=1", "b=1", "c=1", "p=1"])
 
     def test_products_stand_side_by_side(self):
         self.take("product-billing.json", "product-shop.json")
@@ -284,27 +285,28 @@ class Identity(GraphCase):
     def test_one_name_and_version_may_be_two_things(self):
         utils = [{**component("util", purl=f"pkg:{kind}/util@1"), "bom-ref": kind} for kind in ("pypi", "npm")]
         for listed in utils, utils[::-1]:
-            self.take(cyclonedx(None, [*listed, component("a"), component("b")], {"a": ["npm"], "b": ["pypi"]}))
+            self.take(cyclonedx(component("p"), [*listed, component("a"), component("b")],
+                                {"a": ["npm"], "b": ["pypi"]}))
             for bad in "pkg:npm/util@1", "util=1#1":
-                self.assertEqual(self.tainted(bad), ["a=1", "util=1#1"])
-            self.assertEqual(len(self.tainted("util=1")), 4)
+                self.assertEqual(self.tainted(bad), ["a=1", "p=1", "util=1#1"])
+            self.assertEqual(len(self.tainted("util=1")), 5)
         self.take(spdx([{"SPDXID": f"SPDXRef-{id}", "name": "main"} for id in "xy"], []))
-        self.assertEqual(self.tainted("SPDXRef-y"), ["main#2"])
+        self.assertEqual(self.tainted("SPDXRef-y"), ["document", "main#2"])
 
     def test_what_scanners_say_besides(self):
         lzma = "pkg:deb/debian/liblzma5@5.6.0-2%2Bb1?arch=amd64&upstream=xz-utils"
-        self.take(cyclonedx(None, [
+        self.take(cyclonedx(component("p"), [
             component("liblzma5", "5.6.0-2+b1", purl=lzma),
             component("xz-libs", "5.6.0-1.fc40", purl="pkg:rpm/fedora/xz-libs?upstream=xz-utils-5.6.0-1.fc40.src.rpm"),
             component("org.x:log", author="Ann <a@x.org>, Jo <j@x.org>, Bo <b@x.org>",
                       properties=[{"name": "syft:cpe23", "value": "cpe:2.3:a:x:logger:1:*:*"}]),
             component("data", authors=[{"name": "Jo", "email": "j@x.org"}]),
             component("model", modelCard={"modelParameters": {"datasets": [{"ref": "data"}]}})]))
-        self.assertEqual(self.tainted("src:xz-utils=5.6.0"), ["liblzma5=5.6.0-2+b1", "xz-libs=5.6.0-1.fc40"])
+        self.assertEqual(self.tainted("src:xz-utils=5.6.0"), ["liblzma5=5.6.0-2+b1", "p=1", "xz-libs=5.6.0-1.fc40"])
         self.assertIn("liblzma5=5.6.0-2+b1", self.tainted("pkg:deb/debian/xz-utils@5.6.0-2?arch=source"))
         for bad in "log", "pkg:maven/org.x/log@1", "cpe:/a:x:logger:1":
-            self.assertEqual(self.tainted(bad), ["org.x:log=1"])
-        self.assertEqual(self.tainted("client:j@x.org"), ["data=1", "model=1", "org.x:log=1"])
+            self.assertEqual(self.tainted(bad), ["org.x:log=1", "p=1"])
+        self.assertEqual(self.tainted("client:j@x.org"), ["data=1", "model=1", "org.x:log=1", "p=1"])
 
     def test_a_component_is_the_product_of_another_file(self):
         for used, made in (({"purl": "pkg:golang/x.org/svc@v1.0.0"}, {"purl": "pkg:golang/x.org/svc@1.0.0"}),
@@ -329,7 +331,7 @@ class OrdinaryFiles(GraphCase):
         return [path.read_bytes() for path in sorted(Path(self.graph).iterdir())]
 
     def test_as_windows_saves_them(self):
-        self.assertEqual([self.take(name)[0]["items"] for name in ("utf16.json", "crlf.packages")], [3, 2])
+        self.assertEqual([self.take(name)[0]["items"] for name in ("utf16.json", "crlf.packages")], [4, 2])
         self.take("spaces.csv")
         self.assertEqual(self.tainted("client:sensor1"), ["a", "b", "c", "d"])
 
@@ -337,7 +339,7 @@ class OrdinaryFiles(GraphCase):
         for name in ("product-shop.json", "shop.cdx.xml", "shop.spdx", "shop.spdx3.json",
                      "built-using.packages", "spaces.csv"):
             text = (FILES / name).read_text().replace("Ann", "Zoë").replace("net", "n€t")
-            self.take(self.write("plain", text))
+            self.take(self.write("saved", text))
             expected = self.stored()
             for saved in (text.encode("utf-8-sig"), text.encode("utf-16"), text.encode("utf-16-le"),
                           codecs.BOM_UTF16_BE + text.encode("utf-16-be"), text.encode("utf-32"),

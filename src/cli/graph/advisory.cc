@@ -1,8 +1,13 @@
 #include "cli/graph/advisory.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <functional>
+#include <ranges>
 
 #include "accountability/alias.h"
+#include "accountability/catalogue.h"
 #include "accountability/plain_text.h"
 #include "accountability/version.h"
 
@@ -12,24 +17,17 @@ using namespace accountability;
 
 namespace {
 
-constexpr std::string_view kBetweenWords = " \t,;|\"`()";
+constexpr std::size_t kMostShownBytes = 80;
+constexpr std::string_view kBetweenWords = " \t,;|\"'`()";
 constexpr std::string_view kRangeWords[] = {
     "-",     "–",     "to",    "through", "thru",    "until", "up",    "before", "after", "below",
     "above", "prior", "since", "from",    "earlier", "later", "older", "newer",  "all",   "any"};
 constexpr std::string_view kFillers[] = {"and",      "or", "=", "==", "version",
                                          "versions", "-",  "*", "+",  "•"};
-constexpr std::string_view kEcosystems[] = {"npm",    "pypi",  "maven", "cargo",    "go",
-                                            "golang", "nuget", "gem",   "rubygems", "deb",
-                                            "debian", "rpm",   "apk"};
 
 template <class Words>
 bool is_among(std::string_view word, const Words& words) {
   return std::ranges::count(words, lower(word)) > 0;
-}
-
-bool has_word(const std::string& text, std::initializer_list<std::string_view> words) {
-  return std::ranges::any_of(words,
-                             [&](auto word) { return text.find(word) != std::string::npos; });
 }
 
 // 2.0-2.14.1, and not Debian's 5.6.0-0.2.
@@ -39,22 +37,34 @@ bool is_span(std::string_view version) {
          compare_versions("", first, version) < 0;
 }
 
+// Letters of any script may stand in a name, and the punctuation of word processors may not.
+bool can_be_name(std::string_view name) {
+  if (parse_purl(name) || parse_cpe(name) || parse_checksum(name)) return true;
+  const auto has = [name](std::string_view part) { return name.find(part) != name.npos; };
+  const bool has_letter = std::ranges::any_of(lower(name), [](char c) {
+    return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
+  });
+  return has_letter && name.find_first_of("!$&*<=>?[\\]^{}") == name.npos &&
+         clean_name(name) == name && !has("://") && !has("\xe2\x80") && !has("\xef\xbb\xbf") &&
+         !name.ends_with('.') && !name.starts_with('-') &&
+         !(name.starts_with('v') && name.find_first_not_of("v0123456789.") == name.npos &&
+           has("."));
+}
+
 // One package, and what is said of its versions.
 class Named {
  public:
   // NAME, or that with a version or a range behind it.
-  explicit Named(std::string_view word) : is_purl_(parse_purl(word).has_value()) {
-    if (is_purl_) word = word.substr(0, word.find_first_of("?#"));
-    const bool is_whole = parse_cpe(word) || parse_checksum(word);
-    const std::size_t begin = is_purl_ ? word.rfind('/') + 2 : 1;
-    const std::size_t end =
-        is_whole ? word.size() : std::min(word.size(), word.find_first_of("@=<>~^![", begin));
-    name_ = word.substr(0, end);
-    if (end < word.size()) add(word.substr(end));
+  explicit Named(std::string_view word)
+      : is_purl_(parse_purl(word).has_value()), awaits_version_(word.ends_with(':')) {
+    const auto [name, version] = split_version(word);
+    name_ = name;
+    if (!version.empty()) add(version);
   }
 
   void add(std::string_view word) {
     word.remove_prefix(std::min(word.size(), word.find_first_not_of("@=")));
+    if (word.ends_with('.') || word.ends_with(':')) word.remove_suffix(1);
     if (is_plain_version(word) && !is_span(word)) {
       versions_.emplace_back(word);
     } else if (word == "-" || word == "*" || !(word.empty() || is_among(word, kFillers))) {
@@ -62,14 +72,25 @@ class Named {
     }
   }
 
-  void add_to(std::vector<Advisory::Entry>& out) const {
-    if (is_range_ || versions_.empty()) return out.push_back({name_, is_range_});
+  Status add_to(std::vector<Advisory::Entry>& out) const {
+    const bool is_cut_off = awaits_version_ && !is_range_ && versions_.empty();
+    if (is_cut_off || !can_be_name(name_)) {
+      return bad_input(fmt::format(
+          "\"{}{}\" cannot be the name of a package: correct the line, or begin it with #",
+          clean_name(name_.substr(0, kMostShownBytes)), is_cut_off ? ":" : ""));
+    }
+    if (is_range_ || versions_.empty()) {
+      out.push_back({name_, is_range_});
+      return {};
+    }
     for (const std::string& version : versions_)
       out.push_back({name_ + (is_purl_ ? "@" : "=") + version});
+    return {};
   }
 
  private:
   bool is_purl_;
+  bool awaits_version_;
   std::string name_;
   std::vector<std::string> versions_;
   bool is_range_ = false;
@@ -78,6 +99,11 @@ class Named {
 // Maven writes an open range as (2.0,2.15).
 std::vector<std::string_view> words_in(std::string_view text) {
   std::vector<std::string_view> words = parts_of(text, kBetweenWords);
+  for (std::string_view& word : words) {  // Markdown's emphasis
+    while (word.size() > 2 && word.starts_with('*') && word.ends_with('*')) {
+      word = word.substr(1, word.size() - 2);
+    }
+  }
   for (std::size_t open = text.find('('); open != std::string_view::npos;
        open = text.find('(', open + 1)) {
     const std::string_view inside = text.substr(open, text.find_first_of(" ()", open + 1) - open);
@@ -95,81 +121,90 @@ bool begins_name(std::string_view word) {
           !is_among(word, kFillers));
 }
 
+Result<std::vector<Advisory::Entry>> entries_of(const std::vector<Named>& all) {
+  std::vector<Advisory::Entry> out;
+  for (const Named& one : all) {
+    if (Status status = one.add_to(out); !status) return status.error();
+  }
+  return out;
+}
+
+// "1." or "1)" at the beginning of a line.
+bool is_list_number(std::string_view word, std::string_view line) {
+  const std::size_t end = line.find_first_not_of("0123456789");
+  return word.data() == line.data() && end > 0 && end != std::string_view::npos &&
+         (line.substr(end).starts_with(". ") || line.substr(end).starts_with(") "));
+}
+
 // Each word is a name, or says something of the versions of the one before it.
-std::vector<Advisory::Entry> read_words(std::string_view line) {
+Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
   std::vector<Named> all;
   const std::vector<std::string_view> words = words_in(line);
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
     const bool is_heading =
-        is_among(word, kEcosystems) && i + 1 < words.size() && begins_name(words[i + 1]);
+        is_ecosystem(word.ends_with(':') ? word.substr(0, word.size() - 1) : word) &&
+        i + 1 < words.size() && begins_name(words[i + 1]);
     const bool is_advisory =
         word.starts_with("CVE-") || word.starts_with("GHSA-") || word.starts_with("MAL-");
-    if (is_advisory || (all.empty() && (is_heading || is_among(word, kFillers)))) continue;
+    const bool is_opening = is_heading || is_among(word, kFillers) || is_list_number(word, line);
+    if (is_advisory || (all.empty() ? is_opening : word.find("://") != word.npos)) continue;
     if (all.empty() || begins_name(word)) {
       all.emplace_back(word);
     } else {
       all.back().add(word);
     }
   }
-  std::vector<Advisory::Entry> out;
-  for (const Named& one : all) one.add_to(out);
-  return out;
+  return entries_of(all);
 }
 
 }  // namespace
 
-std::vector<Advisory::Entry> Advisory::read(std::string_view line) {
-  if (take_header(line)) return {};
-  return separator_ == 0 ? read_words(line) : read_row(line);
+Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line) {
+  const bool is_rule = line.find_first_not_of("-=:|+ ") == std::string_view::npos;
+  if (is_rule) return std::vector<Entry>();
+  auto header = AdvisoryColumns::of(line);
+  if (!header) return header.error();
+  if (!*header) return columns_ ? read_row(line) : read_words(line);
+  columns_ = std::move(*header);
+  return std::vector<Entry>();
 }
 
-// Of several columns with versions, the one that says that they are affected.
-bool Advisory::take_header(std::string_view line) {
-  if (line.find_first_of("0123456789@") != std::string_view::npos) return false;
-  Advisory found;
-  found.separator_ =
-      line.find_first_of("\t;,|") == line.npos ? ' ' : line[line.find_first_of("\t;,|")];
-  const auto fields = fields_of(line, found.separator_);
-  for (; fields && found.columns_ < fields->size(); ++found.columns_) {
-    const std::size_t i = found.columns_;
-    const std::string word = lower((*fields)[i]);
-    if (has_word(word, {"fix", "patch", "safe", "unaffected"})) continue;
-    if (has_word(word, {"version", "range"})) {
-      if (!found.version_ || has_word(word, {"affected", "vulnerable", "bad"})) found.version_ = i;
-    } else if (has_word(word, {"purl", "package url"})) {
-      found.purl_ = i;
-    } else if (has_word(word, {"namespace", "scope", "group"})) {
-      found.scope_ = i;
-    } else if (has_word(word, {"package", "component", "artifact", "library"}) &&
-               !has_word(word, {"type", "manager"})) {
-      found.name_ = i;
-    } else if (word == "name" && !found.name_) {
-      found.name_ = i;
-    }
-  }
-  if (!found.purl_ && !(found.name_ && found.version_)) return false;
-  *this = found;
-  return true;
+std::string Advisory::reading() const {
+  return columns_ ? columns_->describe() : "names, each with the versions that follow it";
 }
 
-std::vector<Advisory::Entry> Advisory::read_row(std::string_view line) const {
-  const auto fields = fields_of(line, separator_);
+// A cell with several words may be one name or several, so it counts as both.
+Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) const {
+  const auto fields = fields_of(line, columns_->separator);
   if (!fields) return read_words(line);
   const auto at = [&](std::optional<std::size_t> i) {
     return i && *i < fields->size() ? (*fields)[*i] : "";
   };
-  std::string name = at(purl_);
-  if (name.empty()) name = at(scope_).empty() ? at(name_) : at(scope_) + "/" + at(name_);
-  if (name.empty()) return read_words(line);
-  if (name.starts_with("--")) return {};  // the rule under a header in Markdown
-  std::string versions = at(version_);
-  for (std::size_t i = columns_; i < fields->size(); ++i) versions += " " + (*fields)[i];
-  Named one(name);
-  for (const std::string_view word : words_in(versions)) one.add(word);
-  std::vector<Entry> out;
-  one.add_to(out);
-  return out;
+  const bool has_purl = !at(columns_->purl).empty();
+  const std::string cell = at(has_purl ? columns_->purl : columns_->name);
+  std::vector<std::string_view> names = words_in(cell);
+  if (names.empty()) return read_words(line);
+  std::string versions = at(columns_->version) + (columns_->bound ? " *" : "");
+  for (std::size_t i = columns_->titles.size(); i < fields->size(); ++i)
+    versions += " " + (*fields)[i];
+  if (names.size() > 1) {
+    for (const std::string_view word : names | std::views::drop(1)) {
+      if (!begins_name(word)) (versions += " ") += word;
+    }
+    names.erase(std::remove_if(names.begin() + 1, names.end(), std::not_fn(begins_name)),
+                names.end());
+    if (can_be_name(cell)) names.emplace_back(cell);
+  }
+  const std::string group = has_purl ? "" : at(columns_->scope);
+  const std::vector<std::string_view> groups = words_in(group);
+  const std::string prefix = groups.empty() ? "" : std::string(groups[0]) + "/";
+  std::vector<Named> all;
+  for (const std::string_view name : names) {
+    Named& one = all.emplace_back(prefix + std::string(name));
+    for (const std::string_view word : words_in(versions)) one.add(word);
+  }
+  return entries_of(all);
 }
 
 }  // namespace steward::cli

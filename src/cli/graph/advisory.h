@@ -1,11 +1,14 @@
-// Lists of bad packages as advisories have them: names with versions behind them, or a table with a
-// header. What is not plainly a version is a range, and a range counts as all versions.
+// Reads lists of bad packages as advisories have them: names with versions behind them, or a table
+// with a header. What is not plainly a version is a range, and a range counts as all versions.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "cli/graph/advisory_columns.h"
+#include "common/result.h"
 
 namespace steward::cli {
 
@@ -18,16 +21,17 @@ class Advisory {
     friend bool operator==(const Entry&, const Entry&) = default;
   };
 
-  // What the next line says is bad; nothing if it names the columns.
-  std::vector<Entry> read(std::string_view line);
+  // Returns what the next line says is bad, which is nothing for a header. It refuses a line with
+  // a word that cannot be a package, and an ambiguous header.
+  Result<std::vector<Entry>> read(std::string_view line);
+
+  // How the lines were read, as in "a table with names in ...".
+  std::string reading() const;
 
  private:
-  bool take_header(std::string_view line);
-  std::vector<Entry> read_row(std::string_view line) const;
+  Result<std::vector<Entry>> read_row(std::string_view line) const;
 
-  char separator_ = 0;  // 0: the columns have no names
-  std::size_t columns_ = 0;
-  std::optional<std::size_t> purl_, scope_, name_, version_;
+  std::optional<AdvisoryColumns> columns_;
 };
 
 }  // namespace steward::cli

@@ -12,7 +12,9 @@ std::string bad_in(std::string_view text) {
   Advisory advisory;
   std::string out;
   for (const std::string_view line : accountability::parts_of(text, "\n")) {
-    for (const auto& [name, was_range] : advisory.read(line))
+    const auto entries = advisory.read(line);
+    if (!entries) return entries.error().message;
+    for (const auto& [name, was_range] : *entries)
       out += (out.empty() ? "" : " ") + name + (was_range ? "*" : "");
   }
   return out;
@@ -36,11 +38,36 @@ TEST(Advisory, TakesTheColumnsThatItsHeaderNames) {
   EXPECT_EQ(bad_in("| Package | Versions |\n|---|---|\n| ms | 2, 3 |"), "ms=2 ms=3");
 }
 
+TEST(Advisory, ReadsTheUsualWaysToWriteAVersion) {
+  for (const char* line : {"t:5.6", "t: 5.6", "npm:t:5.6", "npm:t@5.6", "npm: t 5.6", "'t@5.6',",
+                           "1. t 5.6", "- **t** 5.6.", "t==5.6 https://example.org/1"}) {
+    EXPECT_EQ(bad_in(line), "t=5.6") << line;
+  }
+  EXPECT_EQ(bad_in("org.x:3d:jar:1.0:compile\nsrc:389-ds\nis-purl\nlib:1:2.0"),
+            "org.x:3d:jar=1.0 src:389-ds is-purl lib=1:2.0");
+}
+
+TEST(Advisory, RefusesWhatCannotBeAName) {
+  for (const char* line : {"5.6.1", "v5.6.1", "These are affected:", "“t@5.6”", "<td>t</td>", "{t}",
+                           "https://example.org/t", "[t](https://example.org)", "t\u200b@5.6"}) {
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "cannot be the name", bad_in(line));
+  }
+}
+
+TEST(Advisory, ChoosesAmongColumnsOrRefuses) {
+  EXPECT_EQ(bad_in("Package,Fixed version,SHA256\nt,5.7,"), "t");
+  EXPECT_EQ(bad_in("Package,First affected version,Last affected version\nt,5.1,5.7"), "t*");
+  EXPECT_EQ(bad_in("Package,Version\n\"t, u\",5"), "t=5 u=5 t, u=5");
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, R"("Version" and "Old version" are ambiguous)",
+                      bad_in("Package,Version,Old version"));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Package,Component,Version"));
+}
+
 TEST(Advisory, TakesAllVersionsForARange) {
   for (const char* range :
        {",\"[2.0,2.15.0)\"", " (2.0,2.15)", ",2.0-2.14.1", ",2.0 – 2.15", ",2.0 - 2.15", ",≤ 2.15",
         ",2.0+", " before 2.15.0", " 2.0 through 2.15", " 2.14 and earlier", "@2.x", "@~2.14.0",
-        "~=2.14.0", "<2.15", ", >=2.0 <2.15", "@*"}) {
+        "~=2.14.0", "<2.15", ", >=2.0 <2.15", "@*", ":<2.15", ":2.x"}) {
     EXPECT_EQ(bad_in(std::string("log") + range), "log*") << range;
   }
   EXPECT_EQ(bad_in("pkg:npm/log@2.*"), "pkg:npm/log*");

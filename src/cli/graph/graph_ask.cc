@@ -54,13 +54,14 @@ int blast(const GraphAskFlags& flags) {
   const ItemNames names(*catalogue);
   nlohmann::json answers = nlohmann::json::array();
   for (const std::string& name : flags.bad.names) {
-    const auto marks = names.find_marks({name});
-    if (!marks) return process::report(marks.error());
-    if (marks->front().kind == MarkKind::kCleared || marks->front().kind == MarkKind::kRestarted) {
+    const auto bad = find_bad(names, {{name}, {}});
+    if (!bad) return process::report(bad.error());
+    const MarkKind kind = bad->marks.front().kind;
+    if (kind == MarkKind::kCleared || kind == MarkKind::kRestarted) {
       return process::report(
           bad_input("what is cleared taints nothing; see `steward graph what-if`"));
     }
-    const auto verdicts = Verdicts::of(*catalogue, *marks);
+    const auto verdicts = Verdicts::of(*catalogue, bad->marks);
     if (!verdicts) return process::report(verdicts.error());
     const Blast found = blast_of(*catalogue, *verdicts);
     const WhatIf::Items tainted = named(*catalogue, found.tainted, flags.most());
@@ -72,6 +73,7 @@ int blast(const GraphAskFlags& flags) {
                          {"tainted", tainted.names},
                          {"saved_by_alternatives", saved.names}});
       add_the_doubtful(all, answers.back());
+      add_near_matches(*catalogue, *verdicts, *bad, answers.back());
       continue;
     }
     const double share = 100.0 * static_cast<double>(tainted.count) /
@@ -79,6 +81,7 @@ int blast(const GraphAskFlags& flags) {
     fmt::print("{}: {} of {} items are tainted ({:.1f} %), {} of them corrupt itself\n", name,
                tainted.count, catalogue->items.size(), share, found.corrupt);
     print_items(tainted);
+    print_near_matches(*catalogue, *verdicts, *bad, flags.most());
     print_the_doubtful(all);
     fmt::print("alternatives save {} that would be tainted without\n", saved.count);
     print_items(saved);
@@ -87,42 +90,53 @@ int blast(const GraphAskFlags& flags) {
   return process::kExitOk;
 }
 
-Result<WhatIf> find_what_if(const GraphAskFlags& flags, Bad& bad) {
-  if (ArchivedGraph::is_at(flags.folder) && flags.bad.list.empty() && !flags.bad.names.empty()) {
-    const auto archive = open_archive(flags.folder);
-    if (!archive) return archive.error();
-    return (*archive)->what_if(flags.bad.names, flags.most());
-  }
-  const auto catalogue = load_catalogue(flags.folder);
-  if (!catalogue) return catalogue.error();
-  auto found = find_bad(ItemNames(*catalogue), flags.bad);
-  if (!found) return found.error();
-  bad = std::move(*found);
-  const auto verdicts = Verdicts::of(*catalogue, bad.marks);
-  if (!verdicts) return verdicts.error();
-  return items_by_label(*catalogue, *verdicts, flags.most());
+nlohmann::json labels_as_json(const WhatIf& found) {
+  nlohmann::json answer = {{"corrupt", found.corrupt.names},
+                           {"suspect", found.suspect.names},
+                           {"not_affected", found.not_affected}};
+  add_the_doubtful(found, answer);
+  return answer;
+}
+
+void print_labels(const WhatIf& found) {
+  fmt::print("corrupt: {}\n", found.corrupt.count);
+  print_items(found.corrupt);
+  fmt::print("suspect: {}\n", found.suspect.count);
+  print_items(found.suspect);
+  print_the_doubtful(found);
+  fmt::print("not affected: {}\n", found.not_affected);
+}
+
+int what_if_in_archive(const GraphAskFlags& flags) {
+  const auto archive = open_archive(flags.folder);
+  if (!archive) return process::report(archive.error());
+  const auto found = (*archive)->what_if(flags.bad.names, flags.most());
+  if (!found) return process::report(found.error());
+  flags.json ? fmt::print("{}\n", labels_as_json(*found).dump(2)) : print_labels(*found);
+  return process::kExitOk;
 }
 
 int what_if(const GraphAskFlags& flags) {
-  Bad bad;
-  const auto found = find_what_if(flags, bad);
-  if (!found) return process::report(found.error());
+  if (ArchivedGraph::is_at(flags.folder) && flags.bad.list.empty() && !flags.bad.names.empty()) {
+    return what_if_in_archive(flags);
+  }
+  const auto catalogue = load_catalogue(flags.folder);
+  if (!catalogue) return process::report(catalogue.error());
+  const auto bad = find_bad(ItemNames(*catalogue), flags.bad);
+  if (!bad) return process::report(bad.error());
+  const auto verdicts = Verdicts::of(*catalogue, bad->marks);
+  if (!verdicts) return process::report(verdicts.error());
+  const WhatIf found = items_by_label(*catalogue, *verdicts, flags.most());
   if (flags.json) {
-    nlohmann::json answer = {{"corrupt", found->corrupt.names},
-                             {"suspect", found->suspect.names},
-                             {"not_affected", found->not_affected}};
-    add_the_doubtful(*found, answer);
-    if (!flags.bad.list.empty()) answer["absent"] = absent_as_json(bad);
+    nlohmann::json answer = labels_as_json(found);
+    add_near_matches(*catalogue, *verdicts, *bad, answer);
+    add_list(*bad, answer);
     fmt::print("{}\n", answer.dump(2));
     return process::kExitOk;
   }
-  fmt::print("corrupt: {}\n", found->corrupt.count);
-  print_items(found->corrupt);
-  fmt::print("suspect: {}\n", found->suspect.count);
-  print_items(found->suspect);
-  print_the_doubtful(*found);
-  fmt::print("not affected: {}\n", found->not_affected);
-  print_absent(bad, flags.most());
+  print_labels(found);
+  print_near_matches(*catalogue, *verdicts, *bad, flags.most());
+  print_list(*bad, flags.most());
   return process::kExitOk;
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "accountability/plain_text.h"
@@ -18,13 +19,65 @@ namespace {
 
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
 
-// Names of clients, updates and files may hold anything.
-bool is_one_name(const ItemNames& names, const std::string& line) {
-  if (!names.are_of_packages()) return true;
-  for (const char* kind : {"client:", "corrupt:", "cleared:"}) {
-    if (line.starts_with(kind)) return true;
+// The names of clients and updates may hold anything.
+bool is_one_mark(const ItemNames& names, const std::string& line) {
+  const auto begins_line = [&line](const char* kind) { return line.starts_with(kind); };
+  return !names.are_of_packages() ||
+         std::ranges::any_of(std::array{"client:", "corrupt:", "cleared:"}, begins_line);
+}
+
+// Returns false if the graph has nothing of that name.
+bool add_marks(const ItemNames& names, const std::string& name, Bad& bad) {
+  const std::vector<Mark> found = names.marks_if_there(name);
+  bad.marks.insert(bad.marks.end(), found.begin(), found.end());
+  return !found.empty();
+}
+
+void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad) {
+  for (auto& [item, reason] : names.near_matches(name)) {
+    bad.near.try_emplace(item, Bad::Near{clean_name(name), std::move(reason)});
   }
-  return line.find_first_of("=@,;") == std::string::npos && !names.marks_if_there(line).empty();
+}
+
+// A package's own name may hold anything too, so a whole line also counts if an item has that name.
+Result<std::vector<Advisory::Entry>> entries_in(const std::string& line, const ItemNames& names,
+                                                Advisory& advisory) {
+  if (is_one_mark(names, line)) return std::vector{Advisory::Entry{line}};
+  auto entries = advisory.read(line);
+  if (!names.has_package_called(line)) return entries;
+  if (!entries) return std::vector{Advisory::Entry{line}};
+  entries->push_back({line});
+  return entries;
+}
+
+Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
+  const auto lines = read_list(path);
+  if (!lines) return lines.error();
+  Advisory advisory;
+  std::set<std::string> done;
+  for (const auto& [number, line] : *lines) {
+    const auto entries = entries_in(line, names, advisory);
+    if (!entries) {
+      return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
+    }
+    for (const auto& [name, was_range] : *entries) {
+      if (!done.insert(name).second) continue;
+      if (done.size() == 1) bad.first_listed = clean_name(name);
+      if (!add_marks(names, name, bad)) {
+        bad.absent.push_back({clean_name(name), names.versions_of(name)});
+        continue;
+      }
+      note_near_matches(names, name, bad);
+      if (was_range) process::remark("{}: a range counts as all its versions\n", clean_name(name));
+    }
+  }
+  if (done.empty()) return bad_input(path + " lists nothing");
+  bad.listed = done.size();
+  bad.reading = names.are_of_packages() ? advisory.reading() : "one mark a line";
+  // Those first of which other versions are there.
+  std::ranges::stable_partition(bad.absent,
+                                [](const Bad::Absent& one) { return !one.versions.empty(); });
+  return {};
 }
 
 }  // namespace
@@ -37,17 +90,20 @@ void add_bad_options(process::Verb verb, BadFlags& flags) {
       .not_empty();
 }
 
-Result<std::vector<std::string>> read_list(const std::string& path) {
+Result<std::vector<ListLine>> read_list(const std::string& path) {
   std::uint64_t room = kMaxListBytes;
   const auto text = read_input(path, room);
   if (!text) return text.error();
   if (trim(*text).starts_with('{') || trim(*text).starts_with('[')) {
     return bad_input(path + " is JSON: a list has one name, purl, or name and version a line");
   }
-  std::vector<std::string> lines;
-  for (const std::string_view line : parts_of(*text, "\n")) {
-    if (line[0] != '#' && !line.starts_with("sep="))
-      lines.emplace_back(trim(line.substr(0, line.find(" #"))));
+  std::vector<ListLine> lines;
+  std::size_t number = 0;
+  for (std::string_view rest = *text; !rest.empty();) {
+    const std::string_view line = trim(take_until(rest, '\n'));
+    ++number;
+    if (line.empty() || line[0] == '#' || line.starts_with("sep=")) continue;
+    lines.push_back({number, std::string(trim(line.substr(0, line.find(" #"))))});
   }
   if (lines.empty()) return bad_input(path + " lists nothing");
   return lines;
@@ -59,40 +115,12 @@ Result<Bad> find_bad(const ItemNames& names, const BadFlags& flags) {
   }
   auto marks = names.find_marks(flags.names);
   if (!marks) return marks.error();
-  Bad out{std::move(*marks), 0, {}};
-  if (flags.list.empty()) return out;
-  const auto lines = read_list(flags.list);
-  if (!lines) return lines.error();
-  Advisory advisory;
-  std::set<std::string> done;
-  for (const std::string& line : *lines) {
-    for (const auto& [name, was_range] :
-         is_one_name(names, line) ? std::vector{Advisory::Entry{line}} : advisory.read(line)) {
-      if (!done.insert(name).second) continue;
-      const std::vector<Mark> found = names.marks_if_there(name);
-      out.marks.insert(out.marks.end(), found.begin(), found.end());
-      if (found.empty()) out.absent.push_back({clean_name(name), names.versions_of(name)});
-      if (was_range && !found.empty())
-        process::remark("{}: a range counts as all its versions\n", clean_name(name));
-    }
-  }
-  if (done.empty()) return bad_input(flags.list + " lists nothing");
-  out.listed = done.size();
-  // Those first of which other versions are there.
-  std::stable_partition(out.absent.begin(), out.absent.end(),
-                        [](const Bad::Absent& one) { return !one.versions.empty(); });
-  return out;
-}
-
-void print_absent(const Bad& bad, std::size_t most) {
-  if (bad.listed == 0) return;
-  fmt::print("absent: {} of the {} in the list\n", bad.absent.size(), bad.listed);
-  for (std::size_t i = 0; i < std::min(most, bad.absent.size()); ++i) {
-    const auto& [name, versions] = bad.absent[i];
-    const auto shown = std::span(versions).first(std::min(most, versions.size()));
-    fmt::print("  {}{}{}\n", name, versions.empty() ? "" : "   there is: ", fmt::join(shown, ", "));
-  }
-  if (most < bad.absent.size()) fmt::print("  … and {} more (--all)\n", bad.absent.size() - most);
+  Bad bad;
+  bad.marks = std::move(*marks);
+  for (const std::string& name : flags.names) note_near_matches(names, name, bad);
+  if (flags.list.empty()) return bad;
+  if (Status status = mark_list(names, flags.list, bad); !status) return status.error();
+  return bad;
 }
 
 }  // namespace steward::cli

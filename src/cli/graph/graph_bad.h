@@ -2,6 +2,7 @@
 // advisories have.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,17 +32,28 @@ struct Bad {
     std::vector<std::string> versions;  // that are there
   };
 
+  struct Near {
+    std::string like;  // the name that was asked for
+    std::string reason;
+  };
+
   std::vector<accountability::Mark> marks;
+  std::map<accountability::ItemIndex, Near> near;
   std::size_t listed = 0;
-  std::vector<Absent> absent;  // of these
+  std::string first_listed;
+  std::string reading;         // of the list
+  std::vector<Absent> absent;  // of those that are listed
 };
 
 // A name on the command line has to be there; one in the list need not.
 Result<Bad> find_bad(const ItemNames& names, const BadFlags& flags);
 
-void print_absent(const Bad& bad, std::size_t most);
+struct ListLine {
+  std::size_t number = 0;  // from 1
+  std::string text;
+};
 
 // Trimmed, without empty ones and comments.
-Result<std::vector<std::string>> read_list(const std::string& path);
+Result<std::vector<ListLine>> read_list(const std::string& path);
 
 }  // namespace steward::cli

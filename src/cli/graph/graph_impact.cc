@@ -56,8 +56,9 @@ class ImpactReport {
     print_maintainers();
     const bool has_unknown = found_.unknown && found_.unknown->count > 0;
     if (has_unknown || !found_.essential.empty() || bad_.listed > 0) fmt::print("\n");
+    print_near_matches(catalogue_, verdicts_, bad_, flags_.most());
     print_what_is_unknown(found_);
-    print_absent(bad_, flags_.most());
+    print_list(bad_, flags_.most());
   }
 
   // Piece by piece: it may be tens of megabytes.
@@ -67,9 +68,14 @@ class ImpactReport {
         {"corrupt", found_.corrupt.names},
         {"suspect", found_.suspect.names},
         {"not_affected", found_.not_affected},
-        {"absent", absent_as_json(bad_)},
+        {"absent", nlohmann::json::array()},
         {"unknown_products", named(catalogue_, unknown_products_, flags_.most()).names}};
     add_the_doubtful(found_, head);
+    add_near_matches(catalogue_, verdicts_, bad_, head);
+    add_list(bad_, head);
+    for (const auto* products : {&impact_.products(), &unknown_products_}) {
+      for (const ItemIndex product : *products) add_file(product, head);
+    }
     std::string text = head.dump();
     text.pop_back();
     fmt::print("{},\n\"products\": [", text);
@@ -143,13 +149,38 @@ class ImpactReport {
     print_rest(products.size(), "  ");
     if (unknown_products_.empty()) return;
     fmt::print("products that may contain it: {}\n", unknown_products_.size());
-    print_items(named(catalogue_, unknown_products_, flags_.most()));
+    for (const ItemIndex product : first_of(unknown_products_, flags_.most())) {
+      fmt::print("  {}{}\n", catalogue_.items[product].name, source_of(product));
+    }
+    print_rest(unknown_products_.size(), "  ");
+  }
+
+  // Folders of earlier releases do not have the names of files.
+  const Facts* file_of(ItemIndex product) const {
+    const bool has_file = !catalogue_.facts.empty() && !catalogue_.facts[product].file.empty();
+    return has_file ? &catalogue_.facts[product] : nullptr;
+  }
+
+  std::string source_of(ItemIndex product) const {
+    const Facts* facts = file_of(product);
+    if (facts == nullptr) return "";
+    return fmt::format("   (in {}{}{})", facts->file, facts->caveat.empty() ? "" : "; ",
+                       facts->caveat);
+  }
+
+  void add_file(ItemIndex product, nlohmann::json& answer) const {
+    const Facts* facts = file_of(product);
+    if (facts == nullptr) return;
+    nlohmann::json& one = answer["files"].emplace_back();
+    one = {{"product", catalogue_.items[product].name}, {"file", facts->file}};
+    if (!facts->caveat.empty()) one["caveat"] = facts->caveat;
   }
 
   // Each begins with a direct dependency, which is what the product's maintainer can change.
   void print_ways(ItemIndex product) const {
     const bool is_bad = verdicts_.of_item(product) == Label::kCorrupt;
-    fmt::print("  {}{}\n", catalogue_.items[product].name, is_bad ? " is bad itself" : "");
+    fmt::print("  {}{}{}\n", catalogue_.items[product].name, is_bad ? " is bad itself" : "",
+               source_of(product));
     const Impact::Ways found = ways_of(product);
     for (const Impact::Way& way : found.ways) {
       std::vector<std::string> steps;

@@ -38,12 +38,27 @@ struct InputFile : SbomFile {
   std::uint32_t group = 0;  // of the arguments
 };
 
+// An attestation holds its SBOM in a statement, which may itself be encoded in an envelope.
+std::optional<std::string> command_to_unpack(std::string_view text) {
+  constexpr std::string_view kTelling[] = {"dsseEnvelope", "payloadType", "predicateType"};
+  const std::string predicate = "jq -r '.predicate.Data // .predicate'";
+  const std::string_view found = trim(text).starts_with('{') ? first_member(text, kTelling) : "";
+  if (found.empty()) return std::nullopt;
+  if (found == "predicateType") return predicate + " FILE";
+  return "jq -r '(.dsseEnvelope // .).payload' FILE | base64 -d | " + predicate;
+}
+
 // What --format says counts where the file does not tell, so that its reader says what is wrong.
 Result<Format> format_for(const std::string& path, std::string_view text, const std::string& said) {
   if (said == "debian") return Format::kDebian;
   if (said == "csv") return Format::kLog;
   const Format found = format_of(text);
   if (found != Format::kUnknown) return found;
+  if (const auto command = command_to_unpack(text)) {
+    return bad_input(
+        fmt::format("{} is an attestation envelope: unpack the SBOM with `{}`, and import that",
+                    path, *command));
+  }
   if (said == "cyclonedx") return Format::kCycloneDxJson;
   if (said == "spdx") return Format::kSpdxJson;
   if (said == "npm") return Format::kNpmLock;

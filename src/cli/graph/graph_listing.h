@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/graph/graph_bad.h"
+#include "cli/graph/graph_doubts.h"
 #include "cli/graph/graph_names.h"
 #include "process/command_line.h"
 
@@ -63,13 +64,6 @@ inline void add_the_doubtful(const WhatIf& found, nlohmann::json& answer) {
   if (found.exposed) answer["exposed"] = found.exposed->names;
   if (found.unknown) answer["unknown"] = found.unknown->names;
   if (found.unknown) answer["essential"] = found.essential;
-}
-
-inline nlohmann::json absent_as_json(const Bad& bad) {
-  nlohmann::json out = nlohmann::json::array();
-  for (const auto& [name, versions] : bad.absent)
-    out.push_back({{"name", name}, {"there_is", versions}});
-  return out;
 }
 
 }  // namespace steward::cli

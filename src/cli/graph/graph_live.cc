@@ -131,16 +131,17 @@ Status check_user(LiveGraph& live, const OperatorOptions& connection, const audi
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());
-  auto all = flags.list.empty() ? std::vector<std::string>() : read_list(flags.list);
-  if (!all) return process::report(all.error());
-  all->insert(all->begin(), flags.what.begin(), flags.what.end());
-  if (all->empty()) return process::report(bad_input("say what: by its name, or with --list FILE"));
+  const auto listed = flags.list.empty() ? std::vector<ListLine>() : read_list(flags.list);
+  if (!listed) return process::report(listed.error());
+  std::vector<std::string> all = flags.what;
+  for (const ListLine& line : *listed) all.push_back(line.text);
+  if (all.empty()) return process::report(bad_input("say what: by its name, or with --list FILE"));
   auto before = (*live)->overview();
   if (!before) return process::report(before.error());
   audit::Overview now = std::move(*before);
   int exit_code = process::kExitOk;
-  for (std::size_t i = 0; i < all->size(); ++i) {
-    const std::string& text = (*all)[i];
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const std::string& text = all[i];
     auto mark = (*live)->find_mark(text);
     if (!mark && mark.error().code == ErrorCode::kNotFound && i >= flags.what.size()) {
       fmt::print("absent: {}\n", clean(text));

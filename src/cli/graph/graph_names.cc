@@ -192,9 +192,15 @@ ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with
     std::ranges::copy(marks_of_party(MarkKind::kClientFrom, std::string(client), from),
                       std::back_inserter(marks));
   }
-  for (const ItemIndex item : packages().may_be(name))
-    marks.push_back(doubtful(catalogue_.items[item].own));
+  for (const auto& near : packages().find_near(name))
+    marks.push_back(doubtful(catalogue_.items[near.item].own));
   return marks;
+}
+
+std::vector<PackageIndex::NearMatch> ItemNames::near_matches(std::string text) const {
+  const std::string kind = take_kind(text);
+  if (!are_of_packages() || !(kind.empty() || kind == "corrupt:")) return {};
+  return packages().find_near(text);
 }
 
 Result<ItemNames::Marks> ItemNames::find_marks(const std::vector<std::string>& texts) const {

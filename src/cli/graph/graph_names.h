@@ -32,6 +32,12 @@ class ItemNames {
   // The same of one, without a word; none if there is no such item or client.
   std::vector<accountability::Mark> marks_if_there(const std::string& text) const;
 
+  // The packages that a mark of this text makes doubtful, each with the reason.
+  std::vector<accountability::PackageIndex::NearMatch> near_matches(std::string text) const;
+
+  // Whether a package has just this name, whatever it holds.
+  bool has_package_called(const std::string& name) const { return packages().has_name(name); }
+
   bool are_of_packages() const { return catalogue_.origin == accountability::Origin::kPackages; }
 
   // The names of what is there of that package, the newest first.

@@ -28,11 +28,17 @@ constexpr std::size_t kRowStep = kBoxHeight + 14;
 constexpr std::size_t kEdge = 24;
 constexpr std::size_t kFirstRow = 116;
 
-// Its end tells more than its middle.
+// Its end tells more than its middle. A letter of three bytes or more is usually twice as wide.
 std::string fitted(std::string_view text) {
-  if (text.size() <= kMostLetters) return xml_text(text);
-  return xml_text(only_characters(text.substr(0, kMostLetters / 2)) + "…" +
-                  only_characters(text.substr(text.size() - kMostLetters / 2 + 1)));
+  std::vector<std::size_t> columns;  // the offset of the letter in each
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t bytes = std::max<std::size_t>(character_bytes(text.substr(at)), 1);
+    columns.insert(columns.end(), bytes > 2 ? 2 : 1, at);
+    at += bytes;
+  }
+  if (columns.size() <= kMostLetters) return xml_text(text);
+  return xml_text(text.substr(0, columns[kMostLetters / 2])) + "…" +
+         xml_text(text.substr(columns[columns.size() - kMostLetters / 2 + 1]));
 }
 
 class ImpactPicture {

@@ -69,7 +69,7 @@ ItemIndex worst_of(const std::vector<ItemIndex>& items, const Verdicts& verdicts
 }
 
 int why_tainted(const Catalogue& catalogue, const ItemNames& names, const Verdicts& verdicts,
-                ItemIndex item, const GraphWhyFlags& flags) {
+                const Bad& bad, ItemIndex item, const GraphWhyFlags& flags) {
   const Label label = verdicts.of_item(item);
   const Classification& labels = label == Label::kUnknown ? verdicts.at_worst() : verdicts.labels();
   const Item& it = catalogue.items[item];
@@ -90,6 +90,7 @@ int why_tainted(const Catalogue& catalogue, const ItemNames& names, const Verdic
                                  {"witnesses", witnesses}});
     }
     if (catalogue.origin == Origin::kPackages) answer["essential"] = essential;
+    add_near_matches(catalogue, verdicts, bad, answer);
     fmt::print("{}\n", answer.dump(2));
     return process::kExitOk;
   }
@@ -101,6 +102,7 @@ int why_tainted(const Catalogue& catalogue, const ItemNames& names, const Verdic
   for (const Node step : path) fmt::print("  {}\n", names.describe(step));
   fmt::print("all of the reason:\n");
   print_proof(proof, verdicts, names);
+  if (label == Label::kUnknown) print_near_matches(catalogue, verdicts, bad, flags.most());
   return process::kExitOk;
 }
 
@@ -145,12 +147,12 @@ int why(const GraphWhyFlags& flags) {
   const ItemNames names(*catalogue);
   const auto items = names.find(flags.target);
   if (!items) return process::report(items.error());
-  const auto marks = names.find_marks(flags.names);
-  if (!marks) return process::report(marks.error());
-  if (marks->empty()) return why_at_all(*catalogue, names, items->front(), flags);
-  const auto verdicts = Verdicts::of(*catalogue, *marks);
+  if (flags.names.empty()) return why_at_all(*catalogue, names, items->front(), flags);
+  const auto bad = find_bad(names, {flags.names, {}});
+  if (!bad) return process::report(bad.error());
+  const auto verdicts = Verdicts::of(*catalogue, bad->marks);
   if (!verdicts) return process::report(verdicts.error());
-  return why_tainted(*catalogue, names, *verdicts, worst_of(*items, *verdicts), flags);
+  return why_tainted(*catalogue, names, *verdicts, *bad, worst_of(*items, *verdicts), flags);
 }
 
 // Within a circle each rests on each.

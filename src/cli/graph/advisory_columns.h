@@ -1,0 +1,32 @@
+// Finds out from the header of an advisory's table which columns hold the names and the versions.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/result.h"
+
+namespace steward::cli {
+
+struct AdvisoryColumns {
+  using Column = std::optional<std::size_t>;
+
+  // Returns nullopt if the line is no header, and an error if two columns fit one role equally
+  // well.
+  static Result<std::optional<AdvisoryColumns>> of(std::string_view line);
+
+  std::string describe() const;
+
+  char separator = ' ';
+  std::vector<std::string> titles = {};
+  Column purl = {};
+  Column scope = {};
+  Column name = {};
+  Column version = {};
+  Column bound = {};  // It holds one end of a range, so each row stands for all versions.
+};
+
+}  // namespace steward::cli

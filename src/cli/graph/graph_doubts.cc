@@ -1,0 +1,74 @@
+#include "cli/graph/graph_doubts.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <span>
+#include <vector>
+
+namespace steward::cli {
+namespace {
+
+using accountability::ItemIndex;
+
+std::vector<ItemIndex> possibly_affected(const accountability::Verdicts& verdicts, const Bad& bad) {
+  std::vector<ItemIndex> items;
+  for (const auto& [item, near] : bad.near) {
+    if (verdicts.of_item(item) == accountability::Label::kUnknown) items.push_back(item);
+  }
+  return items;
+}
+
+void print_rest(std::size_t count, std::size_t most) {
+  if (count > most) fmt::print("  … and {} more (--all)\n", count - most);
+}
+
+}  // namespace
+
+void print_near_matches(const accountability::Catalogue& catalogue,
+                        const accountability::Verdicts& verdicts, const Bad& bad,
+                        std::size_t most) {
+  const std::vector<ItemIndex> items = possibly_affected(verdicts, bad);
+  if (items.empty()) return;
+  fmt::print("possibly affected: {}\n", items.size());
+  for (const ItemIndex item : std::span(items).first(std::min(most, items.size()))) {
+    const auto& [like, reason] = bad.near.at(item);
+    fmt::print("  {} may be {}: {}\n", catalogue.items[item].name, like, reason);
+  }
+  print_rest(items.size(), most);
+}
+
+void add_near_matches(const accountability::Catalogue& catalogue,
+                      const accountability::Verdicts& verdicts, const Bad& bad,
+                      nlohmann::json& answer) {
+  for (const ItemIndex item : possibly_affected(verdicts, bad)) {
+    const auto& [like, reason] = bad.near.at(item);
+    answer["possibly_affected"].push_back(
+        {{"name", catalogue.items[item].name}, {"like", like}, {"reason", reason}});
+  }
+}
+
+void print_list(const Bad& bad, std::size_t most) {
+  if (bad.listed == 0) return;
+  fmt::print("the list was read as {}; its first entry is {}\n", bad.reading, bad.first_listed);
+  fmt::print("absent: {} of the {} in the list\n", bad.absent.size(), bad.listed);
+  for (const auto& [name, versions] :
+       std::span(bad.absent).first(std::min(most, bad.absent.size()))) {
+    const auto shown = std::span(versions).first(std::min(most, versions.size()));
+    fmt::print("  {}{}{}\n", name, versions.empty() ? "" : "   there is: ", fmt::join(shown, ", "));
+  }
+  print_rest(bad.absent.size(), most);
+}
+
+void add_list(const Bad& bad, nlohmann::json& answer) {
+  if (bad.listed == 0) return;
+  answer["list"] = {{"read_as", bad.reading}, {"entries", bad.listed}, {"first", bad.first_listed}};
+  answer["absent"] = nlohmann::json::array();
+  for (const auto& [name, versions] : bad.absent) {
+    answer["absent"].push_back({{"name", name}, {"there_is", versions}});
+  }
+}
+
+}  // namespace steward::cli
