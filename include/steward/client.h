@@ -64,6 +64,8 @@ class Client {
   Result<Bytes> query(Bytes payload);
 
   // For the key-value store: one command about keys, as {"SET", "greeting", "hello"}.
+  // With accountability, a write depends on all that was read before it. After {"GETANY", "a", "b"}
+  // it depends on a or b, and stays clean as long as one of them is.
   void command(std::vector<Bytes> words, Done<CommandReply> done);
   Result<CommandReply> command(std::vector<Bytes> words);
 

@@ -54,6 +54,7 @@ enum class Feature : std::uint8_t {
   kScripts,
   kMoreKeyCommands,
   kReplayContext,
+  kAlternativeReads,
   kCount,
 };
 
@@ -132,6 +133,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The key-value store has RENAME, COPY and the remaining commands on strings."},
     {Feature::kReplayContext, 7,
      "The provenance log executes an update again under its own rules and agreed time."},
+    {Feature::kAlternativeReads, 7,
+     "GETANY reads keys as alternatives, of which a write needs only one."},
 }};
 
 // New clusters begin with these rules.

@@ -228,7 +228,7 @@ bool Connection::fits_round(const ParsedCommand& next) const {
     const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
     if (session_.in_transaction && name == "exec") return false;
     if (!session_.watched.empty() && ends_watching(name)) return false;
-    if (shared_.accountability && may_change_view(name)) return false;
+    if (shared_.accountability && (may_change_view(name) || name == "getany")) return false;
     if (shared_.accountability && may_change_user(name, next.command)) return false;
   }
   return request_.commands_size() < kv::kMaxRequestCommands &&
@@ -378,6 +378,8 @@ void Connection::run(kv::Command command) {
     if (!live && needs_update(*spec)) {
       return reply_error("READONLY this state was regenerated for reading; SELECT 0 to write");
     }
+    // Servers name the writers of its keys as alternatives only if it travels alone.
+    round_closed_ |= shared_.accountability && spec->name == "getany";
     Slot slot;
     slot.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService;
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);

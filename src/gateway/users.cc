@@ -61,8 +61,7 @@ Bytes Reader::request(Bytes payload, bool update, audit::View view, const std::s
   request.set_service(std::move(payload));
   request.set_view(view);
   request.set_user(user_ ? name : Bytes(audit::kApartUser));
-  if (update) own_.name_in(request);
-  if (update && user_) user_->name_in(request);
+  if (update) own_.name_in(request, user_.get());
   named_ = user_ ? user_->now() : 0;
   return request.SerializeAsString();
 }

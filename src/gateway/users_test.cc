@@ -47,6 +47,40 @@ TEST_F(GatewayUsers, APoolReadsOnOneConnectionAndWritesOnAnother) {
   EXPECT_EQ(say(one_, "SET own 1\n"), Label::kSuspect);
 }
 
+TEST_F(GatewayUsers, AWriteAfterGetanyNeedsOneCleanAlternative) {
+  say(other_, "SET second 9\n");
+  const accountability::Node second = service_->graph().graph().end() - 1;
+  say(one_, "GET other\nGETANY rate second\nGET other\n");
+  EXPECT_EQ(say(other_, "SET bill 990\n"), Label::kNotAffected);
+  EXPECT_EQ(say(one_, "GETANY rate second\nSET total 990\n"), Label::kNotAffected);
+  EXPECT_EQ(say(one_, "SET later 1\n"), Label::kNotAffected);
+  mark(audit::MARK_HONEST_BAD, second);
+  EXPECT_EQ(label(second + 1), Label::kSuspect);
+  EXPECT_EQ(label(second + 2), Label::kSuspect);
+}
+
+TEST_F(GatewayUsers, NoOtherReadIsAnAlternative) {
+  say(other_, "CLIENT SETNAME writer\nSET second 9\n");
+  say(other_, "SET gone 9\n");
+  say(other_, "DEL gone\n");
+  for (const char* reads : {"GETANY rate missing gone\n", "GETANY rate second\nGET rate\n",
+                            "MULTI\nGETANY rate second\nGET rate\nEXEC\n", "MGET rate second\n"}) {
+    say(one_, reads);
+    EXPECT_EQ(say(one_, "SET bill 990\n"), Label::kSuspect) << reads;
+  }
+}
+
+TEST_F(GatewayUsers, AlternativesThatDoNotFitAreAllNeeded) {
+  say(other_, "CLIENT SETNAME writer\n");
+  std::string reads;
+  for (int i = 0; i < 7; ++i) {
+    say(other_, "SET k" + std::to_string(i) + " 9\n");
+    if (i < 6) reads += "GETANY rate k" + std::to_string(i) + "\n";
+  }
+  EXPECT_EQ(say(one_, reads + "SET bill 990\n"), Label::kNotAffected);
+  EXPECT_EQ(say(one_, reads + "GETANY rate k6\nSET bill 990\n"), Label::kSuspect);
+}
+
 TEST_F(GatewayUsers, AreToldApartByNameAndOutliveTheirConnections) {
   {
     Connection gone(shared_, "e", "f");

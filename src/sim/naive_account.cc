@@ -48,6 +48,7 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   STEWARD_CHECK(inner.ParseFromString(request.service()));
   const std::set<std::uint64_t> read = writers_read(inner);
   response.set_adoptions(adoptions_);
+  if (!keys_of(inner, {"GETANY"}).empty()) return read_any(inner, response);
   response.set_service(store_->apply(request.service()));
   if (keys_of(inner, {"SET", "INCR"}).empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
@@ -70,6 +71,19 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   note_writes(inner, updates_.size() - 1);
   *response.mutable_written() = dependency(updates_.size() - 1);
   if (!keys_of(inner, {"GET", "EXISTS", "INCR"}).empty()) *response.add_read() = response.written();
+}
+
+void NaiveAccount::read_any(kv::Request request, audit::Response& response) {
+  kv::Command& command = *request.mutable_commands(0);
+  command.set_args(0, "MGET");
+  response.set_service(store_->apply(request.SerializeAsString()));
+  std::set<std::uint64_t> writers;
+  for (const Bytes& key : command.args()) {
+    if (writers_.contains(key)) writers.insert(writers_.at(key));
+  }
+  for (const std::uint64_t update : writers) {
+    *(writers.size() > 1 ? response.add_read_any() : response.add_read()) = dependency(update);
+  }
 }
 
 std::set<std::uint64_t> NaiveAccount::writers_read(const kv::Request& request) const {

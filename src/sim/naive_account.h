@@ -40,6 +40,7 @@ class NaiveAccount final : public StateMachine {
     return std::make_unique<kv::KvStore>(kv::HashKey{});
   }
   void execute(const Author& author, const audit::Request& request, audit::Response& response);
+  void read_any(kv::Request request, audit::Response& response);
   void follow(const audit::Order& order, audit::Response& response);
   static Mark mark_of(const audit::GraphMark& mark);
   void note_writes(const kv::Request& request, std::uint64_t update);

@@ -225,7 +225,7 @@ void SiteClients::ask(std::size_t index) {
                                  !user.reading);
   user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
   if (user.packed) {
-    const Bytes read = with_provenance(index, read_payload(user), false);
+    const Bytes read = with_provenance(index, packed_read_payload(user), false);
     user.payload = wire::pack_of({user.payload, read, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
@@ -274,6 +274,17 @@ Bytes SiteClients::read_payload(const User& user) {
   for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
     add_command(request, {"GET", "c" + std::to_string(i)});
   }
+  return request.SerializeAsString();
+}
+
+// Every other one reads the counters as alternatives, where that makes a difference.
+Bytes SiteClients::packed_read_payload(const User& user) {
+  if (!env_.config.accountability.enabled || user.operations % 2 == 0 ||
+      !env_.checker.rules().has(Feature::kAlternativeReads)) {
+    return read_payload(user);
+  }
+  kv::Request request;
+  add_command(request, {"GETANY", "c0", "c1", "c2"});
   return request.SerializeAsString();
 }
 

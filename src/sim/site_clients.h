@@ -128,6 +128,7 @@ class SiteClients {
   void ask(std::size_t user);
   Bytes write_payload(User& user);
   Bytes read_payload(const User& user);
+  Bytes packed_read_payload(const User& user);
   Bytes with_provenance(std::size_t user, Bytes payload, bool update) const;
   void completed(const client::Completion& completion);
   void write_completed(User& user, const Bytes& result, Sequence sequence);

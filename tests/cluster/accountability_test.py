@@ -106,6 +106,39 @@ class HoweverItTravels(ClusterCase):
         self.assertEqual(len(self.affected_by("bad")), 3)
 
 
+class Alternatives(ClusterCase):
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true",)
+    clients = ("program",)
+
+    def labels(self):
+        listed = json.loads(self.cluster.graph("affected", "--json"))["affected"]
+        return {one["what"]: one["label"] for one in listed}
+
+    def test_a_write_that_depends_on_a_or_b_is_clean_while_one_is(self):
+        with self.redis() as redis:
+            for name in "ab":
+                redis.pipeline([("CLIENT", "SETNAME", f"sensor-{name}"), ("SET", name, "storm")])
+            redis.command("CLIENT", "SETNAME", "planner")
+            self.assertEqual(redis.command("GETANY", "a", "b"), [b"storm", b"storm"])
+            redis.command("SET", "plan", "stay")
+            subprocess.run(
+                [os.environ["LIBRARY_CLIENT"], self.cluster.file, self.cluster.folder("client-program"),
+                 "program", "0"], input="GETANY\ta\tb\n\nSET\twarning\ton\n\n", text=True,
+                check=True, capture_output=True, timeout=PATIENCE_S)
+
+            self.cluster.graph("mark", "a")
+            self.assertEqual(self.labels(), {"SET a": "corrupt"})
+            self.cluster.graph("regenerate")
+            redis.command("SELECT", "clean")
+            self.assertEqual(redis.command("MGET", "a", "plan", "warning"), [None, b"stay", b"on"])
+
+            self.cluster.graph("mark", "b")
+            self.assertEqual(self.labels(), {"SET a": "corrupt", "SET b": "corrupt",
+                                             "SET plan": "suspect", "SET warning": "suspect"})
+
+
 class WhoHadSeenIt(ClusterCase):
     local = "pbft"
     sites = 1

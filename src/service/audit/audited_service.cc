@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "service/audit/execution_trace.h"
 #include "service/audit/order_words.h"
 #include "service/audit/questions.h"
@@ -346,7 +347,14 @@ void AuditedService::read(const Request& request, const State& state, Response& 
 
 void AuditedService::name_writers(const Touched& touched, const State& state,
                                   Response& response) const {
-  name(state.writers_of(touched.reads, *account_), response);
+  const std::vector<Node> any = state.writers_of(touched.reads_any, *account_);
+  if (rules_.has(Feature::kAlternativeReads) && any.size() > 1 &&
+      any.size() <= accountability::kMaxCells) {
+    probe<"read names alternative writers">();
+    for (const Node writer : any) *response.add_read_any() = account_->dependency(writer);
+  } else {
+    name(state.writers_of(touched.reads, *account_), response);
+  }
   if (touched.reads_all) response.add_read()->set_records(true);
   // A regenerated state may hold what an adoption has left out, like one from before it.
   if (&state == &live_) response.set_adoptions(account_->adoptions());

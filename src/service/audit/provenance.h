@@ -1,5 +1,7 @@
 // The client's side of accountability: what somebody has read, until a write has named it. Beyond
-// limits::kMaxDependencies updates the oldest are named as "any before this one". Not thread-safe.
+// limits::kMaxDependencies updates the oldest are named as "any before this one". Alternatives are
+// named as such while all their combinations fit into one update, and else as ordinary reads. Not
+// thread-safe.
 #pragma once
 
 #include <map>
@@ -31,11 +33,11 @@ class Provenance {
   Moment now() const { return now_; }
   void forget(Moment named);  // once the write that was made then is in the graph
   void note(const Response& response);
-  // Beside what `update` names already, which stays if not all has room.
-  void name_in(Request& update) const;
+  // Names what has been read, also by `other`, in an update that names nothing yet.
+  void name_in(Request& update, const Provenance* other = nullptr) const;
 
   void forget() { forget(now_); }
-  bool empty() const { return read_.empty() && !records_ && !older_; }
+  bool empty() const { return read_.empty() && choices_.empty() && !records_ && !older_; }
   std::size_t size() const { return read_.size(); }
   // Updates that were read and will not be named one by one, since there were too many.
   std::uint64_t dropped() const { return dropped_; }
@@ -61,10 +63,19 @@ class Provenance {
     Moment at = 0;
   };
 
+  // The writers of one read of alternatives, with their digests.
+  using Choice = std::map<std::uint64_t, std::uint64_t>;
+  using Choices = std::map<Choice, Read>;  // whose digests are unused
+
+  void note_read(std::uint64_t update, std::uint64_t digest, std::uint64_t adoptions);
+  void note_choice(const Response& response);
+  void name_reads_in(Request& update) const;
+  static void name_choices_in(Request& update, const Choices& choices);
   void widen(std::optional<Broad>& broad, const Summary& more);
 
   std::map<std::uint64_t, Read> read_;  // by update
-  std::optional<Broad> records_;        // it has looked at which ones there are
+  Choices choices_;
+  std::optional<Broad> records_;  // it has looked at which ones there are
   std::optional<Broad> older_;
   Moment now_ = 0;
   std::uint64_t dropped_ = 0;

@@ -37,6 +37,8 @@ struct Touched {
   // These two say that only the execution shows the rest (execution_trace.h).
   bool may_delete_any = false;  // of the records that it writes
   bool runs_scripts = false;
+  // The reader needs only one of these records. They are among `reads`, and replace them.
+  std::vector<RecordId> reads_any = {};
 };
 
 using Tags = std::function<std::uint64_t(const RecordId&)>;

@@ -210,6 +210,7 @@ TEST_F(TimedStore, AScriptNeverSeesAPartOfAReply) {
 TEST_F(TimedStore, NoWriteRepliesWithMoreThanOneValue) {
   allow("all");
   for (const CommandSpec& spec : later_commands()) {
+    if (spec.write == nullptr) continue;
     for (const char* first : {"exists", "load"}) {
       Words words(200'000);
       words[0] = spec.name;

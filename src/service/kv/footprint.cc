@@ -96,6 +96,10 @@ Touched footprint_in(const Keyspace& map, const Request& request, Rules rules, I
   return touched;
 }
 
+bool is_getany(const Command& command) {
+  return !check_call(command, Rules::newest()) && find_command(command.args(0))->name == "getany";
+}
+
 // The history has to be executable without the cache of scripts.
 void spell_out_script(Command& command, const std::map<Bytes, Bytes>& sources) {
   if (find_command(command.args(0))->name != "evalsha") return;
@@ -131,6 +135,11 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
     const CommandSpec& spec = *find_command(command.args(0));
     touched.runs_scripts |= spec.runs_script();
     touched.may_delete_any |= spec.write != nullptr && is_of_newer_rules(spec, command);
+  }
+  // Beside other commands its keys are ordinary reads. A missing key is no alternative.
+  if (request.commands_size() == 1 && is_getany(request.commands(0)) && request.watches().empty()) {
+    std::ranges::copy_if(touched.reads, std::back_inserter(touched.reads_any),
+                         [this](const audit::RecordId& record) { return exists(record); });
   }
   // A write also removes or keeps a deadline, and so decides whether the key is there later.
   touched.makes_or_deletes |=
