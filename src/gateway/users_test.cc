@@ -70,6 +70,18 @@ TEST_F(GatewayUsers, NoOtherReadIsAnAlternative) {
   }
 }
 
+TEST_F(GatewayUsers, GetanyReadsTheDeletionOfAMissingKey) {
+  say(other_, "CLIENT SETNAME writer\nSET first 9\n");
+  say(other_, "SET second 9\n");
+  say(other_, "SET gone 9\n");
+  say(other_, "DEL gone\n");
+  mark(audit::MARK_HONEST_BAD, service_->graph().graph().end() - 1);
+  say(one_, "GETANY first second missing\n");
+  EXPECT_EQ(say(one_, "SET bill 990\n"), Label::kNotAffected);
+  say(one_, "GETANY first second gone\n");
+  EXPECT_EQ(say(one_, "SET bill 990\n"), Label::kSuspect);
+}
+
 TEST_F(GatewayUsers, AlternativesThatDoNotFitAreAllNeeded) {
   say(other_, "CLIENT SETNAME writer\n");
   std::string reads;

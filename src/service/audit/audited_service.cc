@@ -352,6 +352,7 @@ void AuditedService::name_writers(const Touched& touched, const State& state,
       any.size() <= accountability::kMaxCells) {
     probe<"read names alternative writers">();
     for (const Node writer : any) *response.add_read_any() = account_->dependency(writer);
+    name(state.writers_of(touched.reads_beside, *account_), response);
   } else {
     name(state.writers_of(touched.reads, *account_), response);
   }

@@ -37,8 +37,10 @@ struct Touched {
   // These two say that only the execution shows the rest (execution_trace.h).
   bool may_delete_any = false;  // of the records that it writes
   bool runs_scripts = false;
-  // The reader needs only one of these records. They are among `reads`, and replace them.
+  // If the request reads alternatives, these two divide `reads` into the records of which the
+  // reader needs only one, and the others.
   std::vector<RecordId> reads_any = {};
+  std::vector<RecordId> reads_beside = {};
 };
 
 using Tags = std::function<std::uint64_t(const RecordId&)>;

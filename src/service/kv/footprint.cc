@@ -138,8 +138,9 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
   }
   // Beside other commands its keys are ordinary reads. A missing key is no alternative.
   if (request.commands_size() == 1 && is_getany(request.commands(0)) && request.watches().empty()) {
-    std::ranges::copy_if(touched.reads, std::back_inserter(touched.reads_any),
-                         [this](const audit::RecordId& record) { return exists(record); });
+    for (const audit::RecordId& record : touched.reads) {
+      (exists(record) ? touched.reads_any : touched.reads_beside).push_back(record);
+    }
   }
   // A write also removes or keeps a deadline, and so decides whether the key is there later.
   touched.makes_or_deletes |=
