@@ -55,7 +55,13 @@ Status read_packages(const DebianFile& file, Draft& draft, std::deque<Package>& 
           ErrorCode::kTooLarge,
           fmt::format("is longer than {} MiB; is this a Packages file?", kMaxParagraphBytes >> 20));
     }
-    const auto one = parse_paragraph(paragraph);
+    auto one = parse_paragraph(paragraph);
+    // A paragraph without a version either is more likely the rest of the one before it.
+    const bool is_alone = last.empty() && text.empty();
+    if (one && one->package.empty() && !one->version.empty() && !is_alone) {
+      one->package = "(no name)";
+      ++notes.unknown["an entry without a name"];
+    }
     if (!one || one->package.empty() || (one->version.empty() && !one->is_removed())) {
       return wrong(ErrorCode::kBadInput,
                    "has no Package or no Version, or a field twice; is this a Packages file?");

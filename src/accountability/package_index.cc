@@ -13,6 +13,7 @@ namespace steward::accountability {
 namespace {
 
 constexpr std::uint32_t kOwnName = ~std::uint32_t{0};
+constexpr std::size_t kMostPackagesWithin = 8;
 
 // PyPI takes these three for one, and people do.
 char folded(char c) {
@@ -29,6 +30,24 @@ std::uint64_t hash_of(std::string_view name) {
 
 bool is_same_folded(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, {}, folded, folded);
+}
+
+// The packages that a name may be a file, a part or a variant of: log of log-2.1.jar, of log/tls
+// and of log:amd64.
+std::vector<Alias> packages_within(const Alias& whole) {
+  const std::string_view name = std::string_view(whole.name).substr(0, kMaxNameBytes);
+  std::vector<Alias> out;
+  for (std::size_t end = 1; (end = name.find_first_of("-_/:", end)) != name.npos; ++end) {
+    const std::string_view rest = name.substr(end + 1);
+    const std::size_t digits = rest.find_first_not_of("v0123456789");
+    const bool is_version = is_plain_version(rest) && digits != rest.npos && rest[digits] == '.';
+    if (is_version || name[end] == '/' || name[end] == ':') {
+      out.push_back(
+          {std::string(name.substr(0, end)), is_version ? std::string(rest) : whole.version});
+    }
+    if (is_version || out.size() == kMostPackagesWithin) break;
+  }
+  return out;
 }
 
 // "Organization: Acme (a@acme.org)", "Ann <ann@example.org>", or either part alone.
@@ -99,7 +118,8 @@ std::vector<PackageIndex::Wanted> PackageIndex::readings_of(std::string_view tex
     if (url->is_of_distribution()) out.push_back({{"src:" + url->package, url->version}});
     return out;
   }
-  for (const auto& alias : {parse_cpe(text), parse_checksum(text)}) {
+  for (auto alias : {parse_cpe(text), parse_checksum(text)}) {
+    if (alias && is_range(alias->version)) alias->version.clear();
     if (alias) out.push_back({*alias});
   }
   if (const std::size_t id = text.rfind("#SPDXRef-"); id != std::string_view::npos) {
@@ -182,14 +202,21 @@ std::vector<PackageIndex::NearMatch> PackageIndex::find_near(std::string_view te
   const std::vector<ItemIndex> exact = find(text);
   std::set<ItemIndex> done(exact.begin(), exact.end());
   std::vector<NearMatch> out;
-  for (const Wanted& wanted : readings_of(text)) {
+  const auto add = [&](const Entry& entry, const std::string& reason) {
+    if (done.insert(entry.item).second) out.push_back({entry.item, clean_name(reason)});
+  };
+  for (const auto& [wanted, ecosystem] : readings_of(text)) {
     // A reading that has left the version in the name would match by a part of that.
-    if (!split_version(wanted.alias.name).version.empty()) continue;
-    for (const Entry& entry : hashed_like(wanted.alias.name)) {
-      const auto reason = done.contains(entry.item) ? std::nullopt : why_near(entry, wanted.alias);
-      if (!reason) continue;
-      done.insert(entry.item);
-      out.push_back({entry.item, clean_name(*reason)});
+    const bool is_cpe = wanted.name.starts_with("cpe:");
+    if (is_cpe ? wanted.name == text : !split_version(wanted.name).version.empty()) continue;
+    for (const Entry& entry : hashed_like(wanted.name)) {
+      if (const auto reason = why_near(entry, wanted)) add(entry, *reason);
+    }
+    if (is_cpe || wanted.name.starts_with("pkg:") || wanted.name.starts_with("src:")) continue;
+    for (const Alias& within : packages_within(wanted)) {
+      for (const Entry& entry : namesakes({within})) {
+        if (why_near(entry, within)) add(entry, "the bad name begins with " + within.name);
+      }
     }
   }
   std::ranges::sort(out, {}, &NearMatch::item);

@@ -33,7 +33,8 @@ class PackageIndex {
     std::string reason;  // a clause, such as "its file gives no single version"
   };
   // The items that find() does not return and that may be meant all the same. One of their names
-  // has the same bare_name(), and their version is a build of the wanted one or is not known.
+  // has the same bare_name() or begins the text, as in a path or the name of a file, and their
+  // version is a build of the wanted one or is not known.
   std::vector<NearMatch> find_near(std::string_view text) const;
 
   // As find(), of whichever version.

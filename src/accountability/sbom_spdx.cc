@@ -156,6 +156,7 @@ class Spdx2 {
     const bool describes = type == "DESCRIBES" && first.starts_with("SPDXRef-DOCUMENT");
     const bool is_described = type == "DESCRIBED_BY" && second.starts_with("SPDXRef-DOCUMENT");
     if (std::ranges::count(kSpdxSkipped, type) == 0) {
+      sbom_.incomplete.push_back(sbom_.reference(second));  // The link may point either way.
       return sbom_.unknown(sbom_.reference(first), type.empty() ? "no type" : type);
     }
     if (!describes && !is_described) return sbom_.skip(type);

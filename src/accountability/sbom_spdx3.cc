@@ -215,6 +215,9 @@ class Spdx3 {
     const bool backward = std::ranges::count(kSpdx3Backward, type) > 0;
     const Sbom::Reference from = sbom_.reference(named(member(relationship, "from")));
     if (!forward && !backward && std::ranges::count(kSpdx3Skipped, type) == 0) {
+      for (const json& to : list_at(relationship, "to")) {  // The link may point either way.
+        sbom_.incomplete.push_back(sbom_.reference(named(to)));
+      }
       return sbom_.unknown(from, type.empty() ? "no type" : type);
     }
     const std::string completeness = lower(text_at(relationship, "completeness"));

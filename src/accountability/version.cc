@@ -164,6 +164,10 @@ bool are_builds_of_one_version(std::string_view a, std::string_view b) {
   const auto [numbers_of_a, rest_of_a] = numbers_and_rest(a);
   const auto [numbers_of_b, rest_of_b] = numbers_and_rest(b);
   if (numbers_of_a.empty() || compare_versions("", numbers_of_a, numbers_of_b) != 0) return false;
+  const auto label_of = [](std::string_view rest) {
+    return rest.substr(0, rest.find_first_of("0123456789"));
+  };
+  if (label_of(rest_of_a) != label_of(rest_of_b)) return true;
   const auto extends = [](std::string_view longer, std::string_view shorter) {
     return longer.starts_with(shorter) &&
            (longer.size() == shorter.size() || !is_decimal(longer[shorter.size()]));

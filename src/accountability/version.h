@@ -21,8 +21,8 @@ bool is_plain_version(std::string_view text);
 // Whether it stands for several versions, like ^2.0 or 2.x. A word such as "main" does not.
 bool is_range(std::string_view text);
 
-// Whether one is the other with something behind it that names a build: 2.1.0+cpu and 2.1.0, or
-// 1.9.redhat-1 and 1.9.
+// Whether they differ only in a suffix that may name a build: 2.1.0+cpu and 2.1.0, or 1.9.redhat-1
+// and 1.9.RELEASE. Suffixes that differ in a counter, such as 1.9-1 and 1.9-2, are two versions.
 bool are_builds_of_one_version(std::string_view a, std::string_view b);
 
 // Whether `version` is a distribution's packaging of `upstream`: 1:5.6.0-2+b1 of 5.6.0, or of

@@ -46,6 +46,11 @@ class Lists(MissesCase):
                             ("Package,Version,Other version\n", 'line 1: the columns "Version" and "Other')):
             self.assertIn(words, self.ask("impact", "--list", self.write("bad", text), code=BAD_INPUT))
 
+    def test_a_second_table_and_no_break_spaces(self):
+        self.load("lock.json")
+        for text in "Package,Version\nx,1\n\nVersion;Name\n5.6.1;tint\n", "tint\u00a05.6.1\u00a0\n":
+            self.assertEqual(self.products("--list", self.write("bad", text)), (["shop"], []), text)
+
     def test_the_command_line_takes_what_a_list_does(self):
         self.load("lock.json")
         for bad in "tint@<6", "tint>=5", "tint:5.6.1", "npm:@acme/hue:4.1.1", "pkg:npm/tint@5.x":
@@ -73,11 +78,21 @@ class NearNames(MissesCase):
             self.load(files[0])
             self.assertEqual(self.products(bad), ([], [unsure]), bad)
 
+    def test_a_file_a_path_or_a_variant_of_a_package(self):
+        self.load("lock.json")
+        for bad in "tint-5.6.1.tgz", "tint_5.6.1-1_amd64.deb", "tint/5.6.1", "tint:amd64@5.6.1", "tint/tls":
+            self.assertEqual(self.products("--list", self.write("bad", bad)), ([], ["shop"]), bad)
+
+    def test_wildcards_in_the_cpe_of_a_question(self):
+        self.load("cpe-full.json")
+        self.assertEqual(self.products("cpe:2.3:a:*:pack:5.6.0:*:*"), ([], ["camera"]))
+        self.assertEqual(self.products("cpe:2.3:a:packers:pack:5.6.*:*:*"), (["camera"], []))
+
     def test_another_version_or_name_is_not_near(self):
         self.load("pypi.json", "maven-guessed-group.json")
-        for bad in "torchy==2.1", "torchy==2.1.0+cpu":
+        for bad in "torchy==2.1", "torchy==2.1.0+cpu", "torchy==2.1.0+cuda":
             self.ask("impact", bad)
-        for bad in "torchy==2.1.1", "torchy==2.1.0+cuda", "org.x:mapper-lite:1.9.1", "org.x:mapper:1.9.13":
+        for bad in "torchy==2.1.1", "torchy-2.1.1.whl", "torchy-extra", "org.x:mapper-lite:1.9.1", "org.x:mapper:1.9.13":
             self.assertIn("no item is called", self.ask("impact", bad, code=BAD_INPUT))
 
     def test_the_standard_library_of_go_has_two_names(self):
@@ -110,6 +125,8 @@ class Files(MissesCase):
         self.assertEqual(self.unknown("Acme.Zip"), ["Acme.Web=2.0.0"])
         [file] = self.take(spdx("ab", ["DOCUMENT DESCRIBES b", "a NEEDS b"]))
         self.assertEqual((self.unknown("b"), file["unknown"]), (["a"], {"NEEDS": 1}))
+        self.take(spdx("abc", ["DOCUMENT DESCRIBES c", "a NEEDS b"]))
+        self.assertEqual(self.unknown("a"), ["b"])
 
     def test_the_parts_of_a_bad_package_are_bad(self):
         self.load("part-kit.spdx", "part-app.spdx")
@@ -143,6 +160,8 @@ class Files(MissesCase):
         self.assertEqual(self.products("SPDXRef-main"), (["relay"], []))
         self.take(cyclonedx(component("app"), [{"purl": "pkg:npm/tint@5.6.1"}]))
         self.assertEqual(self.tainted("tint"), ["app=1", "tint=5.6.1"])
+        self.take(self.write("Packages", "Package: a\nVersion: 1\n\nVersion: 2\nDepends: a\n"))
+        self.assertEqual(self.tainted("a"), ["(no name)=2", "a=1"])
 
     def test_an_envelope_gets_the_command_that_unpacks_it(self):
         for name, words in ("envelope.json", "| base64 -d | jq"), ("statement-data.json", "`jq -r '.predicate.Data"):

@@ -18,10 +18,14 @@ using namespace accountability;
 namespace {
 
 constexpr std::size_t kMostShownBytes = 80;
+constexpr std::size_t kMostVersions = 4096;  // More versions of one package count as a range.
+constexpr std::size_t kMostWordsOfName = 16;
+constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kBetweenWords = " \t,;|\"'`()";
 constexpr std::string_view kRangeWords[] = {
-    "-",     "–",     "to",    "through", "thru",    "until", "up",    "before", "after", "below",
-    "above", "prior", "since", "from",    "earlier", "later", "older", "newer",  "all",   "any"};
+    "-",     "–",      "to",    "through", "thru",    "until",   "up",       "before", "after",
+    "below", "above",  "prior", "since",   "from",    "earlier", "later",    "older",  "newer",
+    "lower", "higher", "less",  "greater", "between", "onwards", "previous", "all",    "any"};
 constexpr std::string_view kFillers[] = {"and",      "or", "=", "==", "version",
                                          "versions", "-",  "*", "+",  "•"};
 
@@ -30,23 +34,45 @@ bool is_among(std::string_view word, const Words& words) {
   return std::ranges::count(words, lower(word)) > 0;
 }
 
-// 2.0-2.14.1, and not Debian's 5.6.0-0.2.
+// 2.0-2.14.1 or 2.0-beta9-2.14.1, and not Debian's 5.6.0-0.2.
 bool is_span(std::string_view version) {
-  const std::string_view first = take_until(version, '-');
-  return is_plain_version(version) && version.find('.') != std::string_view::npos &&
-         compare_versions("", first, version) < 0;
+  const std::vector<std::string_view> parts = parts_of(version, "-~");
+  return std::ranges::any_of(parts | std::views::drop(1), [&parts](std::string_view last) {
+    return is_plain_version(last) && last.find('.') != std::string_view::npos &&
+           compare_versions("", parts[0], last) < 0;
+  });
 }
 
-// Letters of any script may stand in a name, and the punctuation of word processors may not.
+bool is_date(std::string_view word) {
+  return word.find_first_not_of(kDigits) == 4 && word[4] == '-' && word.size() >= 10 &&
+         word[7] == '-';
+}
+
+// Whatever else begins with a digit, such as 5.6.0/5.6.1, may stand for more than one version.
+bool is_one_version(std::string_view word) {
+  return is_plain_version(word) && word.find("..") == std::string_view::npos && !is_date(word) &&
+         lower(word).find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz.+-~_:!@#^") ==
+             std::string::npos &&
+         !is_span(word);
+}
+
+// Letters of any script may stand in a name. Typographic punctuation, symbols and emoji may not,
+// and in UTF-8 they begin with these bytes.
+bool has_symbol(std::string_view name) {
+  return name.find_first_of("\xc2\xe2\xef\xf0") != name.npos || name.find("\xe3\x80") != name.npos;
+}
+
 bool can_be_name(std::string_view name) {
-  if (parse_purl(name) || parse_cpe(name) || parse_checksum(name)) return true;
+  if (name.size() > kMaxNameBytes) return false;
+  if (const auto cpe = parse_cpe(name)) return !cpe->name.ends_with('*');
+  if (parse_purl(name) || parse_checksum(name)) return true;
   const auto has = [name](std::string_view part) { return name.find(part) != name.npos; };
   const bool has_letter = std::ranges::any_of(lower(name), [](char c) {
     return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
   });
   return has_letter && name.find_first_of("!$&*<=>?[\\]^{}") == name.npos &&
-         clean_name(name) == name && !has("://") && !has("\xe2\x80") && !has("\xef\xbb\xbf") &&
-         !name.ends_with('.') && !name.starts_with('-') &&
+         clean_name(name) == name && !has("://") && !has_symbol(name) && !name.ends_with('.') &&
+         !name.starts_with('-') &&
          !(name.starts_with('v') && name.find_first_not_of("v0123456789.") == name.npos &&
            has("."));
 }
@@ -65,7 +91,7 @@ class Named {
   void add(std::string_view word) {
     word.remove_prefix(std::min(word.size(), word.find_first_not_of("@=")));
     if (word.ends_with('.') || word.ends_with(':')) word.remove_suffix(1);
-    if (is_plain_version(word) && !is_span(word)) {
+    if (is_one_version(word) && versions_.size() < kMostVersions) {
       versions_.emplace_back(word);
     } else if (word == "-" || word == "*" || !(word.empty() || is_among(word, kFillers))) {
       is_range_ = true;
@@ -100,7 +126,7 @@ class Named {
 std::vector<std::string_view> words_in(std::string_view text) {
   std::vector<std::string_view> words = parts_of(text, kBetweenWords);
   for (std::string_view& word : words) {  // Markdown's emphasis
-    while (word.size() > 2 && word.starts_with('*') && word.ends_with('*')) {
+    while (word.size() > 2 && (word[0] == '*' || word[0] == '_') && word.ends_with(word[0])) {
       word = word.substr(1, word.size() - 2);
     }
   }
@@ -112,7 +138,16 @@ std::vector<std::string_view> words_in(std::string_view text) {
   return words;
 }
 
+// 7zip-bin and v8-compile-cache begin as versions do.
+bool has_word_and_no_dot(std::string_view word) {
+  const std::string name = lower(split_version(word).name);
+  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
+  return name.find('.') == std::string::npos &&
+         !std::ranges::search_n(name, 3, true, {}, is_letter).empty();
+}
+
 bool begins_name(std::string_view word) {
+  if (is_plain_version(word)) return parse_checksum(word) || has_word_and_no_dot(word);
   const char first = lower(word.substr(0, 1))[0];
   const bool is_scope = first == '@' && word.find('/') != std::string_view::npos;
   const bool is_version = word.size() > 1 && first == 'v' && word[1] >= '0' && word[1] <= '9';
@@ -136,6 +171,12 @@ bool is_list_number(std::string_view word, std::string_view line) {
          (line.substr(end).starts_with(". ") || line.substr(end).starts_with(") "));
 }
 
+// After a comma, a word such as "through" may describe a range or be the next package.
+bool may_also_be_name(std::string_view word, std::string_view line) {
+  if (word.size() < 4 || !is_among(word, kRangeWords)) return false;
+  return trim(line.substr(0, static_cast<std::size_t>(word.data() - line.data()))).ends_with(',');
+}
+
 // Each word is a name, or says something of the versions of the one before it.
 Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
   std::vector<Named> all;
@@ -149,23 +190,29 @@ Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
         word.starts_with("CVE-") || word.starts_with("GHSA-") || word.starts_with("MAL-");
     const bool is_opening = is_heading || is_among(word, kFillers) || is_list_number(word, line);
     if (is_advisory || (all.empty() ? is_opening : word.find("://") != word.npos)) continue;
-    if (all.empty() || begins_name(word)) {
-      all.emplace_back(word);
-    } else {
-      all.back().add(word);
-    }
+    const bool is_name = all.empty() || begins_name(word);
+    if (!is_name) all.back().add(word);
+    if (is_name || may_also_be_name(word, line)) all.emplace_back(word);
   }
   return entries_of(all);
 }
 
 }  // namespace
 
-Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line) {
+Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line, bool begins_block) {
   const bool is_rule = line.find_first_not_of("-=:|+ ") == std::string_view::npos;
   if (is_rule) return std::vector<Entry>();
   auto header = AdvisoryColumns::of(line);
   if (!header) return header.error();
-  if (!*header) return columns_ ? read_row(line) : read_words(line);
+  if (!*header) {
+    has_entries_ = true;
+    return columns_ ? read_row(line) : read_words(line);
+  }
+  if (!begins_block && has_entries_ && !(columns_ && columns_->titles == (*header)->titles)) {
+    return bad_input(
+        "this may be a row or the header of another table: reword the row, or put an empty line "
+        "before the header");
+  }
   columns_ = std::move(*header);
   return std::vector<Entry>();
 }
@@ -181,13 +228,17 @@ Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) c
   const auto at = [&](std::optional<std::size_t> i) {
     return i && *i < fields->size() ? (*fields)[*i] : "";
   };
-  const bool has_purl = !at(columns_->purl).empty();
+  const bool has_purl = !columns_->name || at(columns_->purl).find("pkg:") != std::string::npos;
   const std::string cell = at(has_purl ? columns_->purl : columns_->name);
   std::vector<std::string_view> names = words_in(cell);
   if (names.empty()) return read_words(line);
+  if (names.size() > kMostWordsOfName) return bad_input("too many names: give each a row");
   std::string versions = at(columns_->version) + (columns_->bound ? " *" : "");
-  for (std::size_t i = columns_->titles.size(); i < fields->size(); ++i)
-    versions += " " + (*fields)[i];
+  // A row has more fields than the header if the separator also stands between its versions.
+  const std::size_t next = columns_->version ? *columns_->version + 1 : columns_->titles.size();
+  for (std::size_t i = columns_->titles.size(); i < fields->size(); ++i) {
+    versions += " " + (*fields)[next + i - columns_->titles.size()];
+  }
   if (names.size() > 1) {
     for (const std::string_view word : names | std::views::drop(1)) {
       if (!begins_name(word)) (versions += " ") += word;

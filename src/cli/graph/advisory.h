@@ -22,8 +22,9 @@ class Advisory {
   };
 
   // Returns what the next line says is bad, which is nothing for a header. It refuses a line with
-  // a word that cannot be a package, and an ambiguous header.
-  Result<std::vector<Entry>> read(std::string_view line);
+  // a word that cannot be a package, and an ambiguous header. Another table can begin only after
+  // an empty line or a comment, which `begins_block` says.
+  Result<std::vector<Entry>> read(std::string_view line, bool begins_block = false);
 
   // How the lines were read, as in "a table with names in ...".
   std::string reading() const;
@@ -32,6 +33,7 @@ class Advisory {
   Result<std::vector<Entry>> read_row(std::string_view line) const;
 
   std::optional<AdvisoryColumns> columns_;
+  bool has_entries_ = false;
 };
 
 }  // namespace steward::cli

@@ -23,39 +23,61 @@ struct Fit {
   int rank = 0;
 };
 
-Fit fit_of(const std::string& title) {
-  const auto has = [&title](std::initializer_list<std::string_view> words) {
-    return std::ranges::any_of(
-        words, [&title](std::string_view word) { return title.find(word) != std::string::npos; });
+// The words of a title in lower case, as of "Package name", package_name or packageName.
+std::vector<std::string> words_of_title(std::string_view title) {
+  const auto is_small = [](char c) { return c >= 'a' && c <= 'z'; };
+  std::string spaced;
+  for (const char c : title) {
+    if (c >= 'A' && c <= 'Z' && !spaced.empty() && is_small(spaced.back())) spaced += ' ';
+    spaced += c;
+  }
+  spaced = accountability::lower(spaced);
+  const std::vector<std::string_view> words = accountability::parts_of(spaced, " _*`()[]/:?");
+  return {words.begin(), words.end()};
+}
+
+Fit fit_of(std::string_view title) {
+  const std::vector<std::string> words = words_of_title(title);
+  // A word may have an ending, as in "fixed" or "versions". With a hyphen it may be a package.
+  const auto has = [&words](std::initializer_list<std::string_view> stems) {
+    return std::ranges::any_of(words, [&stems](const std::string& word) {
+      return word.find('-') == std::string::npos &&
+             std::ranges::any_of(stems, [&word](auto stem) { return word.starts_with(stem); });
+    });
   };
-  if (has({"fix", "patch", "safe", "unaffected", "not affected", "latest", "clean", "recommend"})) {
+  const bool is_bad =
+      has({"affected", "vulnerable", "bad", "compromised", "malicious", "infected"});
+  if (has({"fix", "patch", "safe", "unaffected", "latest", "clean", "recommend", "resol", "good",
+           "upgrade", "remedi"}) ||
+      (is_bad && words[0] == "not")) {
     return {Role::kOtherVersion};
   }
-  const bool is_of_versions = has({"version", "range", "release"}) && !has({"date", "time"});
-  if (has({"introduced", "last affected"}) ||
-      (is_of_versions &&
-       has({"first", "last", "min", "max", "start", "end ", "from", "since", "until"}))) {
+  const bool is_of_versions =
+      has({"version", "range", "release"}) && !has({"date", "time", "released"});
+  if (has({"introduced"}) ||
+      ((is_of_versions || is_bad) &&
+       has({"first", "last", "min", "max", "start", "end", "from", "since", "until"}))) {
     return {Role::kBound};
   }
-  if (is_of_versions) {
-    const bool is_bad =
-        has({"affected", "vulnerable", "bad", "compromised", "malicious", "infected"});
-    return {Role::kVersion, is_bad ? 2 : has({"version"}) ? 1 : 0};
-  }
-  if (has({"purl", "package url"})) return {Role::kPurl};
+  if (is_of_versions) return {Role::kVersion, is_bad ? 2 : has({"version"}) ? 1 : 0};
+  if (is_bad && words.size() == 1) return {Role::kVersion, 1};
+  if (has({"purl"}) || (has({"package"}) && has({"url"}))) return {Role::kPurl};
   if (has({"namespace", "scope", "group"})) return {Role::kScope};
   if (has({"type", "manager", "ecosystem", "registry", "url", "link"})) return {};
-  if (has({"package", "component", "artifact", "library", "module"})) {
-    return {Role::kName, has({"name"}) || !has({" ", "_"}) ? 1 : 0};
+  if (has({"package", "component", "artifact", "library", "module", "dependency", "product"})) {
+    return {Role::kName, has({"name"}) || is_bad || words.size() == 1 ? 1 : 0};
   }
-  return {title == "name" ? Role::kName : Role::kNone};
+  return words.size() == 1 && has({"name"}) ? Fit{Role::kName, 1} : Fit{};
 }
 
 // A header names no package and no version.
 bool has_data(std::string_view line) {
+  const auto is_version = [](std::string_view word) {
+    return word == "*" || accountability::is_plain_version(word) ||
+           accountability::is_same_word(word, "all") || accountability::is_same_word(word, "any");
+  };
   return line.find('@') != std::string_view::npos ||
-         std::ranges::any_of(accountability::parts_of(line, " \t,;|:=<>\"'`"),
-                             accountability::is_plain_version);
+         std::ranges::any_of(accountability::parts_of(line, " \t,;|:=<>\"'`"), is_version);
 }
 
 std::string in_quotes(const std::string& title) {
@@ -77,7 +99,7 @@ Result<std::optional<AdvisoryColumns>> AdvisoryColumns::of(std::string_view line
   if (columns.titles.size() == 1 && !accountability::is_same_word(line, "purl")) return none;
   std::map<Role, std::multimap<int, std::size_t, std::greater<>>> ranked;
   for (std::size_t i = 0; i < columns.titles.size(); ++i) {
-    const Fit fit = fit_of(accountability::lower(columns.titles[i]));
+    const Fit fit = fit_of(columns.titles[i]);
     ranked[fit.role].emplace(fit.rank, i);
   }
   const bool has_versions = ranked.contains(Role::kVersion) || ranked.contains(Role::kBound) ||

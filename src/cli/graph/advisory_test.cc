@@ -27,6 +27,8 @@ TEST(Advisory, LosesNoNameOrVersionOfALine) {
                            "| @c/t | 4.1.1, 4.1.2 |"}) {
     EXPECT_EQ(bad_in(line), "@c/t=4.1.1 @c/t=4.1.2") << line;
   }
+  EXPECT_EQ(bad_in("t@5, 7zip-bin@5.2, v8-cache"), "t=5 7zip-bin=5.2 v8-cache");
+  EXPECT_EQ(bad_in("t 1.0, through 2.3"), "t* through=2.3");
   EXPECT_EQ(bad_in("0ad 1:0.26-0.2~bpo1\nlog=2.0@1"), "0ad=1:0.26-0.2~bpo1 log=2.0@1");
   EXPECT_EQ(bad_in("pkg:npm/@c/t@4?a=b, 5"), "pkg:npm/@c/t@4 pkg:npm/@c/t@5");
   EXPECT_EQ(bad_in("cpe:2.3:a:x:y:1:*:*"), "cpe:2.3:a:x:y:1:*:*");
@@ -49,7 +51,8 @@ TEST(Advisory, ReadsTheUsualWaysToWriteAVersion) {
 
 TEST(Advisory, RefusesWhatCannotBeAName) {
   for (const char* line : {"5.6.1", "v5.6.1", "These are affected:", "“t@5.6”", "<td>t</td>", "{t}",
-                           "https://example.org/t", "[t](https://example.org)", "t\u200b@5.6"}) {
+                           "https://example.org/t", "[t](https://example.org)", "t\u200b@5.6",
+                           "t® 5.6", "✅t@5.6", "cpe:2.3:a:x:*:*"}) {
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "cannot be the name", bad_in(line));
   }
 }
@@ -63,11 +66,50 @@ TEST(Advisory, ChoosesAmongColumnsOrRefuses) {
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Package,Component,Version"));
 }
 
+TEST(Advisory, TakesNoRowForAHeader) {
+  EXPECT_EQ(bad_in("t, is-module, fast-patch"), "t is-module fast-patch");
+  EXPECT_EQ(bad_in("Package,Version,Note\nt,all versions,malicious package"), "t*");
+  EXPECT_EQ(bad_in("Package,Version\nt,5\nPackage,Version\nu,6"), "t=5 u=6");
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "may be a row or the header",
+                      bad_in("Package,Version,Note\nt,5,\nu,every version,bad package"));
+}
+
+TEST(Advisory, TakesNoColumnForWhatItsTitleResembles) {
+  for (const char* table :
+       {"Package,Released,Affected\nt,2025-09-08,5.6",
+        "Package,Affected,Resolved version\nt,5.6,5.7", "Package,Version,purl\nt,5.6,N/A",
+        "packageName,packageVersion\nt,5.6"}) {
+    EXPECT_EQ(bad_in(table), "t=5.6") << table;
+  }
+  EXPECT_EQ(bad_in("Package,Version,Status\nt,5.6,5.7,removed"), "t=5.6 t=5.7");
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Name,Version,Module"));
+}
+
 TEST(Advisory, TakesAllVersionsForARange) {
-  for (const char* range :
-       {",\"[2.0,2.15.0)\"", " (2.0,2.15)", ",2.0-2.14.1", ",2.0 – 2.15", ",2.0 - 2.15", ",≤ 2.15",
-        ",2.0+", " before 2.15.0", " 2.0 through 2.15", " 2.14 and earlier", "@2.x", "@~2.14.0",
-        "~=2.14.0", "<2.15", ", >=2.0 <2.15", "@*", ":<2.15", ":2.x"}) {
+  for (const char* range : {",\"[2.0,2.15.0)\"",
+                            " (2.0,2.15)",
+                            ",2.0-2.14.1",
+                            ",2.0 – 2.15",
+                            ",2.0 - 2.15",
+                            ",≤ 2.15",
+                            ",2.0+",
+                            " before 2.15.0",
+                            " 2.0 through 2.15",
+                            " 2.14 and earlier",
+                            "@2.x",
+                            "@~2.14.0",
+                            "~=2.14.0",
+                            "<2.15",
+                            ", >=2.0 <2.15",
+                            "@*",
+                            ":<2.15",
+                            ":2.x",
+                            " 2.0/2.1",
+                            " 2.0..2.2",
+                            " 2.0—2.2",
+                            " 2.0-beta9-2.14.1",
+                            ",2025-09-08",
+                            " 2.15 and lower"}) {
     EXPECT_EQ(bad_in(std::string("log") + range), "log*") << range;
   }
   EXPECT_EQ(bad_in("pkg:npm/log@2.*"), "pkg:npm/log*");

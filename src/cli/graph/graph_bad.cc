@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <utility>
 
 #include "accountability/plain_text.h"
 #include "cli/graph/advisory.h"
@@ -18,6 +19,8 @@ using namespace accountability;
 namespace {
 
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
+constexpr std::uint64_t kMaxEntryBytes = 4 * kMaxListBytes;  // with the name before each version
+constexpr std::string_view kNoBreakSpace = "\u00a0";
 
 // The names of clients and updates may hold anything.
 bool is_one_mark(const ItemNames& names, const std::string& line) {
@@ -39,11 +42,18 @@ void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad
   }
 }
 
+std::string with_plain_spaces(std::string line) {
+  for (std::size_t at = 0; (at = line.find(kNoBreakSpace, at)) != std::string::npos;) {
+    line[at] = line[at + 1] = ' ';
+  }
+  return line;
+}
+
 // A package's own name may hold anything too, so a whole line also counts if an item has that name.
 Result<std::vector<Advisory::Entry>> entries_in(const std::string& line, const ItemNames& names,
-                                                Advisory& advisory) {
+                                                Advisory& advisory, bool begins_block) {
   if (is_one_mark(names, line)) return std::vector{Advisory::Entry{line}};
-  auto entries = advisory.read(line);
+  auto entries = advisory.read(with_plain_spaces(line), begins_block);
   if (!names.has_package_called(line)) return entries;
   if (!entries) return std::vector{Advisory::Entry{line}};
   entries->push_back({line});
@@ -55,12 +65,18 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
   if (!lines) return lines.error();
   Advisory advisory;
   std::set<std::string> done;
+  std::size_t previous = 0;
+  std::uint64_t entry_bytes = 0;
   for (const auto& [number, line] : *lines) {
-    const auto entries = entries_in(line, names, advisory);
+    const bool begins_block = number > std::exchange(previous, number) + 1;
+    const auto entries = entries_in(line, names, advisory, begins_block);
     if (!entries) {
       return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
     }
     for (const auto& [name, was_range] : *entries) {
+      if ((entry_bytes += name.size()) > kMaxEntryBytes) {
+        return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
+      }
       if (!done.insert(name).second) continue;
       if (done.size() == 1) bad.first_listed = clean_name(name);
       if (!add_marks(names, name, bad)) {
