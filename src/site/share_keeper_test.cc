@@ -126,6 +126,19 @@ TEST(ShareKeeper, AReplayedOfferDoesNotTakeThePlaceOfANewOne) {
   EXPECT_FALSE(site.refresh().has_offered(1));
 }
 
+TEST(ShareKeeper, TheSecretsOfAnOfferAreInTheFileBeforeItIsSent) {
+  Site site(4, 1);
+  const std::size_t size_without = site.stored(3)->encoded().view().size();
+  std::size_t size_when_sent = 0;
+  site.tamper = [&](ServerIndex /*from*/, wire::RefreshMessage message) {
+    if (message.has_offer()) size_when_sent = site.stored(3)->encoded().view().size();
+    return std::optional(std::move(message));
+  };
+  site.order(0);
+  site.execute(3);
+  EXPECT_GT(size_when_sent, size_without);
+}
+
 TEST(ShareKeeper, ALogThatIsExecutedAgainCostsNoSecret) {
   Site site(4, 1);
   site.renew();
