@@ -8,7 +8,8 @@
 namespace steward::sim {
 namespace {
 
-constexpr std::size_t kMostChangeBytes = 16 << 10;  // of a simulated operator's step
+constexpr std::size_t kMostChangeBytes = 16 << 10;     // of a simulated operator's step
+constexpr std::size_t kRoomForRestoreStep = 12 << 10;  // Admission wants twice its size.
 
 constexpr std::uint64_t kFullLoad = 32;  // one run in so many
 constexpr Duration kShortestThought{10'000};
@@ -104,11 +105,11 @@ class MechanismDraw {
     draw_sessions();
     draw_values();
     draw_leases();
-    draw_admission();
-    draw_renewal();
     if (chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     }
+    draw_admission();
+    draw_renewal();
   }
 
  private:
@@ -272,6 +273,7 @@ class MechanismDraw {
     limits.source_bytes = frame * workload.users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     if (options_.reconfigure) limits.total_bytes += 2 * kMostChangeBytes;
+    if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);
     limits.open_updates = power_of_two(4) + workload.users / 2;
     limits.repeats = static_cast<int>(16 * power_of_two(4));
     limits.lease = run_.config.timeouts.client_retry;
