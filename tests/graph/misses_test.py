@@ -43,12 +43,20 @@ class Lists(MissesCase):
     def test_doubt_is_an_error_that_names_the_line(self):
         self.load("lock.json")
         for text, words in (("# bad\n\ntint\n5.6.1\n", 'line 4: "5.6.1" cannot be'),
+                            ("Type,Package,Version\nnpm,,5.6.1\n", "line 2: the row has a version and no name"),
                             ("Package,Version,Other version\n", 'line 1: the columns "Version" and "Other')):
             self.assertIn(words, self.ask("impact", "--list", self.write("bad", text), code=BAD_INPUT))
 
-    def test_a_second_table_and_no_break_spaces(self):
+    def test_the_ways_in_which_people_lay_out_a_list(self):
         self.load("lock.json")
-        for text in "Package,Version\nx,1\n\nVersion;Name\n5.6.1;tint\n", "tint\u00a05.6.1\u00a0\n":
+        for text in ("Package,Version\nx,1\n\nVersion;Name\n5.6.1;tint", "tint\u00a05.6.1\u00a0",
+                     "Product,artifactId,Version\nTint Pro,tint,5.6.1", "Name,Package ID,Version\nx,tint,5.6.1",
+                     "Affected packages\ntint 5.6.1 # see x, y", "Scope,Package,Version\n@acme,@acme/hue,4.1.1",
+                     "| # | Package | Version |\n| 1 | x<br>tint | 5.6.1 |", "#,Package,Version\n1,tint,5.6.1",
+                     "Advisory,Package,Version\nIssue #656,tint,5.6.1",
+                     "CVE\tPackage\tSeverity\tVersion\n\ttint\thigh\t5.6.1",
+                     "```csv\nOur list,,\nPackage,Version,Date\ntint,5.6.1,\n```",
+                     "Package,Version\nx,1\n\ny@6.2.2, tint@5.6.1"):
             self.assertEqual(self.products("--list", self.write("bad", text)), (["shop"], []), text)
 
     def test_the_command_line_takes_what_a_list_does(self):

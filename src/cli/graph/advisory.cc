@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::size_t kMostShownBytes = 80;
 constexpr std::size_t kMostVersions = 4096;  // More versions of one package count as a range.
+constexpr std::size_t kMostVersionBytes = 256;
 constexpr std::size_t kMostWordsOfName = 16;
 constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kBetweenWords = " \t,;|\"'`()";
@@ -50,6 +51,7 @@ bool is_date(std::string_view word) {
 
 // Whatever else begins with a digit, such as 5.6.0/5.6.1, may stand for more than one version.
 bool is_one_version(std::string_view word) {
+  if (word.size() > kMostVersionBytes) return false;
   return is_plain_version(word) && word.find("..") == std::string_view::npos && !is_date(word) &&
          lower(word).find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz.+-~_:!@#^") ==
              std::string::npos &&
@@ -156,6 +158,10 @@ bool begins_name(std::string_view word) {
           !is_among(word, kFillers));
 }
 
+bool is_name_with_version(std::string_view word) {
+  return begins_name(word) && word.find('@', 1) != std::string_view::npos;
+}
+
 Result<std::vector<Advisory::Entry>> entries_of(const std::vector<Named>& all) {
   std::vector<Advisory::Entry> out;
   for (const Named& one : all) {
@@ -201,14 +207,11 @@ Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
 
 Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line, bool begins_block) {
   const bool is_rule = line.find_first_not_of("-=:|+ ") == std::string_view::npos;
-  if (is_rule) return std::vector<Entry>();
+  if (is_rule || line.starts_with("```")) return std::vector<Entry>();
   auto header = AdvisoryColumns::of(line);
   if (!header) return header.error();
-  if (!*header) {
-    has_entries_ = true;
-    return columns_ ? read_row(line) : read_words(line);
-  }
-  if (!begins_block && has_entries_ && !(columns_ && columns_->titles == (*header)->titles)) {
+  if (!*header) return columns_ ? read_row(line) : read_words(line);
+  if (!begins_block && columns_ && columns_->titles != (*header)->titles) {
     return bad_input(
         "this may be a row or the header of another table: reword the row, or put an empty line "
         "before the header");
@@ -231,9 +234,15 @@ Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) c
   const bool has_purl = !columns_->name || at(columns_->purl).find("pkg:") != std::string::npos;
   const std::string cell = at(has_purl ? columns_->purl : columns_->name);
   std::vector<std::string_view> names = words_in(cell);
-  if (names.empty()) return read_words(line);
+  const std::string own_versions = at(columns_->version);
+  if (names.empty() && !own_versions.empty()) {
+    return bad_input("the row has a version and no name: repeat the name in each row");
+  }
+  if (names.empty() || std::ranges::any_of(words_in(own_versions), is_name_with_version)) {
+    return read_words(line);
+  }
   if (names.size() > kMostWordsOfName) return bad_input("too many names: give each a row");
-  std::string versions = at(columns_->version) + (columns_->bound ? " *" : "");
+  std::string versions = own_versions + (columns_->bound ? " *" : "");
   // A row has more fields than the header if the separator also stands between its versions.
   const std::size_t next = columns_->version ? *columns_->version + 1 : columns_->titles.size();
   for (std::size_t i = columns_->titles.size(); i < fields->size(); ++i) {
@@ -247,7 +256,8 @@ Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) c
                 names.end());
     if (can_be_name(cell)) names.emplace_back(cell);
   }
-  const std::string group = has_purl ? "" : at(columns_->scope);
+  const bool has_group = has_purl || cell.find_first_of("/:") != std::string::npos;
+  const std::string group = has_group ? "" : at(columns_->scope);
   const std::vector<std::string_view> groups = words_in(group);
   const std::string prefix = groups.empty() ? "" : std::string(groups[0]) + "/";
   std::vector<Named> all;

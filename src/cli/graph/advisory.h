@@ -33,7 +33,6 @@ class Advisory {
   Result<std::vector<Entry>> read_row(std::string_view line) const;
 
   std::optional<AdvisoryColumns> columns_;
-  bool has_entries_ = false;
 };
 
 }  // namespace steward::cli

@@ -36,14 +36,31 @@ std::vector<std::string> words_of_title(std::string_view title) {
   return {words.begin(), words.end()};
 }
 
-Fit fit_of(std::string_view title) {
+// A word may have an ending, as in "fixed" or "versions". With a hyphen it may be a package.
+bool has_stem(const std::vector<std::string>& words,
+              std::initializer_list<std::string_view> stems) {
+  return std::ranges::any_of(words, [&stems](const std::string& word) {
+    return word.find('-') == std::string::npos &&
+           std::ranges::any_of(stems, [&word](auto stem) { return word.starts_with(stem); });
+  });
+}
+
+// "Package" is a surer title than "Name" or "Module", and those are surer than "Package size".
+Fit fit_as_name(const std::vector<std::string>& words, bool is_bad) {
+  const bool is_plain = words.size() == 1 || is_bad || has_stem(words, {"name", "id"}) ||
+                        std::ranges::any_of(words, accountability::is_ecosystem);
+  if (has_stem(words, {"package", "artifact"})) return {Role::kName, is_plain ? 2 : 0};
+  if (has_stem(words, {"component", "library", "module", "dependency", "product"})) {
+    return {Role::kName, is_plain ? 1 : 0};
+  }
+  return words.size() == 1 && has_stem(words, {"name"}) ? Fit{Role::kName, 1} : Fit{};
+}
+
+// Where spaces separate the titles, "Affected packages" is a heading and not two columns.
+Fit fit_of(std::string_view title, char separator) {
   const std::vector<std::string> words = words_of_title(title);
-  // A word may have an ending, as in "fixed" or "versions". With a hyphen it may be a package.
   const auto has = [&words](std::initializer_list<std::string_view> stems) {
-    return std::ranges::any_of(words, [&stems](const std::string& word) {
-      return word.find('-') == std::string::npos &&
-             std::ranges::any_of(stems, [&word](auto stem) { return word.starts_with(stem); });
-    });
+    return has_stem(words, stems);
   };
   const bool is_bad =
       has({"affected", "vulnerable", "bad", "compromised", "malicious", "infected"});
@@ -60,14 +77,11 @@ Fit fit_of(std::string_view title) {
     return {Role::kBound};
   }
   if (is_of_versions) return {Role::kVersion, is_bad ? 2 : has({"version"}) ? 1 : 0};
-  if (is_bad && words.size() == 1) return {Role::kVersion, 1};
+  if (is_bad && words.size() == 1 && separator != ' ') return {Role::kVersion, 1};
   if (has({"purl"}) || (has({"package"}) && has({"url"}))) return {Role::kPurl};
   if (has({"namespace", "scope", "group"})) return {Role::kScope};
   if (has({"type", "manager", "ecosystem", "registry", "url", "link"})) return {};
-  if (has({"package", "component", "artifact", "library", "module", "dependency", "product"})) {
-    return {Role::kName, has({"name"}) || is_bad || words.size() == 1 ? 1 : 0};
-  }
-  return words.size() == 1 && has({"name"}) ? Fit{Role::kName, 1} : Fit{};
+  return fit_as_name(words, is_bad);
 }
 
 // A header names no package and no version.
@@ -99,7 +113,7 @@ Result<std::optional<AdvisoryColumns>> AdvisoryColumns::of(std::string_view line
   if (columns.titles.size() == 1 && !accountability::is_same_word(line, "purl")) return none;
   std::map<Role, std::multimap<int, std::size_t, std::greater<>>> ranked;
   for (std::size_t i = 0; i < columns.titles.size(); ++i) {
-    const Fit fit = fit_of(columns.titles[i]);
+    const Fit fit = fit_of(columns.titles[i], columns.separator);
     ranked[fit.role].emplace(fit.rank, i);
   }
   const bool has_versions = ranked.contains(Role::kVersion) || ranked.contains(Role::kBound) ||

@@ -63,7 +63,7 @@ TEST(Advisory, ChoosesAmongColumnsOrRefuses) {
   EXPECT_EQ(bad_in("Package,Version\n\"t, u\",5"), "t=5 u=5 t, u=5");
   EXPECT_PRED_FORMAT2(testing::IsSubstring, R"("Version" and "Old version" are ambiguous)",
                       bad_in("Package,Version,Old version"));
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Package,Component,Version"));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Package,Artifact,Version"));
 }
 
 TEST(Advisory, TakesNoRowForAHeader) {

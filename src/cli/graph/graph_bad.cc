@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
 constexpr std::uint64_t kMaxEntryBytes = 4 * kMaxListBytes;  // with the name before each version
-constexpr std::string_view kNoBreakSpace = "\u00a0";
+constexpr std::string_view kSeparators = "\t,;|";
 
 // The names of clients and updates may hold anything.
 bool is_one_mark(const ItemNames& names, const std::string& line) {
@@ -43,10 +43,28 @@ void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad
 }
 
 std::string with_plain_spaces(std::string line) {
-  for (std::size_t at = 0; (at = line.find(kNoBreakSpace, at)) != std::string::npos;) {
-    line[at] = line[at + 1] = ' ';
+  for (const std::string_view space : {"\u00a0", "<br>", "<br/>", "<br />"}) {
+    for (std::size_t at = 0; (at = line.find(space, at)) != std::string::npos;) {
+      line.replace(at, space.size(), space.size(), ' ');
+    }
   }
   return line;
+}
+
+// In a table, # may also be a title or stand before a number, and the first cells may be empty.
+std::string_view without_comment(std::string_view whole) {
+  std::string_view line = trim(whole);
+  if (line.starts_with('#') && line.find_first_of(kSeparators) != 1) return {};
+  if (line.starts_with("#\t") && line.find('\t', 2) == std::string_view::npos) return {};
+  if (const std::size_t at = line.find(" #"); at != std::string_view::npos) {
+    const bool is_number = line.find_first_of("0123456789", at) == at + 2;
+    const bool is_cell = line.find_first_of(kSeparators) < at || is_number;
+    if (!is_cell || line.find_first_of(kSeparators, at) == std::string_view::npos) {
+      line = trim(line.substr(0, at));
+    }
+  }
+  return line.find('\t') == std::string_view::npos ? line
+                                                   : std::string_view(whole.begin(), line.end());
 }
 
 // A package's own name may hold anything too, so a whole line also counts if an item has that name.
@@ -116,10 +134,10 @@ Result<std::vector<ListLine>> read_list(const std::string& path) {
   std::vector<ListLine> lines;
   std::size_t number = 0;
   for (std::string_view rest = *text; !rest.empty();) {
-    const std::string_view line = trim(take_until(rest, '\n'));
+    const std::string_view line = without_comment(take_until(rest, '\n'));
     ++number;
-    if (line.empty() || line[0] == '#' || line.starts_with("sep=")) continue;
-    lines.push_back({number, std::string(trim(line.substr(0, line.find(" #"))))});
+    if (line.empty() || line.starts_with("sep=")) continue;
+    lines.push_back({number, std::string(line)});
   }
   if (lines.empty()) return bad_input(path + " lists nothing");
   return lines;

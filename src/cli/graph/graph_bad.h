@@ -53,7 +53,7 @@ struct ListLine {
   std::string text;
 };
 
-// Trimmed, without empty ones and comments.
+// The lines are trimmed, except for the tabs before a row. Empty ones and comments are left out.
 Result<std::vector<ListLine>> read_list(const std::string& path);
 
 }  // namespace steward::cli
