@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
-#include <ranges>
+#include <span>
 
 #include "accountability/alias.h"
 #include "accountability/catalogue.h"
@@ -38,7 +37,7 @@ bool is_among(std::string_view word, const Words& words) {
 // 2.0-2.14.1 or 2.0-beta9-2.14.1, and not Debian's 5.6.0-0.2.
 bool is_span(std::string_view version) {
   const std::vector<std::string_view> parts = parts_of(version, "-~");
-  return std::ranges::any_of(parts | std::views::drop(1), [&parts](std::string_view last) {
+  return std::ranges::any_of(std::span(parts).subspan(1), [&parts](std::string_view last) {
     return is_plain_version(last) && last.find('.') != std::string_view::npos &&
            compare_versions("", parts[0], last) < 0;
   });
@@ -61,22 +60,25 @@ bool is_one_version(std::string_view word) {
 // Letters of any script may stand in a name. Typographic punctuation, symbols and emoji may not,
 // and in UTF-8 they begin with these bytes.
 bool has_symbol(std::string_view name) {
-  return name.find_first_of("\xc2\xe2\xef\xf0") != name.npos || name.find("\xe3\x80") != name.npos;
+  return name.find_first_of("\xc2\xe2\xef\xf0") != std::string_view::npos ||
+         name.find("\xe3\x80") != std::string_view::npos;
 }
 
 bool can_be_name(std::string_view name) {
   if (name.size() > kMaxNameBytes) return false;
   if (const auto cpe = parse_cpe(name)) return !cpe->name.ends_with('*');
   if (parse_purl(name) || parse_checksum(name)) return true;
-  const auto has = [name](std::string_view part) { return name.find(part) != name.npos; };
+  const auto has = [name](std::string_view part) {
+    return name.find(part) != std::string_view::npos;
+  };
   const bool has_letter = std::ranges::any_of(lower(name), [](char c) {
     return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
   });
-  return has_letter && name.find_first_of("!$&*<=>?[\\]^{}") == name.npos &&
+  return has_letter && name.find_first_of("!$&*<=>?[\\]^{}") == std::string_view::npos &&
          clean_name(name) == name && !has("://") && !has_symbol(name) && !name.ends_with('.') &&
          !name.starts_with('-') &&
-         !(name.starts_with('v') && name.find_first_not_of("v0123456789.") == name.npos &&
-           has("."));
+         !(name.starts_with('v') &&
+           name.find_first_not_of("v0123456789.") == std::string_view::npos && has("."));
 }
 
 // One package, and what is said of its versions.
@@ -135,7 +137,8 @@ std::vector<std::string_view> words_in(std::string_view text) {
   for (std::size_t open = text.find('('); open != std::string_view::npos;
        open = text.find('(', open + 1)) {
     const std::string_view inside = text.substr(open, text.find_first_of(" ()", open + 1) - open);
-    if (inside.find(',') != std::string_view::npos && !inside.ends_with(',')) words.push_back("*");
+    if (inside.find(',') != std::string_view::npos && !inside.ends_with(','))
+      words.emplace_back("*");
   }
   return words;
 }
@@ -143,9 +146,13 @@ std::vector<std::string_view> words_in(std::string_view text) {
 // 7zip-bin and v8-compile-cache begin as versions do.
 bool has_word_and_no_dot(std::string_view word) {
   const std::string name = lower(split_version(word).name);
-  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
-  return name.find('.') == std::string::npos &&
-         !std::ranges::search_n(name, 3, true, {}, is_letter).empty();
+  if (name.find('.') != std::string::npos) return false;
+  std::size_t letters = 0;
+  for (const char c : name) {
+    letters = c >= 'a' && c <= 'z' ? letters + 1 : 0;
+    if (letters == 3) return true;
+  }
+  return false;
 }
 
 bool begins_name(std::string_view word) {
@@ -160,6 +167,13 @@ bool begins_name(std::string_view word) {
 
 bool is_name_with_version(std::string_view word) {
   return begins_name(word) && word.find('@', 1) != std::string_view::npos;
+}
+
+// Moves the words after the first that are no names to the end of `versions`.
+void move_versions(std::vector<std::string_view>& words, std::string& versions) {
+  const auto rest = std::stable_partition(words.begin() + 1, words.end(), begins_name);
+  for (const std::string_view word : std::span(rest, words.end())) (versions += " ") += word;
+  words.erase(rest, words.end());
 }
 
 Result<std::vector<Advisory::Entry>> entries_of(const std::vector<Named>& all) {
@@ -195,7 +209,8 @@ Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
     const bool is_advisory =
         word.starts_with("CVE-") || word.starts_with("GHSA-") || word.starts_with("MAL-");
     const bool is_opening = is_heading || is_among(word, kFillers) || is_list_number(word, line);
-    if (is_advisory || (all.empty() ? is_opening : word.find("://") != word.npos)) continue;
+    if (is_advisory || (all.empty() ? is_opening : word.find("://") != std::string_view::npos))
+      continue;
     const bool is_name = all.empty() || begins_name(word);
     if (!is_name) all.back().add(word);
     if (is_name || may_also_be_name(word, line)) all.emplace_back(word);
@@ -249,11 +264,7 @@ Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) c
     versions += " " + (*fields)[next + i - columns_->titles.size()];
   }
   if (names.size() > 1) {
-    for (const std::string_view word : names | std::views::drop(1)) {
-      if (!begins_name(word)) (versions += " ") += word;
-    }
-    names.erase(std::remove_if(names.begin() + 1, names.end(), std::not_fn(begins_name)),
-                names.end());
+    move_versions(names, versions);
     if (can_be_name(cell)) names.emplace_back(cell);
   }
   const bool has_group = has_purl || cell.find_first_of("/:") != std::string::npos;

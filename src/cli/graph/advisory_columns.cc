@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "accountability/alias.h"
 #include "accountability/catalogue.h"
 #include "accountability/plain_text.h"
 #include "accountability/version.h"
@@ -47,6 +48,11 @@ bool has_stem(const std::vector<std::string>& words,
 
 // "Package" is a surer title than "Name" or "Module", and those are surer than "Package size".
 Fit fit_as_name(const std::vector<std::string>& words, bool is_bad) {
+  if (has_stem(words, {"purl"}) || (has_stem(words, {"package"}) && has_stem(words, {"url"}))) {
+    return {Role::kPurl};
+  }
+  if (has_stem(words, {"namespace", "scope", "group"})) return {Role::kScope};
+  if (has_stem(words, {"type", "manager", "ecosystem", "registry", "url", "link"})) return {};
   const bool is_plain = words.size() == 1 || is_bad || has_stem(words, {"name", "id"}) ||
                         std::ranges::any_of(words, accountability::is_ecosystem);
   if (has_stem(words, {"package", "artifact"})) return {Role::kName, is_plain ? 2 : 0};
@@ -76,11 +82,9 @@ Fit fit_of(std::string_view title, char separator) {
        has({"first", "last", "min", "max", "start", "end", "from", "since", "until"}))) {
     return {Role::kBound};
   }
-  if (is_of_versions) return {Role::kVersion, is_bad ? 2 : has({"version"}) ? 1 : 0};
+  if (is_of_versions && is_bad) return {Role::kVersion, 2};
+  if (is_of_versions) return {Role::kVersion, static_cast<int>(has({"version"}))};
   if (is_bad && words.size() == 1 && separator != ' ') return {Role::kVersion, 1};
-  if (has({"purl"}) || (has({"package"}) && has({"url"}))) return {Role::kPurl};
-  if (has({"namespace", "scope", "group"})) return {Role::kScope};
-  if (has({"type", "manager", "ecosystem", "registry", "url", "link"})) return {};
   return fit_as_name(words, is_bad);
 }
 

@@ -29,17 +29,19 @@ bool is_one_mark(const ItemNames& names, const std::string& line) {
          std::ranges::any_of(std::array{"client:", "corrupt:", "cleared:"}, begins_line);
 }
 
-// Returns false if the graph has nothing of that name.
-bool add_marks(const ItemNames& names, const std::string& name, Bad& bad) {
-  const std::vector<Mark> found = names.marks_if_there(name);
-  bad.marks.insert(bad.marks.end(), found.begin(), found.end());
-  return !found.empty();
-}
-
 void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad) {
   for (auto& [item, reason] : names.near_matches(name)) {
     bad.near.try_emplace(item, Bad::Near{clean_name(name), std::move(reason)});
   }
+}
+
+void mark_entry(const ItemNames& names, const Advisory::Entry& entry, Bad& bad) {
+  const auto& [name, was_range] = entry;
+  const std::vector<Mark> found = names.marks_if_there(name);
+  if (found.empty()) return bad.absent.push_back({clean_name(name), names.versions_of(name)});
+  bad.marks.insert(bad.marks.end(), found.begin(), found.end());
+  note_near_matches(names, name, bad);
+  if (was_range) process::remark("{}: a range counts as all its versions\n", clean_name(name));
 }
 
 std::string with_plain_spaces(std::string line) {
@@ -91,26 +93,22 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
     if (!entries) {
       return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
     }
-    for (const auto& [name, was_range] : *entries) {
+    for (const Advisory::Entry& entry : *entries) {
+      const std::string& name = entry.name;
       if ((entry_bytes += name.size()) > kMaxEntryBytes) {
         return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
       }
       if (!done.insert(name).second) continue;
       if (done.size() == 1) bad.first_listed = clean_name(name);
-      if (!add_marks(names, name, bad)) {
-        bad.absent.push_back({clean_name(name), names.versions_of(name)});
-        continue;
-      }
-      note_near_matches(names, name, bad);
-      if (was_range) process::remark("{}: a range counts as all its versions\n", clean_name(name));
+      mark_entry(names, entry, bad);
     }
   }
   if (done.empty()) return bad_input(path + " lists nothing");
   bad.listed = done.size();
   bad.reading = names.are_of_packages() ? advisory.reading() : "one mark a line";
   // Those first of which other versions are there.
-  std::ranges::stable_partition(bad.absent,
-                                [](const Bad::Absent& one) { return !one.versions.empty(); });
+  std::stable_partition(bad.absent.begin(), bad.absent.end(),
+                        [](const Bad::Absent& one) { return !one.versions.empty(); });
   return {};
 }
 
