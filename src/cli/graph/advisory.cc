@@ -169,6 +169,20 @@ bool is_name_with_version(std::string_view word) {
   return begins_name(word) && word.find('@', 1) != std::string_view::npos;
 }
 
+std::string cell_at(const std::vector<std::string>& fields, AdvisoryColumns::Column column) {
+  return column && *column < fields.size() ? fields[*column] : "";
+}
+
+// A row has more fields than the header if the separator also stands between its versions.
+std::string versions_in(const std::vector<std::string>& fields, const AdvisoryColumns& columns) {
+  std::string versions = cell_at(fields, columns.version) + (columns.bound ? " *" : "");
+  const std::size_t next = columns.version ? *columns.version + 1 : columns.titles.size();
+  for (std::size_t i = columns.titles.size(); i < fields.size(); ++i) {
+    versions += " " + fields[next + i - columns.titles.size()];
+  }
+  return versions;
+}
+
 // Moves the words after the first that are no names to the end of `versions`.
 void move_versions(std::vector<std::string_view>& words, std::string& versions) {
   const auto rest = std::stable_partition(words.begin() + 1, words.end(), begins_name);
@@ -243,9 +257,7 @@ std::string Advisory::reading() const {
 Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) const {
   const auto fields = fields_of(line, columns_->separator);
   if (!fields) return read_words(line);
-  const auto at = [&](std::optional<std::size_t> i) {
-    return i && *i < fields->size() ? (*fields)[*i] : "";
-  };
+  const auto at = [&fields](AdvisoryColumns::Column column) { return cell_at(*fields, column); };
   const bool has_purl = !columns_->name || at(columns_->purl).find("pkg:") != std::string::npos;
   const std::string cell = at(has_purl ? columns_->purl : columns_->name);
   std::vector<std::string_view> names = words_in(cell);
@@ -257,12 +269,7 @@ Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) c
     return read_words(line);
   }
   if (names.size() > kMostWordsOfName) return bad_input("too many names: give each a row");
-  std::string versions = own_versions + (columns_->bound ? " *" : "");
-  // A row has more fields than the header if the separator also stands between its versions.
-  const std::size_t next = columns_->version ? *columns_->version + 1 : columns_->titles.size();
-  for (std::size_t i = columns_->titles.size(); i < fields->size(); ++i) {
-    versions += " " + (*fields)[next + i - columns_->titles.size()];
-  }
+  std::string versions = versions_in(*fields, *columns_);
   if (names.size() > 1) {
     move_versions(names, versions);
     if (can_be_name(cell)) names.emplace_back(cell);
