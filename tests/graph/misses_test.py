@@ -56,8 +56,36 @@ class Lists(MissesCase):
                      "Advisory,Package,Version\nIssue #656,tint,5.6.1",
                      "CVE\tPackage\tSeverity\tVersion\n\ttint\thigh\t5.6.1",
                      "```csv\nOur list,,\nPackage,Version,Date\ntint,5.6.1,\n```",
-                     "Package,Version\nx,1\n\ny@6.2.2, tint@5.6.1"):
+                     "Package,Version\nx,1\n\ny@6.2.2, tint@5.6.1",
+                     "```tint@5.6.1\nx@1```", "x@1\n```tint@5.6.1```",
+                     "Issue,Package,Version\nGHSA-1,x,1\n#656,tint,5.6.1",
+                     "Source,Package,Version\nSlack #security,tint,5.6.1",
+                     "tint,5.6.1 # hijacked, see the advisory.",
+                     "NAME,VERSION,PACKAGETYPE\ntint,5.6.1,library",
+                     "Package-Name,Version,Product\ntint,5.6.1,Storefront",
+                     "Package,Affected-versions,Current version\ntint,5.6.1,5.6.2",
+                     "ID      Severity Package Version\nMAL-1   high     tint    5.6.1",
+                     "Ecosystem\tPackage\tVersion\nnpm\t\ttint\t5.6.1"):
             self.assertEqual(self.products("--list", self.write("bad", text)), (["shop"], []), text)
+
+    def test_a_name_that_a_misread_table_would_hide_is_possibly_affected(self):
+        self.load("lock.json")
+        for text, line in (("x@1\ntint (malicious package, no fix)\ny@2", 2),
+                           ("x@1\ntint - package not patched", 2),
+                           ("Name,Version,Package ID\ntint,5.6.1,PKG-0042", 2),
+                           ("Compromised packages and versions\ntint@5.6.1, x@1", 2),
+                           ("Ecosystem,Package,Version\nnpm,x,1\n\ntint@5.6.1, y@2", 4),
+                           ("Package,Version\nx,1\n\ny 2.0, tint 5.6.1", 4)):
+            bad = self.write("bad", text)
+            self.assertEqual(self.products("--list", bad), ([], ["shop"]), text)
+            self.assertIn(f"line {line} has this name",
+                          self.ask_json("impact", "--list", bad)["possibly_affected"][0]["reason"])
+
+    def test_prose_and_other_versions_raise_no_doubt(self):
+        self.load("lock.json")
+        for text in ("Package,Version,Note\nx,5.6.1,it imitates tint", "Package,Version,Imitates\nx,1,tint",
+                     "Package,Version,Fixed\ntint,5.6.0,tint@5.6.1", "x@1\n# tint@5.6.1", "x@1\n#tint"):
+            self.assertEqual(self.products("--list", self.write("bad", text)), ([], []), text)
 
     def test_the_command_line_takes_what_a_list_does(self):
         self.load("lock.json")

@@ -20,6 +20,7 @@ constexpr std::size_t kMostShownBytes = 80;
 constexpr std::size_t kMostVersions = 4096;  // More versions of one package count as a range.
 constexpr std::size_t kMostVersionBytes = 256;
 constexpr std::size_t kMostWordsOfName = 16;
+constexpr std::size_t kMostMentions = 4096;  // in one line
 constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kBetweenWords = " \t,;|\"'`()";
 constexpr std::string_view kRangeWords[] = {
@@ -102,8 +103,11 @@ class Named {
     }
   }
 
+  const std::string& name() const { return name_; }
+  bool has_versions() const { return is_range_ || !versions_.empty(); }
+
   Status add_to(std::vector<Advisory::Entry>& out) const {
-    const bool is_cut_off = awaits_version_ && !is_range_ && versions_.empty();
+    const bool is_cut_off = awaits_version_ && !has_versions();
     if (is_cut_off || !can_be_name(name_)) {
       return bad_input(fmt::format(
           "\"{}{}\" cannot be the name of a package: correct the line, or begin it with #",
@@ -232,11 +236,38 @@ Result<std::vector<Advisory::Entry>> read_words(std::string_view line) {
   return entries_of(all);
 }
 
+// A cell of one word may be a name to which the versions of its row belong. In a longer text, only
+// a word with a version counts as a name.
+std::vector<Named> named_in_cell(std::string_view cell,
+                                 std::span<const std::string_view> versions) {
+  std::vector<Named> all;
+  const std::vector<std::string_view> words = words_in(cell);
+  for (const std::string_view word : words) {
+    if (begins_name(word) && !is_ecosystem(word)) {
+      all.emplace_back(word);
+    } else if (!all.empty() && is_plain_version(word)) {
+      all.back().add(word);
+    }
+  }
+  if (words.size() > 1) {
+    std::erase_if(all, [](const Named& one) { return !one.has_versions(); });
+  } else if (!all.empty() && !all[0].has_versions() && versions.size() <= kMostWordsOfName) {
+    for (const std::string_view version : versions) all[0].add(version);
+  }
+  return all;
+}
+
+// Markdown's fence around code, perhaps with the name of a language.
+bool is_fence(std::string_view line) {
+  return line.starts_with("```") &&
+         lower(line).find_first_not_of("abcdefghijklmnopqrstuvwxyz", 3) == std::string::npos;
+}
+
 }  // namespace
 
 Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line, bool begins_block) {
   const bool is_rule = line.find_first_not_of("-=:|+ ") == std::string_view::npos;
-  if (is_rule || line.starts_with("```")) return std::vector<Entry>();
+  if (is_rule || is_fence(line)) return std::vector<Entry>();
   auto header = AdvisoryColumns::of(line);
   if (!header) return header.error();
   if (!*header) return columns_ ? read_row(line) : read_words(line);
@@ -249,13 +280,38 @@ Result<std::vector<Advisory::Entry>> Advisory::read(std::string_view line, bool 
   return std::vector<Entry>();
 }
 
+std::vector<std::string> Advisory::mentions(std::string_view line) const {
+  if (!columns_ || is_fence(line)) return {};
+  const auto fields = columns_->cells_of(line);
+  if (!fields) return {};
+  if (*fields == columns_->titles) {
+    const std::vector<std::string_view> words = words_in(line);
+    if (words.empty() || AdvisoryColumns::is_title(words[0])) return {};
+    return {std::string(words[0])};
+  }
+  const std::string name = cell_at(*fields, columns_->name);
+  const std::string versions = versions_in(*fields, *columns_);
+  const std::vector<std::string_view> version_words = words_in(versions);
+  std::vector<Entry> entries;
+  for (std::size_t i = 0; i < fields->size(); ++i) {
+    if (i == columns_->name || i == columns_->purl || i == columns_->scope) continue;
+    for (const Named& one : named_in_cell((*fields)[i], version_words)) {
+      // What cannot be a name is left out.
+      if (one.name() != name && entries.size() < kMostMentions) (void)one.add_to(entries);
+    }
+  }
+  std::vector<std::string> names(entries.size());
+  std::ranges::transform(entries, names.begin(), &Entry::name);
+  return names;
+}
+
 std::string Advisory::reading() const {
   return columns_ ? columns_->describe() : "names, each with the versions that follow it";
 }
 
 // A cell with several words may be one name or several, so it counts as both.
 Result<std::vector<Advisory::Entry>> Advisory::read_row(std::string_view line) const {
-  const auto fields = fields_of(line, columns_->separator);
+  const auto fields = columns_->cells_of(line);
   if (!fields) return read_words(line);
   const auto at = [&fields](AdvisoryColumns::Column column) { return cell_at(*fields, column); };
   const bool has_purl = !columns_->name || at(columns_->purl).find("pkg:") != std::string::npos;

@@ -26,6 +26,10 @@ class Advisory {
   // an empty line or a comment, which `begins_block` says.
   Result<std::vector<Entry>> read(std::string_view line, bool begins_block = false);
 
+  // Returns what else may be a bad package in the line that was read last, in case its table was
+  // misunderstood: a name in another column, or the first word of a header.
+  std::vector<std::string> mentions(std::string_view line) const;
+
   // How the lines were read, as in "a table with names in ...".
   std::string reading() const;
 

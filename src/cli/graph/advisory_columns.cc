@@ -24,6 +24,10 @@ struct Fit {
   int rank = 0;
 };
 
+// Most words with a hyphen are packages, but these are titles.
+constexpr std::string_view kHyphenatedTitles[] = {"package-name", "package-version",
+                                                  "affected-version", "affected-versions"};
+
 // The words of a title in lower case, as of "Package name", package_name or packageName.
 std::vector<std::string> words_of_title(std::string_view title) {
   const auto is_small = [](char c) { return c >= 'a' && c <= 'z'; };
@@ -33,6 +37,7 @@ std::vector<std::string> words_of_title(std::string_view title) {
     spaced += c;
   }
   spaced = accountability::lower(spaced);
+  if (std::ranges::count(kHyphenatedTitles, spaced) > 0) std::ranges::replace(spaced, '-', ' ');
   const std::vector<std::string_view> words = accountability::parts_of(spaced, " _*`()[]/:?");
   return {words.begin(), words.end()};
 }
@@ -46,13 +51,19 @@ bool has_stem(const std::vector<std::string>& words,
   });
 }
 
+// As in "Package type" or PACKAGETYPE.
+bool is_about_a_package(const std::vector<std::string>& words) {
+  return has_stem(words, {"type", "packagetype", "manager", "packagemanager", "ecosystem",
+                          "registry", "url", "link"});
+}
+
 // "Package" is a surer title than "Name" or "Module", and those are surer than "Package size".
 Fit fit_as_name(const std::vector<std::string>& words, bool is_bad) {
   if (has_stem(words, {"purl"}) || (has_stem(words, {"package"}) && has_stem(words, {"url"}))) {
     return {Role::kPurl};
   }
   if (has_stem(words, {"namespace", "scope", "group"})) return {Role::kScope};
-  if (has_stem(words, {"type", "manager", "ecosystem", "registry", "url", "link"})) return {};
+  if (is_about_a_package(words)) return {};
   const bool is_plain = words.size() == 1 || is_bad || has_stem(words, {"name", "id"}) ||
                         std::ranges::any_of(words, accountability::is_ecosystem);
   if (has_stem(words, {"package", "artifact"})) return {Role::kName, is_plain ? 2 : 0};
@@ -110,7 +121,7 @@ Result<std::optional<AdvisoryColumns>> AdvisoryColumns::of(std::string_view line
   if (const std::size_t at = line.find_first_of("\t;,|"); at != std::string_view::npos) {
     columns.separator = line[at];
   }
-  auto titles = accountability::fields_of(line, columns.separator);
+  auto titles = columns.cells_of(line);
   if (!titles || has_data(line)) return none;
   columns.titles = std::move(*titles);
   // A package may have the word in its name.
@@ -140,6 +151,21 @@ Result<std::optional<AdvisoryColumns>> AdvisoryColumns::of(std::string_view line
     *column = best;
   }
   return std::optional(std::move(columns));
+}
+
+bool AdvisoryColumns::is_title(std::string_view word) {
+  return fit_of(word, ',').role != Role::kNone || is_about_a_package(words_of_title(word));
+}
+
+Result<std::vector<std::string>> AdvisoryColumns::cells_of(std::string_view row) const {
+  auto cells = accountability::fields_of(row, separator);
+  if (!cells) return cells;
+  const auto is_filled = [](const std::string& cell) { return !cell.empty(); };
+  const bool is_aligned =
+      separator == ' ' || (separator == '\t' &&
+                           std::cmp_equal(std::ranges::count_if(*cells, is_filled), titles.size()));
+  if (is_aligned) std::erase(*cells, "");
+  return cells;
 }
 
 std::string AdvisoryColumns::describe() const {

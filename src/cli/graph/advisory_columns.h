@@ -18,6 +18,12 @@ struct AdvisoryColumns {
   // well.
   static Result<std::optional<AdvisoryColumns>> of(std::string_view line);
 
+  // Whether a word is usual as the title of a column.
+  static bool is_title(std::string_view word);
+
+  // Returns the cells of a row, without the empty ones that only align it.
+  Result<std::vector<std::string>> cells_of(std::string_view row) const;
+
   std::string describe() const;
 
   char separator = ' ';

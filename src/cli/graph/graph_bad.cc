@@ -21,6 +21,7 @@ namespace {
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
 constexpr std::uint64_t kMaxEntryBytes = 4 * kMaxListBytes;  // with the name before each version
 constexpr std::string_view kSeparators = "\t,;|";
+constexpr std::string_view kDecimalDigits = "0123456789";
 
 // The names of clients and updates may hold anything.
 bool is_one_mark(const ItemNames& names, const std::string& line) {
@@ -44,6 +45,14 @@ void mark_entry(const ItemNames& names, const Advisory::Entry& entry, Bad& bad) 
   if (was_range) process::remark("{}: a range counts as all its versions\n", clean_name(name));
 }
 
+void mark_mention(const ItemNames& names, const std::string& name, std::size_t line, Bad& bad) {
+  for (const ItemIndex item : names.items_called(name)) {
+    const Bad::Near near{clean_name(name),
+                         fmt::format("line {} has this name where no name was expected", line)};
+    if (bad.near.try_emplace(item, near).second) bad.marks.push_back(names.doubt_about(item));
+  }
+}
+
 std::string with_plain_spaces(std::string line) {
   for (const std::string_view space : {"\u00a0", "<br>", "<br/>", "<br />"}) {
     for (std::size_t at = 0; (at = line.find(space, at)) != std::string::npos;) {
@@ -53,17 +62,29 @@ std::string with_plain_spaces(std::string line) {
   return line;
 }
 
+// As in "#,Package" or "#656,tint".
+bool begins_row(std::string_view line) {
+  const std::size_t end = line.find_first_not_of(kDecimalDigits, 1);
+  return end != std::string_view::npos && end == line.find_first_of(kSeparators);
+}
+
+// Whether a row goes on after the # at `at`, as in "| # | Package |" or "Issue #656,tint,5.6.1".
+bool has_more_cells(std::string_view line, std::size_t at) {
+  const std::string_view rest = line.substr(at + 1);
+  const std::size_t separator = rest.find_first_of(kSeparators);
+  if (separator == std::string_view::npos) return false;
+  if (!rest.starts_with(' ') || trim(rest.substr(0, separator)).empty()) return true;
+  return line.find_first_of(kSeparators) < at &&
+         rest.find_first_of(kDecimalDigits) != std::string_view::npos;
+}
+
 // In a table, # may also be a title or stand before a number, and the first cells may be empty.
 std::string_view without_comment(std::string_view whole) {
   std::string_view line = trim(whole);
-  if (line.starts_with('#') && line.find_first_of(kSeparators) != 1) return {};
+  if (line.starts_with('#') && !begins_row(line)) return {};
   if (line.starts_with("#\t") && line.find('\t', 2) == std::string_view::npos) return {};
   if (const std::size_t at = line.find(" #"); at != std::string_view::npos) {
-    const bool is_number = line.find_first_of("0123456789", at) == at + 2;
-    const bool is_cell = line.find_first_of(kSeparators) < at || is_number;
-    if (!is_cell || line.find_first_of(kSeparators, at) == std::string_view::npos) {
-      line = trim(line.substr(0, at));
-    }
+    if (!has_more_cells(line, at + 1)) line = trim(line.substr(0, at));
   }
   return line.find('\t') == std::string_view::npos ? line
                                                    : std::string_view(whole.begin(), line.end());
@@ -93,15 +114,18 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
     if (!entries) {
       return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
     }
+    const std::vector<std::string> mentions = advisory.mentions(with_plain_spaces(line));
+    for (const Advisory::Entry& entry : *entries) entry_bytes += entry.name.size();
+    for (const std::string& name : mentions) entry_bytes += name.size();
+    if (entry_bytes > kMaxEntryBytes) {
+      return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
+    }
     for (const Advisory::Entry& entry : *entries) {
-      const std::string& name = entry.name;
-      if ((entry_bytes += name.size()) > kMaxEntryBytes) {
-        return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
-      }
-      if (!done.insert(name).second) continue;
-      if (done.size() == 1) bad.first_listed = clean_name(name);
+      if (!done.insert(entry.name).second) continue;
+      if (done.size() == 1) bad.first_listed = clean_name(entry.name);
       mark_entry(names, entry, bad);
     }
+    for (const std::string& name : mentions) mark_mention(names, name, number, bad);
   }
   if (done.empty()) return bad_input(path + " lists nothing");
   bad.listed = done.size();

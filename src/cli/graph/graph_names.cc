@@ -192,8 +192,7 @@ ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with
     std::ranges::copy(marks_of_party(MarkKind::kClientFrom, std::string(client), from),
                       std::back_inserter(marks));
   }
-  for (const auto& near : packages().find_near(name))
-    marks.push_back(doubtful(catalogue_.items[near.item].own));
+  for (const auto& near : packages().find_near(name)) marks.push_back(doubt_about(near.item));
   return marks;
 }
 

@@ -22,6 +22,9 @@ class ItemNames {
   // alike.
   Result<std::vector<accountability::ItemIndex>> find(const std::string& name) const;
 
+  // The same without a word; none if there is no such item.
+  std::vector<accountability::ItemIndex> items_called(const std::string& name) const;
+
   // What one says that somebody did:
   //   X                       only this is bad
   //   corrupt:X               and its client malicious from then on
@@ -31,6 +34,10 @@ class ItemNames {
   Result<std::vector<accountability::Mark>> find_marks(const std::vector<std::string>& texts) const;
   // The same of one, without a word; none if there is no such item or client.
   std::vector<accountability::Mark> marks_if_there(const std::string& text) const;
+
+  accountability::Mark doubt_about(accountability::ItemIndex item) const {
+    return accountability::doubtful(catalogue_.items[item].own);
+  }
 
   // The packages that a mark of this text makes doubtful, each with the reason.
   std::vector<accountability::PackageIndex::NearMatch> near_matches(std::string text) const;
@@ -55,7 +62,6 @@ class ItemNames {
 
   const accountability::PackageIndex& packages() const;
   const std::map<std::string, Items>& by_name() const;  // full and base names
-  Items items_called(const std::string& name) const;    // the newest first
   Marks marks_of_packages(const std::string& name, bool with_clients) const;
   Marks marks_of_client(accountability::MarkKind kind, const std::string& text) const;
   Marks marks_of_party(accountability::MarkKind kind, const std::string& name,
