@@ -12,6 +12,11 @@ from checks.tree import ROOT, Problems, git_files, lines_of, run_or_die
 
 LAST_UNLINTED_COMMIT = "0e40f3d"
 ALONE = ROOT / "build" / "alone"
+# Debian's default version runs every check on the system headers too, which takes most of its time.
+CLANG_TIDY = "clang-tidy-22"
+# In a test, the static analyzer would spend its whole budget inside GoogleTest's assertions.
+SHALLOW_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
+PROGRESS_EVERY_FILES = 20
 
 # Older scripts that pass too.
 TYPED_PYTHON = ["tools/growth", "tools/demolib/growth.py", "tools/demolib/peers.py",
@@ -90,8 +95,11 @@ def prepare_alone() -> None:
 def tidy(path: Path) -> list[tuple[str, str, str]]:
     # Older headers are not linted, so each file answers for itself only. A header has no command of
     # its own and borrows a neighbour's. Flags that only g++ knows are no reason to complain.
-    command = ["clang-tidy", "-p", str(ALONE), "--quiet", "--header-filter=^$", "--extra-arg=-w",
-               f"--extra-arg=-isystem{ALONE}/generated", str(path)]
+    flags = ["-w", f"-isystem{ALONE}/generated"]
+    if path.name.endswith("_test.cc"):
+        flags += SHALLOW_ANALYSIS
+    command = [CLANG_TIDY, "-p", str(ALONE), "--quiet", "--header-filter=^$",
+               *(f"--extra-arg={flag}" for flag in flags), str(path)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     found = re.findall(rf"^{re.escape(str(ROOT))}/(.+?):(\d+):\d+: (?:error|warning): (.*)",
                        done.stdout, re.MULTILINE)
@@ -105,7 +113,9 @@ def check_tidy(most: int | None, problems: Problems) -> None:
     chosen = new[:most]
     prepare_alone()
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for found in pool.map(tidy, chosen):
+        for count, found in enumerate(pool.map(tidy, chosen), 1):
             for path, line, what in found:
                 problems.add(path, line, what)
+            if count % PROGRESS_EVERY_FILES == 0:
+                print(f"check: clang-tidy has finished {count} of {len(chosen)} files", flush=True)
     print(f"check: clang-tidy looked at {len(chosen)} of {len(new)} new files")
