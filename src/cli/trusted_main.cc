@@ -7,6 +7,7 @@
 #include "trusted/node.h"
 
 // For jemalloc, as in main.cc.
+// NOLINTNEXTLINE(misc-use-internal-linkage): jemalloc looks for this symbol.
 const char* malloc_conf = "narenas:2,dirty_decay_ms:1000";
 
 namespace {

@@ -84,6 +84,7 @@ void EpochWatch::disconnected(ServerId server) {
 std::vector<epochs::Member> EpochWatch::on_tick() {
   const epochs::Epoch& now = chain_.current();
   std::vector<epochs::Member> asked;
+  asked.reserve(ahead_.size());
   for (const ServerId server : ahead_) asked.push_back(now.member(server));
   const bool is_served = is_confirmed();
   if (is_in_doubt()) ++ticks_in_doubt_;

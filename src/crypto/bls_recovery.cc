@@ -47,7 +47,7 @@ std::optional<Scalar> open_part(const BlsPublicKey& key, const Recovery& recover
   const std::optional<G1> r = decode_g1(part.substr(0, kG1Bytes));
   const std::optional<Scalar> ciphertext = Scalar::decode(part.substr(kG1Bytes));
   if (!r || !in_group(*r) || !ciphertext) return std::nullopt;
-  const Scalar blinded = *ciphertext - part_pad(key, recovery, {helper, *r, multiple(*r, secret)});
+  Scalar blinded = *ciphertext - part_pad(key, recovery, {helper, *r, multiple(*r, secret)});
   const G2 expected =
       sum(key.parts().share_keys[helper], committed_subshares(key, recovery.deals, helper));
   if (!equal(multiple(generator_g2(), blinded), expected)) return std::nullopt;

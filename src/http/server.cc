@@ -11,6 +11,7 @@
 #include <boost/beast/http/write.hpp>
 #include <deque>
 #include <thread>
+#include <tuple>
 
 #include "net/listen.h"
 
@@ -53,7 +54,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
   void close() {
     error_code ignored;
-    socket_.close(ignored);
+    std::ignore = socket_.close(ignored);
   }
 
  private:

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <list>
+#include <system_error>
 
 namespace steward::http {
 namespace {
@@ -19,6 +20,7 @@ using ::testing::StartsWith;
 class Caller {
  public:
   explicit Caller(std::uint16_t port) : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
+    if (socket_ < 0) throw std::system_error(errno, std::generic_category(), "socket");
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "common/log.h"
@@ -81,8 +82,8 @@ std::optional<std::string> AddressWatch::find_lost_address() const {
     const ip::tcp::endpoint any_port(address, 0);
     ip::tcp::socket probe(context_);
     boost::system::error_code error;
-    probe.open(any_port.protocol(), error);
-    if (!error) probe.bind(any_port, error);
+    std::ignore = probe.open(any_port.protocol(), error);
+    if (!error) std::ignore = probe.bind(any_port, error);
     if (error != boost::system::errc::address_not_available) continue;
     return fmt::format(
         "this machine no longer has the address {}, so nobody can connect to this "

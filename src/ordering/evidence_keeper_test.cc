@@ -38,6 +38,7 @@ class EvidenceKeeperTest : public PartTest {
       EXPECT_TRUE(stored_[key].ParseFromString(value.value_or("")));
     }
     std::vector<wire::Evidence> all;
+    all.reserve(stored_.size());
     for (const auto& [key, evidence] : stored_) all.push_back(evidence);
     return all;
   }

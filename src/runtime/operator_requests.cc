@@ -82,7 +82,10 @@ void OperatorRequests::before_step() {
 }
 
 void OperatorRequests::note_updates() {
-  if (index_) index_->note(std::exchange(second_, unix_second()), service_->account()->next_number);
+  if (!index_) return;
+  if (const auto account = service_->account()) {
+    index_->note(std::exchange(second_, unix_second()), account->next_number);
+  }
 }
 
 wire::ClientMessage OperatorRequests::index_reply(const wire::PassagesRequest& request) {

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
+#include <fstream>
 
 #include "common/log.h"
 #include "runtime/counters.h"
@@ -15,13 +15,11 @@ namespace {
 constexpr std::chrono::seconds kLookInterval{1};
 
 std::uint64_t resident_bytes() {
-  std::FILE* file = std::fopen("/proc/self/statm", "r");
-  if (file == nullptr) return 0;
-  unsigned long total = 0;
-  unsigned long resident = 0;
-  const int fields = std::fscanf(file, "%lu %lu", &total, &resident);
-  std::fclose(file);
-  return fields == 2 ? resident * static_cast<unsigned long>(sysconf(_SC_PAGESIZE)) : 0;
+  std::ifstream pages("/proc/self/statm");
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  pages >> total >> resident;
+  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {

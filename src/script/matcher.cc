@@ -60,6 +60,11 @@ bool is_in_set(char byte, std::string_view set) {
   return is_complement;
 }
 
+// "%b", "%f" or "%1", and not a class such as "%a".
+bool is_escape(char first, char second) {
+  return first == '%' && (second == 'b' || second == 'f' || is_between(second, '0', '9'));
+}
+
 }  // namespace
 
 std::optional<std::size_t> Matcher::match_at(std::size_t begin, std::uint64_t most_steps) {
@@ -92,8 +97,8 @@ Matcher::End Matcher::match_items(Place place) {
     if (first == '\0') return place.at;
     if (first == '(') return open_capture(place);
     if (first == ')') return close_capture(place);
-    if (first == '$' && second == '\0') return place.at == subject_.size() ? End(place.at) : End();
-    if (first == '%' && (second == 'b' || second == 'f' || is_between(second, '0', '9'))) {
+    if (first == '$' && second == '\0') return end_of_subject(place);
+    if (is_escape(first, second)) {
       if (!pass_escape(place)) return std::nullopt;
       continue;
     }
@@ -167,6 +172,10 @@ bool Matcher::pass_escape(Place& place) {
   const char here = place.at < subject_.size() ? subject_[place.at] : '\0';
   place.item = *set_end;
   return !accepts(before, operand, *set_end) && accepts(here, operand, *set_end);
+}
+
+Matcher::End Matcher::end_of_subject(Place place) const {
+  return place.at == subject_.size() ? End(place.at) : End();
 }
 
 Matcher::End Matcher::balanced(Place place) {

@@ -46,6 +46,7 @@ class Matcher {
   End repeat(Place place, std::size_t class_end);
   End open_capture(Place place);
   End close_capture(Place place);
+  End end_of_subject(Place place) const;
   End balanced(Place place);
   End same_as_capture(std::size_t at, char digit);
   End end_of_class(std::size_t item);

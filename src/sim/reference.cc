@@ -82,15 +82,19 @@ bool Reference::admit(Sequence sequence, const wire::Update& update) {
   return true;
 }
 
+void Reference::take_restore_step(const wire::Update& update) {
+  wire::RestoreStep step;
+  if (!step.ParseFromString(update.payload()) || !step.has_end()) return;
+  for (const wire::Update& old : std::exchange(restored_, {})) {
+    service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
+  }
+}
+
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
                                         BytesView encoded, bool is_read_only) {
   if (!admit(sequence, update)) return std::nullopt;
   if (update.restores() && keys_->is_operator(update.client())) {
-    wire::RestoreStep step;
-    if (!step.ParseFromString(update.payload()) || !step.has_end()) return std::nullopt;
-    for (const wire::Update& old : std::exchange(restored_, {})) {
-      service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
-    }
+    take_restore_step(update);
     return std::nullopt;
   }
   restored_.clear();

@@ -53,6 +53,7 @@ class Reference {
   };
 
   bool admit(Sequence sequence, const wire::Update& update);
+  void take_restore_step(const wire::Update& update);
   void set_rules(Rules rules);
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;

@@ -50,6 +50,7 @@ void LogicalMachine::keep_armed(LmTimerId timer, bool wanted, Duration after, Lm
 
 std::vector<LmTimerArm> LogicalMachine::armed_timers() const {
   std::vector<LmTimerArm> armed;
+  armed.reserve(timers_.size());
   for (const auto& [timer, state] : timers_)
     armed.push_back({timer, state.generation, state.after});
   return armed;

@@ -52,8 +52,8 @@ void NodeTransfers::fetch(const wire::StableCheckpoint& certificate, ServerIndex
 
 void NodeTransfers::start_own(const wire::StableCheckpoint& certificate, ServerIndex first_source) {
   const ServerIndex nodes = epoch_.servers_of(epoch_.self.site);
-  std::vector<ServerIndex> sources;
-  for (ServerIndex i = 0; i < nodes; ++i) sources.push_back((first_source + i) % nodes);
+  std::vector<ServerIndex> sources(nodes);
+  for (ServerIndex i = 0; i < nodes; ++i) sources[i] = (first_source + i) % nodes;
   std::erase(sources, epoch_.self.server);
   if (sources.empty()) return;
   target_ = certificate;

@@ -6,6 +6,7 @@
 
 #include "site/machine_timers.h"
 #include "site/testing/sites.h"
+#include "step/output.h"
 #include "verify/verifier.h"
 #include "wire/limits.h"
 

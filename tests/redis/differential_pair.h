@@ -57,12 +57,12 @@ class Pair {
 
   // What Redis says too much shows in the next comparison, or where both close.
   void expect_equal(BytesView bytes) {
-    static const std::regex kId("\r\nid\r\n:[0-9]+\r\n");
+    static const std::regex id_field("\r\nid\r\n:[0-9]+\r\n");
     const Bytes mine = ours(bytes);
     redis_.send(bytes);
     const Bytes theirs = closing() ? redis_.receive_all() : redis_.receive(mine.size(), "");
-    ASSERT_EQ(std::regex_replace(mine, kId, "\r\nid\r\n:7\r\n"),
-              std::regex_replace(theirs, kId, "\r\nid\r\n:7\r\n"))
+    ASSERT_EQ(std::regex_replace(mine, id_field, "\r\nid\r\n:7\r\n"),
+              std::regex_replace(theirs, id_field, "\r\nid\r\n:7\r\n"))
         << "for: " << bytes.substr(0, 2000);
   }
 

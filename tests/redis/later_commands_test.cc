@@ -48,7 +48,7 @@ class LaterCommands : public testing::Test {
   const std::string& pick(const Words& from) { return from[random_() % from.size()]; }
 
   void add_argument(char kind, Words& words) {
-    static const std::map<char, Words> kChoices = {
+    static const std::map<char, Words> choices = {
         {'k', {"a", "b", "c"}},
         {'v', {"", "1", "hello world", "10.5"}},
         {'i', {"0", "1", "3", "-1", "-4", "-30", "30", "x"}},
@@ -62,7 +62,7 @@ class LaterCommands : public testing::Test {
         {'o', {"nx", "xx", "get", "keepttl", "persist", "ex"}},
         {'r', {"replace", "db", "0"}}};
     if (kind == 'u') words.push_back(pick({"exat", "PXAT"}));
-    words.push_back(pick(kChoices.at(kind == 'u' ? 't' : kind)));
+    words.push_back(pick(choices.at(kind == 'u' ? 't' : kind)));
   }
 
   std::mt19937 random_{42};
@@ -138,8 +138,7 @@ TEST_F(LaterCommands, Scripts) {
   Pair pair;
   for (const std::string source : {
            "return {KEYS[1], ARGV[1], #KEYS, #ARGV}",
-           "return {1, 2.9, -2.9, 'x', true, false, {ok = 'fine'}, {err = 'BAD thing'}, {{}}, nil, "
-           "5}",
+           "return {1, 2.9, -2.9, 'x', true, false, {ok='fine'}, {err='BAD thing'}, {{}}, nil, 5}",
            "return",
            "return 1e30",
            "return redis.call('set', KEYS[1], 0.1)",
@@ -209,9 +208,9 @@ TEST_F(LaterCommands, TheCacheOfScripts) {
 
 TEST_F(LaterCommands, WhatRedisHasAndStewardLacksIsNamedAsUnsupported) {
   Pair pair;
-  static const std::regex kName("\r\n([a-z_]+)\r\n");
+  static const std::regex name_line("\r\n([a-z_]+)\r\n");
   const Bytes names = pair.redis("COMMAND LIST\r\n");
-  for (std::sregex_iterator it(names.begin(), names.end(), kName), end; it != end; ++it) {
+  for (std::sregex_iterator it(names.begin(), names.end(), name_line), end; it != end; ++it) {
     const std::string name = (*it)[1];
     if (name == "quit" || name == "multi" || name.starts_with("pf") || name == "post") continue;
     EXPECT_EQ(pair.ours(encode({name})).find("with args beginning"), Bytes::npos) << name;

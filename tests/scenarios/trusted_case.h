@@ -14,7 +14,7 @@ namespace steward::sim {
 
 class TrustedCase : public WorldCase {
  protected:
-  static constexpr std::uint32_t kWideInterval = 16;
+  static constexpr Sequence kWideInterval = 16;
 
   static ClusterConfig trusted(std::size_t sites, WideProtocol wide = WideProtocol::kPaxos) {
     ClusterConfig config = test_cluster(sites, 3, LocalProtocol::kTrusted, wide);

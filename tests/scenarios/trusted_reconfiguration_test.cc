@@ -59,8 +59,8 @@ TEST_F(TrustedReconfiguration, ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIs
 TEST_F(TrustedReconfiguration, AllMembersOfARemovedSiteRetire) {
   start_with(3);
   ASSERT_TRUE(changes(adding_site(LocalProtocol::kTrusted)));
-  std::vector<const Machine*> removed;
-  for (ServerIndex index = 0; index < 6; ++index) removed.push_back(&member({3, index}));
+  std::vector<const Machine*> removed(6);
+  for (ServerIndex index = 0; index < removed.size(); ++index) removed[index] = &member({3, index});
   ASSERT_TRUE(changes([](epochs::Draft& draft, const auto&) { draft.remove_site(3); }));
   EXPECT_TRUE(within(30s, [&removed] { return std::ranges::none_of(removed, &Machine::running); }));
 }

@@ -40,7 +40,7 @@ class Addresses {
   std::string list_of(std::vector<std::string> servers) {
     for (std::string& server : servers) {
       if (!server.starts_with('[') && std::ranges::count(server, ':') > 1)
-        server = "[" + server + "]";
+        server = fmt::format("[{}]", server);
       const bool has_port = server.find(':') != std::string::npos && !server.ends_with(']');
       if (!has_port) server += ":" + std::to_string(first_port_ + servers_on_[server]++);
     }

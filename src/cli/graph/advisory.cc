@@ -75,11 +75,11 @@ bool can_be_name(std::string_view name) {
   const bool has_letter = std::ranges::any_of(lower(name), [](char c) {
     return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
   });
+  const bool is_version = name.starts_with('v') && has(".") &&
+                          name.find_first_not_of("v0123456789.") == std::string_view::npos;
   return has_letter && name.find_first_of("!$&*<=>?[\\]^{}") == std::string_view::npos &&
          clean_name(name) == name && !has("://") && !has_symbol(name) && !name.ends_with('.') &&
-         !name.starts_with('-') &&
-         !(name.starts_with('v') &&
-           name.find_first_not_of("v0123456789.") == std::string_view::npos && has("."));
+         !name.starts_with('-') && !is_version;
 }
 
 // One package, and what is said of its versions.

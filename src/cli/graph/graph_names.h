@@ -22,7 +22,7 @@ class ItemNames {
   // alike.
   Result<std::vector<accountability::ItemIndex>> find(const std::string& name) const;
 
-  // The same without a word; none if there is no such item.
+  // Like find(), but it prints nothing and returns no items if none has the name.
   std::vector<accountability::ItemIndex> items_called(const std::string& name) const;
 
   // What one says that somebody did:

@@ -80,6 +80,7 @@ bool PromiseGuard::follow_start_wait(const hierarchy::Progress& now) {
 void PromiseGuard::tell_leader_site(const wire::Introduction& awaited, SiteId leader_site) {
   if (leader_site == epoch_.self.site) return;
   std::vector<ServerId> all;
+  all.reserve(epoch_.servers_of(leader_site));
   for (ServerIndex server = 0; server < epoch_.servers_of(leader_site); ++server) {
     all.push_back({leader_site, server});
   }

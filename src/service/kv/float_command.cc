@@ -22,6 +22,7 @@ using Float = mp::cpp_bin_float_double_extended;
 constexpr std::size_t kLongestNumber = 400;
 constexpr std::int64_t kLargestExponent = 308;
 constexpr unsigned kDecimals = 17;
+constexpr std::uint64_t kDecimalScale = 100'000'000'000'000'000;  // 10 to the power of kDecimals
 constexpr std::uint64_t kPricePerSum = 16'384;
 
 BytesView without_sign(BytesView text) {
@@ -59,7 +60,7 @@ std::string format_float(const Float& number) {
   int exponent = 0;
   const Float fraction = mp::frexp(mp::abs(number), &exponent);
   mp::cpp_int scaled = mp::ldexp(fraction, kBits).convert_to<std::uint64_t>();
-  scaled *= mp::pow(mp::cpp_int(10), kDecimals);
+  scaled *= kDecimalScale;
   if (exponent >= kBits) {
     scaled <<= static_cast<unsigned>(exponent - kBits);
   } else {

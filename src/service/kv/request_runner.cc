@@ -122,15 +122,15 @@ class Runner {
     return request_.reserved_bytes() - std::min<std::size_t>(used(), request_.reserved_bytes());
   }
 
+  bool work_is_spent() const { return work_ >= budget_.request || budget_.batch_is_spent; }
+
   Outcome try_command(const Command& command) {
     Value& reply = *response_.add_values();
     const auto problem = check_call(command, setting_.rules);
     const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
     is_metered_ = spec != nullptr && spec->is_metered;
     const bool is_search = spec != nullptr && spec->searches;
-    if ((work_ >= budget_.request || budget_.batch_is_spent) && (is_search || is_metered_)) {
-      return Outcome::kNoWork;
-    }
+    if ((is_search || is_metered_) && work_is_spent()) return Outcome::kNoWork;
     has_searched_ |= is_search;
     const std::size_t in_result = room_in_result();
     const std::size_t in_reservation = room_in_reservation();
@@ -149,9 +149,8 @@ class Runner {
       set_error(reply, "NOPERM this client's key is read-only");
     } else if (spec->runs_script()) {
       spec->write(map_, call, reply);
-      if (std::exchange(setting_.trace->script_met_limit, false) && is_whole_) {
-        return Outcome::kNoRoomInStore;
-      }
+      const bool met_limit = std::exchange(setting_.trace->script_met_limit, false);
+      if (met_limit && is_whole_) return Outcome::kNoRoomInStore;
     } else {
       return try_write(*spec, call, reply);
     }
