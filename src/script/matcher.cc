@@ -65,6 +65,9 @@ bool is_escape(char first, char second) {
   return first == '%' && (second == 'b' || second == 'f' || is_between(second, '0', '9'));
 }
 
+// Anywhere but at the end of a pattern, "$" stands for itself.
+bool is_final_anchor(char first, char second) { return first == '$' && second == '\0'; }
+
 }  // namespace
 
 std::optional<std::size_t> Matcher::match_at(std::size_t begin, std::uint64_t most_steps) {
@@ -97,7 +100,7 @@ Matcher::End Matcher::match_items(Place place) {
     if (first == '\0') return place.at;
     if (first == '(') return open_capture(place);
     if (first == ')') return close_capture(place);
-    if (first == '$' && second == '\0') return end_of_subject(place);
+    if (is_final_anchor(first, second)) return end_of_subject(place);
     if (is_escape(first, second)) {
       if (!pass_escape(place)) return std::nullopt;
       continue;

@@ -148,13 +148,18 @@ class Runner {
     } else if (budget_.access == Access::kReadOnly) {
       set_error(reply, "NOPERM this client's key is read-only");
     } else if (spec->runs_script()) {
-      spec->write(map_, call, reply);
-      const bool met_limit = std::exchange(setting_.trace->script_met_limit, false);
-      if (met_limit && is_whole_) return Outcome::kNoRoomInStore;
+      if (!try_script(*spec, call, reply)) return Outcome::kNoRoomInStore;
     } else {
       return try_write(*spec, call, reply);
     }
     return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+  }
+
+  // Returns false if the script met a limit of the store and the whole request has to fail.
+  bool try_script(const CommandSpec& spec, const Call& call, Value& reply) {
+    spec.write(map_, call, reply);
+    const bool met_limit = std::exchange(setting_.trace->script_met_limit, false);
+    return !met_limit || !is_whole_;
   }
 
   Outcome try_write(const CommandSpec& spec, const Call& call, Value& reply) {
