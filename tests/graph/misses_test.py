@@ -61,6 +61,9 @@ class Lists(MissesCase):
                      "Issue,Package,Version\nGHSA-1,x,1\n#656,tint,5.6.1",
                      "Source,Package,Version\nSlack #security,tint,5.6.1",
                      "tint,5.6.1 # hijacked, see the advisory.",
+                     "tint@5.6.1 #hijacked, see the advisory.",
+                     "| Package | # of downloads | Version |\n| tint | 300 | 5.6.1 |",
+                     "| Source | Package | Version |\n| Slack # security | tint | all |",
                      "NAME,VERSION,PACKAGETYPE\ntint,5.6.1,library",
                      "Package-Name,Version,Product\ntint,5.6.1,Storefront",
                      "Package,Affected-versions,Current version\ntint,5.6.1,5.6.2",
@@ -75,7 +78,11 @@ class Lists(MissesCase):
                            ("Name,Version,Package ID\ntint,5.6.1,PKG-0042", 2),
                            ("Compromised packages and versions\ntint@5.6.1, x@1", 2),
                            ("Ecosystem,Package,Version\nnpm,x,1\n\ntint@5.6.1, y@2", 4),
-                           ("Package,Version\nx,1\n\ny 2.0, tint 5.6.1", 4)):
+                           ("Package,Version\nx,1\n\ny 2.0, tint 5.6.1", 4),
+                           ("Package  Affected versions  Fixed\ntint  5.6.1  5.6.2", 2),
+                           ("Package  Affected versions  Fixed\ntint  < 5.6.2  5.6.2", 2),
+                           ("Package  Severity  Version  Fixed\ntint            5.6.1    5.6.2", 2),
+                           ("Package\tSeverity\tVersion\tFixed\ntint\t\t5.6.1\t5.6.2\tsee blog", 2)):
             bad = self.write("bad", text)
             self.assertEqual(self.products("--list", bad), ([], ["shop"]), text)
             self.assertIn(f"line {line} has this name",
@@ -84,7 +91,8 @@ class Lists(MissesCase):
     def test_prose_and_other_versions_raise_no_doubt(self):
         self.load("lock.json")
         for text in ("Package,Version,Note\nx,5.6.1,it imitates tint", "Package,Version,Imitates\nx,1,tint",
-                     "Package,Version,Fixed\ntint,5.6.0,tint@5.6.1", "x@1\n# tint@5.6.1", "x@1\n#tint"):
+                     "Package,Version,Fixed\ntint,5.6.0,tint@5.6.1", "x@1\n# tint@5.6.1", "x@1\n#tint",
+                     "x@1 #typosquat, imitates tint", "Package  Version  Date\ntint  5.6.0  2025-09-08"):
             self.assertEqual(self.products("--list", self.write("bad", text)), ([], []), text)
 
     def test_the_command_line_takes_what_a_list_does(self):

@@ -252,9 +252,19 @@ std::vector<Named> named_in_cell(std::string_view cell,
   if (words.size() > 1) {
     std::erase_if(all, [](const Named& one) { return !one.has_versions(); });
   } else if (!all.empty() && !all[0].has_versions() && versions.size() <= kMostWordsOfName) {
-    for (const std::string_view version : versions) all[0].add(version);
+    for (const std::string_view version : versions) {
+      all[0].add(version.size() > kMostVersionBytes ? "*" : version);
+    }
   }
   return all;
+}
+
+Named with_versions_anywhere(std::string_view name, std::string_view row) {
+  Named named(name);
+  for (const std::string_view word : words_in(row)) {
+    if (!begins_name(word) && !is_date(word)) named.add(word);
+  }
+  return named;
 }
 
 // Markdown's fence around code, perhaps with the name of a language.
@@ -299,6 +309,10 @@ std::vector<std::string> Advisory::mentions(std::string_view line) const {
       // What cannot be a name is left out.
       if (one.name() != name && entries.size() < kMostMentions) (void)one.add_to(entries);
     }
+  }
+  if (columns_->is_aligned(line)) {
+    const Named own = with_versions_anywhere(name, line);
+    if (own.has_versions()) (void)own.add_to(entries);
   }
   std::vector<std::string> names(entries.size());
   std::ranges::transform(entries, names.begin(), &Entry::name);

@@ -27,7 +27,8 @@ class Advisory {
   Result<std::vector<Entry>> read(std::string_view line, bool begins_block = false);
 
   // Returns what else may be a bad package in the line that was read last, in case its table was
-  // misunderstood: a name in another column, or the first word of a header.
+  // misunderstood: a name in another column, a version anywhere in an aligned row, or the first
+  // word of a header.
   std::vector<std::string> mentions(std::string_view line) const;
 
   // How the lines were read, as in "a table with names in ...".

@@ -157,14 +157,15 @@ bool AdvisoryColumns::is_title(std::string_view word) {
   return fit_of(word, ',').role != Role::kNone || is_about_a_package(words_of_title(word));
 }
 
+bool AdvisoryColumns::is_aligned(std::string_view row) const {
+  if (separator != '\t') return separator == ' ';
+  auto cells = accountability::fields_of(row, separator);
+  return cells && std::erase(*cells, "") > 0 && cells->size() == titles.size();
+}
+
 Result<std::vector<std::string>> AdvisoryColumns::cells_of(std::string_view row) const {
   auto cells = accountability::fields_of(row, separator);
-  if (!cells) return cells;
-  const auto is_filled = [](const std::string& cell) { return !cell.empty(); };
-  const bool is_aligned =
-      separator == ' ' || (separator == '\t' &&
-                           std::cmp_equal(std::ranges::count_if(*cells, is_filled), titles.size()));
-  if (is_aligned) std::erase(*cells, "");
+  if (cells && is_aligned(row)) std::erase(*cells, "");
   return cells;
 }
 

@@ -21,6 +21,9 @@ struct AdvisoryColumns {
   // Whether a word is usual as the title of a column.
   static bool is_title(std::string_view word);
 
+  // Whether spaces or repeated tabs separate the cells of a row, so that their columns are a guess.
+  bool is_aligned(std::string_view row) const;
+
   // Returns the cells of a row, without the empty ones that only align it.
   Result<std::vector<std::string>> cells_of(std::string_view row) const;
 

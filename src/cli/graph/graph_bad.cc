@@ -47,8 +47,9 @@ void mark_entry(const ItemNames& names, const Advisory::Entry& entry, Bad& bad) 
 
 void mark_mention(const ItemNames& names, const std::string& name, std::size_t line, Bad& bad) {
   for (const ItemIndex item : names.items_called(name)) {
-    const Bad::Near near{clean_name(name),
-                         fmt::format("line {} has this name where no name was expected", line)};
+    const Bad::Near near{
+        clean_name(name),
+        fmt::format("line {} has this name or version where none was expected", line)};
     if (bad.near.try_emplace(item, near).second) bad.marks.push_back(names.doubt_about(item));
   }
 }
@@ -73,9 +74,11 @@ bool has_more_cells(std::string_view line, std::size_t at) {
   const std::string_view rest = line.substr(at + 1);
   const std::size_t separator = rest.find_first_of(kSeparators);
   if (separator == std::string_view::npos) return false;
-  if (!rest.starts_with(' ') || trim(rest.substr(0, separator)).empty()) return true;
-  return line.find_first_of(kSeparators) < at &&
-         rest.find_first_of(kDecimalDigits) != std::string_view::npos;
+  if (trim(rest.substr(0, separator)).empty()) return true;
+  const std::string_view gap = rest.substr(separator, 2);
+  const bool is_prose =
+      (gap == ", " || gap == "; ") && rest.find_first_of(kDecimalDigits) == std::string_view::npos;
+  return !is_prose && (!rest.starts_with(' ') || line.find_first_of(kSeparators) < at);
 }
 
 // In a table, # may also be a title or stand before a number, and the first cells may be empty.
@@ -101,11 +104,20 @@ Result<std::vector<Advisory::Entry>> entries_in(const std::string& line, const I
   return entries;
 }
 
+std::uint64_t bytes_of(const std::vector<Advisory::Entry>& entries,
+                       const std::vector<std::string>& mentions) {
+  std::uint64_t bytes = 0;
+  for (const Advisory::Entry& entry : entries) bytes += entry.name.size();
+  for (const std::string& name : mentions) bytes += name.size();
+  return bytes;
+}
+
 Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
   const auto lines = read_list(path);
   if (!lines) return lines.error();
   Advisory advisory;
   std::set<std::string> done;
+  std::set<std::string> mentioned;
   std::size_t previous = 0;
   std::uint64_t entry_bytes = 0;
   for (const auto& [number, line] : *lines) {
@@ -114,9 +126,8 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
     if (!entries) {
       return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
     }
-    const std::vector<std::string> mentions = advisory.mentions(with_plain_spaces(line));
-    for (const Advisory::Entry& entry : *entries) entry_bytes += entry.name.size();
-    for (const std::string& name : mentions) entry_bytes += name.size();
+    std::vector<std::string> mentions = advisory.mentions(with_plain_spaces(line));
+    entry_bytes += bytes_of(*entries, mentions);
     if (entry_bytes > kMaxEntryBytes) {
       return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
     }
@@ -125,6 +136,8 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
       if (done.size() == 1) bad.first_listed = clean_name(entry.name);
       mark_entry(names, entry, bad);
     }
+    std::erase_if(mentions,
+                  [&](const std::string& name) { return !mentioned.insert(name).second; });
     for (const std::string& name : mentions) mark_mention(names, name, number, bad);
   }
   if (done.empty()) return bad_input(path + " lists nothing");
