@@ -28,6 +28,11 @@ endfunction()
 
 steward_shared(client steward client.cc server.cc)
 target_link_libraries(steward_public_client PRIVATE steward_process steward_gateway)
+if(STEWARD_SANITIZE)
+  # A sanitizer's runtime must be loaded before the C library, so the program has to link it too.
+  target_compile_options(steward_public_client INTERFACE -fsanitize=${STEWARD_SANITIZE})
+  target_link_options(steward_public_client INTERFACE -fsanitize=${STEWARD_SANITIZE})
+endif()
 
 add_library(steward_public_server INTERFACE)
 add_library(steward::server ALIAS steward_public_server)
