@@ -45,7 +45,7 @@ StrategyPtr lie_to_clients();
 StrategyPtr withhold_site_data();  // neither forwards to other sites nor spreads what comes
 // Says again what sites have said, to whomever, and never acknowledges anything new.
 StrategyPtr replay_site_data();
-// Deals a wrong subshare to one holder, complains of right ones. Ideal keys only.
+// Deals a wrong subshare to the next server, and complains of right ones. Ideal keys only.
 StrategyPtr lie_in_renewal();
 StrategyPtr accuse_falsely();  // shows right shares of others around as wrong
 // Asks for ever that the site move on, as if it had to be readmitted: all, or all but the leader.

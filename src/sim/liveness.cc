@@ -8,7 +8,9 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kStep{50'000};
+constexpr Duration kTimeForChanges = 20s;
 constexpr Duration kSilentSource{1'000'000};  // state/state_fetch.h: twice 500 ms
+constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
 constexpr std::int64_t kClientBackOff = 8;    // client/client.cc: at most so many T0
 constexpr std::int64_t kLinkBackOff = 32;     // site/blink/virtual_links.h
 constexpr std::int64_t kCrossings = 3;        // of the wide area, for an update of a remote client
@@ -152,6 +154,11 @@ bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) 
   return world.checker().clients_waited(std::move(waits), demand.allowance);
 }
 
+void run_until_epoch(World& world, std::uint32_t epoch) {
+  const Duration end = world.now() + kTimeForChanges;
+  while (world.chain().current().number < epoch && world.now() < end) world.run_for(kStep);
+}
+
 }  // namespace
 
 void demand_share_recovery(World& world, ServerId server, Duration bound) {
@@ -159,6 +166,30 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
   world.machine(server).lose_share();
   world.inject(Restart{server});
   demand_shares(world, {}, bound);
+}
+
+bool demand_missed_shares(World& world, Duration bound) {
+  for (const auto& [id, machine] : world.machines()) {
+    const ServerId next{id.site, (id.server + 1) % world.config().sites[id.site].members()};
+    if (machine->is_corrupt() && !world.machine(next).is_corrupt()) world.inject(Crash{next});
+  }
+  const ClusterConfig& config = world.config();
+  const Duration renewal = config.crypto.refresh_interval + kPhasesOfRenewal * config.timeouts.link;
+  world.run_for(renewal);
+  world.heal();
+  world.run_for(renewal);  // Until a server has caught up, it takes its old share for current.
+  return demand_shares(world, {}, bound) && world.settle(bound);
+}
+
+void demand_catching_up(World& world, ServerId server, Duration bound) {
+  world.reconfigurer().resume();
+  world.reconfigurer().draw_changes(true);
+  run_until_epoch(world, 1);  // A store of epoch 0 looks like that of a server that joins.
+  world.inject(Crash{server});
+  run_until_epoch(world, world.chain().current().number + 2);
+  world.reconfigurer().stop();
+  world.heal();
+  (void)world.settle(bound);
 }
 
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,

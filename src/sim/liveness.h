@@ -37,4 +37,14 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
 // does not get a share from its peers within the bound.
 void demand_share_recovery(World& world, ServerId server, Duration bound);
 
+// Stops the servers of a cluster at rest to which Byzantine peers may send wrong deals, for as long
+// as a renewal takes, so that they can complain only after their site has used those deals. Returns
+// false, with a violation, if they get no share or the cluster does not come to rest in time.
+bool demand_missed_shares(World& world, Duration bound);
+
+// Stops a server of a cluster at rest while the operator makes two random changes, and restarts it.
+// The operator gives up if the cluster cannot change without that server. It is a violation if the
+// cluster does not come to rest again within the bound.
+void demand_catching_up(World& world, ServerId server, Duration bound);
+
 }  // namespace steward::sim

@@ -32,6 +32,7 @@ class Reconfigurer {
   void draw_changes(bool on) { draws_ = on; }  // whenever it has nothing else to do
   // It begins no further change, and withdraws one that is not finished yet.
   void stop() { has_stopped_ = true; }
+  void resume() { has_stopped_ = false; }
   void set_patience(Duration patience) { patience_ = patience; }
 
   bool is_idle() const { return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_); }

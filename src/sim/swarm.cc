@@ -91,6 +91,11 @@ class MechanismDraw {
       Duration& fair = run_.config.timeouts.fair;
       fair = std::min(fair, random_.between(2s, 4s));
     }
+    if (options_.reconfigure && chosen("a server misses two changes", 4)) {
+      const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
+      const auto server = random_.below(run_.config.sites[site].members());
+      run_.misses_changes = ServerId{site, static_cast<ServerIndex>(server)};
+    }
     if (options_.world.service) return;  // the rest is about the key-value service, or old rules
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
     run_.world.workload.reads_counters = chosen("reads of data that changes", 2);
@@ -292,6 +297,7 @@ class MechanismDraw {
     if (!possible || !chosen("key shares are renewed", 4)) return;
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);
+    run_.misses_renewal = options_.byzantine && chosen("servers miss a renewal", 2);
     // Beside f Byzantine servers, a server without a share would be one fault too many.
     if (options_.byzantine || !chosen("a server loses its key share", 2)) return;
     const auto site = static_cast<SiteId>(random_.below(config.sites.size()));

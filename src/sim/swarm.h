@@ -17,6 +17,8 @@ struct DrawnRun {
   std::vector<std::string> mechanisms;       // as people read them
   std::optional<ServerId> loses_share = {};  // once everything else is healed
   std::optional<SiteId> restorer = {};  // the site of an operator who first restores a snapshot
+  std::optional<ServerId> misses_changes = {};  // once the cluster has come to rest
+  bool misses_renewal = false;                  // likewise
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
