@@ -56,6 +56,18 @@ TEST_F(TrustedReconfiguration, ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIs
   }
 }
 
+TEST_F(TrustedReconfiguration, NewExecutorsJoinAlthoughTheirRelaysAdmitFewQuestionsAtOnce) {
+  WorldOptions options;
+  options.admission.emplace().source_bytes = 4 * replica::Admission::kFrameOverhead;
+  make(test_cluster(3, 3, LocalProtocol::kTrusted), options);
+  start();
+  world_->reconfigurer().set_patience(30s);
+  ASSERT_TRUE(changes(adding_site(LocalProtocol::kTrusted)));
+  for (ServerIndex index = kFirstExecutor; index < kFirstExecutor + 3; ++index) {
+    EXPECT_TRUE(has_caught_up({3, index}));
+  }
+}
+
 TEST_F(TrustedReconfiguration, AllMembersOfARemovedSiteRetire) {
   start_with(3);
   ASSERT_TRUE(changes(adding_site(LocalProtocol::kTrusted)));

@@ -117,17 +117,22 @@ void EpochExchange::on_timer(step::TimerClass timer) {
   timer_.restart(interval());
 }
 
+bool EpochExchange::is_new_or_moves(const epochs::Member& next) const {
+  const auto now = chain_.current().keys->find_server(next.key);
+  if (!now) return true;
+  const ServerConfig old = chain_.current().member(*now).address;
+  return old.host != next.address.host || old.port != next.address.port;
+}
+
+// A busy relay refuses the last questions of a burst, so each burst begins with another member.
 void EpochExchange::ask_all() {
-  for (const epochs::Member& member : within_reach().members()) ask(member);
-  if (!proposal_ || !proposal_->is_approved) return;
-  for (const epochs::Member& member : proposal_->next->members()) {
-    const auto now = chain_.current().keys->find_server(member.key);
-    const ServerConfig& address = member.address;
-    const auto stays = [&](const ServerConfig& old) {
-      return old.host == address.host && old.port == address.port;
-    };
-    if (!now || !stays(chain_.current().member(*now).address)) ask(member);
+  std::vector<epochs::Member> members = within_reach().members();
+  if (proposal_ && proposal_->is_approved) {
+    std::ranges::copy_if(proposal_->next->members(), std::back_inserter(members),
+                         [this](const auto& one) { return is_new_or_moves(one); });
   }
+  const std::size_t first = ++turn_;
+  for (std::size_t i = 0; i < members.size(); ++i) ask(members[(first + i) % members.size()]);
 }
 
 void EpochExchange::ask(const epochs::Member& member) {

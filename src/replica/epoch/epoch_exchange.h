@@ -60,6 +60,7 @@ class EpochExchange {
  private:
   bool is_member() const { return chain_.current().has_member(self_.key); }
   void ask(const epochs::Member& member);
+  bool is_new_or_moves(const epochs::Member& next) const;
   void ask_all();
   Duration interval() const;
   void take_vote(const Bytes& from, const wire::EndVote& vote);
