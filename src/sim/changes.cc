@@ -19,14 +19,15 @@ DrawnChange change_settings(Random& random) {
           }};
 }
 
-DrawnChange change_clients(const World& world, Random& random) {
+DrawnChange restrict_bad_client(const World& world, Random& random) {
+  const std::string name = fmt::format("client-{}", world.config().sites.size());
+  const wire::ClientRole role = random.below(3) == 0 ? wire::ROLE_DISABLED : wire::ROLE_READER;
+  return {role == wire::ROLE_READER ? "make a client read-only" : "disable a client",
+          [name, role](Draft& draft, const NewKey&) { (void)draft.set_role(name, role); }};
+}
+
+DrawnChange add_client(const World& world) {
   const std::size_t listed = world.chain().current().keys->clients.size();
-  if (!world.bad_clients().empty() && random.below(2) == 0) {
-    const std::string name = fmt::format("client-{}", world.config().sites.size());
-    const wire::ClientRole role = random.below(3) == 0 ? wire::ROLE_DISABLED : wire::ROLE_READER;
-    return {role == wire::ROLE_READER ? "make a client read-only" : "disable a client",
-            [name, role](Draft& draft, const NewKey&) { (void)draft.set_role(name, role); }};
-  }
   return {"add a client", [listed](Draft& draft, const NewKey& new_key) {
             draft.add_client(fmt::format("added-{}", listed), new_key(), wire::ROLE_CLIENT);
           }};
@@ -95,6 +96,8 @@ DrawnChange change_wide_protocol(Random& random) {
 }  // namespace
 
 DrawnChange draw_change(const World& world, Random& random) {
+  const bool has_bad_client = !world.bad_clients().empty();
+  if (has_bad_client && random.below(2) == 0) return restrict_bad_client(world, random);
   const auto site = static_cast<SiteId>(random.below(world.config().sites.size()));
   const bool may_change_site = !world.lies(site) && !world.is_doomed(site);
   const std::uint64_t kind = random.below(8);
@@ -102,7 +105,7 @@ DrawnChange draw_change(const World& world, Random& random) {
   if (kind == 2 && may_change_site) return resize_site(world, site);
   if (kind == 3 || kind == 4) return add_or_remove_site(world, site);
   if (kind == 5 && !world.has_lying_site()) return change_wide_protocol(random);
-  return kind == 6 ? change_clients(world, random) : change_settings(random);
+  return kind == 6 ? add_client(world) : change_settings(random);
 }
 
 }  // namespace steward::sim
