@@ -29,7 +29,8 @@ class ForgeCertificates final : public Strategy {
 
   static Parcel forged(const Scene& scene, ServerId to, const wire::Commit& now) {
     const std::uint64_t choice = scene.random.below(4);
-    if (choice == 0) return passed_on(scene, to, now.view() + 1);
+    const bool has_peers = scene.config.sites[scene.self.site].servers.size() > 1;
+    if (choice == 0 && has_peers) return passed_on(scene, to, now.view() + 1);
     if (choice == 1) return checkpoint(scene, to, now.sequence());
     return committed(scene, to, now);
   }

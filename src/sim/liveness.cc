@@ -144,10 +144,19 @@ bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bou
   return false;
 }
 
+bool needs_snapshot(const World& world, SiteId site) {
+  const Sequence interval = world.config().ordering.wide_checkpoint_interval;
+  return std::ranges::none_of(world.machines(), [&](const auto& entry) {
+    Machine& machine = *entry.second;
+    return entry.first.site == site && machine.running() && !machine.is_trusted_node() &&
+           machine.server().executed() + 2 * interval >= world.checker().agreed();
+  });
+}
+
 bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) {
   std::vector<Duration> waits;
   for (const SiteId site : sites) {
-    if (demand.delayed.contains(site)) continue;
+    if (site == demand.lost) continue;
     const std::vector<Duration> more = world.clients(site).longest_waits();
     waits.insert(waits.end(), more.begin(), more.end());
   }
@@ -198,12 +207,17 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
+  std::vector<SiteId> keeping_up = sites;
   Duration longest{0};
   bool stopped = false;
   while (true) {
+    if (demand.excuses_lag) {
+      std::erase_if(keeping_up, [&world](SiteId site) { return needs_snapshot(world, site); });
+    }
     const auto since = waiting_since(world, sites);
     // While one waits the others go on, or their waits would say nothing about its.
-    const bool asked_in_time = since && *since < begun + demand.load;
+    const auto oldest = waiting_since(world, keeping_up);
+    const bool asked_in_time = oldest && *oldest < begun + demand.load;
     if (!stopped && !asked_in_time && world.now() >= begun + demand.load) {
       world.stop_clients();
       stopped = true;
@@ -216,7 +230,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
                       to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
       return std::nullopt;
     }
-    if (!fair(world, sites, demand)) return std::nullopt;
+    if (!fair(world, keeping_up, demand)) return std::nullopt;
     if (stopped && !since) break;
     world.run_for(kStep);
   }

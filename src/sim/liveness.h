@@ -19,10 +19,12 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 Duration fairness_allowance(const ClusterConfig& config);
 
 struct Demand {
-  Duration load{0};            // clients ask for so long
-  Duration bound{0};           // see progress_bound
-  Duration allowance{0};       // see fairness_allowance
-  std::set<SiteId> delayed{};  // Only the bound applies to the clients of these sites.
+  Duration load{0};              // clients ask for so long
+  Duration bound{0};             // see progress_bound
+  Duration allowance{0};         // see fairness_allowance
+  std::optional<SiteId> lost{};  // Only the bound applies to its clients.
+  // The same holds for a site that needs a snapshot, and the load does not go on for its sake.
+  bool excuses_lag = false;
 };
 
 // Heals all servers but those outside, lets clients ask for the load, and on until all that they

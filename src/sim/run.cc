@@ -21,23 +21,13 @@ std::string text(const Latency& latency) {
                      to_ms(latency.median), to_ms(latency.p99), to_ms(latency.max));
 }
 
-// The clients of a lost site wait for its recovery. With a very short checkpoint interval, a site
-// that needs a snapshot stays behind for as long as the load lasts.
-std::set<SiteId> delayed_sites(const World& world) {
+// A site that needs a snapshot can stay behind for as long as the load lasts if the others discard
+// their states quickly, or if the updates fill the links (docs/protocols/site-state-transfer.md).
+bool outruns_transfers(const DrawnRun& drawn) {
   constexpr Sequence kShortInterval = 16;
-  const Sequence interval = world.config().ordering.wide_checkpoint_interval;
-  std::set<SiteId> delayed;
-  for (SiteId site = 0; interval <= kShortInterval && site < world.config().sites.size(); ++site) {
-    delayed.insert(site);
-  }
-  for (const auto& [id, machine] : world.machines()) {
-    if (!machine->running() || machine->is_trusted_node()) continue;
-    if (machine->server().executed() + 2 * interval >= world.checker().agreed()) {
-      delayed.erase(id.site);
-    }
-  }
-  if (const auto lost = world.lost_site()) delayed.insert(*lost);
-  return delayed;
+  constexpr std::uint32_t kLargeValue = 16 << 10;
+  return drawn.config.ordering.wide_checkpoint_interval <= kShortInterval ||
+         drawn.world.workload.payload_bytes > kLargeValue;
 }
 
 }  // namespace
@@ -149,7 +139,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config), delayed_sites(world)};
+    const Demand demand{options.load, bound, fairness_allowance(config), world.lost_site(),
+                        outruns_transfers(drawn)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

@@ -15,3 +15,13 @@ steward_test(scenarios
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.
 steward_cold(scenarios_test)
+
+# seed_test(NAME EXAMPLE SEED ARGUMENTS...): one run of `steward sim` with a file of examples/.
+function(seed_test name example seed)
+  add_test(NAME scenarios.Seed.${name} COMMAND steward sim --duration 10 --seed ${seed}
+    --cluster ${PROJECT_SOURCE_DIR}/examples/${example}.toml ${ARGN})
+  set_tests_properties(scenarios.Seed.${name} PROPERTIES TIMEOUT 300 LABELS ci)
+endfunction()
+
+seed_test(AnOverloadedSiteCatchesUpAfterTheLoad pbft-mixed-4 1708476702 --byzantine)
+seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)
