@@ -207,13 +207,16 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
-  std::vector<SiteId> keeping_up = sites;
+  const auto is_excused = [&](SiteId site) {
+    return demand.excuses_lag && needs_snapshot(world, site);
+  };
+  std::vector<SiteId> never_excused = sites;
   Duration longest{0};
   bool stopped = false;
   while (true) {
-    if (demand.excuses_lag) {
-      std::erase_if(keeping_up, [&world](SiteId site) { return needs_snapshot(world, site); });
-    }
+    std::vector<SiteId> keeping_up = sites;
+    std::erase_if(keeping_up, is_excused);
+    std::erase_if(never_excused, is_excused);
     const auto since = waiting_since(world, sites);
     // While one waits the others go on, or their waits would say nothing about its.
     const auto oldest = waiting_since(world, keeping_up);
@@ -230,7 +233,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
                       to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
       return std::nullopt;
     }
-    if (!fair(world, keeping_up, demand)) return std::nullopt;
+    if (!fair(world, never_excused, demand)) return std::nullopt;
     if (stopped && !since) break;
     world.run_for(kStep);
   }

@@ -17,6 +17,7 @@ constexpr Duration kWhilePending = 1s;  // It also keeps the connections open.
 constexpr Duration kWhileCalm = 5s;     // Only one member is asked each time.
 // A member that is about to reach the final state would otherwise have to fetch it.
 constexpr std::uint32_t kTicksToReachTheEnd = 2;
+constexpr std::uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;  // for Fibonacci hashing
 
 bool is_same_end(const wire::EpochEnd& one, const wire::EpochEnd& other) {
   return wire::end_statement({}, one) == wire::end_statement({}, other);
@@ -124,14 +125,15 @@ bool EpochExchange::is_new_or_moves(const epochs::Member& next) const {
   return old.host != next.address.host || old.port != next.address.port;
 }
 
-// A busy relay refuses the last questions of a burst, so each burst begins with another member.
+// A busy relay refuses the last questions of a burst, so each burst begins with another member. The
+// relays take turns as well, so a plain rotation would put a member first on the same routes only.
 void EpochExchange::ask_all() {
   std::vector<epochs::Member> members = within_reach().members();
   if (proposal_ && proposal_->is_approved) {
     std::ranges::copy_if(proposal_->next->members(), std::back_inserter(members),
                          [this](const auto& one) { return is_new_or_moves(one); });
   }
-  const std::size_t first = ++turn_;
+  const std::size_t first = (++turn_ * kGoldenRatio) >> 32;
   for (std::size_t i = 0; i < members.size(); ++i) ask(members[(first + i) % members.size()]);
 }
 
