@@ -1,5 +1,6 @@
 #include "ordering/voting_gate.h"
 
+#include <iterator>
 #include <utility>
 
 #include "common/check.h"
@@ -119,10 +120,13 @@ void VotingGate::perform(const Actions& actions) {
   if (actions.timer) box_.set_timer(step::timer_id(step::TimerClass::kIntroduce), *actions.timer);
 }
 
+// They go first, so that no vote leaves after a later promise not to cast it.
 void VotingGate::release_withheld() {
-  for (step::Outgoing& message : std::exchange(withheld_, {})) {
-    box_.output().sends.push_back(std::move(message));
-  }
+  if (withheld_.empty()) return;
+  std::vector<step::Outgoing>& sends = box_.output().sends;
+  sends.insert(sends.begin(), std::make_move_iterator(withheld_.begin()),
+               std::make_move_iterator(withheld_.end()));
+  withheld_.clear();
 }
 
 void VotingGate::finish_step() {

@@ -37,6 +37,14 @@ TEST_F(VotingGateTest, WithholdsOnlyWhatSpeaksForTheServer) {
   EXPECT_TRUE(take_sent(wire::KIND_HIERARCHY).at(0).life.has_value());
 }
 
+TEST_F(VotingGateTest, ReleasesMessagesInTheOrderInWhichTheyWereDecided) {
+  send(wire::KIND_SHARE);
+  gate_.seal_output(false);
+  send(wire::KIND_HIERARCHY, true);
+  gate_.release_withheld();
+  EXPECT_EQ(box_.output().sends.front().kind, wire::KIND_SHARE);
+}
+
 TEST_F(VotingGateTest, WithholdsABoundedNumber) {
   for (std::size_t i = 0; i < 2 * VotingGate::kMaxWithheld; ++i) send(wire::KIND_SHARE);
   gate_.seal_output(false);
