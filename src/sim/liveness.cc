@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kStep{50'000};
 constexpr Duration kTimeForChanges = 20s;
+constexpr Sequence kMostLag = 32;             // batches
 constexpr Duration kSilentSource{1'000'000};  // state/state_fetch.h: twice 500 ms
 constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
 constexpr std::int64_t kClientBackOff = 8;    // client/client.cc: at most so many T0
@@ -144,12 +145,13 @@ bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bou
   return false;
 }
 
-bool needs_snapshot(const World& world, SiteId site) {
+bool lags(const World& world, SiteId site) {
   const Sequence interval = world.config().ordering.wide_checkpoint_interval;
+  const Sequence tolerated = std::min(2 * interval, kMostLag);
   return std::ranges::none_of(world.machines(), [&](const auto& entry) {
     Machine& machine = *entry.second;
     return entry.first.site == site && machine.running() && !machine.is_trusted_node() &&
-           machine.server().executed() + 2 * interval >= world.checker().agreed();
+           machine.server().executed() + tolerated >= world.checker().agreed();
   });
 }
 
@@ -207,9 +209,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
-  const auto is_excused = [&](SiteId site) {
-    return demand.excuses_lag && needs_snapshot(world, site);
-  };
+  const auto is_excused = [&](SiteId site) { return demand.excuses_lag && lags(world, site); };
   std::vector<SiteId> never_excused = sites;
   Duration longest{0};
   bool stopped = false;

@@ -23,7 +23,7 @@ struct Demand {
   Duration bound{0};             // see progress_bound
   Duration allowance{0};         // see fairness_allowance
   std::optional<SiteId> lost{};  // Only the bound applies to its clients.
-  // The same holds for a site that needs a snapshot, and the load does not go on for its sake.
+  // The same holds for a site that lags far behind, and the load does not go on for its sake.
   bool excuses_lag = false;
 };
 

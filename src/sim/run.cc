@@ -21,7 +21,7 @@ std::string text(const Latency& latency) {
                      to_ms(latency.median), to_ms(latency.p99), to_ms(latency.max));
 }
 
-// A site that needs a snapshot can stay behind for as long as the load lasts if the others discard
+// A site that lags can stay behind for as long as the load lasts if the others discard
 // their states quickly, or if the updates fill the links (docs/protocols/site-state-transfer.md).
 bool outruns_transfers(const DrawnRun& drawn) {
   constexpr Sequence kShortInterval = 16;
