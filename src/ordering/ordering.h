@@ -82,6 +82,8 @@ class Ordering {
   // False while the site may have lost writes that it has acknowledged.
   virtual bool may_read() const = 0;
   virtual Stable stable() const = 0;
+  // The stable checkpoint if a server of this site may have no other to fetch, and otherwise 0.
+  virtual Sequence checkpoint_for_lagging_peers() const { return 0; }
   // Whether this vote of the site's own protocol is redundant, and so need not be verified.
   virtual bool is_spare(const wire::AgreementMessage& vote) const = 0;
   virtual void add_status(wire::StatusReply& reply) const = 0;

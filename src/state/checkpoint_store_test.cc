@@ -35,9 +35,35 @@ TEST(CheckpointStore, StoresTheLastWideCheckpointOnceTheSiteHasStarted) {
   server.execute_up_to(11);
   server.checkpoints.take(128, {}, false);
   server.checkpoints.store_wide(false, false);
-  EXPECT_EQ(server.on_disk().wide.sequence(), 0U);
+  EXPECT_EQ(server.on_disk().wide.marker.sequence(), 0U);
   server.checkpoints.store_wide(true, false);
-  EXPECT_EQ(server.on_disk().wide.sequence(), 8U);
+  EXPECT_EQ(server.on_disk().wide.marker.sequence(), 8U);
+}
+
+TEST(CheckpointStore, GivesTheStableCheckpointAfterARestartUntilALaterOneIsStable) {
+  testing::StoredState before({0, 0});
+  std::map<Sequence, crypto::Digest> digests;
+  const auto take = [&](Sequence sequence, const PageChanges& changed) {
+    before.execute_up_to(sequence);
+    digests[sequence] = before.checkpoints.take(sequence, changed, false);
+  };
+  const auto expect_given = [&](Sequence stable, Sequence newest) {
+    before.snapshots.store_stable(stable);
+    step::layout::Stored stored = before.on_disk();
+    testing::StoredState after({0, 0});
+    ASSERT_TRUE(after.snapshots.open(stored));
+    EXPECT_EQ(after.snapshots.kept(false).size(), stable == newest ? 1U : 2U);
+    for (const Sequence given : {stable, newest}) {
+      EXPECT_EQ(pages_root(after.snapshots.kept(false).at(given)), digests.at(given));
+    }
+  };
+  take(4, {{1, "first"}, {2, "first"}});
+  take(8, {{1, "second"}});
+  expect_given(4, 8);
+  take(12, {{2, std::nullopt}, {3, "third"}});
+  expect_given(4, 12);
+  expect_given(8, 12);
+  expect_given(12, 12);
 }
 
 // An executor that repairs its records before its start asks for snapshots that are not wide.

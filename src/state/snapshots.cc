@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
 #include "state/counters.h"
 #include "state/execution.h"
 
@@ -67,14 +68,18 @@ bool Snapshots::open(step::layout::Stored& stored) {
   own_.resume(std::move(fetched));
   if (stored.snapshot == 0) return true;
   pages_.load(std::move(stored.pages));
-  if (auto state = stored_wide_.open(stored, pages_)) {
+  if (auto state = stored_wide_.open(stored.wide, pages_)) {
     if (is_executor_) own_.keep(stored_wide_.sequence(), *state);
     wide_.keep(stored_wide_.sequence(), std::move(*state));
+  }
+  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
+  if (auto state = stored_stable_.open(stored.stable, pages_);
+      state && std::ranges::all_of(stored_stable_.records(), is_held)) {
+    own_.keep(stored_stable_.sequence(), std::move(*state));
   }
   note_stored(stored.snapshot);
   own_.keep(stored.snapshot, pages_.pages());
   if (is_executor_) wide_.keep(stored.snapshot, pages_.pages());
-  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
   return pages_.root() == stored.snapshot_digest && std::ranges::all_of(stored_.records, is_held);
 }
 
@@ -83,6 +88,7 @@ void Snapshots::note_stored(Sequence sequence) {
   const StoredPage* page = find_page(pages_.pages(), kExecutionPage);
   if (page != nullptr) execution.ParseFromString(*page->content);
   stored_ = {sequence, execution.sequence(), records_pages(pages_.pages())};
+  stored_pages_ = pages_.pages();
   const Pages records(pages_.pages().lower_bound(kRecordsGroup),
                       pages_.pages().upper_bound(kRecordsGroup));
   own_.keep_stored(records);
@@ -128,6 +134,18 @@ void Snapshots::store_wide(Sequence sequence) {
   const auto state = wide_.kept().find(sequence);
   if (state == wide_.kept().end()) return stored_wide_.erase(box_.output().write);
   stored_wide_.save(sequence, state->second, pages_.pages(), box_.output().write);
+}
+
+void Snapshots::store_stable(Sequence sequence) {
+  storage::WriteBatch& write = box_.output().write;
+  const auto state = own_.kept().find(sequence);
+  if (sequence >= stored_.sequence || state == own_.kept().end())
+    return stored_stable_.erase(write);
+  const bool has_same_base =
+      std::exchange(stable_stored_beside_, stored_.sequence) == stored_.sequence;
+  if (has_same_base && stored_stable_.sequence() == sequence) return;
+  probe<"stable checkpoint stored for a lagging server">();
+  stored_stable_.save(sequence, state->second, stored_pages_, write);
 }
 
 void Snapshots::forget_fetched() {

@@ -52,6 +52,10 @@ class Snapshots {
   // marker. `replaying`: from the own log, which says nothing about a fetch that was under way.
   void keep(Sequence sequence, const crypto::Digest& digest, bool replaying);
 
+  // At the end of each step: this checkpoint stays in the store beside any later snapshot, if it is
+  // kept. 0: none.
+  void store_stable(Sequence sequence);
+
   // What came of a fetch: a snapshot, for install; or `gone`: nobody gives any up to this one.
   struct Outcome {
     bool wide = false;
@@ -104,11 +108,14 @@ class Snapshots {
   Routes routes_;
   PageSet pages_;
   Stored stored_;
+  Pages stored_pages_;
   Transfer own_;  // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;
   const Pages* older_ = nullptr;
-  StoredCheckpoint stored_wide_;
+  StoredCheckpoint stored_wide_{step::layout::Beside::kWide};
+  StoredCheckpoint stored_stable_{step::layout::Beside::kStable};
+  Sequence stable_stored_beside_ = 0;  // the snapshot with which it was last compared
   PageStaging staging_;
   bool move_timer_ = false;
 };

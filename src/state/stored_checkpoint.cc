@@ -6,14 +6,18 @@
 
 namespace steward::state {
 
-std::optional<Pages> StoredCheckpoint::open(const step::layout::Stored& stored, PageSet& snapshot) {
-  sequence_ = stored.wide.sequence();
+StoredCheckpoint::StoredCheckpoint(step::layout::Beside which)
+    : which_(which), first_(which == step::layout::Beside::kWide ? kExecutionPage : 0) {}
+
+std::optional<Pages> StoredCheckpoint::open(const step::layout::Differences& stored,
+                                            PageSet& snapshot) {
+  sequence_ = stored.marker.sequence();
   if (sequence_ == 0) return std::nullopt;
   PageSet state(snapshot.forest());
-  state.replace({snapshot.pages().lower_bound(group_of(kExecutionPage)), snapshot.pages().end()});
-  state.apply(stored.wide_pages, 0);
-  if (state.root().view() != stored.wide.digest()) return std::nullopt;
-  for (const auto& [key, content] : stored.wide_pages) saved_.insert(key);
+  state.replace({snapshot.pages().lower_bound(group_of(first_)), snapshot.pages().end()});
+  state.apply(stored.pages, 0);
+  if (state.root().view() != stored.marker.digest()) return std::nullopt;
+  for (const auto& [key, content] : stored.pages) saved_.insert(key);
   records_ = records_pages(state.pages());
   return state.pages();
 }
@@ -24,19 +28,19 @@ void StoredCheckpoint::save(Sequence sequence, const Pages& state, const Pages& 
     erase(batch);
     sequence_ = sequence;
     records_ = records_pages(state);
-    step::layout::put_wide_marker(sequence, pages_root(state), batch);
+    step::layout::put_beside_marker(which_, sequence, pages_root(state), batch);
   }
-  visit_differences(snapshot, state, kExecutionPage, [&](const PageChanges& changes) {
+  visit_differences(snapshot, state, first_, [&](const PageChanges& changes) {
     for (const auto& [relative, content] : changes) {
-      const PageKey key = kExecutionPage + relative;
-      if (saved_.insert(key).second) step::layout::put_wide_page(key, content, batch);
+      const PageKey key = first_ + relative;
+      if (saved_.insert(key).second) step::layout::put_beside_page(which_, key, content, batch);
     }
     return true;
   });
 }
 
 void StoredCheckpoint::erase(storage::WriteBatch& batch) {
-  if (std::exchange(sequence_, 0) > 0) step::layout::erase_wide(batch);
+  if (std::exchange(sequence_, 0) > 0) step::layout::erase_beside(which_, batch);
   saved_.clear();
   records_.clear();
 }

@@ -1,6 +1,6 @@
-// The state of the last wide checkpoint, kept in the store so that other sites can be given it
-// after a restart: the next one may take a quorum of which they have to be part. Stored are the
-// pages in which it differs from the stored snapshot, each once. Not thread-safe.
+// The state of an earlier checkpoint, kept in the store so that lagging sites or servers can be
+// given it after a restart: the next one may take a quorum of which they have to be part. Stored
+// are the pages in which it differs from the stored snapshot, each once. Not thread-safe.
 #pragma once
 
 #include <optional>
@@ -13,8 +13,10 @@ namespace steward::state {
 
 class StoredCheckpoint {
  public:
+  explicit StoredCheckpoint(step::layout::Beside which);
+
   // The state at sequence(); nullopt where the store holds none that goes with this snapshot.
-  std::optional<Pages> open(const step::layout::Stored& stored, PageSet& snapshot);
+  std::optional<Pages> open(const step::layout::Differences& stored, PageSet& snapshot);
   Sequence sequence() const { return sequence_; }
   const PageMap& records() const { return records_; }
 
@@ -24,6 +26,8 @@ class StoredCheckpoint {
   void erase(storage::WriteBatch& batch);
 
  private:
+  const step::layout::Beside which_;
+  const PageKey first_;    // A wide checkpoint has none of the site's own pages.
   Sequence sequence_ = 0;  // 0: none
   std::set<PageKey> saved_;
   PageMap records_;  // they hold the snapshots that the stored pages refer to

@@ -112,27 +112,32 @@ void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t o
   batch.puts.emplace_back(snapshot_key(), marker.SerializeAsString());
 }
 
-void put_wide_marker(Sequence sequence, const crypto::Digest& digest, storage::WriteBatch& batch) {
+void put_beside_marker(Beside which, Sequence sequence, const crypto::Digest& digest,
+                       storage::WriteBatch& batch) {
   wire::SnapshotMarker marker;
   marker.set_sequence(sequence);
   marker.set_digest(digest.str());
-  batch.puts.emplace_back("w", marker.SerializeAsString());
+  batch.puts.emplace_back(Bytes(1, static_cast<char>(which)), marker.SerializeAsString());
 }
 
-void put_wide_page(PageKey page, const std::optional<Bytes>& content, storage::WriteBatch& batch) {
-  Bytes key = "w";
+void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& content,
+                     storage::WriteBatch& batch) {
+  Bytes key(1, static_cast<char>(which));
   append_u32(key, page);
   batch.puts.emplace_back(std::move(key), content ? '+' + *content : Bytes());
 }
 
-void erase_wide(storage::WriteBatch& batch) { erase_range("w", "x", batch); }
+void erase_beside(Beside which, storage::WriteBatch& batch) {
+  const auto letter = static_cast<char>(which);
+  erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
+}
 
 void erase_passed(Sequence position, storage::WriteBatch& batch) {
   erase_range(passed_key(position, 0), passed_key(position + 1, 0), batch);
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("Ebefilprsvwyz")) {
+  for (const char letter : std::string_view("Ebefgilprsvwyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -149,15 +154,15 @@ Status load_passed(const storage::Store& store, Stored& stored) {
   return {};
 }
 
-Status load_wide(const storage::Store& store, Stored& stored) {
-  auto pairs = store.scan("w");
+Status load_beside(const storage::Store& store, Beside which, Differences& stored) {
+  auto pairs = store.scan(Bytes(1, static_cast<char>(which)));
   if (!pairs) return pairs.error();
   for (const auto& [key, value] : *pairs) {
     if (key.size() == 5) {
-      stored.wide_pages[read_u32(key, 1)] =
+      stored.pages[read_u32(key, 1)] =
           value.empty() ? std::nullopt : std::optional(value.substr(1));
-    } else if (key.size() != 1 || !stored.wide.ParseFromString(value)) {
-      return corrupt("wide checkpoint");
+    } else if (key.size() != 1 || !stored.marker.ParseFromString(value)) {
+      return corrupt(which == Beside::kWide ? "wide checkpoint" : "stable checkpoint");
     }
   }
   return {};
@@ -250,7 +255,10 @@ Result<Stored> load(const storage::Store& store) {
   Stored stored;
   if (Status status = load_lives(store, stored); !status) return status.error();
   if (Status status = load_snapshot(store, stored); !status) return status.error();
-  if (Status status = load_wide(store, stored); !status) return status.error();
+  if (Status status = load_beside(store, Beside::kWide, stored.wide); !status)
+    return status.error();
+  if (Status status = load_beside(store, Beside::kStable, stored.stable); !status)
+    return status.error();
   if (Status status = load_digests(store, stored); !status) return status.error();
   if (Status status = load_passed(store, stored); !status) return status.error();
   auto records = store.scan("r");

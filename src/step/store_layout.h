@@ -9,6 +9,7 @@
 //   s                         SnapshotMarker: which checkpoint the pages are
 //   w                         SnapshotMarker of a wide checkpoint (stored_checkpoint.h)
 //   w <key:4>                 a page of it, behind one byte; empty: it has no such page
+//   g, g <key:4>              the same for the site's stable checkpoint, if it is older than s
 //   e <server:4>              Evidence against a server of the site
 //   E <site:4>                Evidence against another site
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
@@ -60,12 +61,21 @@ void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 // `overlay`: the number of the fetched pages that stand over the stored ones; 0: none do.
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch);
-void put_wide_marker(Sequence sequence, const crypto::Digest& digest, storage::WriteBatch& batch);
-void put_wide_page(PageKey key, const std::optional<Bytes>& content, storage::WriteBatch& batch);
-void erase_wide(storage::WriteBatch& batch);
+// The checkpoints that are stored beside the snapshot, as their differences from it.
+enum class Beside : char { kWide = 'w', kStable = 'g' };
+void put_beside_marker(Beside which, Sequence sequence, const crypto::Digest& digest,
+                       storage::WriteBatch& batch);
+void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& content,
+                     storage::WriteBatch& batch);
+void erase_beside(Beside which, storage::WriteBatch& batch);
 void erase_passed(Sequence position, storage::WriteBatch& batch);
 // Erases all that belongs to one epoch, which is everything but c, C, h and the keys of others.
 void erase_epoch(storage::WriteBatch& batch);
+
+struct Differences {
+  wire::SnapshotMarker marker;
+  PageChanges pages;
+};
 
 struct Stored {
   std::vector<agreement::Record> records;
@@ -77,8 +87,8 @@ struct Stored {
   std::vector<wire::Evidence> evidence;
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
-  wire::SnapshotMarker wide;
-  PageChanges wide_pages;
+  Differences wide;
+  Differences stable;
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;

@@ -28,9 +28,9 @@ NodeTransfers::NodeTransfers(const ordering::EpochConfig& epoch, OrderTable& tab
 
 void NodeTransfers::open(const step::layout::Stored& stored) {
   delivery::PageImage sessions;
-  sessions.apply(stored.wide_pages, 0);
-  if (sessions.digest().view() == stored.wide.digest()) {
-    table_.hold(stored.wide.sequence(), std::move(sessions));
+  sessions.apply(stored.wide.pages, 0);
+  if (sessions.digest().view() == stored.wide.marker.digest()) {
+    table_.hold(stored.wide.marker.sequence(), std::move(sessions));
   }
 }
 
@@ -98,7 +98,7 @@ void NodeTransfers::stop_wide() {
 
 void NodeTransfers::drop_wide() {
   table_.forget_held();
-  step::layout::erase_wide(box_.output().write);
+  step::layout::erase_beside(step::layout::Beside::kWide, box_.output().write);
 }
 
 step::Fetched NodeTransfers::on_offer() {
@@ -120,10 +120,11 @@ step::Fetched NodeTransfers::follow_sessions(PageFetch::Outcome outcome) {
   probe<"trusted node fetches sessions from executors">();
   const Sequence sequence = wanted_.value().sequence();
   storage::WriteBatch& write = box_.output().write;
-  step::layout::erase_wide(write);
-  step::layout::put_wide_marker(sequence, outcome.pages->digest(), write);
+  step::layout::erase_beside(step::layout::Beside::kWide, write);
+  step::layout::put_beside_marker(step::layout::Beside::kWide, sequence, outcome.pages->digest(),
+                                  write);
   for (const auto& [key, content] : outcome.pages->contents(0, 0)) {
-    step::layout::put_wide_page(key, content, write);
+    step::layout::put_beside_page(step::layout::Beside::kWide, key, content, write);
   }
   table_.hold(sequence, std::move(*outcome.pages));
   return {true, 0, std::exchange(wanted_, std::nullopt)};

@@ -24,4 +24,6 @@ function(seed_test name example seed)
 endfunction()
 
 seed_test(AnOverloadedSiteCatchesUpAfterTheLoad pbft-mixed-4 1708476702 --byzantine)
+seed_test(ALaggingServerGetsTheStableCheckpointAfterARestart pbft-mixed-4 2365923633 --byzantine)
+seed_test(AWithheldVoteLeavesBeforeALaterPromise steward-3x4 2365923633 --byzantine)
 seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)

@@ -1,5 +1,6 @@
 #include "ordering/composed/composed_ordering.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -160,8 +161,21 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
   if (epoch_.site().protocol == LocalProtocol::kPbft) {
     const auto proof = [&] { return message.header; };
     local_proposals_.heard(from, message.body, proof, now);
+    Sequence& taken = checkpoints_of_peers_[from.server];
+    taken = std::max(taken, message.body.checkpoint().sequence());
   }
   if (!recovery_.delays(from, in, now)) executor_.step(agreement::Received{in.message});
+}
+
+// Where servers only crash, a peer can fetch any checkpoint that one of them has taken.
+Sequence ComposedOrdering::checkpoint_for_lagging_peers() const {
+  if (epoch_.site().protocol != LocalProtocol::kPbft) return 0;
+  const Sequence stable = agreement_.progress().stable;
+  const auto has_reached = [&](const auto& peer) {
+    return peer.first != epoch_.self.server && peer.second >= stable;
+  };
+  const auto reached = std::ranges::count_if(checkpoints_of_peers_, has_reached);
+  return reached + 1 < std::ssize(epoch_.site().servers) ? stable : 0;
 }
 
 void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceived& in) {

@@ -6,6 +6,8 @@
 // EarlyVotes whether site data is ready. Not thread-safe.
 #pragma once
 
+#include <map>
+
 #include "ordering/composed/early_votes.h"
 #include "ordering/composed/event_executor.h"
 #include "ordering/composed/leader_monitor.h"
@@ -46,6 +48,7 @@ class ComposedOrdering final : public Ordering {
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return recovery_.may_read(); }
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
+  Sequence checkpoint_for_lagging_peers() const override;
   bool is_spare(const wire::AgreementMessage& vote) const override {
     return agreement_.is_spare(vote);
   }
@@ -101,8 +104,9 @@ class ComposedOrdering final : public Ordering {
   ProposalWatch local_proposals_;
   ProposalWatch wide_proposals_;
 
-  View view_ = 0;               // the last that the parts were told of
-  bool work_expected_ = false;  // as the core was last told
+  std::map<ServerIndex, Sequence> checkpoints_of_peers_;  // the last that each has voted for
+  View view_ = 0;                                         // the last that the parts were told of
+  bool work_expected_ = false;                            // as the core was last told
 };
 
 }  // namespace steward::ordering
