@@ -323,7 +323,9 @@ bool EventQueue::draw_clients(Drawer& drawer) {
 void EventQueue::draw_renewals(Drawer& drawer) {
   while (!renewals_.empty() && !drawer.full()) {
     auto next = renewals_.extract(renewals_.begin());
-    drawer.add_encoded(next.mapped().event);
+    // An event's slot depends on the state in which it arrives, so it may wait in two of them.
+    const Bytes& event = next.mapped().event;
+    if (std::ranges::count(drawer.items, event) == 0) drawer.add_encoded(event);
     drawn_renewals_.emplace(next.key(), std::move(next.mapped().event));
   }
 }
