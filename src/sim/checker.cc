@@ -61,7 +61,7 @@ void Checker::server_ordered(ServerId server, const step::Ordered& ordered) {
 
 void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   sites_.server_sent(server, outgoing);
-  if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body);
+  if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body, outgoing.body);
   if (const auto word = site_word_in(outgoing)) {
     count_wide(server, outgoing, word->body);
     return site_said(word->site, word->body);
@@ -71,7 +71,8 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   wire::AgreementMessage body;
   if (!votes || !body.ParseFromString(outgoing.body)) return;
   const auto voted = [&](const auto& vote) {
-    server_voted(server, {vote.sequence(), body.message_case(), vote.view()}, vote.digest());
+    server_voted(server, {vote.sequence(), body.message_case(), vote.view()}, vote.digest(),
+                 outgoing.body);
   };
   if (body.has_pre_prepare()) voted(body.pre_prepare());
   if (body.has_prepare()) voted(body.prepare());
@@ -80,7 +81,8 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   if (body.has_accept()) voted(body.accept());
   if (body.has_checkpoint()) {
     const wire::Checkpoint& checkpoint = body.checkpoint();
-    server_voted(server, {checkpoint.sequence(), body.message_case(), 0}, checkpoint.digest());
+    server_voted(server, {checkpoint.sequence(), body.message_case(), 0}, checkpoint.digest(),
+                 outgoing.body);
   }
   if (body.has_view_change()) {
     View& promised = spoken_[server].promised;
@@ -88,10 +90,22 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   }
 }
 
+void Checker::server_heard(ServerId server, const Bytes& frame) {
+  Spoken& spoken = spoken_[server];
+  wire::Envelope envelope;
+  if (spoken.unheard.empty() || !envelope.ParseFromString(frame) ||
+      !spoken.unheard.contains(envelope.body())) {
+    return;
+  }
+  spoken.heard = true;
+  spoken.unheard.clear();
+}
+
 void Checker::server_backed_up(ServerId server) {
   for (const auto& later : later_) later->server_backed_up(server);
   Spoken& spoken = spoken_[server];
   spoken.heard = false;
+  spoken.unheard.clear();
   backed_up_[server] = spoken;
 }
 
@@ -99,11 +113,8 @@ void Checker::server_rolled_back(ServerId server) {
   for (const auto& later : later_) later->server_rolled_back(server);
   const auto before = backed_up_.find(server);
   Spoken& spoken = spoken_[server];
-  if (before == backed_up_.end() || spoken.heard) {
-    spoken.promised = 0;
-  } else {
-    spoken = before->second;
-  }
+  if (before != backed_up_.end() && !spoken.heard) spoken = before->second;
+  spoken.promised = 0;
 }
 
 void Checker::server_lost_memory(ServerId server) {
@@ -119,13 +130,15 @@ void Checker::site_lost_memory(SiteId site) {
   sites_.site_lost_memory(site);
 }
 
-void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest) {
+void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest,
+                           const Bytes& body) {
   Spoken& spoken = spoken_[server];
   const auto where = [&] {
     return "server " + to_string(server) + ", sequence " + std::to_string(slot.sequence) +
            ", view " + std::to_string(slot.view);
   };
   const auto [vote, first] = spoken.votes.emplace(slot, digest);
+  if (first && !spoken.heard && backed_up_.contains(server)) spoken.unheard.insert(body);
   if (slot.sequence <= spoken.forgotten) {
     violation("one word: " + where() + " votes although it forgot what it voted for up to " +
               std::to_string(spoken.forgotten));

@@ -61,12 +61,13 @@ class Checker {
 
   void server_started(ServerId server);
   void server_sent(ServerId server, const step::Outgoing& outgoing);
-  // Something that it sent has reached another server.
-  void server_heard(ServerId server) { spoken_[server].heard = true; }
+  // This frame of the server has reached another one.
+  void server_heard(ServerId server, const Bytes& frame);
   void server_refused(ServerId server, ServerId from, const std::string& why);
-  // Its disk was copied; holds that copy again; lost what it held. What nobody has heard since the
-  // copy was not said. Who forgot a promise may have to vote below it; who forgot everything votes
-  // only above all slots that it had voted for (docs/protocols/server-recovery.md).
+  // Its disk was copied; holds that copy again; lost what it held. The votes since the copy do not
+  // count if nobody has heard any of them. Who forgot a promise may have to vote below it; who
+  // forgot everything votes only above all slots that it had voted for
+  // (docs/protocols/server-recovery.md).
   void server_backed_up(ServerId server);
   void server_rolled_back(ServerId server);
   void server_lost_memory(ServerId server);
@@ -121,8 +122,9 @@ class Checker {
   struct Spoken {
     std::map<Slot, Bytes> votes;
     View promised = 0;
-    Sequence forgotten = 0;  // the highest that it voted for with a memory that it lost
-    bool heard = false;      // since the last backup
+    Sequence forgotten = 0;   // the highest that it voted for with a memory that it lost
+    bool heard = false;       // whether a vote that it first cast after its backup has arrived
+    std::set<Bytes> unheard;  // until then, the bodies of the messages with such votes
   };
   struct Reached {
     View view = 0;
@@ -131,12 +133,13 @@ class Checker {
   };
 
   // Where sites run Steward (checker_steward.cc).
-  void server_said(ServerId server, const wire::hierarchy::ServerMessage& body);
+  void server_said(ServerId server, const wire::hierarchy::ServerMessage& body,
+                   const Bytes& encoded);
   void site_said(SiteId site, const wire::hierarchy::SiteMessage& body);
   void site_voted(SiteId site, Sequence sequence, View view, const Bytes& digest);
   void count_wide(ServerId server, const step::Outgoing& outgoing,
                   const wire::hierarchy::SiteMessage& body);
-  void server_voted(ServerId server, const Slot& slot, const Bytes& digest);
+  void server_voted(ServerId server, const Slot& slot, const Bytes& digest, const Bytes& body);
   void execute_update(Sequence sequence, const Bytes& signed_update);
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;

@@ -17,9 +17,11 @@ constexpr std::size_t kMaxWords = 64 << 10;
 
 }  // namespace
 
-void Checker::server_said(ServerId server, const wire::hierarchy::ServerMessage& body) {
+void Checker::server_said(ServerId server, const wire::hierarchy::ServerMessage& body,
+                          const Bytes& encoded) {
   const auto voted = [&](const auto& vote) {
-    server_voted(server, {vote.sequence(), body.message_case(), view_pair(vote)}, vote.digest());
+    server_voted(server, {vote.sequence(), body.message_case(), view_pair(vote)}, vote.digest(),
+                 encoded);
   };
   if (body.has_pre_prepare()) voted(body.pre_prepare());
   if (body.has_prepare()) voted(body.prepare());

@@ -173,13 +173,20 @@ TEST_F(CheckerTest, NoticesAVoteBelowAPromise) {
 }
 
 TEST_F(CheckerTest, WhatNobodyHeardBeforeARollbackWasNotSaid) {
+  const auto deliver = [this](ServerId server, const step::Outgoing& message) {
+    wire::Envelope envelope;
+    envelope.set_kind(message.kind);
+    envelope.set_body(message.body);
+    checker_.server_sent(server, message);
+    checker_.server_heard(server, envelope.SerializeAsString());
+  };
   for (const bool heard : {false, true}) {
     const ServerId server{0, heard ? 1U : 0U};
-    checker_.server_sent(server, prepare(1, 5, "a"));
-    checker_.server_heard(server);
+    deliver(server, prepare(1, 5, "a"));
     checker_.server_backed_up(server);
     checker_.server_sent(server, prepare(1, 6, "a"));
-    if (heard) checker_.server_heard(server);
+    deliver(server, prepare(1, 5, "a"));  // The backup holds this vote, so it exposes nothing.
+    if (heard) deliver(server, prepare(1, 6, "a"));
     checker_.server_rolled_back(server);
     checker_.server_sent(server, prepare(1, 6, "b"));
     EXPECT_EQ(found(), heard ? "one word" : "");

@@ -407,7 +407,7 @@ void World::deliver(ServerId from, ServerId to, const Frame& frame) {
   trace_.add(*frame);
   Machine* receiver = receiver_of(from, to, *frame);
   if (receiver == nullptr) return;
-  if (receiver->running()) receiver->checker().server_heard(from);
+  if (receiver->running()) receiver->checker().server_heard(from, *frame);
   Machine* twin = twin_of(*receiver);
   const bool second = twin != nullptr && twins_.at(to).peers->contains(from);
   (second ? twin : receiver)->receive(from, frame);
