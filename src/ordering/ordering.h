@@ -82,8 +82,9 @@ class Ordering {
   // False while the site may have lost writes that it has acknowledged.
   virtual bool may_read() const = 0;
   virtual Stable stable() const = 0;
-  // The stable checkpoint if a server of this site may have no other to fetch, and otherwise 0.
-  virtual Sequence checkpoint_for_lagging_peers() const { return 0; }
+  // A server of this site may have to fetch any checkpoint from this sequence number on. If there
+  // is none, the newest checkpoint is enough.
+  virtual std::optional<Sequence> oldest_needed_checkpoint() const { return std::nullopt; }
   // Whether this vote of the site's own protocol is redundant, and so need not be verified.
   virtual bool is_spare(const wire::AgreementMessage& vote) const = 0;
   virtual void add_status(wire::StatusReply& reply) const = 0;

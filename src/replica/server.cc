@@ -418,7 +418,7 @@ step::Output WiredServer::finish_step() {
 
   // 2. The ordering may still execute batches.
   ordering_->finish_step();
-  snapshots_.store_stable(ordering_->checkpoint_for_lagging_peers());
+  snapshots_.store_older(ordering_->oldest_needed_checkpoint());
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   out.executed = execution_.take_executed();
   holder_.finish_step();

@@ -40,30 +40,33 @@ TEST(CheckpointStore, StoresTheLastWideCheckpointOnceTheSiteHasStarted) {
   EXPECT_EQ(server.on_disk().wide.marker.sequence(), 8U);
 }
 
-TEST(CheckpointStore, GivesTheStableCheckpointAfterARestartUntilALaterOneIsStable) {
+TEST(CheckpointStore, GivesOlderCheckpointsAfterARestartWhileTheyAreNeeded) {
   testing::StoredState before({0, 0});
   std::map<Sequence, crypto::Digest> digests;
   const auto take = [&](Sequence sequence, const PageChanges& changed) {
     before.execute_up_to(sequence);
     digests[sequence] = before.checkpoints.take(sequence, changed, false);
   };
-  const auto expect_given = [&](Sequence stable, Sequence newest) {
-    before.snapshots.store_stable(stable);
+  const auto expect_given = [&](std::optional<Sequence> first, const std::vector<Sequence>& all) {
+    before.snapshots.store_older(first);
     step::layout::Stored stored = before.on_disk();
     testing::StoredState after({0, 0});
     ASSERT_TRUE(after.snapshots.open(stored));
-    EXPECT_EQ(after.snapshots.kept(false).size(), stable == newest ? 1U : 2U);
-    for (const Sequence given : {stable, newest}) {
+    EXPECT_EQ(after.snapshots.kept(false).size(), all.size());
+    for (const Sequence given : all) {
       EXPECT_EQ(pages_root(after.snapshots.kept(false).at(given)), digests.at(given));
     }
   };
   take(4, {{1, "first"}, {2, "first"}});
   take(8, {{1, "second"}});
-  expect_given(4, 8);
+  expect_given(4, {4, 8});
   take(12, {{2, std::nullopt}, {3, "third"}});
-  expect_given(4, 12);
-  expect_given(8, 12);
-  expect_given(12, 12);
+  expect_given(4, {4, 8, 12});
+  expect_given(5, {8, 12});
+  take(16, {{1, "fourth"}, {3, "fourth"}});
+  expect_given(8, {8, 12, 16});
+  expect_given(12, {12, 16});
+  expect_given(std::nullopt, {16});
 }
 
 // An executor that repairs its records before its start asks for snapshots that are not wide.

@@ -73,9 +73,12 @@ bool Snapshots::open(step::layout::Stored& stored) {
     wide_.keep(stored_wide_.sequence(), std::move(*state));
   }
   const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
-  if (auto state = stored_stable_.open(stored.stable, pages_);
-      state && std::ranges::all_of(stored_stable_.records(), is_held)) {
-    own_.keep(stored_stable_.sequence(), std::move(*state));
+  for (std::size_t i = 0; i < stored_older_.size(); ++i) {
+    StoredCheckpoint& older = stored_older_.at(i);
+    auto state = older.open(stored.older.at(i), pages_);
+    if (state && std::ranges::all_of(older.records(), is_held)) {
+      own_.keep(older.sequence(), std::move(*state));
+    }
   }
   note_stored(stored.snapshot);
   own_.keep(stored.snapshot, pages_.pages());
@@ -136,16 +139,29 @@ void Snapshots::store_wide(Sequence sequence) {
   stored_wide_.save(sequence, state->second, pages_.pages(), box_.output().write);
 }
 
-void Snapshots::store_stable(Sequence sequence) {
+void Snapshots::store_older(std::optional<Sequence> first) {
   storage::WriteBatch& write = box_.output().write;
-  const auto state = own_.kept().find(sequence);
-  if (sequence >= stored_.sequence || state == own_.kept().end())
-    return stored_stable_.erase(write);
+  const auto is_needed = [&](Sequence sequence) {
+    return first && sequence >= *first && sequence > 0 && sequence < stored_.sequence &&
+           own_.kept().contains(sequence);
+  };
+  for (StoredCheckpoint& older : stored_older_) {
+    if (!is_needed(older.sequence())) older.erase(write);
+  }
   const bool has_same_base =
-      std::exchange(stable_stored_beside_, stored_.sequence) == stored_.sequence;
-  if (has_same_base && stored_stable_.sequence() == sequence) return;
-  probe<"stable checkpoint stored for a lagging server">();
-  stored_stable_.save(sequence, state->second, stored_pages_, write);
+      std::exchange(older_stored_beside_, stored_.sequence) == stored_.sequence;
+  const auto place_of = [this](Sequence sequence) {
+    return std::ranges::find(stored_older_, sequence, &StoredCheckpoint::sequence);
+  };
+  for (const auto& [sequence, state] : own_.kept()) {
+    if (!is_needed(sequence)) continue;
+    const bool is_stored = place_of(sequence) != stored_older_.end();
+    if (is_stored && has_same_base) continue;
+    auto* const place = place_of(is_stored ? sequence : 0);
+    if (place == stored_older_.end()) return;
+    probe<"older checkpoint stored for a lagging server">();
+    place->save(sequence, state, stored_pages_, write);
+  }
 }
 
 void Snapshots::forget_fetched() {

@@ -5,6 +5,7 @@
 // each other when a site lags. What the pages mean is the server's. Not thread-safe.
 #pragma once
 
+#include <array>
 #include <optional>
 
 #include "state/page_set.h"
@@ -52,9 +53,9 @@ class Snapshots {
   // marker. `replaying`: from the own log, which says nothing about a fetch that was under way.
   void keep(Sequence sequence, const crypto::Digest& digest, bool replaying);
 
-  // At the end of each step: this checkpoint stays in the store beside any later snapshot, if it is
-  // kept. 0: none.
-  void store_stable(Sequence sequence);
+  // At the end of each step: the kept checkpoints from `first` on stay in the store beside a later
+  // snapshot. There is room for two, since the window of the agreement holds two intervals.
+  void store_older(std::optional<Sequence> first);
 
   // What came of a fetch: a snapshot, for install; or `gone`: nobody gives any up to this one.
   struct Outcome {
@@ -114,8 +115,9 @@ class Snapshots {
   bool wants_wide_ = false;
   const Pages* older_ = nullptr;
   StoredCheckpoint stored_wide_{step::layout::Beside::kWide};
-  StoredCheckpoint stored_stable_{step::layout::Beside::kStable};
-  Sequence stable_stored_beside_ = 0;  // the snapshot with which it was last compared
+  std::array<StoredCheckpoint, 2> stored_older_{StoredCheckpoint(step::layout::Beside::kOlderA),
+                                                StoredCheckpoint(step::layout::Beside::kOlderB)};
+  Sequence older_stored_beside_ = 0;  // the snapshot with which they were last compared
   PageStaging staging_;
   bool move_timer_ = false;
 };

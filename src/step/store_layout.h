@@ -9,7 +9,8 @@
 //   s                         SnapshotMarker: which checkpoint the pages are
 //   w                         SnapshotMarker of a wide checkpoint (stored_checkpoint.h)
 //   w <key:4>                 a page of it, behind one byte; empty: it has no such page
-//   g, g <key:4>              the same for the site's stable checkpoint, if it is older than s
+//   g, g <key:4>              the same for a checkpoint of the site that is older than s
+//   G, G <key:4>              the same for another such checkpoint
 //   e <server:4>              Evidence against a server of the site
 //   E <site:4>                Evidence against another site
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
@@ -23,6 +24,7 @@
 //   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -62,7 +64,7 @@ void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch);
 // The checkpoints that are stored beside the snapshot, as their differences from it.
-enum class Beside : char { kWide = 'w', kStable = 'g' };
+enum class Beside : char { kWide = 'w', kOlderA = 'g', kOlderB = 'G' };
 void put_beside_marker(Beside which, Sequence sequence, const crypto::Digest& digest,
                        storage::WriteBatch& batch);
 void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& content,
@@ -88,7 +90,7 @@ struct Stored {
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
   Differences wide;
-  Differences stable;
+  std::array<Differences, 2> older;  // Beside::kOlderA and kOlderB
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;

@@ -11,6 +11,7 @@ steward_test(scenarios
     overload_test.cc share_recovery_test.cc cross_site_test.cc terms_test.cc
     agreed_time_test.cc trusted_recovery_test.cc trusted_test.cc reconfiguration_test.cc
     reconfiguration_faults_test.cc reconfiguration_forgery_test.cc trusted_reconfiguration_test.cc
+    lagging_voter_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.
@@ -24,7 +25,6 @@ function(seed_test name example seed)
 endfunction()
 
 seed_test(AnOverloadedSiteCatchesUpAfterTheLoad pbft-mixed-4 1708476702 --byzantine)
-seed_test(ALaggingServerGetsTheStableCheckpointAfterARestart pbft-mixed-4 2365923633 --byzantine)
 seed_test(AWithheldVoteLeavesBeforeALaterPromise steward-3x4 2365923633 --byzantine)
 seed_test(ALeaderProposesARenewalMessageOnce paxos-pbft-3x4 1167568718 --byzantine)
 seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)

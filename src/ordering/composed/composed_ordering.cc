@@ -167,15 +167,16 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
   if (!recovery_.delays(from, in, now)) executor_.step(agreement::Received{in.message});
 }
 
-// Where servers only crash, a peer can fetch any checkpoint that one of them has taken.
-Sequence ComposedOrdering::checkpoint_for_lagging_peers() const {
-  if (epoch_.site().protocol != LocalProtocol::kPbft) return 0;
+// Where servers only crash, a peer can fetch any checkpoint that one of them has taken. Under PBFT
+// it can fetch only the stable one, and each later one may still become the stable one.
+std::optional<Sequence> ComposedOrdering::oldest_needed_checkpoint() const {
+  if (epoch_.site().protocol != LocalProtocol::kPbft) return std::nullopt;
   const Sequence stable = agreement_.progress().stable;
   const auto has_reached = [&](const auto& peer) {
     return peer.first != epoch_.self.server && peer.second >= stable;
   };
   const auto reached = std::ranges::count_if(checkpoints_of_peers_, has_reached);
-  return reached + 1 < std::ssize(epoch_.site().servers) ? stable : 0;
+  return reached + 1 < std::ssize(epoch_.site().servers) ? stable : stable + 1;
 }
 
 void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceived& in) {

@@ -48,7 +48,7 @@ class ComposedOrdering final : public Ordering {
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return recovery_.may_read(); }
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
-  Sequence checkpoint_for_lagging_peers() const override;
+  std::optional<Sequence> oldest_needed_checkpoint() const override;
   bool is_spare(const wire::AgreementMessage& vote) const override {
     return agreement_.is_spare(vote);
   }
