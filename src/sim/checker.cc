@@ -92,19 +92,18 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
 
 void Checker::server_heard(ServerId server, const Bytes& frame) {
   Spoken& spoken = spoken_[server];
-  wire::Envelope envelope;
-  if (spoken.unheard.empty() || !envelope.ParseFromString(frame) ||
-      !spoken.unheard.contains(envelope.body())) {
-    return;
-  }
-  spoken.heard = true;
+  spoken.is_heard = true;
+  // A vote may also arrive as a proof in another message.
+  const auto is_in_frame = [&frame](const Bytes& body) { return frame.find(body) != Bytes::npos; };
+  if (std::ranges::none_of(spoken.unheard, is_in_frame)) return;
+  spoken.is_vote_heard = true;
   spoken.unheard.clear();
 }
 
 void Checker::server_backed_up(ServerId server) {
   for (const auto& later : later_) later->server_backed_up(server);
   Spoken& spoken = spoken_[server];
-  spoken.heard = false;
+  spoken.is_heard = spoken.is_vote_heard = false;
   spoken.unheard.clear();
   backed_up_[server] = spoken;
 }
@@ -113,8 +112,10 @@ void Checker::server_rolled_back(ServerId server) {
   for (const auto& later : later_) later->server_rolled_back(server);
   const auto before = backed_up_.find(server);
   Spoken& spoken = spoken_[server];
-  if (before != backed_up_.end() && !spoken.heard) spoken = before->second;
-  spoken.promised = 0;
+  const bool may_recover = before == backed_up_.end() || spoken.is_heard;
+  if (before != backed_up_.end() && !spoken.is_vote_heard) spoken = before->second;
+  spoken.is_heard = may_recover;
+  if (may_recover) spoken.promised = 0;
 }
 
 void Checker::server_lost_memory(ServerId server) {
@@ -138,7 +139,7 @@ void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& diges
            ", view " + std::to_string(slot.view);
   };
   const auto [vote, first] = spoken.votes.emplace(slot, digest);
-  if (first && !spoken.heard && backed_up_.contains(server)) spoken.unheard.insert(body);
+  if (first && !spoken.is_vote_heard && backed_up_.contains(server)) spoken.unheard.insert(body);
   if (slot.sequence <= spoken.forgotten) {
     violation("one word: " + where() + " votes although it forgot what it voted for up to " +
               std::to_string(spoken.forgotten));

@@ -122,9 +122,10 @@ class Checker {
   struct Spoken {
     std::map<Slot, Bytes> votes;
     View promised = 0;
-    Sequence forgotten = 0;   // the highest that it voted for with a memory that it lost
-    bool heard = false;       // whether a vote that it first cast after its backup has arrived
-    std::set<Bytes> unheard;  // until then, the bodies of the messages with such votes
+    Sequence forgotten = 0;      // the highest that it voted for with a memory that it lost
+    bool is_heard = false;       // whether any of its frames has arrived since the last backup
+    bool is_vote_heard = false;  // whether a vote that it first cast since then has arrived
+    std::set<Bytes> unheard;     // until then, the bodies of the messages with such votes
   };
   struct Reached {
     View view = 0;
