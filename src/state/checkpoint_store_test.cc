@@ -41,7 +41,9 @@ TEST(CheckpointStore, StoresTheLastWideCheckpointOnceTheSiteHasStarted) {
 }
 
 TEST(CheckpointStore, GivesOlderCheckpointsAfterARestartWhileTheyAreNeeded) {
-  testing::StoredState before({0, 0});
+  ClusterConfig config = site::testing::cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kPaxos);
+  config.ordering.checkpoint_interval = 4;
+  testing::StoredState before({0, 0}, config);
   std::map<Sequence, crypto::Digest> digests;
   const auto take = [&](Sequence sequence, const PageChanges& changed) {
     before.execute_up_to(sequence);
@@ -50,7 +52,7 @@ TEST(CheckpointStore, GivesOlderCheckpointsAfterARestartWhileTheyAreNeeded) {
   const auto expect_given = [&](std::optional<Sequence> first, const std::vector<Sequence>& all) {
     before.snapshots.store_older(first);
     step::layout::Stored stored = before.on_disk();
-    testing::StoredState after({0, 0});
+    testing::StoredState after({0, 0}, config);
     ASSERT_TRUE(after.snapshots.open(stored));
     EXPECT_EQ(after.snapshots.kept(false).size(), all.size());
     for (const Sequence given : all) {

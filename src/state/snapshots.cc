@@ -57,6 +57,7 @@ Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t n
                      const RecordOptions& records, step::Outbox& box)
     : box_(box),
       is_executor_(config.sites[self.site].is_executor(self.server)),
+      checkpoint_interval_(config.ordering.checkpoint_interval),
       routes_(config, box),
       pages_(std::make_shared<records::Forest>(records.cache_bytes, records.slack_bytes)),
       own_(own_options(config, self, nonce), pages_.forest(), routes_, box),
@@ -81,7 +82,10 @@ bool Snapshots::open(step::layout::Stored& stored) {
     }
   }
   note_stored(stored.snapshot);
-  own_.keep(stored.snapshot, pages_.pages());
+  // Nobody asks for a snapshot between two checkpoints, and it would displace the stable one.
+  if (is_executor_ || stored.snapshot % checkpoint_interval_ == 0) {
+    own_.keep(stored.snapshot, pages_.pages());
+  }
   if (is_executor_) wide_.keep(stored.snapshot, pages_.pages());
   return pages_.root() == stored.snapshot_digest && std::ranges::all_of(stored_.records, is_held);
 }

@@ -106,6 +106,7 @@ class Snapshots {
 
   step::Outbox& box_;
   const bool is_executor_;  // All its checkpoints are wide ones.
+  const Sequence checkpoint_interval_;
   Routes routes_;
   PageSet pages_;
   Stored stored_;

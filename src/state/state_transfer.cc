@@ -33,7 +33,7 @@ step::OrderingPages StateTransfer::install(const PageChanges& changed) {
   snapshots_.pages().apply(changed, 0);
   execution_.flush();
   replaced_ = snapshots_.replace(std::move(snapshot.pages));
-  // A quorum has certified it, so a failure to load it is this server's own bug.
+  // A correct server has vouched for it, so a failure to load it is this server's own bug.
   const bool loaded = execution_.load(&replaced_);
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
   STEWARD_CHECK(loaded && digest.has_value());

@@ -1,9 +1,10 @@
 // A PBFT site needs the vote of a lagging server for its next checkpoint, and the servers that are
-// ahead have restarted. They must still supply the stable checkpoint.
+// ahead have restarted or taken the state of other sites. That server must still catch up.
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <array>
+#include <functional>
+#include <limits>
 
 #include "sim/testing/world_case.h"
 
@@ -38,59 +39,132 @@ class WithholdCheckpoints final : public Strategy {
   const Sequence* last_;
 };
 
-class LaggingVoter : public WorldCase {
+// One server of the last site is faulty and another one is down. The remaining two are ahead.
+class SiteWithLaggingVoter : public WorldCase {
  protected:
-  static constexpr Sequence kInterval = 16;
-  static constexpr Sequence kStable = 5 * kInterval;
-  static constexpr std::array<ServerId, 2> kAhead{{{0, 0}, {0, 1}}};
-  static constexpr ServerId kFaulty{0, 2};
-  static constexpr ServerId kLagging{0, 3};
+  void begin(const ClusterConfig& config, const WorldOptions& options) {
+    config_ = config;
+    site_ = static_cast<SiteId>(config.sites.size() - 1);
+    world_ = *World::make(config, options);
+    world_->corrupt({{site_, kFaulty}}, std::make_unique<WithholdCheckpoints>(&last_vote_));
+    world_->start_clients();
+    world_->run_for(200ms);
+    world_->inject(Crash{{site_, kLagging}});
+  }
 
-  // The servers that are ahead fill their window, which holds two checkpoints, and restart.
-  void SetUp() override {
-    ClusterConfig config = test_cluster(1, 4);
-    config.ordering.checkpoint_interval = kInterval;
-    make(config);
-    world_->corrupt({kFaulty}, std::make_unique<WithholdCheckpoints>(&last_vote_));
-    ASSERT_NO_FATAL_FAILURE(run_until(1, 0));
-    world_->inject(Crash{kLagging});
-    ASSERT_NO_FATAL_FAILURE(run_until(kStable + 2 * kInterval, kStable));
+  // Runs until the status of both servers that are ahead meets the condition.
+  testing::AssertionResult reach(const std::function<bool(const wire::StatusReply&)>& condition) {
+    for (const Duration end = world_->now() + 60s; world_->now() < end; world_->run_for(1ms)) {
+      if (condition(status({site_, 0})) && condition(status({site_, 1}))) {
+        return testing::AssertionSuccess();
+      }
+    }
+    return testing::AssertionFailure() << where_they_are();
+  }
+
+  Sequence window_end() const {
+    return last_vote_ + 2 * Sequence{config_.ordering.checkpoint_interval};
+  }
+
+  void fill_the_window() {
+    ASSERT_TRUE(reach([this](const auto& now) { return now.local_committed() == window_end(); }));
     world_->run_for(100ms);
-    for (const ServerId server : kAhead) {
-      world_->inject(Crash{server});
-      world_->inject(Restart{server});
+    ASSERT_EQ(status({site_, 0}).local_stable(), last_vote_);
+  }
+
+  void restart_those_ahead() {
+    for (const ServerIndex server : {0U, 1U}) {
+      world_->inject(Crash{{site_, server}});
+      world_->inject(Restart{{site_, server}});
     }
   }
 
-  void run_until(Sequence committed, Sequence stable) {
-    const auto is_there = [&](ServerId server) {
-      const wire::StatusReply now = status(server);
-      return now.local_committed() >= committed && now.local_stable() == stable;
-    };
-    for (const Duration end = world_->now() + 30s; !std::ranges::all_of(kAhead, is_there);) {
-      ASSERT_LT(world_->now(), end) << where_they_are();
-      world_->run_for(1ms);
-    }
-  }
-
-  void expect_live_without_the_faulty_server() {
-    world_->inject(Crash{kFaulty});
-    world_->inject(Restart{kLagging});
-    expect_live(5s, 100);
+  void expect_progress_without_the_faulty_server() {
+    world_->inject(Crash{{site_, kFaulty}});
+    world_->inject(Restart{{site_, kLagging}});
+    EXPECT_TRUE(reach([this](const auto& now) { return now.local_stable() > window_end(); }));
     EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   }
 
-  Sequence last_vote_ = kStable;
+  static constexpr ServerIndex kFaulty = 2;
+  static constexpr ServerIndex kLagging = 3;
+  SiteId site_ = 0;
+  Sequence last_vote_ = std::numeric_limits<Sequence>::max();  // of the faulty server
+};
+
+class LaggingVoter : public SiteWithLaggingVoter {
+ protected:
+  static constexpr Sequence kInterval = 16;
+
+  void SetUp() override {
+    ClusterConfig config = test_cluster(1, 4);
+    config.ordering.checkpoint_interval = kInterval;
+    WorldOptions options;
+    options.workload.users = 1;
+    options.workload.think = 20ms;
+    last_vote_ = 5 * kInterval;
+    begin(config, options);
+    ASSERT_NO_FATAL_FAILURE(fill_the_window());
+    restart_those_ahead();
+  }
 };
 
 TEST_F(LaggingVoter, GetsACheckpointThatWasStableBeforeTheRestart) {
-  expect_live_without_the_faulty_server();
+  expect_progress_without_the_faulty_server();
 }
 
 TEST_F(LaggingVoter, GetsACheckpointThatBecameStableAfterTheRestart) {
   last_vote_ += kInterval;
-  ASSERT_NO_FATAL_FAILURE(run_until(0, last_vote_));
-  expect_live_without_the_faulty_server();
+  ASSERT_TRUE(reach([this](const auto& now) { return now.local_stable() == last_vote_; }));
+  expect_progress_without_the_faulty_server();
+}
+
+class LaggingVoterAfterMerge : public SiteWithLaggingVoter {
+ protected:
+  static bool has_counted(const wire::StatusReply& status, const std::string& name) {
+    return std::ranges::any_of(status.counters(), [&name](const wire::Counter& counter) {
+      return counter.name() == name && counter.value() > 0;
+    });
+  }
+
+  // The site is cut off until it needs the state of the others. It installs that after its last
+  // stable checkpoint.
+  void merge(std::uint32_t interval) {
+    ClusterConfig config = test_cluster(3, 4);
+    config.ordering.checkpoint_interval = interval;
+    config.ordering.wide_checkpoint_interval = 64;
+    config.ordering.link_queue_bytes = 1 << 20;
+    WorldOptions options;
+    options.workload.users = 3;
+    options.workload.think = 50ms;
+    options.workload.payload_bytes = 12'000;
+    options.workload.read_percent = 0;
+    begin(config, options);
+    ASSERT_TRUE(reach([&](const auto& now) { return now.local_stable() > 2 * interval; }));
+    world_->inject(CutSite{site_, true});
+    const Sequence far_ahead = world_->checker().agreed() + 256;
+    ASSERT_TRUE(reach([&](const auto& /*now*/) { return world_->checker().agreed() > far_ahead; }));
+    world_->inject(CutSite{site_, false});
+    ASSERT_TRUE(
+        reach([](const auto& now) { return has_counted(now, "machine.wide state: installed"); }));
+    last_vote_ = status({site_, 0}).local_stable();
+    world_->run_for(10ms);
+  }
+};
+
+TEST_F(LaggingVoterAfterMerge, GetsTheStableCheckpointFromServersThatRestartedAtOnce) {
+  ASSERT_NO_FATAL_FAILURE(merge(32));
+  restart_those_ahead();
+  ASSERT_NO_FATAL_FAILURE(fill_the_window());
+  expect_progress_without_the_faulty_server();
+}
+
+TEST_F(LaggingVoterAfterMerge, SkipsAnInstallationWhoseStateIsGone) {
+  ASSERT_NO_FATAL_FAILURE(merge(128));
+  ASSERT_NO_FATAL_FAILURE(fill_the_window());
+  world_->run_for(30s);
+  restart_those_ahead();
+  expect_progress_without_the_faulty_server();
 }
 
 }  // namespace

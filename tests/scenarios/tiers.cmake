@@ -17,6 +17,7 @@ set(ci_scenarios
   Evidence.AServerThatWasDownHearsOfItLater
   Faults.EverythingAtOnceComesBack
   Faults.LeadersThatStopComeBack
+  LaggingVoterAfterMerge.*
   Leaders.NoneIsReplacedWithoutNeed
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Merges.InSpiteOfLyingSources

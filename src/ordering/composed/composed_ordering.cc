@@ -1,6 +1,5 @@
 #include "ordering/composed/composed_ordering.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -161,8 +160,9 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
   if (epoch_.site().protocol == LocalProtocol::kPbft) {
     const auto proof = [&] { return message.header; };
     local_proposals_.heard(from, message.body, proof, now);
-    Sequence& taken = checkpoints_of_peers_[from.server];
-    taken = std::max(taken, message.body.checkpoint().sequence());
+    if (message.body.has_checkpoint() && from != epoch_.self && message.from == from.server) {
+      agreement_.checkpoint_votes().note(from.server, message.body.checkpoint());
+    }
   }
   if (!recovery_.delays(from, in, now)) executor_.step(agreement::Received{in.message});
 }
@@ -172,11 +172,7 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
 std::optional<Sequence> ComposedOrdering::oldest_needed_checkpoint() const {
   if (epoch_.site().protocol != LocalProtocol::kPbft) return std::nullopt;
   const Sequence stable = agreement_.progress().stable;
-  const auto has_reached = [&](const auto& peer) {
-    return peer.first != epoch_.self.server && peer.second >= stable;
-  };
-  const auto reached = std::ranges::count_if(checkpoints_of_peers_, has_reached);
-  return reached + 1 < std::ssize(epoch_.site().servers) ? stable : stable + 1;
+  return agreement_.checkpoint_votes().all_have_reached(stable) ? stable + 1 : stable;
 }
 
 void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceived& in) {

@@ -6,8 +6,6 @@
 // EarlyVotes whether site data is ready. Not thread-safe.
 #pragma once
 
-#include <map>
-
 #include "ordering/composed/early_votes.h"
 #include "ordering/composed/event_executor.h"
 #include "ordering/composed/leader_monitor.h"
@@ -104,9 +102,8 @@ class ComposedOrdering final : public Ordering {
   ProposalWatch local_proposals_;
   ProposalWatch wide_proposals_;
 
-  std::map<ServerIndex, Sequence> checkpoints_of_peers_;  // the last that each has voted for
-  View view_ = 0;                                         // the last that the parts were told of
-  bool work_expected_ = false;                            // as the core was last told
+  View view_ = 0;               // the last that the parts were told of
+  bool work_expected_ = false;  // as the core was last told
 };
 
 }  // namespace steward::ordering

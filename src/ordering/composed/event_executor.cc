@@ -140,7 +140,10 @@ void EventExecutor::store_wide() {
 
 void EventExecutor::on_fetched(const step::Fetched& fetched) {
   if (fetched.wide) {
-    if (fetched.gone > 0) parts_.catch_up.on_state_gone();
+    if (fetched.gone > 0) {
+      parts_.catch_up.on_state_gone();
+      if (parts_.catch_up.is_stalled()) fetch_vouched_checkpoint();
+    }
     if (fetched.certificate) execute_stalled();
     return;
   }
@@ -153,10 +156,21 @@ void EventExecutor::on_fetched(const step::Fetched& fetched) {
   }
 }
 
+// The site's next checkpoint may need this server's vote, so it cannot wait until that is stable.
+// The core takes only checkpoints in its window.
+void EventExecutor::fetch_vouched_checkpoint() {
+  const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+  const auto checkpoint = parts_.agreement.checkpoint_votes().vouched_for(
+      parts_.machine.executed(), parts_.agreement.progress().stable + 2 * interval);
+  if (!checkpoint) return;
+  probe<"server fetches a checkpoint that is not stable yet">();
+  state_.transfers.fetch(*checkpoint, epoch_.self.server);
+}
+
 void EventExecutor::install(const wire::StableCheckpoint& certificate) {
   if (certificate.sequence() <= parts_.machine.executed()) return state_.transfers.discard();
   probe<"server installs a snapshot of its site">();
-  // A quorum of the site has certified it, so a failure to load it is this server's own bug.
+  // A correct server has vouched for it, so a failure to load it is this server's own bug.
   const bool loaded = parts_.machine.load(state_.transfers.install(changed_pages()));
   STEWARD_CHECK(loaded && parts_.machine.executed() == certificate.sequence());
   parts_.votes.disarm_all();
@@ -170,6 +184,11 @@ void EventExecutor::install(const wire::StableCheckpoint& certificate) {
 void EventExecutor::report_installed(const wire::StableCheckpoint& certificate) {
   parts_.renewal.follow_machine();
   store_wide();
+  if (epoch_.site().protocol == LocalProtocol::kPbft && certificate.proofs().empty()) {
+    // It is not stable yet, so this server votes for it as if it had executed the batches.
+    const crypto::Digest digest = crypto::Digest::from(certificate.digest()).value();
+    return step(agreement::CheckpointTaken{certificate.sequence(), digest});
+  }
   step(agreement::SnapshotInstalled{certificate});
 }
 

@@ -51,6 +51,7 @@ class EventExecutor {
   void act_on(const site::LmOutputs& outputs);
   PageChanges changed_pages();
   void store_wide();
+  void fetch_vouched_checkpoint();
   void install(const wire::StableCheckpoint& certificate);
   void act_on_whole_state();
 

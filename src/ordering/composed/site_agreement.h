@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agreement/core.h"
+#include "ordering/composed/checkpoint_votes.h"
 #include "ordering/epoch_config.h"
 #include "ordering/transit.h"
 #include "ordering/voting_gate.h"
@@ -22,7 +23,7 @@ class SiteAgreement {
 
   // All references outlive this object.
   SiteAgreement(const EpochConfig& epoch, const Transit& transit, step::Outbox& box)
-      : epoch_(epoch), transit_(transit), box_(box) {}
+      : epoch_(epoch), transit_(transit), box_(box), checkpoint_votes_(epoch.site().quorums()) {}
 
   // Precedes all other calls.
   Status open(const std::vector<agreement::Record>& log, const VotingGate& gate, bool has_terms);
@@ -30,6 +31,10 @@ class SiteAgreement {
   [[nodiscard]] Decisions step(agreement::Event event);
   // Makes the peers answer with their stable checkpoint, if that is above `stored`.
   void ask_for_certificate(Sequence stored);
+
+  // Under other protocols than PBFT, it stays empty.
+  CheckpointVotes& checkpoint_votes() { return checkpoint_votes_; }
+  const CheckpointVotes& checkpoint_votes() const { return checkpoint_votes_; }
 
   agreement::Progress progress() const { return core_->progress(); }
   bool can_propose() const { return core_->can_propose(); }
@@ -46,6 +51,7 @@ class SiteAgreement {
   const Transit& transit_;
   step::Outbox& box_;
   std::unique_ptr<agreement::Core> core_;
+  CheckpointVotes checkpoint_votes_;
 };
 
 }  // namespace steward::ordering

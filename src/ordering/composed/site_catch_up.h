@@ -25,6 +25,7 @@ class SiteCatchUp {
   void on_state_gone();
   void finish_step();
 
+  bool is_stalled() const { return !stalled_.empty(); }
   // Whether this server is behind its site, so that what waits here may have been executed.
   bool lags() const { return transfers_.is_fetching() || !stalled_.empty(); }
   void check_invariants() const;
