@@ -103,6 +103,7 @@ class Machine {
     expected_rules_ = Rules::oldest();
   }
   void replace_disk(Disk::Image image) { disk_.replace(std::move(image)); }
+  void take_chain_file(const epochs::Chain& chain) { identity_.chain = chain; }
   void restore() { disk_.replace(backup_); }
   // Until the server has recorded it, each start says that the disk is a backup.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
@@ -192,7 +193,7 @@ class Machine {
   Duration cost_of(const site::SigningJob& job) const;
 
   const ServerId self_;
-  const Identity identity_;
+  Identity identity_;
   const Bytes key_;
   const Environment& env_;
   Network& network_;

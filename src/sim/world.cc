@@ -182,6 +182,7 @@ bool World::settle(Duration bound) {
           " s without faults clients still wait, servers still differ or keys have not expired");
       return false;
     }
+    supply_chain_files();
     run_for(kSettleStep);
   }
   for (const epochs::Member& member : chain_.current().members()) {

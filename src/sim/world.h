@@ -164,6 +164,7 @@ class World {
   bool holds_seat(const Machine& host) const;
   Machine* receiver_of(ServerId from, ServerId to, const Bytes& frame);
   bool is_left_behind(const Machine& host) const;
+  void supply_chain_files();
   bool epochs_are_settled();
   void ask_as_member(Machine& asker, const step::Question& question);
   void ask(ServerId from, const Bytes& key, const Bytes& member, const wire::EpochRequest& request,

@@ -134,6 +134,23 @@ bool World::is_left_behind(const Machine& host) const {
   return host.is_executor() && !epochs::find_site(chain_.current().config, host.member().site);
 }
 
+// A server that knows none of the members that are left needs the chain from an operator.
+void World::supply_chain_files() {
+  for (const epochs::Member& member : chain_.current().members()) {
+    Machine& late = host(member.key);
+    if (!late.running() || late.epoch() == chain_.current().number) continue;
+    const auto can_tell = [&](const epochs::Member& other) {
+      return other.key != member.key && other.is_linked_with(member) &&
+             !gone_.contains(other.key) && !host(other.key).is_corrupt();
+    };
+    if (std::ranges::any_of(chain_.epochs()[late.epoch()]->members(), can_tell)) continue;
+    tell("OPERATOR gives the chain file to server " + to_string(member.id));
+    crash(late);
+    late.take_chain_file(chain_);
+    start(late);
+  }
+}
+
 bool World::epochs_are_settled() {
   if (reconfigurer_ && !reconfigurer_->is_idle()) return false;
   return std::ranges::all_of(hosts_, [this](const auto& entry) {
