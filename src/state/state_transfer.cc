@@ -10,7 +10,11 @@ step::Fetched StateTransfer::on_answer(ServerId from, const wire::StateAnswer& a
   return take(snapshots_.on(from, answer));
 }
 
-step::Fetched StateTransfer::on_timer(bool wide) { return take(snapshots_.on_fetch_timer(wide)); }
+step::Fetched StateTransfer::on_timer(bool wide) {
+  step::Fetched fetched = take(snapshots_.on_fetch_timer(wide));
+  fetched.is_tick = true;
+  return fetched;
+}
 
 step::Fetched StateTransfer::take(Snapshots::Outcome outcome) {
   step::Fetched fetched{outcome.wide, outcome.gone};

@@ -84,6 +84,7 @@ struct Fetched {
   // The snapshot is complete. An own one has to be installed or discarded at once.
   std::optional<wire::StableCheckpoint> certificate = {};
   std::optional<wire::StableCheckpoint> next = {};  // a newer one that was seen meanwhile
+  bool is_tick = false;                             // The fetch's timer has fired.
 };
 
 class Transfers {

@@ -162,8 +162,14 @@ TEST_F(LaggingVoterAfterMerge, GetsTheStableCheckpointFromServersThatRestartedAt
 TEST_F(LaggingVoterAfterMerge, SkipsAnInstallationWhoseStateIsGone) {
   ASSERT_NO_FATAL_FAILURE(merge(128));
   ASSERT_NO_FATAL_FAILURE(fill_the_window());
-  world_->run_for(30s);
-  restart_those_ahead();
+  // The lagging server gets no wide-area state, as if all sources had discarded it.
+  world_->network().lose([this](ServerId from, ServerId /*to*/, const Bytes& frame) {
+    wire::Envelope envelope;
+    wire::StateRequest request;
+    return from == ServerId{site_, kLagging} && envelope.ParseFromString(frame) &&
+           envelope.kind() == wire::KIND_STATE_REQUEST &&
+           request.ParseFromString(envelope.body()) && request.wide();
+  });
   expect_progress_without_the_faulty_server();
 }
 

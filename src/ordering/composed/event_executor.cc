@@ -140,10 +140,7 @@ void EventExecutor::store_wide() {
 
 void EventExecutor::on_fetched(const step::Fetched& fetched) {
   if (fetched.wide) {
-    if (fetched.gone > 0) {
-      parts_.catch_up.on_state_gone();
-      if (parts_.catch_up.is_stalled()) fetch_vouched_checkpoint();
-    }
+    if (parts_.catch_up.on_fetched(fetched)) fetch_vouched_checkpoint();
     if (fetched.certificate) execute_stalled();
     return;
   }

@@ -7,10 +7,16 @@
 #include "site/machine_timers.h"
 
 namespace steward::ordering {
+namespace {
+
+constexpr std::uint32_t kPatienceTicks = 16;  // 4 s
+
+}  // namespace
 
 bool SiteCatchUp::admit(const agreement::Commit& commit) {
   if (stalled_.empty() && !lacks_state(*commit.batch)) return true;
   probe<"execution waits for the state of other sites">();
+  if (stalled_.empty()) stalled_ticks_ = 0;
   stalled_.push_back(commit);
   return false;
 }
@@ -53,17 +59,21 @@ void SiteCatchUp::fetch_wanted_state() {
                         {site, there.first_holder() + epoch_.self.server % there.holders().peers});
 }
 
-void SiteCatchUp::on_state_gone() {
-  if (!machine_.wanted_state()) return;
-  votes_.on_timer(site::kStateGoneTimer);
-  if (!stalled_.empty()) {
-    // Once the site has its next checkpoint, this server can fetch that instead.
+bool SiteCatchUp::on_fetched(const step::Fetched& fetched) {
+  if (!machine_.wanted_state()) return false;
+  if (fetched.gone > 0) votes_.on_timer(site::kStateGoneTimer);
+  // A faulty source can prolong the fetch at will, so the wait has a limit of its own.
+  const bool is_in_vain =
+      !stalled_.empty() && !fetched.certificate &&
+      (fetched.gone > 0 || (fetched.is_tick && ++stalled_ticks_ % kPatienceTicks == 0));
+  if (is_in_vain) {
     const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
     wire::Introduction request;
     request.mutable_awaited()->set_sequence((stalled_.front().sequence / interval + 1) * interval);
     box_.send(box_.others(), wire::KIND_INTRODUCTION, request);
   }
-  fetch_wanted_state();  // Other servers of this site may have it by now.
+  if (fetched.gone > 0) fetch_wanted_state();  // Other servers of this site may have it by now.
+  return is_in_vain;
 }
 
 void SiteCatchUp::check_invariants() const {

@@ -22,10 +22,11 @@ class SiteCatchUp {
   bool admit(const agreement::Commit& commit);
   // The next kept batch that can be executed now. It drops those that a snapshot has covered.
   std::optional<agreement::Commit> take_ready();
-  void on_state_gone();
+  // Follows the fetch of the wanted state. Returns true if execution has waited for it in vain, so
+  // that this server should fetch a later checkpoint of its site instead.
+  bool on_fetched(const step::Fetched& fetched);
   void finish_step();
 
-  bool is_stalled() const { return !stalled_.empty(); }
   // Whether this server is behind its site, so that what waits here may have been executed.
   bool lags() const { return transfers_.is_fetching() || !stalled_.empty(); }
   void check_invariants() const;
@@ -40,6 +41,7 @@ class SiteCatchUp {
   TimeoutVotes& votes_;
   step::Outbox& box_;
   std::deque<agreement::Commit> stalled_;
+  std::uint32_t stalled_ticks_ = 0;     // of the fetch, since execution began to wait
   std::optional<Sequence> wanted_;      // the state that the machine wants
   std::uint64_t voted_generation_ = 0;  // of the state timer, when this server last voted
 };

@@ -47,6 +47,18 @@ TEST_F(SiteCatchUpTest, DoesNotVoteForADisputedState) {
   EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
 }
 
+TEST_F(SiteCatchUpTest, AwaitsACheckpointOfItsSiteWhileTheFetchDragsOn) {
+  const auto is_in_vain_after = [this](int ticks) {
+    for (; ticks > 1; --ticks) EXPECT_FALSE(catch_up_.on_fetched({.wide = true, .is_tick = true}));
+    return catch_up_.on_fetched({.wide = true, .is_tick = true});
+  };
+  EXPECT_FALSE(is_in_vain_after(16)) << "execution does not wait yet";
+  EXPECT_FALSE(catch_up_.admit(installing()));
+  EXPECT_TRUE(is_in_vain_after(16));
+  EXPECT_TRUE(is_in_vain_after(16));
+  EXPECT_EQ(take_sent(wire::KIND_INTRODUCTION).size(), 2U);
+}
+
 TEST_F(SiteCatchUpTest, KeepsTheInstallingBatchAndLaterOnesUntilTheStateIsHere) {
   EXPECT_FALSE(catch_up_.admit(installing()));
   EXPECT_FALSE(catch_up_.admit({3, wire::make_batch({})}));
