@@ -140,8 +140,9 @@ void EventExecutor::store_wide() {
 
 void EventExecutor::on_fetched(const step::Fetched& fetched) {
   if (fetched.wide) {
-    if (parts_.catch_up.on_fetched(fetched)) fetch_vouched_checkpoint();
+    parts_.catch_up.on_fetched(fetched);
     if (fetched.certificate) execute_stalled();
+    if (parts_.catch_up.is_stalled()) fetch_vouched_checkpoint();
     return;
   }
   if (fetched.gone > 0) step(agreement::SnapshotGone{fetched.gone});
@@ -160,7 +161,6 @@ void EventExecutor::fetch_vouched_checkpoint() {
   const auto checkpoint = parts_.agreement.checkpoint_votes().vouched_for(
       parts_.machine.executed(), parts_.agreement.progress().stable + 2 * interval);
   if (!checkpoint) return;
-  probe<"server fetches a checkpoint that is not stable yet">();
   state_.transfers.fetch(*checkpoint, epoch_.self.server);
 }
 
@@ -182,7 +182,8 @@ void EventExecutor::report_installed(const wire::StableCheckpoint& certificate) 
   parts_.renewal.follow_machine();
   store_wide();
   if (epoch_.site().protocol == LocalProtocol::kPbft && certificate.proofs().empty()) {
-    // It is not stable yet, so this server votes for it as if it had executed the batches.
+    // The server votes for it as if it had executed the batches.
+    probe<"server installs a checkpoint without a certificate">();
     const crypto::Digest digest = crypto::Digest::from(certificate.digest()).value();
     return step(agreement::CheckpointTaken{certificate.sequence(), digest});
   }

@@ -59,8 +59,8 @@ void SiteCatchUp::fetch_wanted_state() {
                         {site, there.first_holder() + epoch_.self.server % there.holders().peers});
 }
 
-bool SiteCatchUp::on_fetched(const step::Fetched& fetched) {
-  if (!machine_.wanted_state()) return false;
+void SiteCatchUp::on_fetched(const step::Fetched& fetched) {
+  if (!machine_.wanted_state()) return;
   if (fetched.gone > 0) votes_.on_timer(site::kStateGoneTimer);
   // A faulty source can prolong the fetch at will, so the wait has a limit of its own.
   const bool is_in_vain =
@@ -73,7 +73,6 @@ bool SiteCatchUp::on_fetched(const step::Fetched& fetched) {
     box_.send(box_.others(), wire::KIND_INTRODUCTION, request);
   }
   if (fetched.gone > 0) fetch_wanted_state();  // Other servers of this site may have it by now.
-  return is_in_vain;
 }
 
 void SiteCatchUp::check_invariants() const {

@@ -22,11 +22,12 @@ class SiteCatchUp {
   bool admit(const agreement::Commit& commit);
   // The next kept batch that can be executed now. It drops those that a snapshot has covered.
   std::optional<agreement::Commit> take_ready();
-  // Follows the fetch of the wanted state. Returns true if execution has waited for it in vain, so
-  // that this server should fetch a later checkpoint of its site instead.
-  bool on_fetched(const step::Fetched& fetched);
+  // Follows the fetch of the wanted state. If execution waits for that in vain, it asks the site
+  // for its next checkpoint, which this server can fetch instead.
+  void on_fetched(const step::Fetched& fetched);
   void finish_step();
 
+  bool is_stalled() const { return !stalled_.empty(); }
   // Whether this server is behind its site, so that what waits here may have been executed.
   bool lags() const { return transfers_.is_fetching() || !stalled_.empty(); }
   void check_invariants() const;

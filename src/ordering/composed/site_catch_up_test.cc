@@ -48,15 +48,15 @@ TEST_F(SiteCatchUpTest, DoesNotVoteForADisputedState) {
 }
 
 TEST_F(SiteCatchUpTest, AwaitsACheckpointOfItsSiteWhileTheFetchDragsOn) {
-  const auto is_in_vain_after = [this](int ticks) {
-    for (; ticks > 1; --ticks) EXPECT_FALSE(catch_up_.on_fetched({.wide = true, .is_tick = true}));
-    return catch_up_.on_fetched({.wide = true, .is_tick = true});
+  const auto requests_after = [this](int ticks) {
+    for (; ticks > 0; --ticks) catch_up_.on_fetched({.wide = true, .is_tick = true});
+    return take_sent(wire::KIND_INTRODUCTION).size();
   };
-  EXPECT_FALSE(is_in_vain_after(16)) << "execution does not wait yet";
+  EXPECT_EQ(requests_after(16), 0U) << "execution does not wait yet";
   EXPECT_FALSE(catch_up_.admit(installing()));
-  EXPECT_TRUE(is_in_vain_after(16));
-  EXPECT_TRUE(is_in_vain_after(16));
-  EXPECT_EQ(take_sent(wire::KIND_INTRODUCTION).size(), 2U);
+  EXPECT_EQ(requests_after(15), 0U);
+  EXPECT_EQ(requests_after(1), 1U);
+  EXPECT_EQ(requests_after(16), 1U);
 }
 
 TEST_F(SiteCatchUpTest, KeepsTheInstallingBatchAndLaterOnesUntilTheStateIsHere) {
