@@ -86,6 +86,8 @@ class Machine {
   ServerId id() const { return self_; }
   const Bytes& key() const { return key_; }
   std::uint32_t epoch() const { return chain_.current().number; }  // of its last run
+  const std::optional<epochs::Proposal>& invitation() const { return identity_.invitation; }
+  void take_chain_file(const epochs::Chain& chain) { identity_.chain = chain; }
   std::uint64_t runs() const { return runs_; }
   // Whether it would accept a connection with this key: as a peer's link, or for requests.
   bool is_linked_with(const Bytes& key) const {
@@ -103,7 +105,6 @@ class Machine {
     expected_rules_ = Rules::oldest();
   }
   void replace_disk(Disk::Image image) { disk_.replace(std::move(image)); }
-  void take_chain_file(const epochs::Chain& chain) { identity_.chain = chain; }
   void restore() { disk_.replace(backup_); }
   // Until the server has recorded it, each start says that the disk is a backup.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }

@@ -144,6 +144,11 @@ void World::supply_chain_files() {
              !gone_.contains(other.key) && !host(other.key).is_corrupt();
     };
     if (std::ranges::any_of(chain_.epochs()[late.epoch()]->members(), can_tell)) continue;
+    const auto& invitation = late.invitation();
+    if (invitation && invitation->next->number > late.epoch() &&
+        std::ranges::any_of(invitation->next->members(), can_tell)) {
+      continue;
+    }
     tell("OPERATOR gives the chain file to server " + to_string(member.id));
     crash(late);
     late.take_chain_file(chain_);
