@@ -139,7 +139,11 @@ void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& diges
            ", view " + std::to_string(slot.view);
   };
   const auto [vote, first] = spoken.votes.emplace(slot, digest);
-  if (first && !spoken.is_vote_heard && backed_up_.contains(server)) spoken.unheard.insert(body);
+  // The votes of a server that is alone in its site never arrive, and would pile up.
+  const bool may_be_heard = keys_->sites[server.site].servers.size() > 1;
+  if (first && may_be_heard && !spoken.is_vote_heard && backed_up_.contains(server)) {
+    spoken.unheard.insert(body);
+  }
   if (slot.sequence <= spoken.forgotten) {
     violation("one word: " + where() + " votes although it forgot what it voted for up to " +
               std::to_string(spoken.forgotten));
