@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <deque>
 #include <map>
 #include <ostream>
@@ -43,6 +45,7 @@ void say(int to, char what, std::string_view text) {
 // In the child: everything goes through `to`, standard error too.
 [[noreturn]] void child(const ClusterConfig& config, RunOptions options, const FaultPlan& plan,
                         bool tell, int to) {
+  (void)prctl(PR_SET_PDEATHSIG, SIGKILL);  // A long run must not outlive the command.
   (void)dup2(to, STDERR_FILENO);
   options.stop_at_violation = true;
   if (tell) {
