@@ -26,6 +26,7 @@ class Counting final : public StateMachine {
 class CheckerTest : public testing::Test {
  protected:
   CheckerTest() {
+    keys_->sites.emplace_back().servers = {"first", "second", "third", "fourth"};
     keys_->clients.push_back(client_->public_key());
     keys_->signatures = authority_.verifier();
   }
