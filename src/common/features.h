@@ -55,6 +55,7 @@ enum class Feature : std::uint8_t {
   kMoreKeyCommands,
   kReplayContext,
   kAlternativeReads,
+  kBoundedOvertaking,
   kCount,
 };
 
@@ -135,6 +136,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The provenance log executes an update again under its own rules and agreed time."},
     {Feature::kAlternativeReads, 7,
      "GETANY reads keys as alternatives, of which a write needs only one."},
+    {Feature::kBoundedOvertaking, 7,
+     "The leader site proposes late updates in turns with the older ones that they overtake."},
 }};
 
 // New clusters begin with these rules.

@@ -106,8 +106,11 @@ bool LogicalMachine::shows_next(const wire::SiteData& data) const {
 void LogicalMachine::propose_pending(LmOutputs& out) {
   const std::size_t max_bytes =
       std::min<std::size_t>(config_.ordering.max_batch_bytes, limits::kMaxWideBatchBytes);
+  const std::size_t max_items = updates_per_proposal(config_.ordering);
   while (!pending_.empty() && may_propose()) {
-    std::vector<Bytes> items = pending_.take(updates_per_proposal(config_.ordering), max_bytes);
+    std::vector<Bytes> items = application_.rules().has(Feature::kBoundedOvertaking)
+                                   ? pending_.take_in_turns(max_items, max_bytes)
+                                   : pending_.take(max_items, max_bytes);
     step_wide(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
   while (application_.rules().has(Feature::kWideLogLimit) && may_propose() &&

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/probe.h"
 #include "wire/bulk.h"
 
 namespace steward::site {
@@ -90,14 +91,19 @@ PendingUpdates::Waiting PendingUpdates::remove(std::map<Place, Waiting>::iterato
   return one;
 }
 
+void PendingUpdates::make_late(std::map<Place, Waiting>::iterator at, std::uint64_t number) {
+  Waiting one = remove(at);
+  one.told = false;
+  const UpdateKey key = one.key;
+  insert({false, number}, key, std::move(one));
+}
+
 PendingUpdates::Added PendingUpdates::add(const UpdateKey& key, Bytes update, SiteId from,
                                           bool late) {
   const auto known = known_.find(key);
   if (known != known_.end()) {
     if (!late || !known->second || !known->second->first) return Added::kKnown;
-    Waiting one = remove(waiting_.find(*known->second));
-    one.told = false;
-    insert({false, next_++}, key, std::move(one));
+    make_late(waiting_.find(*known->second), next_++);
     return Added::kKnown;
   }
   Waiting one{std::move(update), from, false, 0, 0, key};
@@ -163,6 +169,22 @@ std::vector<Bytes> PendingUpdates::take(std::size_t max_items, std::size_t max_b
   }
   if (full || waiting_.empty()) return items;
   for (const Place& place : heads_of_lines()) draw(waiting_.find(place));
+  return items;
+}
+
+std::vector<Bytes> PendingUpdates::take_in_turns(std::size_t max_items, std::size_t max_bytes) {
+  if (waiting_.empty()) return {};
+  const std::uint64_t first_taken = waiting_.begin()->first.second;
+  std::vector<Bytes> items = take(max_items, max_bytes);
+  Load next_batch;
+  for (auto oldest = waiting_.lower_bound({true, 0}); oldest != waiting_.end();) {
+    const std::uint64_t number = oldest->first.second;
+    const std::size_t size = oldest->second.update.size();
+    if (number > first_taken || !has_room(next_batch, size, {max_items, max_bytes})) break;
+    probe<"overtaken update gets the next turn">();
+    next_batch = {next_batch.updates + 1, next_batch.bytes + size};
+    make_late(oldest++, number);
+  }
   return items;
 }
 

@@ -54,6 +54,9 @@ class PendingUpdates {
   // With a window only those that have room in it.
   std::vector<Bytes> take(std::size_t max_items, std::size_t max_bytes,
                           UpdateWindow* window = nullptr);
+  // The same, but if the batch overtakes older updates, as many of those as fill the next batch
+  // become late too. A steady stream of late updates therefore cannot starve the others.
+  std::vector<Bytes> take_in_turns(std::size_t max_items, std::size_t max_bytes);
 
   // Own ones of which the other sites are to be told now: so many at a time as make them expect
   // work, and cannot burden them.
@@ -108,6 +111,7 @@ class PendingUpdates {
 
   void insert(Place place, const UpdateKey& key, Waiting one);
   Waiting remove(std::map<Place, Waiting>::iterator at);
+  void make_late(std::map<Place, Waiting>::iterator at, std::uint64_t number);
   bool fits(const Waiting& one) const;
   std::set<Place> heads_of_lines() const;
   std::vector<Bytes> tick_oldest();

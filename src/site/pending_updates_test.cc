@@ -53,6 +53,30 @@ TEST(PendingUpdates, ThoseThatAreLateComeFirst) {
   EXPECT_EQ(add(pending, 2, kSelf, false), Added::kNew);
 }
 
+TEST(PendingUpdates, LateUpdatesTakeTurnsWithTheOlderOnesThatTheyOvertake) {
+  PendingUpdates pending(kSelf);
+  for (const std::uint64_t session : {1U, 2U, 3U}) add(pending, session, kSelf, false);
+  for (std::uint64_t session = 11; session <= 19; ++session) add(pending, session, 0, true);
+  add(pending, 4, kSelf, false);  // It is younger than all late ones, so none overtakes it.
+  for (const auto& [first, second] :
+       {std::pair{11U, 12U}, {1, 2}, {13, 14}, {3, 15}, {16, 17}, {18, 19}}) {
+    EXPECT_EQ(pending.take_in_turns(2, 1 << 20), (std::vector{update(first), update(second)}));
+    renew(pending);
+  }
+  EXPECT_EQ(pending.waiting(), std::vector{update(4)});
+}
+
+TEST(PendingUpdates, SmallLateUpdatesGetEverySecondBatchBesideLargeOnes) {
+  PendingUpdates pending(kSelf);
+  for (const std::uint64_t session : {1U, 2U, 3U}) add(pending, session, kSelf, false, 200);
+  for (std::uint64_t session = 11; session <= 99; ++session) add(pending, session, 0, true);
+  const std::size_t max_bytes = 10 * update(11).size();
+  for (const std::uint64_t session : {1U, 2U, 3U}) {
+    EXPECT_EQ(pending.take_in_turns(100, max_bytes).size(), 10U);
+    EXPECT_EQ(pending.take_in_turns(100, max_bytes).front(), update(session, 200));
+  }
+}
+
 TEST(PendingUpdates, WhatWasProposedInVainWaitsAgain) {
   PendingUpdates pending(kSelf);
   add(pending, 1, kSelf, false);

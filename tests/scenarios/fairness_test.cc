@@ -69,5 +69,27 @@ TEST_F(Fairness, IsFoundViolatedWhereNobodyWatchesTheLeader) {
   EXPECT_GT(world_->checker().updates_executed(), 100U) << "of the others";
 }
 
+// The wide area orders so little that every update of another site becomes late, and so has
+// priority. The leader site's own updates never become late by waiting.
+TEST(FairnessUnderOverload, EverySiteGetsItsShare) {
+  ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);
+  config.ordering.wide_window = 1;
+  config.ordering.max_proposal_items = 1;
+  config.timeouts.client_retry = 500ms;
+  WorldOptions options;
+  options.workload.users = 12;
+  options.workload.read_percent = 0;
+  const auto world = *World::make(config, options);
+  world->start_clients();
+  world->run_for(20s);
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    EXPECT_GT(world->clients(site).update_latencies().size(),
+              world->checker().updates_executed() / 5)
+        << "site " << site;
+  }
+  EXPECT_EQ(world->machine({0, 0}).server().status().wide_view(), 0U);
+  EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+}
+
 }  // namespace
 }  // namespace steward::sim
