@@ -130,6 +130,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  transfer_.open(*stored);
   handover_.open(*stored);
   if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
   try {

@@ -65,6 +65,7 @@ class Execution : public site::Application, public step::OrderState {
 
   // A state as servers of other sites have it at this sequence, fetched whole, for install.
   void hold(Sequence sequence, Pages pages) { held_.emplace(sequence, std::move(pages)); }
+  const std::optional<std::pair<Sequence, Pages>>& held() const { return held_; }
   void forget_held() { held_.reset(); }
   void hold_initial(std::optional<Pages> pages) { initial_ = std::move(pages); }
   const std::optional<Pages>& initial() const { return initial_; }

@@ -17,8 +17,7 @@ PageMap PageStaging::open(step::layout::Stored& stored) {
     staged_.clear();
     for (auto& [key, content] : pages) {
       const crypto::Digest digest = page_digest(content);
-      staged_[key] = digest;
-      found[key] = {std::make_shared<const Bytes>(std::move(content)), digest};
+      found[key] = staged_[key] = {std::make_shared<const Bytes>(std::move(content)), digest};
     }
   }
   stored.fetched.clear();
@@ -27,7 +26,7 @@ PageMap PageStaging::open(step::layout::Stored& stored) {
 
 void PageStaging::stage(const PageMap& pages, storage::WriteBatch& batch) {
   for (const auto& [key, page] : pages) {
-    staged_[key] = page.digest;
+    staged_[key] = page;
     batch.puts.emplace_back(step::layout::fetched_key(number_, key), *page.content);
   }
 }
@@ -45,9 +44,10 @@ void PageStaging::install(PageSet& pages, storage::WriteBatch& batch) {
   }
   overlay_ = number_++;
   const Pages& now = pages.pages();
-  for (const auto& [key, digest] : std::exchange(staged_, {})) {
+  for (const auto& [key, staged] : std::exchange(staged_, {})) {
     const StoredPage* page = find_page(now, key);
-    const bool fits = page != nullptr && page->digest == digest && pages.unsaved().contains(key);
+    const bool fits =
+        page != nullptr && page->digest == staged.digest && pages.unsaved().contains(key);
     if (fits) {
       overlaid_.insert(key);
       pages.mark_saved(key);

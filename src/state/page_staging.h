@@ -14,7 +14,6 @@
 // (state_fetch.h), in the worst case the state. Not thread-safe.
 #pragma once
 
-#include <map>
 #include <set>
 
 #include "state/page_set.h"
@@ -32,6 +31,7 @@ class PageStaging {
 
   // Writes pages that were fetched.
   void stage(const PageMap& pages, storage::WriteBatch& batch);
+  const PageMap& pages() const { return staged_; }
   bool empty() const { return staged_.empty(); }
   // Nobody needs them any more.
   void discard(storage::WriteBatch& batch);
@@ -51,7 +51,7 @@ class PageStaging {
   void uncover(const std::set<PageKey>& keys, storage::WriteBatch& batch);
 
   std::uint64_t number_ = 1;  // of what is staged now; above overlay_
-  std::map<PageKey, crypto::Digest> staged_;
+  PageMap staged_;
   std::uint64_t overlay_ = 0;
   std::set<PageKey> overlaid_;
 };

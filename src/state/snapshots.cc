@@ -105,6 +105,7 @@ void Snapshots::note_stored(Sequence sequence) {
 // The pages as they are now go to the store in this step.
 void Snapshots::save_records(Sequence sequence) {
   note_stored(sequence);
+  reported_.on_snapshot_stored();
   forest().forget_loaded();
   forest().save(box_.output().write);
 }
@@ -170,7 +171,7 @@ void Snapshots::store_older(std::optional<Sequence> first) {
 
 void Snapshots::forget_fetched() {
   own_.abandon();
-  if (wants_wide_) return;
+  if (wants_wide()) return;
   wide_.abandon();
   if (!awaits_state()) forest().drafts().clear();
   staging_.discard(box_.output().write);
@@ -208,6 +209,7 @@ Snapshots::Outcome Snapshots::on_fetch_timer(bool wide) {
 
 Snapshots::Outcome Snapshots::follow(bool wide, Transfer::Outcome outcome) {
   staging_.stage(outcome.fetched, box_.output().write);
+  reported_.on_staged(outcome.fetched);
   const bool much = transfer(wide).fetching() && forest().unsaved_bytes() >= kDraftBytes;
   if (much || outcome.snapshot) forest().save_unsynced(box_.output().write);
   return {wide, outcome.gone, std::move(outcome.snapshot)};

@@ -11,6 +11,7 @@
 #include "state/page_set.h"
 #include "state/page_staging.h"
 #include "state/record_options.h"
+#include "state/reported_state.h"
 #include "state/stored_checkpoint.h"
 #include "state/transfer.h"
 #include "step/outbox.h"
@@ -67,7 +68,7 @@ class Snapshots {
   [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in);
   [[nodiscard]] Outcome on_fetch_timer(bool wide = false);  // TimerClass::kFetch
   bool fetching() const { return own_.fetching(); }
-  bool transferring() const { return fetching() || wants_wide_; }
+  bool transferring() const { return fetching() || wants_wide(); }
   void forget_fetched();
   // While the server has no state in a new epoch, fetches reuse what it has of `older` instead.
   // Null ends that, and `older` lives until then.
@@ -87,6 +88,7 @@ class Snapshots {
   // What was fetched stays in the store until none is wanted any more.
   void fetch_wide(const wire::StableCheckpoint& certificate, ServerId from);
   void stop_wide();
+  ReportedState& reported() { return reported_; }
   // The pages have become other ones, at no checkpoint of the site: stored as they are all the
   // same.
   void store_installed(Sequence sequence, const crypto::Digest& digest);
@@ -99,6 +101,7 @@ class Snapshots {
 
  private:
   Transfer& transfer(bool wide) { return wide ? wide_ : own_; }
+  bool wants_wide() const { return wants_wide_ || reported_.pages(); }
   Outcome follow(bool wide, Transfer::Outcome outcome);
   void set_move_timer();
   void note_stored(Sequence sequence);
@@ -120,6 +123,7 @@ class Snapshots {
                                                 StoredCheckpoint(step::layout::Beside::kOlderB)};
   Sequence older_stored_beside_ = 0;  // the snapshot with which they were last compared
   PageStaging staging_;
+  ReportedState reported_{stored_pages_, staging_, pages_.forest(), box_};
   bool move_timer_ = false;
 };
 

@@ -6,6 +6,12 @@
 
 namespace steward::state {
 
+void StateTransfer::open(const step::layout::Stored& stored) {
+  ReportedState& reported = snapshots_.reported();
+  reported.open(stored.reported);
+  if (const auto& pages = reported.pages()) hold(reported.sequence(), *pages);
+}
+
 step::Fetched StateTransfer::on_answer(ServerId from, const wire::StateAnswer& answer) {
   return take(snapshots_.on(from, answer));
 }
@@ -22,13 +28,26 @@ step::Fetched StateTransfer::take(Snapshots::Outcome outcome) {
   fetched.certificate = outcome.snapshot->certificate;
   fetched.next = outcome.snapshot->next;
   if (outcome.wide) {
-    const Sequence sequence = fetched.certificate->sequence();
-    snapshots_.keep_wide(sequence, outcome.snapshot->pages);
-    execution_.hold(sequence, std::move(outcome.snapshot->pages));
+    hold(fetched.certificate->sequence(), std::move(outcome.snapshot->pages));
   } else {
     fetched_ = std::move(outcome.snapshot);
   }
   return fetched;
+}
+
+void StateTransfer::hold(Sequence sequence, Pages pages) {
+  snapshots_.keep_wide(sequence, pages);
+  execution_.hold(sequence, std::move(pages));
+}
+
+// The initial state of an epoch is stored when it arrives.
+void StateTransfer::store_held() {
+  if (const auto& held = execution_.held()) snapshots_.reported().put(held->first, held->second);
+}
+
+void StateTransfer::drop_wide() {
+  execution_.forget_held();
+  snapshots_.reported().erase();
 }
 
 // The pages are first brought up to date, so that the service loads only what differs.

@@ -16,6 +16,8 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   // All references outlive this object.
   StateTransfer(Execution& execution, Snapshots& snapshots, const ForkWatch& forks)
       : execution_(execution), snapshots_(snapshots), forks_(forks) {}
+  // Holds the wide snapshot that an earlier run has reported. The snapshots must be open.
+  void open(const step::layout::Stored& stored);
 
   void fetch(const wire::StableCheckpoint& certificate, ServerIndex first_source) override {
     snapshots_.fetch(certificate, first_source);
@@ -29,7 +31,8 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   }
   void stop_wide() override { snapshots_.stop_wide(); }
   bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }
-  void drop_wide() override { execution_.forget_held(); }
+  void store_held() override;
+  void drop_wide() override;
   bool is_disputed() const override { return forks_.is_disputed(); }
   step::OrderingPages sessions_at(Sequence checkpoint) const override;
 
@@ -45,6 +48,7 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
 
  private:
   step::Fetched take(Snapshots::Outcome outcome);
+  void hold(Sequence sequence, Pages pages);
 
   Execution& execution_;
   Snapshots& snapshots_;

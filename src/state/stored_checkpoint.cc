@@ -7,7 +7,7 @@
 namespace steward::state {
 
 StoredCheckpoint::StoredCheckpoint(step::layout::Beside which)
-    : which_(which), first_(which == step::layout::Beside::kWide ? kExecutionPage : 0) {}
+    : which_(which), first_(is_wide(which) ? kExecutionPage : 0) {}
 
 std::optional<Pages> StoredCheckpoint::open(const step::layout::Differences& stored,
                                             PageSet& snapshot) {
@@ -32,11 +32,16 @@ void StoredCheckpoint::save(Sequence sequence, const Pages& state, const Pages& 
   }
   visit_differences(snapshot, state, first_, [&](const PageChanges& changes) {
     for (const auto& [relative, content] : changes) {
-      const PageKey key = first_ + relative;
-      if (saved_.insert(key).second) step::layout::put_beside_page(which_, key, content, batch);
+      save_page(first_ + relative, find_page(state, first_ + relative), batch);
     }
     return true;
   });
+}
+
+void StoredCheckpoint::save_page(PageKey key, const StoredPage* page, storage::WriteBatch& batch) {
+  if (key < first_ || !saved_.insert(key).second) return;
+  const auto content = page == nullptr ? std::nullopt : std::optional(*page->content);
+  step::layout::put_beside_page(which_, key, content, batch);
 }
 
 void StoredCheckpoint::erase(storage::WriteBatch& batch) {

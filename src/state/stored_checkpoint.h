@@ -23,6 +23,8 @@ class StoredCheckpoint {
   // `snapshot` goes to the store in the same batch.
   void save(Sequence sequence, const Pages& state, const Pages& snapshot,
             storage::WriteBatch& batch);
+  // Adds one page of the saved state, unless it is there already. Null: the state has no such page.
+  void save_page(PageKey key, const StoredPage* page, storage::WriteBatch& batch);
   void erase(storage::WriteBatch& batch);
 
  private:

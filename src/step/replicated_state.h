@@ -101,6 +101,8 @@ class Transfers {
   virtual void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) = 0;
   virtual void stop_wide() = 0;
   virtual bool holds_wide(Sequence sequence) const = 0;
+  // After this step's write, the server also holds that snapshot after a restart.
+  virtual void store_held() = 0;
   virtual void drop_wide() = 0;
 
   // Whether the state of other sites may belong to a fork, and so must not replace this one.

@@ -137,7 +137,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EGbefgilprsvwyz")) {
+  for (const char letter : std::string_view("EGWbefgilprsvwyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -162,7 +162,7 @@ Status load_beside(const storage::Store& store, Beside which, Differences& store
       stored.pages[read_u32(key, 1)] =
           value.empty() ? std::nullopt : std::optional(value.substr(1));
     } else if (key.size() != 1 || !stored.marker.ParseFromString(value)) {
-      return corrupt(which == Beside::kWide ? "wide checkpoint" : "older checkpoint");
+      return corrupt(is_wide(which) ? "wide checkpoint" : "older checkpoint");
     }
   }
   return {};
@@ -256,7 +256,8 @@ Result<Stored> load(const storage::Store& store) {
   if (Status status = load_lives(store, stored); !status) return status.error();
   if (Status status = load_snapshot(store, stored); !status) return status.error();
   for (const auto& [which, into] :
-       {std::pair{Beside::kWide, &stored.wide}, std::pair{Beside::kOlderA, &stored.older.front()},
+       {std::pair{Beside::kWide, &stored.wide}, std::pair{Beside::kReported, &stored.reported},
+        std::pair{Beside::kOlderA, &stored.older.front()},
         std::pair{Beside::kOlderB, &stored.older.back()}}) {
     if (Status status = load_beside(store, which, *into); !status) return status.error();
   }

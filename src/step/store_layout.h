@@ -9,6 +9,7 @@
 //   s                         SnapshotMarker: which checkpoint the pages are
 //   w                         SnapshotMarker of a wide checkpoint (stored_checkpoint.h)
 //   w <key:4>                 a page of it, behind one byte; empty: it has no such page
+//   W, W <key:4>              the same for a fetched one that is not installed (reported_state.h)
 //   g, g <key:4>              the same for a checkpoint of the site that is older than s
 //   G, G <key:4>              the same for another such checkpoint
 //   e <server:4>              Evidence against a server of the site
@@ -64,7 +65,10 @@ void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch);
 // The checkpoints that are stored beside the snapshot, as their differences from it.
-enum class Beside : char { kWide = 'w', kOlderA = 'g', kOlderB = 'G' };
+enum class Beside : char { kWide = 'w', kReported = 'W', kOlderA = 'g', kOlderB = 'G' };
+constexpr bool is_wide(Beside which) {
+  return which == Beside::kWide || which == Beside::kReported;
+}
 void put_beside_marker(Beside which, Sequence sequence, const crypto::Digest& digest,
                        storage::WriteBatch& batch);
 void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& content,
@@ -90,6 +94,7 @@ struct Stored {
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
   Differences wide;
+  Differences reported;
   std::array<Differences, 2> older;  // Beside::kOlderA and kOlderB
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;

@@ -28,6 +28,7 @@ class NodeTransfers final : public step::Transfers {
   void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override;
   void stop_wide() override;
   bool holds_wide(Sequence sequence) const override { return table_.holds(sequence); }
+  void store_held() override {}  // The sessions are stored when they arrive.
   void drop_wide() override;
   bool is_disputed() const override { return forks_.is_disputed(); }
 

@@ -39,14 +39,18 @@ bool SiteCatchUp::lacks_state(const wire::Batch& batch) const {
 void SiteCatchUp::finish_step() {
   const auto& wanted = machine_.wanted_state();
   const auto n = wanted ? std::optional(wanted->certificate.sequence()) : std::nullopt;
-  if (n != std::exchange(wanted_, n)) {
+  const bool is_held = n && transfers_.holds_wide(*n);
+  // At the start, the store may hold a state that the machine no longer wants.
+  const bool is_start = !std::exchange(has_started_, true);
+  if (n != std::exchange(wanted_, n) || is_start) {
     transfers_.stop_wide();
-    if (!n) transfers_.drop_wide();
-    if (n && !transfers_.holds_wide(*n)) fetch_wanted_state();
+    if (!is_held) transfers_.drop_wide();
+    if (n && !is_held) fetch_wanted_state();
   }
-  if (!n || !transfers_.holds_wide(*n) || transfers_.is_disputed()) return;
+  if (!is_held || transfers_.is_disputed()) return;
   const auto generation = votes_.generation_of(site::kStateTimer);
   if (!generation || *generation == std::exchange(voted_generation_, *generation)) return;
+  transfers_.store_held();
   box_.output().sync = true;
   votes_.on_timer(site::kStateTimer);
 }

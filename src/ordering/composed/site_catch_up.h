@@ -42,8 +42,9 @@ class SiteCatchUp {
   TimeoutVotes& votes_;
   step::Outbox& box_;
   std::deque<agreement::Commit> stalled_;
-  std::uint32_t stalled_ticks_ = 0;     // of the fetch, since execution began to wait
-  std::optional<Sequence> wanted_;      // the state that the machine wants
+  std::uint32_t stalled_ticks_ = 0;  // of the fetch, since execution began to wait
+  std::optional<Sequence> wanted_;   // the state that the machine wants
+  bool has_started_ = false;
   std::uint64_t voted_generation_ = 0;  // of the state timer, when this server last voted
 };
 

@@ -38,6 +38,20 @@ TEST_F(SiteCatchUpTest, FetchesOnceAndVotesOnceThatItHoldsTheState) {
   const auto votes = take_sent(wire::KIND_TIMER_EXPIRED);
   ASSERT_EQ(votes.size(), 1U);
   EXPECT_TRUE(votes[0].promise && box_.output().sync);
+  EXPECT_EQ(state_.held_on_disk, kWanted);
+}
+
+TEST_F(SiteCatchUpTest, KeepsOnlyTheWantedStateAfterARestart) {
+  const auto held_after_restart = [this](Sequence stored) {
+    state_.held = stored;
+    SiteCatchUp(epoch_, machine_, state_, votes_, box_).finish_step();
+    return state_.held;
+  };
+  EXPECT_EQ(held_after_restart(kWanted), kWanted);
+  EXPECT_EQ(held_after_restart(128), 0U);
+  const std::uint64_t generation = votes_.generation_of(site::kStateGoneTimer).value();
+  execute({site::testing::event_of_timeout(site::kStateGoneTimer, generation, {0, 2, 3})});
+  EXPECT_EQ(held_after_restart(kWanted), 0U);
 }
 
 TEST_F(SiteCatchUpTest, DoesNotVoteForADisputedState) {
@@ -45,6 +59,7 @@ TEST_F(SiteCatchUpTest, DoesNotVoteForADisputedState) {
   state_.disputed = true;
   catch_up_.finish_step();
   EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+  EXPECT_EQ(state_.held_on_disk, 0U) << "a restart would forget the dispute";
 }
 
 TEST_F(SiteCatchUpTest, AwaitsACheckpointOfItsSiteWhileTheFetchDragsOn) {

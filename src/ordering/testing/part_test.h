@@ -62,7 +62,8 @@ class FakeState : public step::OrderState,
   }
   void stop_wide() override {}
   bool holds_wide(Sequence sequence) const override { return sequence == held; }
-  void drop_wide() override { held = 0; }
+  void store_held() override { held_on_disk = held; }
+  void drop_wide() override { held = held_on_disk = 0; }
   bool is_disputed() const override { return disputed; }
 
   site::testing::RecordingApplication application;
@@ -71,6 +72,7 @@ class FakeState : public step::OrderState,
   std::vector<ServerId> wide_sources;
   int discarded = 0;
   Sequence held = 0;
+  Sequence held_on_disk = 0;
   bool disputed = false;
 };
 
