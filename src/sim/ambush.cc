@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "sim/steward_words.h"
+#include "site/machine_timers.h"
 #include "wire/agreement.pb.h"
+#include "wire/site.pb.h"
 
 namespace steward::sim {
 namespace {
@@ -68,6 +70,11 @@ bool leads_to(Deed deed, const SiteConfig& site, const Bytes& frame) {
   // With a majority of two the proposal is all that another acceptor needs.
   const bool two = !site.quorums().byzantine && site.quorums().quorum() == 2;
   return body.has_commit() || body.has_committed() || body.has_accept() || (two && proposes);
+}
+
+bool installs_state(const Bytes& item) {
+  wire::LmEvent event;
+  return event.ParseFromString(item) && event.timeout().timer() == site::kStateTimer;
 }
 
 std::vector<ServerId> servers_of(const ClusterConfig& config, std::optional<SiteId> only) {
@@ -135,7 +142,13 @@ bool Ambushes::withholds(ServerId from, ServerId to, const Bytes& frame) const {
 
 void Ambushes::sent(ServerId server, const step::Outgoing& outgoing) {
   if (laid_.empty()) return;
-  if (const auto moment = moment_of(outgoing)) witness(server, *moment);
+  const auto moment = moment_of(outgoing);
+  if (!moment) return;
+  witness(server, *moment);
+  if (moment->deed == Deed::kProposes && outgoing.attachment &&
+      std::ranges::any_of(outgoing.attachment->items, installs_state)) {
+    witness(server, {Deed::kProposesState, moment->view, moment->sequence});
+  }
 }
 
 void Ambushes::executed(ServerId server, Sequence sequence) {
@@ -171,6 +184,10 @@ void Ambushes::witness(ServerId server, const Moment& moment) {
 void Ambushes::strike(const Ambush& ambush, ServerId server) {
   let_go(server.site);
   const std::vector<ServerId> site = servers_of(config_, server.site);
+  if (ambush.how == Ambush::How::kRestartSite) {
+    for (const ServerId& each : site) inject_for(Crash{each}, ambush.dark);
+    return;
+  }
   if (ambush.how == Ambush::How::kRestartOthers) {
     for (const ServerId& other : site) {
       if (other != server) inject_for(Crash{other}, ambush.dark);

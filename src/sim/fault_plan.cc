@@ -426,7 +426,8 @@ struct Describe {
                        list(fault.to));
   }
   std::string operator()(const Ambush& fault) const {
-    static constexpr const char* kHow[] = {"cut off", "down", "cut off, the others down", "wiped"};
+    static constexpr const char* kHow[] = {"cut off", "down", "cut off, the others down", "wiped",
+                                           "down with its whole site"};
     std::string deeds;
     for (const Trap& trap : fault.traps) {
       if (!deeds.empty()) deeds += ", then ";
@@ -500,8 +501,13 @@ FaultPlan make_fault_plan(const ClusterConfig& config, const FaultKinds& kinds, 
 }
 
 std::string to_string(Deed deed) {
-  static constexpr const char* kNames[] = {"proposes", "votes",      "prepares",
-                                           "executes", "leaves for", "opens"};
+  static constexpr const char* kNames[] = {"proposes",
+                                           "votes",
+                                           "prepares",
+                                           "executes",
+                                           "leaves for",
+                                           "opens",
+                                           "proposes an installation"};
   return kNames[static_cast<std::size_t>(deed)];
 }
 

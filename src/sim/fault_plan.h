@@ -118,7 +118,7 @@ struct Block {  // nothing gets from any of these to any of those; the way back 
   bool on = true;
 };
 // What a server may be caught at.
-enum class Deed { kProposes, kVotes, kPrepares, kExecutes, kLeaves, kOpens };
+enum class Deed { kProposes, kVotes, kPrepares, kExecutes, kLeaves, kOpens, kProposesState };
 // `by` this server alone: the messages from which the deed follows reach none of the others.
 struct Trap {
   Deed deed = Deed::kExecutes;
@@ -136,6 +136,7 @@ struct Ambush {
     kRestartOthers,  // the one caught hears nobody, and the others are down while it is dark
     kForget,         // nobody hears another while it is dark, and the one caught starts anew with
                      // an empty disk, if its site can bear it (LoseDisk)
+    kRestartSite,    // all servers of the site are down while it is dark
   };
   SiteId site = 0;
   std::vector<Trap> traps;

@@ -170,6 +170,22 @@ class MechanismDraw {
       add_storm([site](ServerId id) { return id.site == site; },
                 [](ServerId id) { return Crash{id}; });
     }
+    const bool transfers_often =
+        run_.config.site_faults > 0 && run_.config.ordering.wide_checkpoint_interval <= 4;
+    if (transfers_often && options_.faults.ambushes &&
+        chosen("a site restarts just before it installs a state", 3)) {
+      draw_interrupted_installations();
+    }
+  }
+
+  // In long runs, the site may stay down until the others have discarded that state.
+  void draw_interrupted_installations() {
+    Ambush ambush{.traps = {{Deed::kProposesState}}, .how = Ambush::How::kRestartSite};
+    ambush.late = random_.between(Duration(0), 3 * run_.config.topology.local.latency);
+    ambush.dark = 200ms + some_moment() / 2;
+    for (; ambush.site < run_.config.sites.size(); ++ambush.site) {
+      run_.episodes.push_back({Duration(0), options_.duration, false, ambush});
+    }
   }
 
   void draw_recovery() {

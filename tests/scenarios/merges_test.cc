@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 
@@ -119,6 +120,38 @@ TEST_P(SiteAway, TakesTheStateOfOthersUnderLoad) {
   EXPECT_TRUE(wait(60s, [this] { return counted(kAwaySite, "machine.wide state: installed") > 0; }))
       << where_they_are();
   finish();
+}
+
+class PowerLoss : public Merges {};
+INSTANTIATE_TEST_SUITE_P(
+    Merges, PowerLoss,
+    testing::Values(NamedCluster{"PaxosOverPaxos", test_cluster(3, 3, LocalProtocol::kPaxos)},
+                    NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
+                    NamedCluster{"PaxosOverTrusted", test_cluster(3, 3, LocalProtocol::kTrusted)}),
+    [](const auto& one) { return one.param.name; });
+
+// The installation is in the site's log, and the other sites discard that state during the outage.
+TEST_P(PowerLoss, JustBeforeTheInstallationDoesNotStopTheSite) {
+  constexpr Duration kOutage = 12s;
+  const SiteConfig& site = GetParam().config.sites[kAwaySite];
+  const bool is_pbft = site.protocol == LocalProtocol::kPbft;
+  make_and_miss(GetParam().config);
+  world_->inject(Ambush{.site = kAwaySite,
+                        .traps = {{Deed::kProposesState}},
+                        .how = Ambush::How::kRestartSite,
+                        .late = is_pbft ? 1ms : 0ms,  // until the servers have voted
+                        .dark = kOutage});
+  world_->inject(CutSite{kAwaySite, false});
+  ASSERT_TRUE(wait(60s, [this] { return !world_->machine({kAwaySite, 0}).running(); }));
+  const Sequence then = world_->checker().agreed();
+  (void)take_probe_counts();
+  each_away([this](ServerId id, Machine&) { world_->inject(Crash{id}); });  // the executors too
+  world_->run_for(kOutage);
+  each_away([this](ServerId id, Machine&) { world_->inject(Restart{id}); });
+  ASSERT_GT(world_->checker().agreed(), then + 4 * kInterval);
+  finish();
+  if (site.has_executors()) return;  // They fetch a newer state instead.
+  EXPECT_GE(take_probe_counts().at("reported state outlasts a restart"), site.quorums().quorum());
 }
 
 // Whose processors are busy enough without it: what is of no use to it must not keep it from what

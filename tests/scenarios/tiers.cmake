@@ -22,6 +22,7 @@ set(ci_scenarios
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Merges.InSpiteOfLyingSources
   RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
+  Merges/PowerLoss.*
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
   Milliseconds/OneKnowsBetter.*
