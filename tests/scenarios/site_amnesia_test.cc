@@ -121,6 +121,50 @@ TEST_F(LostSite, DoesNotGoOnWithAnotherThatMissedWhatItForgot) {
   }
 }
 
+// In the backup, only the leader has one batch, while all have voted for the next ones. The
+// restored site drops that batch, and so assigns other wide-area sequence numbers to the later
+// updates.
+TEST_F(LostSite, SendsNothingFromBatchesThatWereUnfinishedInItsBackup) {
+  for (ClusterConfig config : {test_cluster(3, 4), test_cluster(3, 3, LocalProtocol::kPaxos)}) {
+    config.ordering.optimised = false;  // Each update has its own batch.
+    make(config);
+    world_->stop_clients();
+    ASSERT_TRUE(world_->settle(60s));
+    all_of<Crash>(2);
+    const Sequence dropped = status(0).local_committed() + 1;
+    world_->network().lose([dropped](ServerId from, ServerId /*to*/, const Bytes& frame) {
+      wire::Envelope envelope;
+      wire::AgreementMessage body;
+      return from.site == 0 && envelope.ParseFromString(frame) &&
+             envelope.kind() == wire::KIND_AGREEMENT && body.ParseFromString(envelope.body()) &&
+             (body.pre_prepare().sequence() == dropped || body.proposal().sequence() == dropped);
+    });
+    for (const char* key : {"a", "b", "c"}) {
+      kv::Request request;
+      kv::Command& command = *request.add_commands();
+      for (const char* word : {"SET", key, "value"}) command.add_args(word);
+      world_->clients(0).submit(request.SerializeAsString(), [](const auto& /*result*/) {});
+    }
+    world_->run_for(50ms);
+    all_of<Backup>(0);
+    world_->network().lose({});
+    const Sequence before = status(1).sequence();
+    world_->run_for(2s);
+    ASSERT_EQ(status(1).sequence(), before + 3);
+    world_->lose_site(0, Disks::kDeclaredBackups);
+    // The old leader is still the forwarder, but has no say in the next view.
+    world_->network().lose([](ServerId from, ServerId /*to*/, const Bytes& frame) {
+      wire::Envelope envelope;
+      return from == ServerId{0, 0} && envelope.ParseFromString(frame) &&
+             (envelope.kind() == wire::KIND_AGREEMENT || envelope.kind() == wire::KIND_VIEW_CHANGE);
+    });
+    all_of<Restart>(2);
+    EXPECT_TRUE(comes_to(0, wire::SITE_LEARNS));
+    world_->network().lose({});
+    expect_one_history();
+  }
+}
+
 TEST_F(LostSite, AndOneThatIsFarBehindTakeTheStateOfOneThatHasRestarted) {
   ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
   config.ordering.checkpoint_interval = 4;

@@ -138,7 +138,17 @@ bool SiteRecovery::asks(SiteId site) const {
   return machine_.memory().closed(site) || (order_.executed() == 0 && !is_sure_ && !is_unsure());
 }
 
+// A backup may hold batches that were still being ordered. The restored site completes them before
+// its start event, and perhaps differently, so their outputs may contradict what it has forgotten.
+void SiteRecovery::pause_unconfirmed_links() {
+  if (!was_unsure_at_start_) return;
+  for (const auto& [site, link] : machine_.links()) {
+    sender_.set_paused(site, is_unsure() || !machine_.listens_to(site));
+  }
+}
+
 void SiteRecovery::follow_other_sites() {
+  pause_unconfirmed_links();
   const auto is_asked = [this](const auto& link) { return asks(link.first); };
   if (!question_timer_.is_running() && std::ranges::any_of(machine_.links(), is_asked)) {
     const Duration retransmit = epoch_.cluster.timeouts.retransmit;

@@ -56,6 +56,7 @@ class SiteRecovery {
   void on_doubt(ServerId from, const wire::Doubt& in);
   bool asks(SiteId site) const;
   void ask_other_sites();
+  void pause_unconfirmed_links();
   bool is_silent(SiteId site) const;
   StartWait::Here here() const;
   wire::SiteSilence site_silence() const;

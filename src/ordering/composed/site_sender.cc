@@ -29,6 +29,12 @@ void SiteSender::flush_all() {
   for (const auto& [site, link] : machine_.links()) flush(site);
 }
 
+void SiteSender::set_paused(SiteId site, bool paused) {
+  if (paused == forwarder_.is_paused(site)) return;
+  forwarder_.set_paused(site, paused);
+  if (!paused) flush(site);
+}
+
 void SiteSender::release_signatures() {
   const auto& ack = machine_.latest_ack();
   signing_.release_below(machine_.first_needed_batch(), ack ? ack->batch : 0);

@@ -19,6 +19,8 @@ class SiteSender {
   // Sends what has become ready on a link.
   void flush(SiteId site);
   void flush_all();
+  // A paused link carries only acknowledgements.
+  void set_paused(SiteId site, bool paused);
   // Forgets the signatures that no unacknowledged message needs.
   void release_signatures();
   void repeat_ack(ServerId to);

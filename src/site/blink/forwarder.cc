@@ -30,7 +30,11 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
   state.failing = link.failures() > kUsualFailures;
   follow_acknowledgements(link, state);
   if (follow_virtual_link(site, link, state)) {
-    send_messages(site, machine, signing, state, actions);
+    if (!state.paused) {
+      send_messages(site, machine, signing, state, actions);
+    } else if (!link.unacknowledged().empty()) {
+      probe<"messages wait until a restarted site is confirmed">();
+    }
     send_ack(site, machine, signing, state, actions);
   }
   set_timer(site, link, state, actions);

@@ -45,6 +45,13 @@ class Forwarder {
   void pump(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
             ForwarderActions& actions);
 
+  // On a paused link this server sends only acknowledgements. `pump` must follow the end of a
+  // pause.
+  void set_paused(SiteId site, bool paused) { outgoing_[site].paused = paused; }
+  bool is_paused(SiteId site) const {
+    return outgoing_.contains(site) && outgoing_.at(site).paused;
+  }
+
   // A server of the far end repeats what was received: our acknowledgement has been lost, or kept
   // from its site by who got it. The answer goes to that server itself, from whichever of ours it
   // has asked; at most one each 100 ms.
@@ -73,6 +80,7 @@ class Forwarder {
     std::uint64_t acknowledged = 0;
     Backoff backoff{kLongestPause};
     bool failing = false;  // more virtual links in a row have failed than is usual
+    bool paused = false;
     bool timer = false;
     std::uint64_t timer_at = 0;  // `acknowledged` when the timer was set
     // Kept by the forwarder:
