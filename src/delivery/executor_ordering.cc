@@ -210,7 +210,7 @@ void ExecutorOrdering::execute_waiting(bool replaying) {
 
 // The state that has just been stored is this checkpoint. The one before it stays on disk, too.
 void ExecutorOrdering::note_checkpoint(const Bytes& digest) {
-  state_.checkpoints.store_wide(true, true);
+  state_.checkpoints.store_wide(true);
   wire::StateAt checkpoint;
   checkpoint.set_sequence(executed());
   checkpoint.set_digest(digest);

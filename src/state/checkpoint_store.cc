@@ -65,7 +65,7 @@ void CheckpointStore::keep_wide() {
 
 // Without records this may double what a checkpoint writes, so it is then done only while another
 // site is known to need it.
-void CheckpointStore::store_wide(bool site_has_started, bool another_site_lags) {
+void CheckpointStore::store_wide(bool another_site_lags) {
   const Sequence executed = execution_.executed();
   if (another_site_lags) others_lagged_at_ = executed;
   const Sequence interval = config_.ordering.wide_checkpoint_interval;
@@ -73,9 +73,8 @@ void CheckpointStore::store_wide(bool site_has_started, bool another_site_lags) 
   if (config_.sites[box_.self().site].has_executors()) {
     return snapshots_.store_wide(executed - interval);
   }
-  const bool needed =
-      site_has_started && (execution_.rules().has(Feature::kRecords) ||
-                           executed <= others_lagged_at_ + kIntervalsAfterLag * interval);
+  const bool needed = execution_.rules().has(Feature::kRecords) ||
+                      executed <= others_lagged_at_ + kIntervalsAfterLag * interval;
   snapshots_.store_wide(needed ? executed / interval * interval : 0);
 }
 

@@ -25,7 +25,7 @@ class CheckpointStore final : public step::Checkpoints {
   crypto::Digest take(Sequence sequence, const PageChanges& changed, bool replaying) override;
   void store_installed(Sequence sequence, const PageChanges& changed) override;
   void keep_wide() override;
-  void store_wide(bool site_has_started, bool another_site_lags) override;
+  void store_wide(bool another_site_lags) override;
   bool wants_checkpoint(bool wide) const override { return compaction_.wants_checkpoint(wide); }
   bool should_request(Sequence sequence) override { return compaction_.should_say(sequence); }
 

@@ -27,16 +27,14 @@ TEST(CheckpointStore, ComparesWholeCheckpointsUnderTheStewardProtocol) {
   EXPECT_EQ(server.on_disk().digests.at(4), digest.str());
 }
 
-TEST(CheckpointStore, StoresTheLastWideCheckpointOnceTheSiteHasStarted) {
+TEST(CheckpointStore, StoresTheLastWideCheckpoint) {
   testing::StoredState server({0, 0});
   server.execute_up_to(8);
   server.execution.checkpoint();
   server.checkpoints.keep_wide();
   server.execute_up_to(11);
   server.checkpoints.take(128, {}, false);
-  server.checkpoints.store_wide(false, false);
-  EXPECT_EQ(server.on_disk().wide.marker.sequence(), 0U);
-  server.checkpoints.store_wide(true, false);
+  server.checkpoints.store_wide(false);
   EXPECT_EQ(server.on_disk().wide.marker.sequence(), 8U);
 }
 
@@ -84,7 +82,7 @@ TEST(ExecutorCheckpoints, TheLastTwoAreGivenAfterARestartAsEitherKindOfSnapshot)
     digests[checkpoint] = before.execution.checkpoint();
     before.checkpoints.keep_wide();
     before.checkpoints.take(checkpoint, {}, false);
-    before.checkpoints.store_wide(true, true);
+    before.checkpoints.store_wide(true);
   }
   digests.erase(8);
 

@@ -69,7 +69,7 @@ class Checkpoints {
   // Keeps the wide checkpoint that the last local batch has reached, if any, for other sites.
   virtual void keep_wide() = 0;
   // Follows each stored snapshot, and stores the last wide checkpoint too if it may be needed.
-  virtual void store_wide(bool site_has_started, bool another_site_lags) = 0;
+  virtual void store_wide(bool another_site_lags) = 0;
 
   // Whether the newest checkpoint holds so much deleted data that another one should be taken.
   virtual bool wants_checkpoint(bool wide) const = 0;

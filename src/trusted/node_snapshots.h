@@ -27,7 +27,7 @@ class NodeSnapshots final : public step::Checkpoints {
   void store_installed(Sequence sequence, const PageChanges& changed) override;
   // The wide checkpoints are with the executors.
   void keep_wide() override {}
-  void store_wide(bool /*site_has_started*/, bool /*another_site_lags*/) override {}
+  void store_wide(bool /*another_site_lags*/) override {}
 
   struct Wishes {
     bool local = false;

@@ -28,3 +28,4 @@ seed_test(AnOverloadedSiteCatchesUpAfterTheLoad pbft-mixed-4 1708476702 --byzant
 seed_test(AWithheldVoteLeavesBeforeALaterPromise steward-3x4 2365923633 --byzantine)
 seed_test(ALeaderProposesARenewalMessageOnce paxos-pbft-3x4 1167568718 --byzantine)
 seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)
+seed_test(ARestartedSiteOfVersion0SuppliesItsCheckpoint flat-paxos-3 2178866486)

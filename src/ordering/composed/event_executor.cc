@@ -135,7 +135,7 @@ void EventExecutor::store_wide() {
     const auto& [site, link] = entry;
     return link.failures() > 0 || link.silent() || machine.memory().closed(site);
   });
-  state_.checkpoints.store_wide(machine.memory().starts() > 0, one_is_away || replaying_);
+  state_.checkpoints.store_wide(one_is_away || replaying_);
 }
 
 void EventExecutor::on_fetched(const step::Fetched& fetched) {

@@ -44,7 +44,7 @@ class FakeState : public step::OrderState,
   }
   void store_installed(Sequence /*sequence*/, const PageChanges& /*changed*/) override {}
   void keep_wide() override {}
-  void store_wide(bool /*site_has_started*/, bool /*another_site_lags*/) override {}
+  void store_wide(bool /*another_site_lags*/) override {}
   bool wants_checkpoint(bool /*wide*/) const override { return false; }
   bool should_request(Sequence /*sequence*/) override { return true; }
 
