@@ -147,12 +147,12 @@ TEST_F(Amnesia, CrashesWhileItLearnsDoNotMakeItForgetThatItForgot) {
   const Sequence bound = stable() + ordering::Readmission::kIntervals * 16;
   world_->inject(Wipe{{0, 3}});
   world_->inject(Restart{{0, 3}});
-  for (int crashes = 0; crashes < 5; ++crashes) {
-    world_->run_for(150ms);
+  for (int crashes = 0; crashes < 16; ++crashes) {
+    world_->run_for(50ms);
     // Under this load, the site passes all that the server can have voted for within a second.
     EXPECT_TRUE(!voting({0, 3}) || (crashes >= 3 && stable() >= bound)) << crashes;
     world_->inject(Crash{{0, 3}});
-    world_->run_for(50ms);
+    world_->run_for(10ms);
     world_->inject(Restart{{0, 3}});
   }
   EXPECT_FALSE(voting({0, 3}));

@@ -16,6 +16,8 @@ class Repair : public StoredKeys, public testing::WithParamInterface<NamedCluste
 
 TEST_P(Repair, OfWhatTheScrubberFindsDisturbsNothing) {
   rest();
+  // A site of one server has a source only if other sites have stored the same records.
+  for (std::uint32_t i = 0; i < kInterval; ++i) submit({"GET", "filled7"});
   world_->run_for(20s);  // until the idle server stores nothing for other reasons
   const ServerId victim{1, 0};
   rot(victim, 3);
