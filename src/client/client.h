@@ -131,6 +131,8 @@ class Client {
 
   std::size_t outstanding() const { return requests_.size(); }
   std::size_t sessions() const { return sessions_.size(); }
+  // How much later than after T0 it now repeats an update, because recent answers were slow.
+  Duration extra_delay() const { return options_.retry * (delay_.periods() - 1); }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
 

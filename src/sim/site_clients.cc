@@ -190,9 +190,9 @@ std::optional<Duration> SiteClients::waiting_since() const {
   return since;
 }
 
-void SiteClients::watch_waits(Duration most_before) {
+void SiteClients::watch_waits(Duration allowance) {
   watched_since_ = env_.events.now();
-  most_before_ = most_before;
+  allowance_ = allowance;
   for (User& user : users_) user.longest = Duration(0);
 }
 
@@ -205,9 +205,9 @@ std::vector<Duration> SiteClients::longest_waits() const {
 }
 
 Duration SiteClients::waited(const User& user) const {
-  const Duration now = env_.events.now();
-  return user.asked < watched_since_ ? std::min(now - watched_since_, most_before_)
-                                     : now - user.asked;
+  const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
+  const bool is_excused = user.asked < watched_since_ || wait <= allowance_ + user.extra_delay;
+  return is_excused ? std::min(wait, allowance_) : wait;
 }
 
 void SiteClients::ask(std::size_t index) {
@@ -229,6 +229,7 @@ void SiteClients::ask(std::size_t index) {
     user.payload = wire::pack_of({user.payload, read, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
+  user.extra_delay = client.extra_delay();
   client::Output output;
   if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);

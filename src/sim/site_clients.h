@@ -79,9 +79,9 @@ class SiteClients {
   using Completed = std::function<void(const client::Completion& completion)>;
   void reconfigure(Bytes step, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
-  // How long each user has waited at most since watch_waits. What it had asked before counts for
-  // `most_before` at most: it may have backed off by then.
-  void watch_waits(Duration most_before);
+  // The longest wait of each user since watch_waits. A wait counts for at most `allowance` if the
+  // client's own pauses explain the rest: it had asked before, or it had an extra delay.
+  void watch_waits(Duration allowance);
   std::vector<Duration> longest_waits() const;
 
   const Bytes& public_key() const { return env_.keys.directory->clients[site_]; }
@@ -105,6 +105,7 @@ class SiteClients {
     bool packed = false;
     bool waiting = false;
     Duration asked{0};
+    Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
     std::uint64_t request = 0;  // as in Hops
@@ -162,7 +163,7 @@ class SiteClients {
   };
   std::map<client::Token, Asked> asked_;  // by operators; tokens beyond those of users
   Duration watched_since_{0};
-  Duration most_before_{0};
+  Duration allowance_{0};
   std::vector<Duration> update_latencies_;
   std::vector<Duration> read_latencies_;
   std::vector<Hops> update_hops_;

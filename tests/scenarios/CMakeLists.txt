@@ -29,3 +29,4 @@ seed_test(AWithheldVoteLeavesBeforeALaterPromise steward-3x4 2365923633 --byzant
 seed_test(ALeaderProposesARenewalMessageOnce paxos-pbft-3x4 1167568718 --byzantine)
 seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)
 seed_test(ARestartedSiteOfVersion0SuppliesItsCheckpoint flat-paxos-3 2178866486)
+seed_test(AClientOfAByzantineSiteRepeatsLateAfterOutages flat-pbft-4 3204072412 --byzantine)
