@@ -56,6 +56,7 @@ enum class Feature : std::uint8_t {
   kReplayContext,
   kAlternativeReads,
   kBoundedOvertaking,
+  kCountedStarts,
   kCount,
 };
 
@@ -138,6 +139,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "GETANY reads keys as alternatives, of which a write needs only one."},
     {Feature::kBoundedOvertaking, 7,
      "The leader site proposes late updates in turns with the older ones that they overtake."},
+    {Feature::kCountedStarts, 7,
+     "A restarted server forwards no messages until it has executed its peers' start events."},
 }};
 
 // New clusters begin with these rules.

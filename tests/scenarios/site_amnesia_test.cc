@@ -6,6 +6,7 @@
 #include "service/kv/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
+#include "site/machine_timers.h"
 
 namespace steward::sim {
 namespace {
@@ -24,6 +25,14 @@ class DeafToFirstSite final : public Strategy {
     return of_a_site && data.site() == 0 ? nullptr : frame;
   }
 };
+
+bool carries_start_event(const wire::Envelope& envelope) {
+  const auto batch = wire::decode_batch(envelope.attachment());
+  return batch && std::ranges::any_of((*batch)->items, [](const Bytes& item) {
+           wire::LmEvent event;
+           return event.ParseFromString(item) && event.timeout().timer() == site::kStartTimer;
+         });
+}
 
 class LostSite : public testing::Test {
  protected:
@@ -105,27 +114,10 @@ class LostSite : public testing::Test {
     all_of<Restart>(2);
     world_->run_for(30s);
   }
-
-  std::unique_ptr<World> world_;
-};
-
-TEST_F(LostSite, DoesNotGoOnWithAnotherThatMissedWhatItForgot) {
-  for (const auto& [disks, overlap] :
-       {std::pair{Disks::kEmpty, 1s}, {Disks::kEmpty, 0s}, {Disks::kBackups, 1s}}) {
-    make(test_cluster(3, 4));
-    leave_only_those_that_do_not_know(disks, overlap);
-    EXPECT_EQ(status(1).site_silence(), wire::SITE_LEARNS);
-    all_of<Restart>(0);
-    EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
-    expect_one_history();
-  }
-}
-
-// In the backup, only the leader has one batch, while all have voted for the next ones. The
-// restored site drops that batch, and so assigns other wide-area sequence numbers to the later
-// updates.
-TEST_F(LostSite, SendsNothingFromBatchesThatWereUnfinishedInItsBackup) {
-  for (ClusterConfig config : {test_cluster(3, 4), test_cluster(3, 3, LocalProtocol::kPaxos)}) {
+  // In the backup, only the leader has one batch, while all have voted for the next ones. The
+  // restored site drops that batch, and so assigns other wide-area sequence numbers to the later
+  // updates.
+  void restore_unfinished_batches(ClusterConfig config, bool forwarder_lags) {
     config.ordering.optimised = false;  // Each update has its own batch.
     make(config);
     world_->stop_clients();
@@ -153,14 +145,55 @@ TEST_F(LostSite, SendsNothingFromBatchesThatWereUnfinishedInItsBackup) {
     ASSERT_EQ(status(1).sequence(), before + 3);
     world_->lose_site(0, Disks::kDeclaredBackups);
     // The old leader is still the forwarder, but has no say in the next view.
-    world_->network().lose([](ServerId from, ServerId /*to*/, const Bytes& frame) {
+    world_->network().lose([forwarder_lags](ServerId from, ServerId to, const Bytes& frame) {
       wire::Envelope envelope;
-      return from == ServerId{0, 0} && envelope.ParseFromString(frame) &&
+      if (!envelope.ParseFromString(frame)) return false;
+      if (forwarder_lags && to == ServerId{0, 0} && carries_start_event(envelope)) return true;
+      return from == ServerId{0, 0} &&
              (envelope.kind() == wire::KIND_AGREEMENT || envelope.kind() == wire::KIND_VIEW_CHANGE);
     });
     all_of<Restart>(2);
     EXPECT_TRUE(comes_to(0, wire::SITE_LEARNS));
+    world_->run_for(1s);
     world_->network().lose({});
+    expect_one_history();
+  }
+
+  std::unique_ptr<World> world_;
+};
+
+TEST_F(LostSite, DoesNotGoOnWithAnotherThatMissedWhatItForgot) {
+  for (const auto& [disks, overlap] :
+       {std::pair{Disks::kEmpty, 1s}, {Disks::kEmpty, 0s}, {Disks::kBackups, 1s}}) {
+    make(test_cluster(3, 4));
+    leave_only_those_that_do_not_know(disks, overlap);
+    EXPECT_EQ(status(1).site_silence(), wire::SITE_LEARNS);
+    all_of<Restart>(0);
+    EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+    expect_one_history();
+  }
+}
+
+TEST_F(LostSite, SendsNothingFromBatchesThatWereUnfinishedInItsBackup) {
+  restore_unfinished_batches(test_cluster(3, 4), false);
+  restore_unfinished_batches(test_cluster(3, 3, LocalProtocol::kPaxos), false);
+}
+
+TEST_F(LostSite, SendsNothingThroughAForwarderThatHasMissedTheStartEvent) {
+  restore_unfinished_batches(test_cluster(3, 4), true);
+  restore_unfinished_batches(test_cluster(3, 3, LocalProtocol::kPaxos), true);
+}
+
+// The other servers' start wait may never end then, so their messages must not depend on it.
+TEST_F(LostSite, CountsAgainIfAServerFailsJustAfterTheStartEvent) {
+  for (const ServerIndex server : {0U, 1U}) {
+    make(test_cluster(3, 3, LocalProtocol::kPaxos));
+    all_of<Backup>(1);
+    world_->lose_site(1, Disks::kDeclaredBackups);
+    world_->run_for(200ms);
+    world_->inject(Crash{{1, server}});
+    world_->run_for(15s);
+    expect_to_count(1);
     expect_one_history();
   }
 }

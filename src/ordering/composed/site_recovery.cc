@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "ordering/composed/timeout_votes.h"
 #include "site/blink/acknowledgement.h"
 #include "site/machine_timers.h"
@@ -47,7 +48,8 @@ bool SiteRecovery::on_message(ServerId from, const wire::Introduction& in, bool 
   } else if (!in.has_sure()) {
     return false;
   } else if (in.sure().nonce() == epoch_.nonce) {
-    assured_by_.insert(from.server);
+    std::uint64_t& lowest = assured_by_.try_emplace(from.server, in.sure().starts()).first->second;
+    lowest = std::min<std::uint64_t>(lowest, in.sure().starts());
     if (assured_by_.size() >= epoch_.site().quorums().one_correct()) is_sure_ = true;
   }
   return true;
@@ -62,8 +64,8 @@ void SiteRecovery::on_timer(step::TimerClass timer_class) {
 // --- within the site
 
 // An empty site has the version with which its cluster began, and hears of a newer one from others.
-bool SiteRecovery::is_unsure() const {
-  if (is_sure_ || epoch_.cluster.sites.size() == 1) return false;
+bool SiteRecovery::is_in_handshake() const {
+  if (is_handshake_complete_ || epoch_.cluster.sites.size() == 1) return false;
   // One site alone may have executed the command to raise the version, and cannot show that before
   // it is answered.
   const std::uint32_t enough =
@@ -72,11 +74,26 @@ bool SiteRecovery::is_unsure() const {
          sites_with_handshake_.size() >= enough;
 }
 
+// A peer that claims too many start events counts as a silent one.
+bool SiteRecovery::has_reached_peers() const {
+  const auto is_reached = [this](const auto& peer) {
+    return peer.second <= machine_.memory().starts();
+  };
+  return std::ranges::count_if(assured_by_, is_reached) >= epoch_.site().quorums().one_correct();
+}
+
 SiteRecovery::Proposals SiteRecovery::follow_handshake(bool voting) {
-  if (!is_unsure()) {
-    for (const auto& [server, nonce] : std::exchange(unsure_peers_, {})) assure(server, nonce);
-    return std::exchange(delayed_, {});
+  is_handshake_complete_ = is_handshake_complete_ || has_reached_peers();
+  if (is_in_handshake()) {
+    if (is_sure_) probe<"server is assured before it executes the start event">();
+    continue_handshake(voting);
   }
+  if (is_unsure()) return {};
+  for (const auto& [server, nonce] : std::exchange(unsure_peers_, {})) assure(server, nonce);
+  return std::exchange(delayed_, {});
+}
+
+void SiteRecovery::continue_handshake(bool voting) {
   if (!handshake_timer_.is_running()) {
     wire::Introduction question;
     question.mutable_doubt()->set_nonce(epoch_.nonce);
@@ -90,13 +107,12 @@ SiteRecovery::Proposals SiteRecovery::follow_handshake(bool voting) {
   const SiteConfig& own = epoch_.site();
   const bool may_be_assured = own.quorums().one_correct() == 1 && rounds_ < 2 &&
                               unsure_peers_.size() + 1 < own.servers.size();
-  if (!voting || may_be_assured || std::exchange(has_voted_, true)) return {};
+  if (!voting || may_be_assured || std::exchange(has_voted_, true)) return;
   wire::TimerExpired vote;
   vote.set_timer(site::kStartTimer);
   vote.set_generation(machine_.memory().starts() + 1);
   vote.set_nonce(epoch_.nonce);
   vote_for_expiry(vote, box_);
-  return {};
 }
 
 void SiteRecovery::on_doubt(ServerId from, const wire::Doubt& in) {
@@ -109,13 +125,19 @@ void SiteRecovery::on_doubt(ServerId from, const wire::Doubt& in) {
 
 void SiteRecovery::assure(ServerIndex server, std::uint64_t nonce) {
   if (!is_sure_) return;
+  std::uint64_t starts = machine_.memory().starts();
+  if (!is_handshake_complete_) {
+    // One of these peers is correct, so the highest of their numbers is high enough.
+    for (const auto& [peer, named] : assured_by_) starts = std::max(starts, named);
+  }
   wire::Introduction answer;
   answer.mutable_sure()->set_nonce(nonce);
+  if (order_.rules().has(Feature::kCountedStarts)) answer.mutable_sure()->set_starts(starts);
   box_.send({box_.in_site(server)}, wire::KIND_INTRODUCTION, answer);
 }
 
 void SiteRecovery::on_own_start_executed() {
-  is_sure_ = true;
+  is_sure_ = is_handshake_complete_ = true;
   start_wait_.note_own_start(machine_.memory().starts());
 }
 
@@ -140,10 +162,11 @@ bool SiteRecovery::asks(SiteId site) const {
 
 // A backup may hold batches that were still being ordered. The restored site completes them before
 // its start event, and perhaps differently, so their outputs may contradict what it has forgotten.
+// Nothing leaves before the first call, because signatures arrive in later steps.
 void SiteRecovery::pause_unconfirmed_links() {
   if (!was_unsure_at_start_) return;
   for (const auto& [site, link] : machine_.links()) {
-    sender_.set_paused(site, is_unsure() || !machine_.listens_to(site));
+    sender_.set_paused(site, is_in_handshake() || !machine_.listens_to(site));
   }
 }
 

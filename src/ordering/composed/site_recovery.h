@@ -2,7 +2,8 @@
 // others whether it has lost state (docs/protocols/site-recovery.md).
 //
 // In the site restart handshake, a server is unsure until a start event with its own nonce has been
-// executed, or enough servers that are sure have told it so. Not thread-safe.
+// executed, or enough peers have assured it. The handshake goes on until it has also executed the
+// start events of those peers. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -28,7 +29,7 @@ class SiteRecovery {
   void expect_rules(Rules rules) { expected_rules_ = rules; }
 
   // While it is, the site may order nothing but a start event.
-  bool is_unsure() const;
+  bool is_unsure() const { return !is_sure_ && is_in_handshake(); }
   bool may_read() const;
   // Whether another site's answer waits to be ordered here. That site is then not silent.
   bool answer_waits() const;
@@ -37,7 +38,7 @@ class SiteRecovery {
 
   // Returns false if the message is none of this protocol.
   bool on_message(ServerId from, const wire::Introduction& in, bool voting);
-  // Returns true if it keeps this proposal until the handshake has ended.
+  // Returns true if it keeps this proposal until this server is sure.
   bool delays(ServerId from, const verify::LocalAgreement& in, const agreement::Progress& now);
   // Returns false if the site has to start before it can use this.
   bool on_site_data(ServerId from, const wire::SiteData& data);
@@ -52,6 +53,9 @@ class SiteRecovery {
   void check_invariants() const;
 
  private:
+  bool is_in_handshake() const;
+  bool has_reached_peers() const;
+  void continue_handshake(bool voting);
   void assure(ServerIndex server, std::uint64_t nonce);
   void on_doubt(ServerId from, const wire::Doubt& in);
   bool asks(SiteId site) const;
@@ -72,8 +76,9 @@ class SiteRecovery {
 
   // Within the site:
   bool is_sure_ = false;
+  bool is_handshake_complete_ = false;
   bool was_unsure_at_start_ = false;  // and not only since the cluster version was raised
-  std::set<ServerIndex> assured_by_;
+  std::map<ServerIndex, std::uint64_t> assured_by_;    // with their numbers of start events
   std::map<ServerIndex, std::uint64_t> unsure_peers_;  // with their nonces
   Proposals delayed_;                                  // the last of each peer
   step::Timer handshake_timer_;

@@ -8,9 +8,10 @@ namespace {
 
 class SiteRecoveryTest : public ComposedPartTest {
  protected:
-  void assure(ServerIndex from, std::uint64_t nonce) {
+  void assure(ServerIndex from, std::uint64_t nonce, std::uint64_t starts = 0) {
     wire::Introduction in;
     in.mutable_sure()->set_nonce(nonce);
+    in.mutable_sure()->set_starts(starts);
     EXPECT_TRUE(recovery_.on_message({0, from}, in, true));
   }
   void finish_step(bool voting) {
@@ -44,6 +45,35 @@ TEST_F(SiteRecoveryTest, NeedsTwoPeersThatNameItsNonce) {
   assure(3, kNonce);
   EXPECT_FALSE(recovery_.is_unsure());
   EXPECT_TRUE(recovery_.may_read());
+}
+
+TEST_F(SiteRecoveryTest, VotesForAStartUntilItHasExecutedTheStartsOfTwoPeers) {
+  assure(2, kNonce);
+  assure(3, kNonce, 1000);
+  finish_step(true);
+  EXPECT_FALSE(recovery_.is_unsure());
+  EXPECT_EQ(take_sent(wire::KIND_TIMER_EXPIRED).size(), 1U);
+  assure(0, kNonce);
+  recovery_.on_timer(step::TimerClass::kDoubt);
+  finish_step(true);
+  EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+}
+
+TEST_F(SiteRecoveryTest, PassesOnTheHighestNumberOfStartsUntilItHasReachedItsPeers) {
+  const auto answer_to_doubt = [this] {
+    wire::Introduction question;
+    question.mutable_doubt()->set_nonce(5);
+    recovery_.on_message({0, 0}, question, true);
+    finish_step(true);
+    return body_of<wire::Introduction>(take_sent(wire::KIND_INTRODUCTION).back());
+  };
+  assure(2, kNonce);
+  assure(3, kNonce, 1000);
+  EXPECT_EQ(answer_to_doubt().sure().starts(), 1000U);
+  assure(3, kNonce);
+  const wire::Introduction answer = answer_to_doubt();
+  EXPECT_EQ(answer.sure().nonce(), 5U);
+  EXPECT_EQ(answer.sure().starts(), 0U);
 }
 
 TEST_F(SiteRecoveryTest, AnswersAPeerOnlyWhenItIsSureItself) {
