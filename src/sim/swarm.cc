@@ -216,7 +216,10 @@ class MechanismDraw {
     run_.episodes.push_back({stop, start, false, LoseSite{site, restores}});
     if (!options_.faults.cuts || random_.below(3) == 0) return;
     const Duration end = random_.between(8 * part, options_.duration);
-    run_.episodes.push_back({stop - part, stop, false, CutSite{(site + 1) % sites, true}});
+    // A site that has heard anything since the backup contradicts the restored site.
+    const bool is_early = restores && chosen("a site is cut off before the backup", 2);
+    const Duration cut = is_early ? part / 2 : stop - part;
+    run_.episodes.push_back({cut, stop, false, CutSite{(site + 1) % sites, true}});
     run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
   }
 
