@@ -74,8 +74,10 @@ void RecordRepair::follow() {
   if (snapshots_.forest().suspects().empty()) return;
   const Snapshots::Stored& stored = snapshots_.stored();
   const Sequence position = wide_ ? stored.executed : stored.sequence;
+  const bool is_initial = snapshots_.stores_initial_state();
+  if (is_initial) probe<"initial state of an epoch is repaired">();
   attempt_.emplace(Attempt{
-      stored.sequence, position / interval_ * interval_,
+      stored.sequence, is_initial ? StateDonor::kInitialState : position / interval_ * interval_,
       records::RangeFetch(snapshots_.pages().forest(), records::RangeFetch::Purpose::kRepair)});
   for (const auto& [key, page] : stored.records) {
     attempt_->trees.push_back(static_cast<std::uint8_t>(key));

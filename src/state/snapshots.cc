@@ -13,6 +13,10 @@ namespace {
 constexpr Duration kMoveInterval = 100ms;
 constexpr std::uint64_t kDraftBytes = 256 << 10;  // of fetched records, that a restart may lose
 
+Pages records_group(const Pages& pages) {
+  return {pages.lower_bound(kRecordsGroup), pages.upper_bound(kRecordsGroup)};
+}
+
 // The holders of the state in this site, then those of so many others.
 Transfer::Options options_for(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
                               std::size_t other_sites) {
@@ -94,10 +98,22 @@ void Snapshots::note_stored(Sequence sequence) {
   wire::ExecutionPage execution;
   const StoredPage* page = find_page(pages_.pages(), kExecutionPage);
   if (page != nullptr) execution.ParseFromString(*page->content);
-  stored_ = {sequence, execution.sequence(), records_pages(pages_.pages())};
+  stored_ = {sequence, execution.sequence(), {}};
   stored_pages_ = pages_.pages();
-  const Pages records(pages_.pages().lower_bound(kRecordsGroup),
-                      pages_.pages().upper_bound(kRecordsGroup));
+  snapshot_has_state_ = execution.base() > 0;
+  choose_stored_records();
+}
+
+void Snapshots::inherit(const Pages& initial) {
+  initial_ = initial;
+  own_.keep_initial(records_group(initial));
+  wide_.keep_initial(records_group(initial));
+  choose_stored_records();
+}
+
+void Snapshots::choose_stored_records() {
+  const Pages records = records_group(initial_ && !snapshot_has_state_ ? *initial_ : stored_pages_);
+  stored_.records = records_pages(records);
   own_.keep_stored(records);
   wide_.keep_stored(records);
 }

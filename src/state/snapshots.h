@@ -39,9 +39,15 @@ class Snapshots {
   struct Stored {
     Sequence sequence = 0;
     Sequence executed = 0;  // the global sequence in it
-    PageMap records;        // its pages of kRecordsGroup
+    // Its pages of kRecordsGroup. While it contains no state, these are the initial state's.
+    PageMap records;
   };
   const Stored& stored() const { return stored_; }
+  // In an epoch after the first, a restart begins with the initial state until a snapshot contains
+  // a state. `initial` is empty while the server lacks it, and after the server has dropped it.
+  void inherit(const Pages& initial);
+  bool stores_initial_state() const { return initial_ && stored_.executed == 0; }
+  bool stores_no_state() const { return initial_ && initial_->empty() && !snapshot_has_state_; }
   const StoredCheckpoint& stored_wide() const { return stored_wide_; }
 
   const std::map<Sequence, Pages>& kept(bool wide) const { return (wide ? wide_ : own_).kept(); }
@@ -105,6 +111,7 @@ class Snapshots {
   Outcome follow(bool wide, Transfer::Outcome outcome);
   void set_move_timer();
   void note_stored(Sequence sequence);
+  void choose_stored_records();
   void save_records(Sequence sequence);
 
   step::Outbox& box_;
@@ -114,6 +121,8 @@ class Snapshots {
   PageSet pages_;
   Stored stored_;
   Pages stored_pages_;
+  bool snapshot_has_state_ = false;  // It is meaningless in the first epoch.
+  std::optional<Pages> initial_;     // It is nullopt in the first epoch.
   Transfer own_;  // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;

@@ -122,6 +122,9 @@ void StateDonor::forget_old() {
 
 const Pages* StateDonor::find(const wire::StateRequest& request) const {
   if (request.sequence() == 0 && !request.ranges().empty()) return &stored_;
+  if (request.sequence() == kInitialState && !request.ranges().empty()) {
+    return initial_.empty() ? nullptr : &initial_;
+  }
   const auto snapshot = snapshots_.find(request.sequence());
   return snapshot == snapshots_.end() ? nullptr : &snapshot->second;
 }

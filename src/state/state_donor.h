@@ -31,6 +31,8 @@ class StateDonor {
   static constexpr Duration kIdle{10'000'000};
   static constexpr Duration kLongest{1'800'000'000};
   static constexpr std::size_t kKept = 3;
+  // A repair asks for this sequence number to get ranges of the epoch's initial state.
+  static constexpr Sequence kInitialState = ~Sequence{0};
   // An answer ends with the piece beyond so many bytes, or beyond what kAnswerTime brings: who asks
   // gives a slow source's part to others.
   static constexpr std::size_t kAnswerBytes = 512 << 10;
@@ -47,6 +49,7 @@ class StateDonor {
   void keep(Sequence sequence, Pages pages);  // of a checkpoint newer than those before
   // A repair may ask for the sequence 0, and is given ranges of these records, whichever they are.
   void keep_stored(Pages records) { stored_ = std::move(records); }
+  void keep_initial(Pages records) { initial_ = std::move(records); }
   void forget_before(Sequence sequence);  // but for those that somebody is fetching
   void forget_all();
   const std::map<Sequence, Pages>& snapshots() const { return snapshots_; }
@@ -80,6 +83,7 @@ class StateDonor {
   Wishes wishes_;
   std::map<Sequence, Pages> snapshots_;
   Pages stored_;
+  Pages initial_;
   std::map<ServerIndex, Pin> pins_;
   std::map<ServerIndex, wire::StateRequest> waiting_;
   ServerIndex last_served_ = 0;

@@ -1,10 +1,20 @@
 #include "state/stored_records.h"
 
 #include "records/damage.h"
+#include "state/page_keys.h"
 #include "state/page_set.h"
 #include "step/store_layout.h"
 
 namespace steward::state {
+namespace {
+
+bool follows_initial_state(const Pages& snapshot) {
+  wire::ExecutionPage execution;
+  const StoredPage* page = find_page(snapshot, kExecutionPage);
+  return page != nullptr && execution.ParseFromString(*page->content) && execution.base() > 0;
+}
+
+}  // namespace
 
 Result<StoredRecords> StoredRecords::open(const storage::Store& store) {
   StoredRecords found;
@@ -12,12 +22,17 @@ Result<StoredRecords> StoredRecords::open(const storage::Store& store) {
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   found.sequence_ = stored->snapshot;
-  if (stored->snapshot == 0) return found;
   PageSet pages(found.forest_);
   pages.load(std::move(stored->pages));
   const Error mismatch{ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
-  if (pages.root() != stored->snapshot_digest) return mismatch;
-  for (const auto& [key, page] : records_pages(pages.pages())) {
+  if (stored->snapshot > 0 && pages.root() != stored->snapshot_digest) return mismatch;
+  PageMap trees = records_pages(pages.pages());
+  if (trees.empty() && !stored->passed.empty() && !follows_initial_state(pages.pages())) {
+    PageSet inherited(found.forest_);
+    inherited.load(std::move(stored->passed.rbegin()->second));
+    trees = records_pages(inherited.pages());
+  }
+  for (const auto& [key, page] : trees) {
     if (!page.records) return mismatch;
     found.trees_.push_back(page.records);
   }

@@ -1,5 +1,6 @@
 // The records of the snapshot in a store, opened without a server or a service. For tools that
-// check a stopped server.
+// check a stopped server. Until a snapshot of a new epoch contains a state, they are the records of
+// the state that the server has inherited.
 #pragma once
 
 #include <functional>

@@ -20,13 +20,11 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
   if (!execution.serves_readers()) exchange.refuse_readers();
 }
 
-// Only the records of a snapshot can be repaired, so a damaged state is fetched again.
+// A damaged state stays, because no other server may have its intact ranges. The initial state is
+// repaired like a snapshot, and the fetch that builds on an older state also fills its holes.
 void Handover::open(step::layout::Stored& stored) {
   stored_.open(stored);
-  const bool is_only_state = snapshots_.stored().records.empty();
-  if (is_only_state && !snapshots_.forest().failures().empty()) {
-    stored_.erase_up_to(initial().position());
-  }
+  if (exchange_.chain().current().number > 0) snapshots_.inherit({});
   take_inherited();
 }
 
@@ -36,6 +34,7 @@ void Handover::take_inherited() {
   inherited_ = later == states.begin() ? state::Pages() : std::prev(later)->second;
   if (inherited_.empty() || state::pages_root(inherited_).view() != initial().digest()) return;
   execution_.hold_initial(inherited_);
+  snapshots_.inherit(inherited_);
   offers_.keep_initial(initial().position(), inherited_);
 }
 
@@ -129,6 +128,7 @@ void Handover::follow_initial_state(Sequence stable) {
   if (std::min(stable, snapshots_.stored().sequence) < *state_since_) return;
   inherited_.clear();
   execution_.hold_initial(std::nullopt);
+  snapshots_.inherit({});
   offers_.forget_initial();
   stored_.erase_up_to(initial().position());
 }

@@ -69,10 +69,8 @@ step::Output JoiningServer::step(Input input) try {
   return Outsider::step(std::move(input));
 } catch (const records::Unreadable& failure) {
   step::Output& out = box().output() = {};
-  if (failure.error.code == ErrorCode::kCorrupt) {
-    stored_.erase_up_to(held_.position());
-    forest_->note_failure(failure.range, out.write);
-  }
+  // The state stays. The note makes the next fetch, or the server's first start, fill the hole.
+  if (failure.error.code == ErrorCode::kCorrupt) forest_->note_failure(failure.range, out.write);
   out.sync = true;
   out.failure = failure.error;
   return std::exchange(out, {});
