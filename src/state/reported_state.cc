@@ -18,12 +18,15 @@ void ReportedState::open(const step::layout::Differences& stored) {
   PageSet in_store(forest_);
   in_store.replace(base());
   pages_ = stored_.open(stored, in_store);
-  const auto is_intact = [this](const auto& entry) {
-    const records::Pin& tree = entry.second.records;
-    return tree && records::find_holes(*forest_, tree->root.link).empty();
-  };
-  if (!pages_ || !std::ranges::all_of(stored_.records(), is_intact)) return erase();
+  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
+  if (!pages_ || !std::ranges::all_of(stored_.records(), is_held)) return erase();
   probe<"reported state outlasts a restart">();
+}
+
+bool ReportedState::has_holes() const {
+  return std::ranges::any_of(stored_.records(), [this](const auto& entry) {
+    return !records::find_holes(*forest_, entry.second.records->root.link).empty();
+  });
 }
 
 void ReportedState::put(Sequence sequence, Pages pages) {

@@ -21,9 +21,9 @@ class ReportedState {
   ReportedState(const Pages& snapshot, const PageStaging& staging,
                 std::shared_ptr<records::Forest> forest, step::Outbox& box);
 
-  // The base must be open. A state that is incomplete or known to be damaged is erased, so that the
-  // server fetches it again.
+  // The base must be open. A state whose pages or trees are missing from the store is erased.
   void open(const step::layout::Differences& stored);
+  bool has_holes() const;  // whether its records are known to be damaged
   const std::optional<Pages>& pages() const { return pages_; }
   Sequence sequence() const { return stored_.sequence(); }
 

@@ -113,13 +113,15 @@ TEST_F(ReportedStateTest, IsErasedIfAPageHasChangedOnDisk) {
   EXPECT_TRUE(on_disk().pages.empty());
 }
 
-// The server would otherwise try to install it, and fail, at every start.
-TEST_F(ReportedStateTest, IsErasedIfAStepHasFailedOnItsRecords) {
+// No other server may have the ranges that are intact here.
+TEST_F(ReportedStateTest, StaysWithItsHolesIfAStepHasFailedOnItsRecords) {
   server_->snapshots.forest().note_failure({}, server_->box.output().write);
-  ASSERT_TRUE(outlasts_a_restart()) << "the failure was in other records";
+  ASSERT_TRUE(outlasts_a_restart());
+  EXPECT_FALSE(reported().has_holes()) << "the failure was in other records";
   const records::Link root = find_records(reported().pages().value(), 0)->root.link;
   storage::MemoryTape::flip_bit(root.address + root.size / 2, 0, server_->store.pairs, nullptr);
-  EXPECT_FALSE(outlasts_a_restart());
+  ASSERT_TRUE(outlasts_a_restart());
+  EXPECT_TRUE(reported().has_holes());
 }
 
 }  // namespace

@@ -9,7 +9,23 @@ namespace steward::state {
 void StateTransfer::open(const step::layout::Stored& stored) {
   ReportedState& reported = snapshots_.reported();
   reported.open(stored.reported);
-  if (const auto& pages = reported.pages()) hold(reported.sequence(), *pages);
+  if (!reported.pages()) return;
+  if (!reported.has_holes()) return hold(reported.sequence(), *reported.pages());
+  // The server cannot install it yet, but its peers may need the ranges that are intact here.
+  damaged_ = reported.sequence();
+  snapshots_.keep_wide(damaged_, *reported.pages());
+}
+
+// The server fetches the initial state of an epoch by itself. The ordering drops a state that is
+// not held in the step in which it fetches it again, so a damaged one never leaves the store.
+void StateTransfer::fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) {
+  const Sequence sequence = certificate.sequence();
+  if (sequence == 0) return;
+  const auto kept = snapshots_.kept(true).find(sequence);
+  if (sequence == damaged_ && kept != snapshots_.kept(true).end()) {
+    snapshots_.reported().put(sequence, kept->second);
+  }
+  snapshots_.fetch_wide(certificate, first_source);
 }
 
 step::Fetched StateTransfer::on_answer(ServerId from, const wire::StateAnswer& answer) {

@@ -25,10 +25,7 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   bool is_fetching() const override { return snapshots_.fetching(); }
   step::OrderingPages install(const PageChanges& changed) override;
   void discard() override;
-  void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override {
-    // The server fetches the initial state of an epoch by itself.
-    if (certificate.sequence() > 0) snapshots_.fetch_wide(certificate, first_source);
-  }
+  void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override;
   void stop_wide() override { snapshots_.stop_wide(); }
   bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }
   void store_held() override;
@@ -55,6 +52,7 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   const ForkWatch& forks_;
   std::optional<StateFetch::Snapshot> fetched_;
   Pages replaced_;
+  Sequence damaged_ = 0;  // the reported state, if it had holes at the start
 };
 
 }  // namespace steward::state
