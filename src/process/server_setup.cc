@@ -18,6 +18,7 @@
 #include "process/own_server.h"
 #include "process/store_kind.h"
 #include "replica/epoch/epoch_store.h"
+#include "replica/process_memory.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
 #include "steward/cluster_config.h"
@@ -343,6 +344,7 @@ class Process {
     role_.equip(*options);
     options->store = std::move(*store);
     options->folder = flags_.data;
+    options->memory = memory_;
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
       stop_waiting();
@@ -361,6 +363,8 @@ class Process {
   const ServerFlags& flags_;
   const Role& role_;
   const crypto::Unlock unlock_;
+  const std::shared_ptr<replica::ProcessMemory> memory_ =
+      std::make_shared<replica::ProcessMemory>();
   OwnServer own_;                                // It changes only while no host runs.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.

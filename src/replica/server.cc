@@ -15,6 +15,7 @@
 #include "replica/epoch/handover.h"
 #include "replica/epoch/joining_server.h"
 #include "replica/epoch/outsider.h"
+#include "replica/process_memory.h"
 #include "state/checkpoint_store.h"
 #include "state/client_answers.h"
 #include "state/counters.h"
@@ -86,6 +87,7 @@ class WiredServer final : public Server {
   step::Output abandon_step(const records::Unreadable& failure);
 
   const ordering::EpochConfig epoch_;
+  const std::shared_ptr<ProcessMemory> memory_;
   step::Outbox box_;
   state::Snapshots snapshots_;
   state::RecordMaintenance maintenance_;
@@ -105,9 +107,10 @@ class WiredServer final : public Server {
 
 WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
     : epoch_(take_epoch(options)),
+      memory_(options.memory ? options.memory : std::make_shared<ProcessMemory>()),
       box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
-      maintenance_(epoch_.cluster, epoch_.nonce, options.records, snapshots_, box_),
+      maintenance_(epoch_.cluster, epoch_.nonce, options.records, memory_->scrub, snapshots_, box_),
       execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
                  initial_digest(chain), state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
       answers_(execution_, box_, chain.current().number),

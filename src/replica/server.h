@@ -22,6 +22,8 @@
 
 namespace steward::replica {
 
+struct ProcessMemory;
+
 struct FromServer {
   ServerId from;
   wire::Verified<verify::Inbound> message;
@@ -65,7 +67,8 @@ class Server {
     // are those of this server's seat. Without a chain, they are those of the first epoch.
     std::optional<epochs::Chain> chain = {};
     std::shared_ptr<const crypto::Signer> signer = {};  // of its identity key; null in a tool
-    wire::SignedChange invitation = {};  // the pending change, for a server that it adds
+    wire::SignedChange invitation = {};          // the pending change, for a server that it adds
+    std::shared_ptr<ProcessMemory> memory = {};  // Null stands for that of a new process.
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds

@@ -103,6 +103,7 @@ Status ServerHost::open() {
                                           options_.records};
   server_options.restored = options_.restored;
   server_options.chain = options_.chain;
+  server_options.memory = options_.memory;
   server_options.invitation = options_.invitation;
   if (options_.chain) server_options.signer = options_.signer;
   options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it

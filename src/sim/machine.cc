@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "crypto/key_directory.h"
 #include "replica/epoch/epoch_store.h"
+#include "replica/process_memory.h"
 #include "sim/bit_rot.h"
 #include "sim/durability.h"
 #include "sim/story.h"
@@ -114,6 +115,8 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;
   options.records.scrub_interval = kScrubInterval;
+  if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
+  options.memory = memory_;
   return replica::Server::open(std::move(options), disk_);
 }
 
@@ -181,6 +184,7 @@ bool Machine::abandons(step::Output& output) {
 void Machine::crash(Random& random) {
   if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
   server_.reset();
+  if (!abandoned_) memory_.reset();  // Otherwise the process only opens its store again.
   abandoned_ = false;
   cpu_.reset();
   reception_.reset();

@@ -216,6 +216,7 @@ class Machine {
   Rules expected_rules_ = Rules::oldest();
   bool is_declared_restored_ = false;
   bool has_rotted_ = false;
+  std::shared_ptr<replica::ProcessMemory> memory_;
   bool abandoned_ = false;  // a step of this run, so that it takes no further one
   std::uint64_t reloads_ = 0;
   std::unique_ptr<replica::Server> server_;

@@ -13,11 +13,11 @@ constexpr std::size_t kFailuresBeforeFullScrub = 3;
 }  // namespace
 
 RecordMaintenance::RecordMaintenance(const ClusterConfig& config, std::uint64_t nonce,
-                                     const RecordOptions& options, Snapshots& snapshots,
-                                     step::Outbox& box)
+                                     const RecordOptions& options, ScrubProgress& scrub,
+                                     Snapshots& snapshots, step::Outbox& box)
     : forest_(snapshots.forest()),
       box_(box),
-      scrubber_(snapshots, options.scrub_interval, box),
+      scrubber_(snapshots, options.scrub_interval, scrub, box),
       repair_(config, nonce, snapshots, box) {}
 
 // Only damage that a step or the loading of the snapshot has met delays the start, and only if

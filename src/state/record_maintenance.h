@@ -10,9 +10,9 @@ namespace steward::state {
 
 class RecordMaintenance {
  public:
-  // `snapshots` and `box` outlive this object. `nonce` is drawn for this incarnation.
+  // `scrub`, `snapshots` and `box` outlive this object. `nonce` is drawn for this incarnation.
   RecordMaintenance(const ClusterConfig& config, std::uint64_t nonce, const RecordOptions& options,
-                    Snapshots& snapshots, step::Outbox& box);
+                    ScrubProgress& scrub, Snapshots& snapshots, step::Outbox& box);
 
   // Follows the opening of the snapshots.
   void open() { repair_.review(); }

@@ -1,5 +1,6 @@
 #include "state/scrubber.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "common/check.h"
@@ -13,29 +14,49 @@ constexpr std::int64_t kScrubStepBytes = 128 << 10;
 constexpr std::int64_t kHurriedStepBytes = 16 << 20;
 // With more suspects it waits for the repair to catch up.
 constexpr std::size_t kMostOpenSuspects = 256;
+// The pause between two passes is counted in such parts, since a new epoch cancels all timers.
+constexpr Duration kLongestTimer = 60s;
+constexpr Duration kWaitForState = 1s;
 
 }  // namespace
 
-void Scrubber::start() { box_.set_timer(step::timer_id(step::TimerClass::kScrub), kScrubPause); }
+// A server that has met damage may have to read everything before it starts.
+void Scrubber::start() {
+  if (!snapshots_.forest().failures().empty()) progress_ = {};
+  wake_after(kScrubPause);
+}
+
+void Scrubber::wake_after(Duration delay) {
+  box_.set_timer(step::timer_id(step::TimerClass::kScrub), delay);
+}
+
+void Scrubber::go_on_pausing() {
+  const Duration part = std::min(progress_.pause.value(), kLongestTimer);
+  progress_.pause = progress_.pause.value() - part;
+  wake_after(part);
+}
 
 void Scrubber::on_timer(bool hurry) {
+  auto& [key, scrub, pause] = progress_;
+  if (pause > Duration(0)) return go_on_pausing();
+  if (snapshots_.stores_no_state()) return wake_after(kWaitForState);
+  pause.reset();
   records::Forest& forest = snapshots_.forest();
   const PageMap& trees = snapshots_.stored().records;
-  const auto tree = trees.lower_bound(tree_);
+  const auto tree = trees.lower_bound(key);
   if (tree == trees.end()) {
     ++passes_;
-    tree_ = kRecordsPages;
-    scrub_.reset();
-    return box_.set_timer(step::timer_id(step::TimerClass::kScrub), interval_);
+    progress_ = {kRecordsPages, std::nullopt, interval_};
+    return go_on_pausing();
   }
-  if (std::exchange(tree_, tree->first) != tree->first || !scrub_) scrub_.emplace();
+  if (std::exchange(key, tree->first) != tree->first || !scrub) scrub.emplace();
   const std::int64_t budget = hurry ? kHurriedStepBytes : kScrubStepBytes;
   if (forest.suspects().size() < kMostOpenSuspects &&
-      scrub_->step(forest, tree->second.records->root, budget)) {
-    ++tree_;
-    scrub_.emplace();
+      scrub->step(forest, tree->second.records->root, budget)) {
+    ++key;
+    scrub.emplace();
   }
-  box_.set_timer(step::timer_id(step::TimerClass::kScrub), kScrubPause);
+  wake_after(kScrubPause);
 }
 
 void Scrubber::add_to(wire::RecordHealth& health) const {
@@ -44,18 +65,18 @@ void Scrubber::add_to(wire::RecordHealth& health) const {
   for (const auto& [key, page] : snapshots_.stored().records) {
     const auto bytes = static_cast<double>(page.records->root.stored_bytes());
     all += bytes;
-    if (key < tree_) read += bytes;
-    if (key == tree_ && scrub_) {
-      read += std::ldexp(bytes * static_cast<double>(scrub_->position()), -64);
+    if (key < progress_.tree) read += bytes;
+    if (key == progress_.tree && progress_.scrub) {
+      read += std::ldexp(bytes * static_cast<double>(progress_.scrub->position()), -64);
     }
   }
   health.scrubs = passes_;
-  health.scrub_percent =
-      scrub_ || passes_ == 0 ? static_cast<std::uint64_t>(100 * read / all) : 100;
+  health.scrub_percent = progress_.pause ? 100 : static_cast<std::uint64_t>(100 * read / all);
 }
 
 void Scrubber::check_invariants() const {
-  STEWARD_CHECK(scrub_ ? tree_ >= kRecordsPages : tree_ == kRecordsPages);
+  STEWARD_CHECK(progress_.scrub ? progress_.tree >= kRecordsPages && !progress_.pause
+                                : progress_.tree == kRecordsPages);
 }
 
 }  // namespace steward::state

@@ -1,11 +1,9 @@
-// Reads all records of the stored snapshot from the disk, at a bounded rate: once when the server
+// Reads all records of the stored snapshot from the disk, at a bounded rate: once when the process
 // starts, and then after each interval (docs/protocols/repair.md). What it finds becomes the
 // forest's suspects. Not thread-safe.
 #pragma once
 
-#include <optional>
-
-#include "records/damage.h"
+#include "state/scrub_progress.h"
 #include "state/snapshots.h"
 #include "step/outbox.h"
 #include "wire/record_health.h"
@@ -14,24 +12,27 @@ namespace steward::state {
 
 class Scrubber {
  public:
-  // `snapshots` and `box` outlive it. `interval` runs from the end of a pass to the next one.
-  Scrubber(Snapshots& snapshots, Duration interval, step::Outbox& box)
-      : snapshots_(snapshots), interval_(interval), box_(box) {}
+  // All references outlive it. `interval` runs from the end of a pass to the next one.
+  Scrubber(Snapshots& snapshots, Duration interval, ScrubProgress& progress, step::Outbox& box)
+      : snapshots_(snapshots), interval_(interval), progress_(progress), box_(box) {}
 
   void start();
   // TimerClass::kScrub. `hurry`: the server does nothing else, so the rate need not be bounded.
   void on_timer(bool hurry);
 
-  bool has_finished() const { return passes_ > 0; }  // a pass, in this run
+  // Whether it has finished a pass in this run, or has no state to read.
+  bool has_finished() const { return passes_ > 0 || snapshots_.stores_no_state(); }
   void add_to(wire::RecordHealth& health) const;
   void check_invariants() const;
 
  private:
+  void wake_after(Duration delay);
+  void go_on_pausing();
+
   Snapshots& snapshots_;
   const Duration interval_;
+  ScrubProgress& progress_;
   step::Outbox& box_;
-  PageKey tree_ = kRecordsPages;  // the page of the tree that is being read
-  std::optional<records::Scrub> scrub_;
   std::uint64_t passes_ = 0;
 };
 

@@ -26,7 +26,8 @@ struct ScrubbedServer : testing::StoredTree {
     return steps;
   }
 
-  Scrubber scrubber{snapshots, 60s, box};
+  ScrubProgress progress;
+  Scrubber scrubber{snapshots, 60s, progress, box};
 };
 
 TEST(Scrubber, ReadsInStepsAndWaitsForTheIntervalAfterAPass) {
@@ -57,6 +58,39 @@ TEST(Scrubber, EachPassMakesDamageSuspect) {
     server.finish_pass(false);
     EXPECT_EQ(server.snapshots.forest().suspects().size(), 1U) << pass;
   }
+}
+
+TEST(Scrubber, CountsNoPassWhileTheServerLacksTheStateOfItsEpoch) {
+  ScrubbedServer server({});
+  server.snapshots.inherit({});
+  server.scrubber.on_timer(false);
+  EXPECT_EQ(server.health().scrubs, 0U);
+  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 1s);
+}
+
+TEST(Scrubber, FinishesAPassAlthoughEachStepIsInAnotherEpoch) {
+  ScrubbedServer server(testing::StoredTree::disk_with(4000));
+  wire::RecordHealth health;
+  for (int epoch = 0; epoch < 1000 && health.scrubs == 0; ++epoch) {
+    Scrubber scrubber(server.snapshots, 60s, server.progress, server.box);
+    scrubber.start();
+    scrubber.on_timer(false);
+    scrubber.add_to(health);
+  }
+  EXPECT_EQ(health.scrubs, 1U);
+}
+
+TEST(Scrubber, WaitsOnlyForTheRestOfTheIntervalInANewEpoch) {
+  ScrubbedServer server(testing::StoredTree::disk_with(100));
+  Scrubber first(server.snapshots, 90s, server.progress, server.box);
+  while (!first.has_finished()) first.on_timer(true);
+  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 60s);
+  server.scrubber.start();
+  server.scrubber.on_timer(false);
+  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 30s);
+  EXPECT_EQ(server.health().scrub_percent, 100U);
+  server.scrubber.on_timer(false);
+  EXPECT_LT(server.timer(step::TimerClass::kScrub).value(), 1s);
 }
 
 }  // namespace

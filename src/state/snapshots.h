@@ -123,7 +123,7 @@ class Snapshots {
   Pages stored_pages_;
   bool snapshot_has_state_ = false;  // It is meaningless in the first epoch.
   std::optional<Pages> initial_;     // It is nullopt in the first epoch.
-  Transfer own_;  // of the site's checkpoints, among its servers
+  Transfer own_;                     // of the site's checkpoints, among its servers
   Transfer wide_;
   bool wants_wide_ = false;
   const Pages* older_ = nullptr;

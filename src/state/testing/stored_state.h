@@ -43,7 +43,8 @@ struct StoredState {
   MemoryStore store;
   step::Outbox box;
   Snapshots snapshots{config, box.self(), 1, {}, box};
-  RecordMaintenance maintenance{config, 1, {}, snapshots, box};
+  ScrubProgress scrub;
+  RecordMaintenance maintenance{config, 1, {}, scrub, snapshots, box};
   Execution execution{std::make_unique<Notebook>(), snapshots.pages()};
   ForkWatch forks{config, box};
   CheckpointStore checkpoints{config, {}, execution, snapshots, forks, box};

@@ -1,0 +1,20 @@
+// Where a server's scrub stands. A process keeps it from one epoch to the next, so that frequent
+// changes of the configuration neither cancel a pass nor begin one early.
+#pragma once
+
+#include <optional>
+
+#include "common/time.h"
+#include "records/damage.h"
+#include "state/page_set.h"
+
+namespace steward::state {
+
+struct ScrubProgress {
+  PageKey tree = kRecordsPages;  // the page of the tree that is being read
+  std::optional<records::Scrub> scrub;
+  // It is set between two passes, to the part of the interval for which no timer has been set yet.
+  std::optional<Duration> pause;
+};
+
+}  // namespace steward::state
