@@ -3,12 +3,15 @@
 // is open uses it.
 #pragma once
 
+#include <cstdint>
+
 #include "state/scrub_progress.h"
 
 namespace steward::replica {
 
 struct ProcessMemory {
   state::ScrubProgress scrub;
+  std::uint64_t admin_commands = 0;  // So many of the cluster's are in the process's log.
 };
 
 }  // namespace steward::replica

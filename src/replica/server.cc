@@ -120,7 +120,9 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       holder_(execution_, box_),
       reporter_(epoch_, options.signer, execution_, box_),
       exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
-      handover_(epoch_, exchange_, execution_, snapshots_, box_) {}
+      handover_(epoch_, exchange_, execution_, snapshots_, box_) {
+  execution_.continue_orders_from(memory_->admin_commands);
+}
 
 // --- opening and starting
 
@@ -424,6 +426,7 @@ step::Output WiredServer::finish_step() {
   ordering_->finish_step();
   snapshots_.store_older(ordering_->oldest_needed_checkpoint());
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
+  memory_->admin_commands = execution_.logged_orders();
   out.executed = execution_.take_executed();
   holder_.finish_step();
   reporter_.finish_step();

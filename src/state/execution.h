@@ -126,6 +126,9 @@ class Execution : public site::Application, public step::OrderState {
   std::vector<step::Executed> take_executed() { return std::exchange(done_, {}); }
   std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
   std::vector<std::string> take_orders() { return orders_.take_lines(); }
+  // As OrderTrace::logged and OrderTrace::continue_from.
+  std::uint64_t logged_orders() const { return orders_.logged(); }
+  void continue_orders_from(std::uint64_t logged) { orders_.continue_from(logged); }
 
  private:
   // A compromised server must not be able to prevent a restore with a clock report.

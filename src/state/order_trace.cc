@@ -25,7 +25,8 @@ PageChanges OrderTrace::collect() {
 }
 
 bool OrderTrace::load(const std::map<PageKey, Bytes>& pages) {
-  const std::uint64_t known = std::exchange(count_, 0);
+  const std::uint64_t known = logged();
+  count_ = 0;
   kept_.clear();
   changed_ = false;
   if (pages.empty()) return true;

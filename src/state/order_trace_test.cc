@@ -38,5 +38,17 @@ TEST(OrderTrace, WhoTakesTheStateTellsWhatHeMissed) {
   EXPECT_FALSE(behind.load({{0, "short\n"}}));
 }
 
+TEST(OrderTrace, RepeatsNoLineWhenItsProcessLoadsTheStateOfANewEpoch) {
+  OrderTrace before;
+  before.add(1, "o", "first", Rules::newest());
+  OrderTrace after;
+  after.continue_from(before.logged());
+  (void)before.take_lines();
+  before.add(2, "o", "missed", Rules::newest());
+  ASSERT_TRUE(after.load({{0, before.collect().at(0).value()}}));
+  EXPECT_EQ(after.take_lines(), before.take_lines());
+  EXPECT_EQ(after.logged(), 2U);
+}
+
 }  // namespace
 }  // namespace steward::state
