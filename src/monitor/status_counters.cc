@@ -1,6 +1,7 @@
 #include "monitor/status_counters.h"
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "monitor/declarations.h"
@@ -10,9 +11,10 @@ namespace {
 
 using Values = std::map<std::string, std::uint64_t>;
 
+constexpr std::string_view kRejected = "rejected.";
+
 // Rejected frames are summed over their reasons, which are free text.
 Values values_by_key(const wire::StatusReply& status) {
-  constexpr std::string_view kRejected = "rejected.";
   Values values;
   for (const wire::Counter& counter : status.counters()) {
     std::string_view key = counter.name();
@@ -45,6 +47,23 @@ void add_counter(std::string_view module, const metrics::Counter& counter, const
 }
 
 }  // namespace
+
+bool is_status_counter(std::string_view key) {
+  static const std::set<std::string_view> kKeys = [] {
+    std::set<std::string_view> keys;
+    for (const auto& [module, metric] : declarations()) {
+      if (const auto* counter = std::get_if<const metrics::Counter*>(&metric)) {
+        keys.insert((*counter)->status_key);
+      }
+    }
+    return keys;
+  }();
+  for (const std::string_view prefix :
+       {"", "local.", "wide.", "machine.", "hierarchy.", "server."}) {
+    if (key.starts_with(prefix) && kKeys.contains(key.substr(prefix.size()))) return true;
+  }
+  return key.starts_with(kRejected);
+}
 
 void add_status_counters(const wire::StatusReply& status, metrics::Samples& samples) {
   const Values values = values_by_key(status);

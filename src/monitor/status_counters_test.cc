@@ -39,6 +39,16 @@ TEST(StatusCounters, AreFoundUnderThePrefixOfTheirModule) {
   EXPECT_EQ(text.find("steward_server_damaged_ranges"), std::string::npos);
 }
 
+TEST(StatusCounters, AreToldApartFromGaugesAndHistograms) {
+  for (const char* key : {"wide.stale", "server.update: executed before", "scrub.passes",
+                          "rejected.client frame: too long"}) {
+    EXPECT_TRUE(is_status_counter(key)) << key;
+  }
+  for (const char* key : {"scrub.percent", "net.clients", "disk_write_count", "secret"}) {
+    EXPECT_FALSE(is_status_counter(key)) << key;
+  }
+}
+
 TEST(StatusCounters, FreeTextIsNeverExported) {
   const std::string text = exported({{"rejected.client frame: secret: one", 2},
                                      {"rejected.client frame: secret two", 3},

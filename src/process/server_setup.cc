@@ -11,6 +11,7 @@
 #include "config/address.h"
 #include "config/rules.h"
 #include "config/units.h"
+#include "monitor/status_counters.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
 #include "process/monitoring.h"
@@ -345,6 +346,7 @@ class Process {
     options->store = std::move(*store);
     options->folder = flags_.data;
     options->memory = memory_;
+    options->measurements = measurements_;
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
       stop_waiting();
@@ -365,6 +367,8 @@ class Process {
   const crypto::Unlock unlock_;
   const std::shared_ptr<replica::ProcessMemory> memory_ =
       std::make_shared<replica::ProcessMemory>();
+  const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
+      std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
   OwnServer own_;                                // It changes only while no host runs.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.

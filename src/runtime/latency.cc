@@ -49,6 +49,12 @@ void Latency::on_disk_write(Clock::duration took) {
   disk_.observe(to_us(took));
 }
 
+void Latency::forget_unfinished() {
+  const std::lock_guard lock(mutex_);
+  ordering_started_.clear();
+  signing_started_.clear();
+}
+
 void Latency::start(Started& started, std::uint64_t number) {
   started[number] = Clock::now();
   if (started.size() > kMaxStarted) started.erase(started.begin());

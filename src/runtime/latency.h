@@ -25,6 +25,7 @@ class Latency {
   void on_answer(const site::UpdateKey& key, bool executed);
   void on_mark(const step::Mark& mark);
   void on_disk_write(Clock::duration took);
+  void forget_unfinished();  // The marks of a new epoch have their own numbers.
 
   // For each step NAME the counters NAME_count and NAME_us, the sum of its durations.
   void fill(wire::StatusReply& reply) const;

@@ -66,7 +66,7 @@ ServerHost::ServerHost(ServerHostOptions options)
     : options_(std::move(options)),
       domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
       verifier_(options_.config, options_.directory, options_.self),
-      telemetry_(options_.config, Telemetry::Clock::now()),
+      telemetry_(options_.config, Telemetry::Clock::now(), options_.measurements),
       operators_(options_.config, *options_.directory, *options_.store,
                  options_.state_machine.get(), options_.folder),
       heavy_keys_(options_.config),
@@ -406,6 +406,10 @@ void ServerHost::perform(step::Output output) {
 
 void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promises) {
   has_ended_ = output.then != step::Then::kGoOn;
+  if (has_ended_) {  // The next epoch's counters continue from this last status.
+    wire::StatusReply last = server_->status();
+    add_host_status(last);
+  }
   std::function<void()> then;
   if (has_ended_ || !output.when_durable.empty()) {
     then = [this, end = output.then, timers = std::move(output.when_durable)] {

@@ -55,7 +55,8 @@ struct ServerHostOptions {
   std::unique_ptr<storage::Store> store;
   std::string folder;  // of the store
   state::RecordOptions records;
-  std::shared_ptr<replica::ProcessMemory> memory;  // as in replica::Server::Options
+  std::shared_ptr<replica::ProcessMemory> memory;    // as in replica::Server::Options
+  std::shared_ptr<Telemetry::Lasting> measurements;  // of the process's earlier hosts; optional
   bool restored = false;  // an operator declares that the store is a backup
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;

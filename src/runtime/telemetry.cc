@@ -54,6 +54,22 @@ void add_round_trips(const net::LinksStats& links, wire::StatusReply& reply) {
 
 }  // namespace
 
+Telemetry::Telemetry(const ClusterConfig& config, Clock::time_point start,
+                     std::shared_ptr<Lasting> lasting)
+    : lasting_(lasting ? std::move(lasting)
+                       : std::make_shared<Lasting>([](std::string_view) { return false; })),
+      chronicle_(config),
+      standstill_(start) {
+  lasting_->totals.begin_run();
+  latency_.forget_unfinished();
+}
+
+// The age of the last scrub follows from the total number of passes.
+void Telemetry::add_earlier_runs(wire::StatusReply& status, Clock::time_point now) {
+  lasting_->totals.add_to(status);
+  lasting_->scrub_clock.look(status, now);
+}
+
 void Telemetry::reject(const metrics::Counter& frames, const std::string& reason) {
   bool is_first = false;
   {
@@ -71,16 +87,15 @@ bool Telemetry::is_look_due(Clock::time_point now) const {
 
 void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   last_look_ = now;
-  scrub_clock_.look(status, now);
   standstill_.look(status, now);
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+  add_earlier_runs(status, now);
 }
 
 void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                            Clock::time_point now) {
   standstill_.look(reply, now);
   standstill_.fill(reply);
-  scrub_clock_.look(reply, now);
   add_peers(links, reply);
   add_round_trips(links, reply);
   reply.set_resident_bytes(resident_bytes());
@@ -100,6 +115,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   for (const auto& [key, value] : rejections_) {
     wire::add_counter(reply, fmt::format("rejected.{}: {}", key.first, key.second), value);
   }
+  add_earlier_runs(reply, now);
 }
 
 }  // namespace steward::runtime

@@ -4,12 +4,14 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 
 #include "net/links.h"
 #include "runtime/chronicle.h"
+#include "runtime/counter_totals.h"
 #include "runtime/latency.h"
 #include "runtime/scrub_clock.h"
 #include "runtime/standstill.h"
@@ -26,9 +28,18 @@ class Telemetry {
     std::uint64_t throttles = 0;
   };
 
-  // `config` outlives this object.
-  Telemetry(const ClusterConfig& config, Clock::time_point start)
-      : chronicle_(config), standstill_(start) {}
+  // The measurements that a process keeps from one epoch to the next.
+  struct Lasting {
+    explicit Lasting(CounterTotals::IsCounter is_counter) : totals(std::move(is_counter)) {}
+
+    CounterTotals totals;
+    Latency latency;
+    ScrubClock scrub_clock;
+  };
+
+  // `config` outlives this object. Without `lasting`, all measurements end with it.
+  Telemetry(const ClusterConfig& config, Clock::time_point start,
+            std::shared_ptr<Lasting> lasting = nullptr);
 
   // Any thread may call these five. Only the first rejection for each reason is logged.
   void on_update(const site::UpdateKey& key) { latency_.on_update(key); }
@@ -46,9 +57,11 @@ class Telemetry {
   metrics::Samples latencies() const { return latency_.histograms(); }
 
  private:
-  Latency latency_;
+  void add_earlier_runs(wire::StatusReply& status, Clock::time_point now);
+
+  const std::shared_ptr<Lasting> lasting_;
+  Latency& latency_ = lasting_->latency;
   Chronicle chronicle_;
-  ScrubClock scrub_clock_;
   Standstill standstill_;
   Clock::time_point last_look_;
 

@@ -48,6 +48,29 @@ TEST(Telemetry, TheRoundTripToASiteIsTheMedianOfTheServersThatAreHeard) {
   EXPECT_FALSE(values.contains("net.round_trip_us.2"));
 }
 
+TEST(Telemetry, CountersAndTheAgeOfTheScrubOutliveAnEpoch) {
+  const ClusterConfig config;
+  const Telemetry::Clock::time_point start;
+  const auto lasting = std::make_shared<Telemetry::Lasting>(
+      [](std::string_view key) { return key == "scrub.passes" || key.starts_with("rejected."); });
+  wire::StatusReply status;
+  for (std::uint64_t epoch = 0; epoch < 3; ++epoch) {
+    Telemetry telemetry(config, start, lasting);
+    if (epoch < 2) telemetry.reject(counters::kRejectedClientFrame, "too long");
+    telemetry.on_disk_write(100us);
+    status.Clear();
+    wire::RecordHealth{.scrubs = epoch == 0 ? 1U : 0U, .scrub_percent = 100}.put_into(status);
+    telemetry.add_status(status, {}, {}, start + std::chrono::minutes(epoch));
+  }
+  std::map<std::string, std::uint64_t> values;
+  for (const wire::Counter& counter : status.counters()) values[counter.name()] = counter.value();
+  EXPECT_EQ(values.at("rejected.client frame: too long"), 2U);
+  EXPECT_EQ(values.at("disk_write_count"), 3U);
+  EXPECT_EQ(values.at("scrub.passes"), 1U);
+  EXPECT_EQ(values.at("scrub.age_s"), 120U);
+  EXPECT_EQ(values.at("scrub.percent"), 100U);
+}
+
 // Programs read these keys from `steward status --json`.
 TEST(Telemetry, ReportsUnderTheReleasedKeys) {
   const ClusterConfig config;
