@@ -110,7 +110,7 @@ void ExecutorOrdering::on_delivered(ServerId from, const verify::Delivered& in) 
 void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) {
   catch_up_.on_announced(from.server, in.delivered());
   reads_.on_position(from.server, in);
-  has_stable_ |= in.stable() > 0;
+  stable_ = std::max<Sequence>(stable_, in.stable());
   if (in.reads() == wire::READS_ALLOWED && in.delivered() <= executed()) has_caught_up_ = true;
   if (!in.has_wanted() && !in.wants_receipt()) return;
   wire::TrustedSiteMessage answer = report();
@@ -217,6 +217,12 @@ void ExecutorOrdering::note_checkpoint(const Bytes& digest) {
   log_.on_checkpoint(checkpoint);
   sessions_.forget_before(executed() - interval_);
   has_new_checkpoint_ = true;
+}
+
+// Under wide Paxos the confirmed checkpoint is stable, and it is one of the last two.
+std::optional<Sequence> ExecutorOrdering::oldest_needed_wide_checkpoint() const {
+  if (epoch_.cluster.wide != WideProtocol::kPbft) return std::nullopt;
+  return stable_;
 }
 
 void ExecutorOrdering::finish_step() {

@@ -49,7 +49,8 @@ class ExecutorOrdering final : public ordering::Ordering {
   // An executor counts as recovered once it has reached a trusted node.
   bool voting() const override { return has_caught_up_; }
   bool may_read() const override { return reads_.is_open(executed()) && has_receipt(); }
-  Stable stable() const override { return {log_.confirmed(), has_stable_ ? log_.confirmed() : 0}; }
+  Stable stable() const override { return {log_.confirmed(), stable_ > 0 ? log_.confirmed() : 0}; }
+  std::optional<Sequence> oldest_needed_wide_checkpoint() const override;
   void add_status(wire::StatusReply& reply) const override;
   void check_invariants() const override;
 
@@ -77,9 +78,9 @@ class ExecutorOrdering final : public ordering::Ordering {
   SessionSource sessions_;
   ReadGate reads_;
   step::Timer timer_;
-  bool has_state_;           // False in a new epoch until a state is installed.
-  bool has_stable_ = false;  // A trusted node knows of a checkpoint that a quorum of sites has.
-  bool is_idle_ = false;     // The timer runs for the long interval.
+  bool has_state_;        // False in a new epoch until a state is installed.
+  Sequence stable_ = 0;   // the newest stable checkpoint that a trusted node has named
+  bool is_idle_ = false;  // The timer runs for the long interval.
   bool has_caught_up_ = false;
   Sequence ticked_at_ = 0;
   Sequence reported_ = 0;

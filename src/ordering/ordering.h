@@ -85,6 +85,8 @@ class Ordering {
   // A server of this site may have to fetch any checkpoint from this sequence number on. If there
   // is none, the newest checkpoint is enough.
   virtual std::optional<Sequence> oldest_needed_checkpoint() const { return std::nullopt; }
+  // The same for the wide checkpoints, which other sites fetch.
+  virtual std::optional<Sequence> oldest_needed_wide_checkpoint() const { return std::nullopt; }
   // Whether this vote of the site's own protocol is redundant, and so need not be verified.
   virtual bool is_spare(const wire::AgreementMessage& vote) const = 0;
   virtual void add_status(wire::StatusReply& reply) const = 0;

@@ -425,6 +425,7 @@ step::Output WiredServer::finish_step() {
   // 2. The ordering may still execute batches.
   ordering_->finish_step();
   snapshots_.store_older(ordering_->oldest_needed_checkpoint());
+  snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
   memory_->admin_commands = execution_.logged_orders();
   out.executed = execution_.take_executed();

@@ -22,6 +22,9 @@ class CheckpointStore final : public step::Checkpoints {
   std::optional<std::pair<Sequence, crypto::Digest>> newest() const override {
     return snapshots_.newest();
   }
+  bool can_give(Sequence checkpoint) const override {
+    return snapshots_.kept(false).contains(checkpoint);
+  }
   crypto::Digest take(Sequence sequence, const PageChanges& changed, bool replaying) override;
   void store_installed(Sequence sequence, const PageChanges& changed) override;
   void keep_wide() override;

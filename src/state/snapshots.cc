@@ -1,6 +1,7 @@
 #include "state/snapshots.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/probe.h"
@@ -55,6 +56,15 @@ Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::
   return options;
 }
 
+std::set<Sequence> kept_between(const Transfer& transfer, std::optional<Sequence> first,
+                                Sequence end) {
+  std::set<Sequence> found;
+  for (const auto& [sequence, state] : transfer.kept()) {
+    if (first && sequence >= *first && sequence > 0 && sequence < end) found.insert(sequence);
+  }
+  return found;
+}
+
 }  // namespace
 
 Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t nonce,
@@ -62,6 +72,7 @@ Snapshots::Snapshots(const ClusterConfig& config, ServerId self, std::uint64_t n
     : box_(box),
       is_executor_(config.sites[self.site].is_executor(self.server)),
       checkpoint_interval_(config.ordering.checkpoint_interval),
+      wide_interval_(config.ordering.wide_checkpoint_interval),
       routes_(config, box),
       pages_(std::make_shared<records::Forest>(records.cache_bytes, records.slack_bytes)),
       own_(own_options(config, self, nonce), pages_.forest(), routes_, box),
@@ -71,6 +82,7 @@ bool Snapshots::open(step::layout::Stored& stored) {
   PageMap fetched = staging_.open(stored);
   wide_.resume(fetched);
   own_.resume(std::move(fetched));
+  own_.retain_from(0);  // The replay of the log must not displace the stable checkpoint.
   if (stored.snapshot == 0) return true;
   pages_.load(std::move(stored.pages));
   if (auto state = stored_wide_.open(stored.wide, pages_)) {
@@ -78,12 +90,11 @@ bool Snapshots::open(step::layout::Stored& stored) {
     wide_.keep(stored_wide_.sequence(), std::move(*state));
   }
   const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
-  for (std::size_t i = 0; i < stored_older_.size(); ++i) {
-    StoredCheckpoint& older = stored_older_.at(i);
-    auto state = older.open(stored.older.at(i), pages_);
-    if (state && std::ranges::all_of(older.records(), is_held)) {
-      own_.keep(older.sequence(), std::move(*state));
-    }
+  for (auto& [sequence, state] : stored_older_.open(stored.older, pages_)) {
+    own_.keep(sequence, std::move(state));
+  }
+  for (auto& [sequence, state] : stored_older_wide_.open(stored.older_wide, pages_)) {
+    wide_.keep(sequence, std::move(state));
   }
   note_stored(stored.snapshot);
   // Nobody asks for a snapshot between two checkpoints, and it would displace the stable one.
@@ -161,27 +172,22 @@ void Snapshots::store_wide(Sequence sequence) {
 }
 
 void Snapshots::store_older(std::optional<Sequence> first) {
-  storage::WriteBatch& write = box_.output().write;
-  const auto is_needed = [&](Sequence sequence) {
-    return first && sequence >= *first && sequence > 0 && sequence < stored_.sequence &&
-           own_.kept().contains(sequence);
-  };
-  for (StoredCheckpoint& older : stored_older_) {
-    if (!is_needed(older.sequence())) older.erase(write);
-  }
-  const bool has_same_base =
-      std::exchange(older_stored_beside_, stored_.sequence) == stored_.sequence;
-  const auto place_of = [this](Sequence sequence) {
-    return std::ranges::find(stored_older_, sequence, &StoredCheckpoint::sequence);
-  };
-  for (const auto& [sequence, state] : own_.kept()) {
-    if (!is_needed(sequence)) continue;
-    const bool is_stored = place_of(sequence) != stored_older_.end();
-    if (is_stored && has_same_base) continue;
-    auto* const place = place_of(is_stored ? sequence : 0);
-    if (place == stored_older_.end()) return;
+  own_.retain_from(first);
+  const std::set<Sequence> needed = kept_between(own_, first, stored_.sequence);
+  if (stored_older_.store(own_.kept(), needed, stored_.sequence, stored_pages_,
+                          box_.output().write)) {
     probe<"older checkpoint stored for a lagging server">();
-    place->save(sequence, state, stored_pages_, write);
+  }
+}
+
+// A restart reaches the later checkpoints again by replaying the log.
+void Snapshots::store_older_wide(std::optional<Sequence> first) {
+  const Sequence newest = stored_.executed / wide_interval_ * wide_interval_;
+  std::set<Sequence> needed = kept_between(wide_, first, newest);
+  needed.erase(stored_wide_.sequence());
+  if (stored_older_wide_.store(wide_.kept(), needed, stored_.sequence, stored_pages_,
+                               box_.output().write)) {
+    probe<"older checkpoint stored for a lagging site">();
   }
 }
 

@@ -5,7 +5,6 @@
 // each other when a site lags. What the pages mean is the server's. Not thread-safe.
 #pragma once
 
-#include <array>
 #include <optional>
 
 #include "state/page_set.h"
@@ -61,8 +60,10 @@ class Snapshots {
   void keep(Sequence sequence, const crypto::Digest& digest, bool replaying);
 
   // At the end of each step: the kept checkpoints from `first` on stay in the store beside a later
-  // snapshot. There is room for two, since the window of the agreement holds two intervals.
+  // snapshot. There is room for two, and no later checkpoint displaces those in memory either.
   void store_older(std::optional<Sequence> first);
+  // The same for the wide checkpoints before the one that `store_wide` has stored.
+  void store_older_wide(std::optional<Sequence> first);
 
   // What came of a fetch: a snapshot, for install; or `gone`: nobody gives any up to this one.
   struct Outcome {
@@ -117,6 +118,7 @@ class Snapshots {
   step::Outbox& box_;
   const bool is_executor_;  // All its checkpoints are wide ones.
   const Sequence checkpoint_interval_;
+  const Sequence wide_interval_;
   Routes routes_;
   PageSet pages_;
   Stored stored_;
@@ -128,9 +130,9 @@ class Snapshots {
   bool wants_wide_ = false;
   const Pages* older_ = nullptr;
   StoredCheckpoint stored_wide_{step::layout::Beside::kWide};
-  std::array<StoredCheckpoint, 2> stored_older_{StoredCheckpoint(step::layout::Beside::kOlderA),
-                                                StoredCheckpoint(step::layout::Beside::kOlderB)};
-  Sequence older_stored_beside_ = 0;  // the snapshot with which they were last compared
+  OlderCheckpoints stored_older_{step::layout::Beside::kOlderA, step::layout::Beside::kOlderB};
+  OlderCheckpoints stored_older_wide_{step::layout::Beside::kOlderWideA,
+                                      step::layout::Beside::kOlderWideB};
   PageStaging staging_;
   ReportedState reported_{stored_pages_, staging_, pages_.forest(), box_};
   bool move_timer_ = false;

@@ -90,6 +90,10 @@ void StateDonor::keep(Sequence sequence, Pages pages) {
   forget_old();
 }
 
+void StateDonor::retain_from(std::optional<Sequence> first) {
+  if (std::exchange(retained_from_, first) != first) forget_old();
+}
+
 void StateDonor::forget_before(Sequence sequence) {
   std::erase_if(snapshots_, [&](const auto& entry) {
     const auto holds = [&entry](const auto& pin) { return pin.second.sequence == entry.first; };
@@ -102,7 +106,7 @@ void StateDonor::forget_all() {
   pins_.clear();
 }
 
-// The newest kKept, and of the older ones those pinned for the longest time.
+// The newest kKept, and of the older ones those retained and those pinned for the longest time.
 void StateDonor::forget_old() {
   if (snapshots_.size() <= kKept) return;
   const Sequence newest_old = std::prev(snapshots_.end(), kKept + 1)->first;
@@ -114,6 +118,10 @@ void StateDonor::forget_old() {
   std::set<Sequence> kept;
   for (const auto& [age, sequence] : pinned) {
     if (kept.size() < max_pinned_) kept.insert(sequence);
+  }
+  auto retained = retained_from_ ? snapshots_.lower_bound(*retained_from_) : snapshots_.end();
+  for (int left = 2; left > 0 && retained != snapshots_.end(); --left, ++retained) {
+    kept.insert(retained->first);
   }
   std::erase_if(snapshots_, [&](const auto& entry) {
     return entry.first <= newest_old && !kept.contains(entry.first);

@@ -50,6 +50,8 @@ class StateDonor {
   // A repair may ask for the sequence 0, and is given ranges of these records, whichever they are.
   void keep_stored(Pages records) { stored_ = std::move(records); }
   void keep_initial(Pages records) { initial_ = std::move(records); }
+  // The two oldest snapshots from `first` on stay, however many follow them.
+  void retain_from(std::optional<Sequence> first);
   void forget_before(Sequence sequence);  // but for those that somebody is fetching
   void forget_all();
   const std::map<Sequence, Pages>& snapshots() const { return snapshots_; }
@@ -82,6 +84,7 @@ class StateDonor {
   std::int64_t account_;
   Wishes wishes_;
   std::map<Sequence, Pages> snapshots_;
+  std::optional<Sequence> retained_from_;
   Pages stored_;
   Pages initial_;
   std::map<ServerIndex, Pin> pins_;

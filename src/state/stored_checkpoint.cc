@@ -1,5 +1,6 @@
 #include "state/stored_checkpoint.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "state/execution.h"
@@ -48,6 +49,42 @@ void StoredCheckpoint::erase(storage::WriteBatch& batch) {
   if (std::exchange(sequence_, 0) > 0) step::layout::erase_beside(which_, batch);
   saved_.clear();
   records_.clear();
+}
+
+OlderCheckpoints::States OlderCheckpoints::open(
+    const std::array<step::layout::Differences, 2>& stored, PageSet& snapshot) {
+  const auto is_held = [](const auto& entry) { return entry.second.records != nullptr; };
+  States states;
+  for (std::size_t i = 0; i < places_.size(); ++i) {
+    StoredCheckpoint& place = places_.at(i);
+    auto state = place.open(stored.at(i), snapshot);
+    if (state && std::ranges::all_of(place.records(), is_held)) {
+      states[place.sequence()] = std::move(*state);
+    }
+  }
+  return states;
+}
+
+bool OlderCheckpoints::store(const States& kept, const std::set<Sequence>& needed,
+                             Sequence snapshot_sequence, const Pages& snapshot,
+                             storage::WriteBatch& batch) {
+  for (StoredCheckpoint& place : places_) {
+    if (!needed.contains(place.sequence())) place.erase(batch);
+  }
+  const bool has_same_base = std::exchange(compared_with_, snapshot_sequence) == snapshot_sequence;
+  const auto place_of = [this](Sequence sequence) {
+    return std::ranges::find(places_, sequence, &StoredCheckpoint::sequence);
+  };
+  bool has_saved = false;
+  for (const Sequence sequence : needed) {
+    const bool is_stored = place_of(sequence) != places_.end();
+    if (is_stored && has_same_base) continue;
+    auto* const place = place_of(is_stored ? sequence : 0);
+    if (place == places_.end()) continue;
+    place->save(sequence, kept.at(sequence), snapshot, batch);
+    has_saved = true;
+  }
+  return has_saved;
 }
 
 }  // namespace steward::state

@@ -3,6 +3,8 @@
 // are the pages in which it differs from the stored snapshot, each once. Not thread-safe.
 #pragma once
 
+#include <array>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -33,6 +35,26 @@ class StoredCheckpoint {
   Sequence sequence_ = 0;  // 0: none
   std::set<PageKey> saved_;
   PageMap records_;  // they hold the snapshots that the stored pages refer to
+};
+
+// Up to two checkpoints before the newest stored one: the stable one, and the next to become
+// stable.
+class OlderCheckpoints {
+ public:
+  using States = std::map<Sequence, Pages>;
+
+  OlderCheckpoints(step::layout::Beside one, step::layout::Beside other)
+      : places_{StoredCheckpoint(one), StoredCheckpoint(other)} {}
+
+  States open(const std::array<step::layout::Differences, 2>& stored, PageSet& snapshot);
+  // Stores the oldest `needed` states of `kept`, and erases all others. `snapshot` is the stored
+  // one, or goes to the store in the same batch. Returns whether it has saved a checkpoint.
+  bool store(const States& kept, const std::set<Sequence>& needed, Sequence snapshot_sequence,
+             const Pages& snapshot, storage::WriteBatch& batch);
+
+ private:
+  std::array<StoredCheckpoint, 2> places_;
+  Sequence compared_with_ = 0;  // the snapshot from which their stored differences were taken
 };
 
 }  // namespace steward::state

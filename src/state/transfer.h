@@ -34,6 +34,7 @@ class Transfer {
   void keep(Sequence sequence, Pages pages) { donor_.keep(sequence, std::move(pages)); }
   void keep_stored(Pages records) { donor_.keep_stored(std::move(records)); }
   void keep_initial(Pages records) { donor_.keep_initial(std::move(records)); }
+  void retain_from(std::optional<Sequence> first) { donor_.retain_from(first); }
   void forget_before(Sequence sequence) { donor_.forget_before(sequence); }
   void forget_all() { donor_.forget_all(); }
   const std::map<Sequence, Pages>& kept() const { return donor_.snapshots(); }

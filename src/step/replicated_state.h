@@ -60,6 +60,7 @@ class Checkpoints {
   virtual Stored stored() const = 0;
   // The newest checkpoint that can be given to other servers.
   virtual std::optional<std::pair<Sequence, crypto::Digest>> newest() const = 0;
+  virtual bool can_give(Sequence checkpoint) const = 0;
 
   // Stores the state in this step's synced write, with the ordering's pages that have `changed`.
   virtual crypto::Digest take(Sequence sequence, const PageChanges& changed, bool replaying) = 0;

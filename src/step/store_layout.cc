@@ -137,7 +137,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EGWbefgilprsvwyz")) {
+  for (const char letter : std::string_view("EGWXbefgilprsvwxyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -258,7 +258,9 @@ Result<Stored> load(const storage::Store& store) {
   for (const auto& [which, into] :
        {std::pair{Beside::kWide, &stored.wide}, std::pair{Beside::kReported, &stored.reported},
         std::pair{Beside::kOlderA, &stored.older.front()},
-        std::pair{Beside::kOlderB, &stored.older.back()}}) {
+        std::pair{Beside::kOlderB, &stored.older.back()},
+        std::pair{Beside::kOlderWideA, &stored.older_wide.front()},
+        std::pair{Beside::kOlderWideB, &stored.older_wide.back()}}) {
     if (Status status = load_beside(store, which, *into); !status) return status.error();
   }
   if (Status status = load_digests(store, stored); !status) return status.error();

@@ -12,6 +12,8 @@
 //   W, W <key:4>              the same for a fetched one that is not installed (reported_state.h)
 //   g, g <key:4>              the same for a checkpoint of the site that is older than s
 //   G, G <key:4>              the same for another such checkpoint
+//   x, x <key:4>              the same for a wide checkpoint that is older than w
+//   X, X <key:4>              the same for another such checkpoint
 //   e <server:4>              Evidence against a server of the site
 //   E <site:4>                Evidence against another site
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
@@ -65,9 +67,16 @@ void erase_fetched(std::uint64_t number, storage::WriteBatch& batch);
 void put_marker(Sequence sequence, const crypto::Digest& digest, std::uint64_t overlay,
                 storage::WriteBatch& batch);
 // The checkpoints that are stored beside the snapshot, as their differences from it.
-enum class Beside : char { kWide = 'w', kReported = 'W', kOlderA = 'g', kOlderB = 'G' };
+enum class Beside : char {
+  kWide = 'w',
+  kReported = 'W',
+  kOlderA = 'g',
+  kOlderB = 'G',
+  kOlderWideA = 'x',
+  kOlderWideB = 'X',
+};
 constexpr bool is_wide(Beside which) {
-  return which == Beside::kWide || which == Beside::kReported;
+  return which != Beside::kOlderA && which != Beside::kOlderB;
 }
 void put_beside_marker(Beside which, Sequence sequence, const crypto::Digest& digest,
                        storage::WriteBatch& batch);
@@ -95,7 +104,8 @@ struct Stored {
   crypto::Digest snapshot_digest;
   Differences wide;
   Differences reported;
-  std::array<Differences, 2> older;  // Beside::kOlderA and kOlderB
+  std::array<Differences, 2> older;       // Beside::kOlderA and kOlderB
+  std::array<Differences, 2> older_wide;  // Beside::kOlderWideA and kOlderWideB
   std::optional<wire::OwnLife> own_life;
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;

@@ -10,7 +10,15 @@ bool NodeSnapshots::open(const step::layout::Stored& stored) {
   stored_ = delivery::PageImage(stored.pages);
   if (stored_.digest() != stored.snapshot_digest || !load(stored_)) return false;
   position_ = {stored.snapshot, table_.executed()};
-  keep(stored.snapshot);
+  const step::layout::Differences& beside = stored.older.front();
+  has_beside_ = beside.marker.sequence() > 0;
+  delivery::PageImage checkpoint = stored_;
+  checkpoint.apply(beside.pages, 0);
+  if (has_beside_ && checkpoint.digest().view() == beside.marker.digest()) {
+    kept_[beside.marker.sequence()] = std::move(checkpoint);
+  } else {
+    keep(stored.snapshot);
+  }
   return true;
 }
 
@@ -40,12 +48,28 @@ crypto::Digest NodeSnapshots::take(Sequence sequence, const PageChanges& changed
 void NodeSnapshots::store_installed(Sequence sequence, const PageChanges& changed) {
   machine_.apply(changed, 0);
   store(sequence);
+  store_checkpoint_beside();
+}
+
+// A lagging node can fetch only the last checkpoint, and the next one may need its votes.
+void NodeSnapshots::store_checkpoint_beside() {
+  if (kept_.empty()) return;
+  const auto& [sequence, pages] = *kept_.rbegin();
+  storage::WriteBatch& write = box_.output().write;
+  step::layout::put_beside_marker(step::layout::Beside::kOlderA, sequence, pages.digest(), write);
+  for (const auto& [key, content] : pages.changes_since(stored_)) {
+    step::layout::put_beside_page(step::layout::Beside::kOlderA, key, content, write);
+  }
+  has_beside_ = true;
 }
 
 crypto::Digest NodeSnapshots::store(Sequence sequence) {
   delivery::PageImage pages = machine_;
   pages.add(table_.pages());
   step::Output& out = box_.output();
+  if (std::exchange(has_beside_, false)) {
+    step::layout::erase_beside(step::layout::Beside::kOlderA, out.write);
+  }
   for (auto& [key, content] : pages.changes_since(stored_)) {
     out.write.puts.emplace_back(step::layout::page_key(key), std::move(content));
   }

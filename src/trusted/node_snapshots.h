@@ -1,5 +1,6 @@
 // The snapshots of a trusted node, which hold its logical machine and its order table. It stores
-// the newest, and gives the last few to the other trusted nodes of its site. Not thread-safe.
+// the newest, and the last checkpoint too if that is older. It gives the last few to the other
+// trusted nodes of its site. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -23,6 +24,7 @@ class NodeSnapshots final : public step::Checkpoints {
 
   Stored stored() const override { return position_; }
   std::optional<std::pair<Sequence, crypto::Digest>> newest() const override;
+  bool can_give(Sequence checkpoint) const override { return kept_.contains(checkpoint); }
   crypto::Digest take(Sequence sequence, const PageChanges& changed, bool replaying) override;
   void store_installed(Sequence sequence, const PageChanges& changed) override;
   // The wide checkpoints are with the executors.
@@ -46,6 +48,7 @@ class NodeSnapshots final : public step::Checkpoints {
 
   bool load(const delivery::PageImage& pages);
   crypto::Digest store(Sequence sequence);
+  void store_checkpoint_beside();
   void keep(Sequence sequence);
 
   OrderTable& table_;
@@ -53,6 +56,7 @@ class NodeSnapshots final : public step::Checkpoints {
   delivery::PageImage machine_;
   delivery::PageImage stored_;  // as the store has them
   Stored position_;
+  bool has_beside_ = false;  // The store holds a checkpoint beside the snapshot.
   std::map<Sequence, delivery::PageImage> kept_;
   // A snapshot stays until the peer that fetches it has its last page, or asks for another one.
   std::map<ServerIndex, std::pair<Sequence, delivery::PageImage>> being_fetched_;

@@ -167,12 +167,19 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
   if (!recovery_.delays(from, in, now)) executor_.step(agreement::Received{in.message});
 }
 
-// Where servers only crash, a peer can fetch any checkpoint that one of them has taken. Under PBFT
-// it can fetch only the stable one, and each later one may still become the stable one.
+// A peer can fetch only the stable checkpoint. Under PBFT each later one may still become stable.
+// Under Paxos it is the newest one, but an installed wide state replaces it as the snapshot.
 std::optional<Sequence> ComposedOrdering::oldest_needed_checkpoint() const {
-  if (epoch_.site().protocol != LocalProtocol::kPbft) return std::nullopt;
+  if (epoch_.site().servers.size() == 1) return std::nullopt;
   const Sequence stable = agreement_.progress().stable;
+  if (epoch_.site().protocol != LocalProtocol::kPbft) return stable;
   return agreement_.checkpoint_votes().all_have_reached(stable) ? stable + 1 : stable;
+}
+
+// Under wide Paxos each checkpoint is stable at once.
+std::optional<Sequence> ComposedOrdering::oldest_needed_wide_checkpoint() const {
+  if (epoch_.cluster.wide != WideProtocol::kPbft) return std::nullopt;
+  return machine_.wide().stable;
 }
 
 void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceived& in) {

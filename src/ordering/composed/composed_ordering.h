@@ -47,6 +47,7 @@ class ComposedOrdering final : public Ordering {
   bool may_read() const override { return recovery_.may_read(); }
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
   std::optional<Sequence> oldest_needed_checkpoint() const override;
+  std::optional<Sequence> oldest_needed_wide_checkpoint() const override;
   bool is_spare(const wire::AgreementMessage& vote) const override {
     return agreement_.is_spare(vote);
   }

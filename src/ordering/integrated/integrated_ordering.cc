@@ -107,10 +107,7 @@ bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
 void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) {
   const Overloaded take{
       [&](const verify::HierarchyMessage& in) { on_server_message(from, in); },
-      [&](const verify::SiteWordReceived& in) {
-        if ((*in.word)->site == epoch_.self.site) messages_.on_own_site_message(**in.word);
-        executor_.step(hierarchy::Heard{from, in.word});
-      },
+      [&](const verify::SiteWordReceived& in) { on_site_message(from, in); },
       [&](const verify::Introduced& in) { on_introduction(from, in); },
       [&](const verify::ForwardedUpdates& in) { pool_.on_forwarded(from, in, progress()); },
       [&](const verify::ShareReceived& in) {
@@ -127,6 +124,17 @@ void IntegratedOrdering::on_server_message(ServerId from, const verify::Hierarch
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
   executor_.step(hierarchy::Received{in.message});
+}
+
+// The stable checkpoint takes the place of the batches before it, so this server must be able to
+// give its state. A faulty server can hold a certificate back until that state is discarded.
+void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordReceived& in) {
+  const hierarchy::SiteWord& message = **in.word;
+  if (message.site == epoch_.self.site) messages_.on_own_site_message(message);
+  const Sequence checkpoint = message.body.site_checkpoint().sequence();
+  const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
+  if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
+  executor_.step(hierarchy::Heard{from, in.word});
 }
 
 bool IntegratedOrdering::is_current(ServerId from, const std::optional<wire::Life>& life) {

@@ -40,6 +40,7 @@ class IntegratedOrdering final : public Ordering {
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return guard_.may_read(); }
   Stable stable() const override { return {progress().stable, 0}; }
+  std::optional<Sequence> oldest_needed_checkpoint() const override { return progress().stable; }
   bool is_spare(const wire::AgreementMessage& /*vote*/) const override { return false; }
   void add_status(wire::StatusReply& reply) const override;
   void add_core_counters(wire::StatusReply& reply) const override;
@@ -49,6 +50,7 @@ class IntegratedOrdering final : public Ordering {
   hierarchy::Progress progress() const { return executor_.core().progress(); }
   EmptyBatches::Position position() const;
   void on_server_message(ServerId from, const verify::HierarchyMessage& in);
+  void on_site_message(ServerId from, const verify::SiteWordReceived& in);
   void on_introduction(ServerId from, const verify::Introduced& in);
   bool is_current(ServerId from, const std::optional<wire::Life>& life);
   void follow_gate(const VotingGate::Actions& actions);

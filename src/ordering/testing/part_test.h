@@ -37,6 +37,7 @@ class FakeState : public step::OrderState,
 
   Stored stored() const override { return {}; }
   std::optional<std::pair<Sequence, crypto::Digest>> newest() const override { return {}; }
+  bool can_give(Sequence /*checkpoint*/) const override { return true; }
   crypto::Digest take(Sequence sequence, const PageChanges& /*changed*/,
                       bool /*replaying*/) override {
     checkpoints.push_back(sequence);
