@@ -7,7 +7,7 @@ steward_library(sim
     measurement.cc naive_account.cc network.cc reception.cc reconfigurer.cc
     reference.cc restored_start.cc run.cc
     seeds.cc shorten.cc site_checker.cc site_clients.cc steady_attack.cc steward_words.cc story.cc
-    swarm.cc testbed.cc world.cc world_epochs.cc world_faults.cc
+    swarm.cc testbed.cc world.cc world_epochs.cc world_faults.cc lost_voter.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim

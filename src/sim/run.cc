@@ -149,6 +149,9 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
     if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
     bool is_at_rest = world.settle(options.settle.value_or(bound));
     if (is_at_rest && drawn.misses_renewal) is_at_rest = demand_missed_shares(world, bound);
+    if (is_at_rest && drawn.loses_voter) {
+      is_at_rest = demand_stable_checkpoint(world, *drawn.loses_voter, bound);
+    }
     if (is_at_rest && drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
   }
   Report report = report_of(world);

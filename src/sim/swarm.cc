@@ -113,6 +113,7 @@ class MechanismDraw {
     if (chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     }
+    draw_checkpoint_ambush();
     draw_admission();
     draw_renewal();
   }
@@ -185,6 +186,19 @@ class MechanismDraw {
     ambush.dark = 200ms + some_moment() / 2;
     for (; ambush.site < run_.config.sites.size(); ++ambush.site) {
       run_.episodes.push_back({Duration(0), options_.duration, false, ambush});
+    }
+  }
+
+  // Beside Byzantine servers, the lost peer would be one fault too many. The roles name the servers
+  // of the first epoch. With long checkpoint intervals the run would take too long.
+  void draw_checkpoint_ambush() {
+    constexpr Sequence kLongestLag = 100;
+    Random random(options_.world.seed ^ 0x1057ULL);
+    const auto roles = draw_lost_voter(run_.config, random);
+    const bool is_possible = roles && roles->lag <= kLongestLag && options_.faults.ambushes &&
+                             !options_.byzantine && !options_.reconfigure;
+    if (is_possible && chosen("a peer is lost just before its checkpoint vote", 3)) {
+      run_.loses_voter = roles;
     }
   }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/lost_voter.h"
 #include "sim/run.h"
 
 namespace steward::sim {
@@ -19,6 +20,7 @@ struct DrawnRun {
   std::optional<SiteId> restorer = {};  // the site of an operator who first restores a snapshot
   std::optional<ServerId> misses_changes = {};  // once the cluster has come to rest
   bool misses_renewal = false;                  // likewise
+  std::optional<LostVoter> loses_voter = {};    // likewise
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

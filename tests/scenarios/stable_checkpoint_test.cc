@@ -1,0 +1,152 @@
+// The next checkpoint needs the vote of a lagging peer, and all servers that hold the stable one
+// restart. lagging_voter_test.cc has the same within a PBFT site.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "sim/lost_voter.h"
+#include "sim/testing/world_case.h"
+
+namespace steward::sim {
+namespace {
+
+class StableCheckpoint : public WorldCase {
+ protected:
+  static constexpr Sequence kBetween = 16;
+
+  void begin(ClusterConfig config) {
+    config.ordering.checkpoint_interval = config.ordering.wide_checkpoint_interval = kBetween;
+    config.ordering.local_window = config.ordering.wide_window = 4;
+    make(config, 1, 20ms);
+    world_->run_for(1s);
+  }
+
+  testing::AssertionResult soon(const std::function<bool()>& holds, Duration step = 20ms) {
+    for (const Duration end = world_->now() + 60s; !holds(); world_->run_for(step)) {
+      if (world_->now() >= end) return testing::AssertionFailure() << where_they_are();
+    }
+    return testing::AssertionSuccess();
+  }
+  testing::AssertionResult orders(Sequence batches) {
+    const Sequence goal = world_->checker().agreed() + batches;
+    return soon([&] { return world_->checker().agreed() >= goal; });
+  }
+
+  template <class Fault>
+  void strike(const std::vector<ServerId>& servers) {
+    for (const ServerId id : servers) world_->inject(Fault{id});
+  }
+  void restart(const std::vector<ServerId>& servers) {
+    strike<Crash>(servers);
+    strike<Restart>(servers);
+  }
+
+  void TearDown() override {
+    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
+  }
+};
+
+class StableCheckpointOf : public StableCheckpoint,
+                           public testing::WithParamInterface<NamedCluster> {};
+
+INSTANTIATE_TEST_SUITE_P(
+    LostVoter, StableCheckpointOf,
+    testing::Values(
+        NamedCluster{"FlatPbft", test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft)},
+        NamedCluster{"PbftOverPbft", test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft)},
+        NamedCluster{"OneStewardSite",
+                     test_cluster(1, 4, LocalProtocol::kPbft, WideProtocol::kSteward)},
+        NamedCluster{"Steward", test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward)}),
+    testing::PrintToStringParamName());
+
+TEST_P(StableCheckpointOf, OutlivesTheRestartOfAllWhoHoldIt) {
+  begin(GetParam().config);
+  Random random(1);
+  ASSERT_TRUE(lose_voter(*world_, draw_lost_voter(config_, random).value(), 60s));
+  EXPECT_TRUE(orders(3 * kBetween));
+}
+
+// Site 2 orders without executors, so it votes for no checkpoint and the window fills up.
+TEST_F(StableCheckpoint, ExecutorsStoreItTwoIntervalsBehindTheirNewest) {
+  begin(test_cluster(4, 1, LocalProtocol::kTrusted, WideProtocol::kPbft));
+  strike<Crash>(world_->servers_of(3));
+  ASSERT_TRUE(orders(5 * kBetween));
+  ASSERT_TRUE(soon([&] { return world_->checker().agreed() % kBetween == kBetween / 2; }, 1ms));
+  const Sequence window_end = (world_->checker().agreed() / kBetween + 2) * kBetween;
+  strike<Crash>({{2, 1}, {2, 2}, {2, 3}});
+  ASSERT_TRUE(soon([&] { return server({1, 1}).executed() == window_end; }));
+  world_->run_for(1s);
+  strike<Crash>({{2, 0}});
+  for (const SiteId site : {0U, 1U}) restart(world_->servers_of(site));
+  strike<Restart>(world_->servers_of(3));
+  EXPECT_TRUE(orders(kBetween));
+}
+
+// Server 3 is down, so the site certifies no checkpoint without the shares of server 2.
+TEST_F(StableCheckpoint, OfTheStewardProtocolOutlivesAnyNumberOfLaterOnes) {
+  begin(test_cluster(1, 4, LocalProtocol::kPbft, WideProtocol::kSteward));
+  strike<Crash>({{0, 3}});
+  ASSERT_TRUE(orders(4 * kBetween));
+  // A server signs the checkpoint at a sequence number only after it has executed that.
+  world_->network().lose([this](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    wire::Share share;
+    if (from != ServerId{0, 2} || !envelope.ParseFromString(frame)) return false;
+    if (envelope.kind() == wire::KIND_SITE_WORD) return true;
+    return envelope.kind() == wire::KIND_SHARE && share.ParseFromString(envelope.body()) &&
+           share.batch() % kBetween == 0 && world_->machine(to).running() &&
+           world_->machine(from).running() && share.batch() <= server(from).executed() &&
+           share.batch() > 0;
+  });
+  ASSERT_TRUE(orders(6 * kBetween));
+  ASSERT_LE(status({0, 0}).local_stable() + 4 * kBetween, server({0, 0}).executed());
+  strike<Crash>({{0, 2}});
+  restart({{0, 0}, {0, 1}});
+  strike<Restart>({{0, 3}});
+  EXPECT_TRUE(orders(3 * kBetween));
+}
+
+class StableCheckpointAfterMerge : public StableCheckpointOf {};
+
+INSTANTIATE_TEST_SUITE_P(
+    CrashOnly, StableCheckpointAfterMerge,
+    testing::Values(NamedCluster{"Paxos", test_cluster(3, 3, LocalProtocol::kPaxos)},
+                    NamedCluster{"Trusted", test_cluster(3, 3, LocalProtocol::kTrusted)}),
+    testing::PrintToStringParamName());
+
+// The installed state of other sites replaces the last checkpoint as the snapshot of server 2.0.
+TEST_P(StableCheckpointAfterMerge, ReachesTheServerThatTheSiteNeeds) {
+  ClusterConfig config = GetParam().config;
+  for (const SiteId site : {0U, 1U}) {
+    config.sites[site] = test_cluster(3, 1, LocalProtocol::kSingle).sites[site];
+  }
+  config.ordering.checkpoint_interval = 64;
+  config.ordering.wide_checkpoint_interval = 4;
+  config.ordering.link_queue_bytes = 1 << 20;
+  config_ = config;
+  WorldOptions options;
+  options.workload.users = 2;
+  options.workload.think = 20ms;
+  options.workload.payload_bytes = 12'000;
+  options.workload.read_percent = 0;
+  world_ = *World::make(config, options);
+  world_->start_clients();
+  world_->run_for(500ms);
+  strike<Crash>({{2, 2}});
+  ASSERT_TRUE(soon([&] { return status({2, 0}).local_stable() >= 4 * 64; }));
+  world_->inject(CutSite{2, true});
+  ASSERT_TRUE(orders(200));
+  const Sequence missed = world_->checker().agreed();
+  world_->inject(CutSite{2, false});
+  ASSERT_TRUE(soon([&] { return server({2, 0}).executed() >= missed; }, 1ms));
+  const Sequence stable = status({2, 0}).local_stable();
+  strike<Crash>({{2, 1}});
+  restart({{2, 0}});
+  strike<Restart>({{2, 2}});
+  EXPECT_TRUE(soon([&] { return status({2, 2}).local_stable() > stable; }));
+}
+
+}  // namespace
+}  // namespace steward::sim
