@@ -11,6 +11,11 @@ namespace {
 constexpr Duration kShowAgain = 1s;
 constexpr Duration kShowSeldom = 64s;
 
+// A proof of an earlier epoch is signed for that one, so the peers would refuse it.
+bool has_current_proof(const wire::Evidence& evidence) {
+  return !evidence.header().empty() && !evidence.has_epoch();
+}
+
 }  // namespace
 
 EvidenceKeeper::Accused EvidenceKeeper::accused_in(const wire::Evidence& evidence) {
@@ -97,11 +102,11 @@ bool EvidenceKeeper::convinces(const verify::SignedProposal& proposal) const {
 
 bool EvidenceKeeper::convinces(const Accused& accused) const {
   const auto evidence = evidence_.find(accused);
-  return evidence != evidence_.end() && !evidence->second.header().empty();
+  return evidence != evidence_.end() && has_current_proof(evidence->second);
 }
 
 void EvidenceKeeper::show(const wire::Evidence& evidence) {
-  if (evidence.header().empty() || box_.others().empty()) return;
+  if (!has_current_proof(evidence) || box_.others().empty()) return;
   wire::Proposals both;
   wire::SignedHeader header;
   wire::Share share;

@@ -100,14 +100,6 @@ bool ExecutorReports::have_moved_on_from(Sequence checkpoint) const {
   }));
 }
 
-void ExecutorReports::add_status(wire::StatusReply& reply) const {
-  for (const ServerIndex executor : dissenters_) {
-    wire::Evidence& evidence = *reply.add_evidence();
-    evidence.set_server(executor);
-    evidence.set_offence(wire::OFFENCE_WRONG_STATE);
-  }
-}
-
 void ExecutorReports::check_invariants() const {
   STEWARD_CHECK(agreed_.size() <= kKeptCheckpoints);
   for (const auto& [executor, report] : reports_) STEWARD_CHECK(site_.is_executor(executor));

@@ -10,7 +10,6 @@
 
 #include "common/bytes.h"
 #include "steward/cluster_config.h"
-#include "wire/client.pb.h"
 #include "wire/trusted.pb.h"
 
 namespace steward::trusted {
@@ -38,8 +37,8 @@ class ExecutorReports {
   std::optional<Sessions> sessions_at(Sequence checkpoint) const;
   bool have_moved_on_from(Sequence checkpoint) const;
 
-  // Adds the executors that have reported a wrong digest.
-  void add_status(wire::StatusReply& reply) const;
+  // The executors that have reported a wrong digest.
+  const std::set<ServerIndex>& dissenters() const { return dissenters_; }
   void check_invariants() const;
 
  private:

@@ -35,11 +35,7 @@ TEST_F(ExecutorReportsTest, EqualDigestsConfirmACheckpointAndExposeTheDissenter)
   EXPECT_TRUE(reports_.checkpoints().empty());
   reports_.on_report(5, report_at(8));
   EXPECT_EQ(reports_.checkpoints(), (std::map<Sequence, Bytes>{{8, digest_of("state")}}));
-  wire::StatusReply status;
-  reports_.add_status(status);
-  ASSERT_EQ(status.evidence_size(), 1);
-  EXPECT_EQ(status.evidence(0).server(), 3U);
-  EXPECT_EQ(status.evidence(0).offence(), wire::OFFENCE_WRONG_STATE);
+  EXPECT_EQ(reports_.dissenters(), std::set<ServerIndex>{3});
 }
 
 TEST_F(ExecutorReportsTest, KeepsOnlyTheNewestCheckpoints) {

@@ -179,6 +179,9 @@ void Node::on_server_message(ServerId from, const verify::Inbound& message) {
 
 void Node::on_report(ServerIndex from, const verify::Reported& in) {
   reports_.on_report(from, in.body);
+  for (const ServerIndex executor : reports_.dissenters()) {
+    ordering_.keep_evidence(executor, wire::OFFENCE_WRONG_STATE);
+  }
   log_check_.on_report(from, in);
   if (in.body.has_sessions()) ordering_.on_fetched(transfers_.on_offer());
   if (in.clock && table_.rules().has(Feature::kAgreedTime) && log_check_.has_passed() &&
@@ -345,7 +348,6 @@ wire::StatusReply Node::status() {
   reply.set_rules(table_.rules().number());
   wire::add_counters(reply, "server.", box_.counters());
   ordering_.add_status(reply);
-  reports_.add_status(reply);
   transfers_.add_status(reply);
   log_check_.add_status(reply);
   forks_.add_status(reply);

@@ -158,6 +158,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
         {{site ? "site" : "server", site ? evidence.site() : evidence.server()},
          {"reason", wire::to_string(evidence.offence())},
          {"proof", to_hex(evidence.header())}});
+    if (evidence.has_epoch()) out["evidence"].back()["epoch"] = evidence.epoch();
   }
   out["counters"] = nlohmann::json::object();
   for (const wire::Counter& counter : status.counters()) {

@@ -55,6 +55,9 @@ class ComposedOrdering final : public Ordering {
   void add_core_counters(wire::StatusReply& reply) const override;
   void check_invariants() const override;
   const site::LogicalMachine& machine() const { return machine_; }
+  void keep_evidence(ServerIndex member, wire::Offence offence) {
+    evidence_.keep(member, offence, {});
+  }
 
  private:
   void on_agreement(ServerId from, const verify::LocalAgreement& in);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "replica/epoch/renumbering.h"
 #include "state/page_keys.h"
 #include "step/store_layout.h"
 
@@ -110,6 +111,10 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     const auto stored = step::layout::load(store);
     if (!stored) return stored.error();
     step::layout::erase_epoch(batch);
+    for (const auto& evidence : renumber_evidence(stored->evidence, known, *epoch, identity)) {
+      probe<"evidence outlives its epoch">();
+      step::layout::put_evidence(evidence, batch);
+    }
     const epochs::Member self = newest.member(newest.keys->find_server(identity).value());
     if (self.role != epochs::Role::kTrustedNode) {
       pass_state_on(*stored, newest.initial_state().position(), batch);

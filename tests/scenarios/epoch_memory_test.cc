@@ -1,0 +1,93 @@
+// What servers have learned about each other outlives a change of the configuration.
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "epochs/testing/changing_cluster.h"
+#include "reconfiguration.h"
+#include "replica/epoch/renumbering.h"
+#include "sim/attacks.h"
+
+namespace steward::sim {
+namespace {
+
+class EvidenceAcrossEpochs : public Reconfiguration {
+ protected:
+  std::vector<wire::Evidence> held_by(const Bytes& key) {
+    const wire::StatusReply status = world_->host(key).server().status();
+    return {status.evidence().begin(), status.evidence().end()};
+  }
+  bool changes_at(const Bytes& key, const Edit& edit) {
+    const Machine& host = world_->host(key);
+    return changes(edit) && within(30s, [&] { return host.running() && host.epoch() == epoch(); });
+  }
+};
+
+TEST_F(EvidenceAcrossEpochs, FollowsAServerUntilItsKeyIsRemoved) {
+  ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+  config.sites[0] = test_cluster(3, 5).sites[0];
+  make(config);
+  const Bytes holder = world_->machine({0, 0}).key();
+  world_->corrupt({{0, 2}}, poison_shares({0, 0}));
+  start();
+  ASSERT_TRUE(within(30s, [&] { return !held_by(holder).empty(); }));
+  world_->inject(Crash{{0, 2}});  // It commits no offence in a later epoch.
+  const Bytes proof = held_by(holder).at(0).header();
+  ASSERT_FALSE(proof.empty());
+
+  ASSERT_TRUE(changes_at(holder, adding_client("first")));
+  ASSERT_TRUE(changes_at(holder, [](epochs::Draft& draft, const auto&) {
+    draft.remove_server({0, 1});
+  }));
+  ASSERT_EQ(held_by(holder).size(), 1U);
+  const wire::Evidence evidence = held_by(holder).at(0);
+  EXPECT_EQ(evidence.server(), 1U);
+  EXPECT_TRUE(evidence.has_epoch());
+  EXPECT_EQ(evidence.epoch(), 0U);
+  EXPECT_EQ(evidence.header(), proof);
+  world_->run_for(3s);
+  EXPECT_TRUE(world_->machine({0, 3}).refused().empty()) << "an old proof was sent";
+
+  ASSERT_TRUE(changes_at(holder, replacing({0, 1})));
+  EXPECT_TRUE(held_by(holder).empty());
+}
+
+TEST_F(EvidenceAcrossEpochs, FollowsAnExecutorThatHasReportedAWrongState) {
+  make(test_cluster(1, 3, LocalProtocol::kTrusted));
+  const Bytes holder = world_->machine({0, 0}).key();
+  world_->corrupt({{0, 4}}, lie_in_reports());
+  start();
+  ASSERT_TRUE(within(30s, [&] { return !held_by(holder).empty(); }));
+  ASSERT_TRUE(changes_at(holder, adding_client("first")));
+  ASSERT_EQ(held_by(holder).size(), 1U);
+  EXPECT_EQ(held_by(holder).at(0).server(), 4U);
+  EXPECT_TRUE(held_by(holder).at(0).has_epoch());
+  ASSERT_TRUE(changes_at(holder, replacing({0, 4})));
+  EXPECT_TRUE(held_by(holder).empty());
+}
+
+TEST(EvidenceAgainstASite, FollowsItUntilAllItsServersAreReplaced) {
+  epochs::ChangingCluster cluster(4);
+  const Bytes holder = cluster.now().member({0, 0}).key;
+  std::vector<wire::Evidence> held(2);
+  held[0].set_site(1);
+  held[1].set_site(2);
+  const auto change = [&](const wire::Configuration& next) {
+    const std::uint32_t from = cluster.now().number;
+    ASSERT_TRUE(cluster.bring_into_force(next));
+    held = replica::renumber_evidence(held, cluster.chain(), from, holder);
+  };
+  epochs::Draft draft(cluster.now());
+  draft.remove_site(1);
+  change(draft.finish(epochs::ChangingCluster::site_key).value());
+  for (ServerIndex server = 0; server < 4; ++server) {
+    ASSERT_EQ(held.size(), 1U);
+    EXPECT_EQ(held[0].site(), 1U);
+    EXPECT_EQ(held[0].epoch(), 0U);
+    change(cluster.with_replaced({1, server}));
+  }
+  EXPECT_TRUE(held.empty());
+}
+
+}  // namespace
+}  // namespace steward::sim
