@@ -10,6 +10,7 @@ steward_library(ordering
     composed/timeout_votes.cc composed/update_forwarder.cc composed/update_router.cc
     integrated/batch_executor.cc integrated/integrated_ordering.cc integrated/late_notices.cc
     integrated/promise_guard.cc integrated/site_messages.cc integrated/update_pool.cc
+    last_leaders.cc
   DEPS steward_verify HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc births_test.cc empty_batches_test.cc evidence_keeper_test.cc

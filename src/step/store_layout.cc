@@ -68,6 +68,13 @@ void put_evidence(const wire::Evidence& evidence, storage::WriteBatch& batch) {
   batch.puts.emplace_back(std::move(key), evidence.SerializeAsString());
 }
 
+void put_leaders(const Leaders& leaders, storage::WriteBatch& batch) {
+  Bytes value;
+  append_u32(value, leaders.server);
+  append_u32(value, leaders.site);
+  batch.puts.emplace_back("L", std::move(value));
+}
+
 void put_own_life(const wire::OwnLife& life, storage::WriteBatch& batch) {
   batch.puts.emplace_back("i", life.SerializeAsString());
 }
@@ -137,7 +144,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EGWXbefgilprsvwxyz")) {
+  for (const char letter : std::string_view("EGLWXbefgilprsvwxyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -174,6 +181,16 @@ Status load_digests(const storage::Store& store, Stored& stored) {
   for (const auto& [key, value] : *pairs) {
     if (value.size() < 8 || !crypto::Digest::from(value.substr(8))) return corrupt("digest");
     stored.digests[read_u64(value, 0)] = value.substr(8);
+  }
+  return {};
+}
+
+Status load_leaders(const storage::Store& store, Stored& stored) {
+  auto pairs = store.scan("L");
+  if (!pairs) return pairs.error();
+  for (const auto& [key, value] : *pairs) {
+    if (key.size() != 1 || value.size() != 8) return corrupt("record of the leaders");
+    stored.leaders = {read_u32(value, 0), read_u32(value, 4)};
   }
   return {};
 }
@@ -263,6 +280,7 @@ Result<Stored> load(const storage::Store& store) {
         std::pair{Beside::kOlderWideB, &stored.older_wide.back()}}) {
     if (Status status = load_beside(store, which, *into); !status) return status.error();
   }
+  if (Status status = load_leaders(store, stored); !status) return status.error();
   if (Status status = load_digests(store, stored); !status) return status.error();
   if (Status status = load_passed(store, stored); !status) return status.error();
   auto records = store.scan("r");

@@ -16,6 +16,7 @@
 //   X, X <key:4>              the same for another such checkpoint
 //   e <server:4>              Evidence against a server of the site
 //   E <site:4>                Evidence against another site
+//   L                         <server:4> <site:4> of the last leaders (ordering/last_leaders.h)
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
 //   l <server:4>              Life: the newest known of another server of the site
 //   b <server:4>              SignedHeader: its word on when its memory began, if not at first
@@ -43,6 +44,12 @@
 
 namespace steward::step::layout {
 
+struct Leaders {
+  ServerIndex server = 0;  // of this server's site
+  SiteId site = 0;
+  bool operator==(const Leaders&) const = default;
+};
+
 Bytes record_key(Sequence sequence, std::uint8_t kind);
 Bytes page_key(PageKey key);
 Bytes fetched_key(std::uint64_t number, PageKey key);
@@ -53,6 +60,7 @@ void put_record(const agreement::Record& record, storage::WriteBatch& batch);
 // Erases the records of all sequences from 1 to `last`, those put into `batch` before included.
 void truncate_records(Sequence last, storage::WriteBatch& batch);
 void put_evidence(const wire::Evidence& evidence, storage::WriteBatch& batch);
+void put_leaders(const Leaders& leaders, storage::WriteBatch& batch);
 void put_own_life(const wire::OwnLife& life, storage::WriteBatch& batch);
 void put_life(ServerIndex server, const wire::Life& life, storage::WriteBatch& batch);
 void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch);
@@ -100,6 +108,7 @@ struct Stored {
   // Fetched pages of all other numbers; nothing was promised about them.
   std::map<std::uint64_t, std::map<PageKey, Bytes>> fetched;
   std::vector<wire::Evidence> evidence;
+  Leaders leaders;
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
   Differences wide;

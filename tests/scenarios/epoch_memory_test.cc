@@ -89,5 +89,61 @@ TEST(EvidenceAgainstASite, FollowsItUntilAllItsServersAreReplaced) {
   EXPECT_TRUE(held.empty());
 }
 
+class LeadersAcrossEpochs : public Reconfiguration,
+                            public testing::WithParamInterface<NamedCluster> {
+ protected:
+  wire::StatusReply status(ServerId id) { return world_->machine(id).server().status(); }
+
+  // From now on no timeout replaces a leader before the test has ended.
+  bool changes_to_endless_timeouts() {
+    return changes([](epochs::Draft& draft, const auto&) {
+      TimeoutConfig& timeouts = draft.config().timeouts;
+      timeouts.wide_view_change = timeouts.wide_view_change_cap = 600s;
+      timeouts.view_change = timeouts.view_change_cap = 300s;
+      timeouts.fair = 600s;
+    });
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(
+    Changes, LeadersAcrossEpochs,
+    testing::Values(NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
+                    NamedCluster{"PbftOverPaxos",
+                                 test_cluster(4, 3, LocalProtocol::kPaxos, WideProtocol::kPbft)},
+                    NamedCluster{"Trusted", test_cluster(3, 3, LocalProtocol::kTrusted)},
+                    NamedCluster{"Steward",
+                                 test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward)}),
+    testing::PrintToStringParamName());
+
+TEST_P(LeadersAcrossEpochs, AReplacedServerDoesNotLeadAgain) {
+  make(GetParam().config);
+  start();
+  world_->inject(Crash{{0, 0}});
+  ASSERT_TRUE(within(60s, [this] { return status({0, 1}).local_view() == 1; }) && serves(0));
+  world_->inject(Restart{{0, 0}});
+  ASSERT_TRUE(within(60s, [this] { return status({0, 0}).local_view() == 1; }));
+  for (const char* name : {"first", "second"}) {
+    ASSERT_TRUE(changes(adding_client(name)) && serves(0));
+    EXPECT_EQ(status({0, 2}).local_leader(), 1U);
+    EXPECT_EQ(status({1, 2}).local_leader(), 0U);
+  }
+}
+
+TEST_P(LeadersAcrossEpochs, ADeadServerIsSkippedWithoutATimeout) {
+  make(GetParam().config);
+  start();
+  world_->inject(Crash{{0, 0}});
+  ASSERT_TRUE(changes_to_endless_timeouts());
+  EXPECT_TRUE(serves(0));
+}
+
+TEST_P(LeadersAcrossEpochs, ADeadSiteIsSkippedWithoutATimeout) {
+  make(GetParam().config);
+  start();
+  strike<Crash>(0);
+  ASSERT_TRUE(changes_to_endless_timeouts());
+  EXPECT_TRUE(serves(1));
+}
+
 }  // namespace
 }  // namespace steward::sim

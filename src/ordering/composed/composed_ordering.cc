@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agreement/progress_watch.h"
 #include "common/check.h"
 #include "common/overloaded.h"
 #include "ordering/composed/timeout_extension.h"
@@ -64,6 +65,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
       flow_(epoch.cluster, window_),
       empty_batches_(local_empty_batches(epoch.cluster), box),
       term_(epoch.cluster, box),
+      last_leaders_(epoch, stored.leaders, box),
       machine_(epoch.cluster, epoch.domain, epoch.self.site, epoch.site_key(), state.application),
       queue_(make_event_queue(epoch)),
       agreement_(epoch, transit_, box),
@@ -117,7 +119,13 @@ std::optional<wire::StableCheckpoint> ComposedOrdering::certificate_in(
 // --- inputs
 
 bool ComposedOrdering::submit(const verify::CheckedUpdate& update) {
-  router_.on_client_update(update, agreement_.progress().leader);
+  const ServerIndex leader = agreement_.progress().leader;
+  router_.on_client_update(update, leader);
+  // The sites replace a leader site only while they all know of an update that waits.
+  if (last_leaders_.skips_site() && machine_.wide().committed == 0 &&
+      router_.where(key_of(update)) == UpdateRouter::Place::kForwarded) {
+    router_.declare_late(update, leader);
+  }
   return router_.where(key_of(update)) != UpdateRouter::Place::kNowhere;
 }
 
@@ -290,6 +298,7 @@ void ComposedOrdering::finish_step() {
   recovery_.follow_other_sites();
 
   // 2. The end of a term can change the view. Waiting updates then move to their new leaders.
+  follow_last_leaders();
   follow_term();
   follow_view();
   router_.follow_leader_site(agreement_.progress().leader);
@@ -311,6 +320,26 @@ void ComposedOrdering::finish_step() {
   monitor_.finish_step(window_.holds_back());
   signer_.finish_step();
   gate_.finish_step();
+}
+
+// A skipped leader's timeout expires at once. Between sites that takes an ordered event, and one
+// for each view is enough.
+void ComposedOrdering::follow_last_leaders() {
+  constexpr agreement::TimerId kProgress = agreement::ProgressWatch::kTimer;
+  const agreement::Progress now = agreement_.progress();
+  const agreement::Progress wide = machine_.wide();
+  last_leaders_.follow({now.view, now.changing, now.committed},
+                       {wide.view, wide.changing, wide.committed});
+  if (!voting()) return;
+  if (last_leaders_.skips_server()) {
+    executor_.step(now.changing ? agreement::Event(agreement::TimerFired{kProgress})
+                                : agreement::Event(agreement::SuspectLeader{now.view}));
+  }
+  const std::pair view(wide.view, wide.changing);
+  const site::LmTimerId timer = site::kWideTimer | kProgress;
+  if (!last_leaders_.skips_site() || skipped_in_ == view || !votes_.generation_of(timer)) return;
+  skipped_in_ = view;
+  votes_.on_timer(timer);
 }
 
 // A server cannot return to a view that it has left, so all have to agree on what is progress.

@@ -13,6 +13,7 @@
 #include "ordering/composed/proposer.h"
 #include "ordering/composed/update_router.h"
 #include "ordering/empty_batches.h"
+#include "ordering/last_leaders.h"
 #include "ordering/leader_term.h"
 #include "ordering/ordering.h"
 
@@ -65,6 +66,7 @@ class ComposedOrdering final : public Ordering {
   void on_introduction(ServerId from, const verify::Introduced& in);
   void on_watch_timer();
   void follow_gate(const VotingGate::Actions& actions);
+  void follow_last_leaders();
   void follow_term();
   void follow_view();
   void ask_for_checkpoints();
@@ -86,6 +88,7 @@ class ComposedOrdering final : public Ordering {
   FlowControl flow_;
   EmptyBatches empty_batches_;
   LeaderTerm term_;
+  LastLeaders last_leaders_;
 
   // The site as one machine.
   site::LogicalMachine machine_;
@@ -106,7 +109,9 @@ class ComposedOrdering final : public Ordering {
   ProposalWatch local_proposals_;
   ProposalWatch wide_proposals_;
 
-  View view_ = 0;               // the last that the parts were told of
+  View view_ = 0;  // the last that the parts were told of
+  // The wide view, and whether it was changing, in which this server last voted to skip a site.
+  std::optional<std::pair<View, bool>> skipped_in_;
   bool work_expected_ = false;  // as the core was last told
 };
 

@@ -92,9 +92,13 @@ void UpdateRouter::on_late_timer(ServerIndex leader, Duration extra_delay) {
   for (const auto& update : forwarder_.on_late_timer(leaders(leader), extra_delay)) {
     probe<"late update ordered in its own site">();
     box_.count(counters::kLateUpdate);
-    order_late(update);
-    if (leader != epoch_.self.server) send_updates({box_.in_site(leader)}, {update.encoded}, box_);
+    declare_late(update, leader);
   }
+}
+
+void UpdateRouter::declare_late(const verify::CheckedUpdate& update, ServerIndex leader) {
+  order_late(update);
+  if (leader != epoch_.self.server) send_updates({box_.in_site(leader)}, {update.encoded}, box_);
 }
 
 void UpdateRouter::follow_leader_site(ServerIndex leader) {

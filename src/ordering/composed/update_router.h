@@ -23,6 +23,8 @@ class UpdateRouter {
   void on_forwarded(ServerId from, const verify::ForwardedUpdates& in, ServerIndex leader);
   void on_gather_timer(ServerIndex leader);                      // TimerClass::kForward
   void on_late_timer(ServerIndex leader, Duration extra_delay);  // TimerClass::kLate
+  // Has this site order an update that it has forwarded, so that all sites hear of it.
+  void declare_late(const verify::CheckedUpdate& update, ServerIndex leader);
   // Moves the waiting updates if the leader site has changed.
   void follow_leader_site(ServerIndex leader);
   void on_answered(const site::UpdateKey& key) { forwarder_.forget(key); }

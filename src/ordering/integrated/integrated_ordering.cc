@@ -42,6 +42,7 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       flow_(epoch.cluster, window_),
       empty_batches_(global_empty_batches(epoch.cluster), box),
       term_(epoch.cluster, box),
+      last_leaders_(epoch, stored.leaders, box),
       guard_(epoch, state.order, gate_, start_wait_, box),
       messages_(epoch, signing_, signer_, box),
       pool_(epoch, state.order, window_, transit_, box),
@@ -161,6 +162,10 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     const bool judges_leader = number != hierarchy::TimeOuts::kTick;
     const std::size_t in_flight = judges_leader ? transit_.expected_bytes() : 0;
     if (transit_.draws_out(timer.id(), transit_.times().across(in_flight))) return;
+    if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
+      last_leaders_.stop_skipping();
+      expect_work();
+    }
     return executor_.step(hierarchy::TimerFired{static_cast<hierarchy::TimerId>(number)});
   }
   if (type == Class::kLate) {
@@ -216,6 +221,7 @@ void IntegratedOrdering::finish_step() {
   }
 
   // 2. The end of a term can change the views. Waiting updates then move to their new leader.
+  follow_last_leaders();
   follow_term();
   if (pool_.follow_leader(progress())) messages_.on_new_views();
 
@@ -238,6 +244,27 @@ void IntegratedOrdering::finish_step() {
   messages_.finish_step(progress());
   signer_.finish_step();
   gate_.finish_step();
+}
+
+// A skipped leader's timeout expires at once. The timeouts run because `expect_work` counts the
+// skipping as work, and a server takes its wish for the next view back when that ends.
+void IntegratedOrdering::follow_last_leaders() {
+  const hierarchy::Progress now = progress();
+  last_leaders_.follow({now.view.local, false, now.aru},
+                       {now.view.global, !now.global_installed, now.aru});
+  if (!skips_leaders()) return;
+  expect_work();
+  if (last_leaders_.skips_server() && !now.waits_for_local) {
+    executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kLocal});
+  }
+  if (last_leaders_.skips_site() && !now.waits_for_global) {
+    executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kGlobal});
+  }
+}
+
+bool IntegratedOrdering::skips_leaders() const {
+  return (last_leaders_.skips_server() || last_leaders_.skips_site()) &&
+         guard_.promises(progress()) == Promises::kAllowed;
 }
 
 void IntegratedOrdering::follow_term() {
@@ -285,8 +312,8 @@ void IntegratedOrdering::propose() {
 // A leader site that has lost its state cannot order the batches for which it waits.
 void IntegratedOrdering::expect_work() {
   const bool is_leaderless = guard_.leader_site_recovers(progress().leader_site);
-  const bool expected =
-      pool_.has_pending() || pool_.has_proposed() || empty_batches_.is_due() || is_leaderless;
+  const bool expected = pool_.has_pending() || pool_.has_proposed() || empty_batches_.is_due() ||
+                        is_leaderless || skips_leaders();
   if (expected != std::exchange(work_expected_, expected)) {
     executor_.step(hierarchy::WorkExpected{expected});
   }

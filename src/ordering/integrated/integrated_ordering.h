@@ -7,6 +7,7 @@
 
 #include "ordering/empty_batches.h"
 #include "ordering/integrated/batch_executor.h"
+#include "ordering/last_leaders.h"
 #include "ordering/leader_term.h"
 #include "ordering/ordering.h"
 
@@ -54,6 +55,8 @@ class IntegratedOrdering final : public Ordering {
   void on_introduction(ServerId from, const verify::Introduced& in);
   bool is_current(ServerId from, const std::optional<wire::Life>& life);
   void follow_gate(const VotingGate::Actions& actions);
+  void follow_last_leaders();
+  bool skips_leaders() const;
   void follow_term();
   void ask_for_checkpoint();
   void propose();
@@ -75,6 +78,7 @@ class IntegratedOrdering final : public Ordering {
   FlowControl flow_;
   EmptyBatches empty_batches_;
   LeaderTerm term_;
+  LastLeaders last_leaders_;
 
   PromiseGuard guard_;
   SiteMessages messages_;

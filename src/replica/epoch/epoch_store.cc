@@ -115,6 +115,8 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
       probe<"evidence outlives its epoch">();
       step::layout::put_evidence(evidence, batch);
     }
+    step::layout::put_leaders(renumber_leaders(stored->leaders, known, *epoch, Bytes(identity)),
+                              batch);
     const epochs::Member self = newest.member(newest.keys->find_server(identity).value());
     if (self.role != epochs::Role::kTrustedNode) {
       pass_state_on(*stored, newest.initial_state().position(), batch);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "epochs/chain.h"
+#include "step/store_layout.h"
 #include "wire/client.pb.h"
 
 namespace steward::replica {
@@ -15,5 +16,10 @@ namespace steward::replica {
 std::vector<wire::Evidence> renumber_evidence(const std::vector<wire::Evidence>& stored,
                                               const epochs::Chain& chain, std::uint32_t from,
                                               BytesView holder);
+
+// The leaders with which `member` begins the chain's last epoch. They are those that it has stored
+// in the epoch `from`, or the next ones if the change lists those as absent.
+step::layout::Leaders renumber_leaders(step::layout::Leaders stored, const epochs::Chain& chain,
+                                       std::uint32_t from, const Bytes& member);
 
 }  // namespace steward::replica
