@@ -1,6 +1,8 @@
 // What servers have learned about each other outlives a change of the configuration.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <memory>
 #include <vector>
 
 #include "epochs/testing/changing_cluster.h"
@@ -25,10 +27,10 @@ class EvidenceAcrossEpochs : public Reconfiguration {
 
 TEST_F(EvidenceAcrossEpochs, FollowsAServerUntilItsKeyIsRemoved) {
   ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
-  config.sites[0] = test_cluster(3, 5).sites[0];
+  config.sites[0] = test_cluster(3, 4).sites[0];
   make(config);
   const Bytes holder = world_->machine({0, 0}).key();
-  world_->corrupt({{0, 2}}, poison_shares({0, 0}));
+  world_->corrupt({{0, 2}}, poison_shares(ServerId{0, 0}));
   start();
   ASSERT_TRUE(within(30s, [&] { return !held_by(holder).empty(); }));
   world_->inject(Crash{{0, 2}});  // It commits no offence in a later epoch.
@@ -36,19 +38,17 @@ TEST_F(EvidenceAcrossEpochs, FollowsAServerUntilItsKeyIsRemoved) {
   ASSERT_FALSE(proof.empty());
 
   ASSERT_TRUE(changes_at(holder, adding_client("first")));
-  ASSERT_TRUE(changes_at(holder, [](epochs::Draft& draft, const auto&) {
-    draft.remove_server({0, 1});
-  }));
+  ASSERT_TRUE(changes_at(holder, adding_client("second")));
   ASSERT_EQ(held_by(holder).size(), 1U);
   const wire::Evidence evidence = held_by(holder).at(0);
-  EXPECT_EQ(evidence.server(), 1U);
+  EXPECT_EQ(evidence.server(), 2U);
   EXPECT_TRUE(evidence.has_epoch());
   EXPECT_EQ(evidence.epoch(), 0U);
   EXPECT_EQ(evidence.header(), proof);
   world_->run_for(3s);
   EXPECT_TRUE(world_->machine({0, 3}).refused().empty()) << "an old proof was sent";
 
-  ASSERT_TRUE(changes_at(holder, replacing({0, 1})));
+  ASSERT_TRUE(changes_at(holder, replacing({0, 2})));
   EXPECT_TRUE(held_by(holder).empty());
 }
 
@@ -66,7 +66,22 @@ TEST_F(EvidenceAcrossEpochs, FollowsAnExecutorThatHasReportedAWrongState) {
   EXPECT_TRUE(held_by(holder).empty());
 }
 
-TEST(EvidenceAgainstASite, FollowsItUntilAllItsServersAreReplaced) {
+TEST(Renumbering, EvidenceAndTheLeaderFollowAServerWhoseNumberChanges) {
+  epochs::ChangingCluster cluster(1);
+  const Bytes holder = cluster.now().member({0, 3}).key;
+  epochs::Draft draft(cluster.now());
+  draft.remove_server({0, 0});
+  draft.add_server(0, cluster.new_key(), cluster.new_address());
+  ASSERT_TRUE(cluster.bring_into_force(draft.finish(epochs::ChangingCluster::site_key).value()));
+  std::vector<wire::Evidence> held(2);
+  held[1].set_server(2);
+  held = replica::renumber_evidence(held, cluster.chain(), 0, holder);
+  ASSERT_EQ(held.size(), 1U);
+  EXPECT_EQ(held[0].server(), 1U);
+  EXPECT_EQ(replica::renumber_leaders({2, 0}, cluster.chain(), 0, holder).server, 1U);
+}
+
+TEST(Renumbering, EvidenceFollowsASiteUntilAllItsServersAreReplaced) {
   epochs::ChangingCluster cluster(4);
   const Bytes holder = cluster.now().member({0, 0}).key;
   std::vector<wire::Evidence> held(2);
@@ -94,15 +109,20 @@ class LeadersAcrossEpochs : public Reconfiguration,
  protected:
   wire::StatusReply status(ServerId id) { return world_->machine(id).server().status(); }
 
-  // From now on no timeout replaces a leader before the test has ended.
-  bool changes_to_endless_timeouts() {
-    return changes([](epochs::Draft& draft, const auto&) {
-      TimeoutConfig& timeouts = draft.config().timeouts;
-      timeouts.wide_view_change = timeouts.wide_view_change_cap = 600s;
-      timeouts.view_change = timeouts.view_change_cap = 300s;
-      timeouts.fair = 600s;
-    });
+  // Runs until these servers, and their sites, vote in the next epoch.
+  bool vote_after_a_change(const std::vector<ServerId>& servers) {
+    operator_ = std::make_unique<Reconfigurer>(*world_, 1U, Random(1));
+    operator_->change(adding_client("first"));
+    const auto votes = [this](ServerId id) {
+      if (!world_->machine(id).running() || world_->machine(id).epoch() == 0) return false;
+      const wire::StatusReply now = status(id);
+      return now.silent().empty() && (id.site == 0 || now.site_silence() == wire::SITE_VOTES);
+    };
+    return within(120s, [&] { return std::ranges::all_of(servers, votes); });
   }
+  Duration before_any_timeout() const { return world_->config().timeouts.view_change * 3 / 4; }
+
+  std::unique_ptr<Reconfigurer> operator_;  // of site 1
 };
 
 INSTANTIATE_TEST_SUITE_P(
@@ -133,7 +153,8 @@ TEST_P(LeadersAcrossEpochs, ADeadServerIsSkippedWithoutATimeout) {
   make(GetParam().config);
   start();
   world_->inject(Crash{{0, 0}});
-  ASSERT_TRUE(changes_to_endless_timeouts());
+  ASSERT_TRUE(vote_after_a_change({{0, 1}, {0, 2}}));
+  EXPECT_TRUE(within(before_any_timeout(), [this] { return status({0, 2}).local_view() == 1; }));
   EXPECT_TRUE(serves(0));
 }
 
@@ -141,7 +162,8 @@ TEST_P(LeadersAcrossEpochs, ADeadSiteIsSkippedWithoutATimeout) {
   make(GetParam().config);
   start();
   strike<Crash>(0);
-  ASSERT_TRUE(changes_to_endless_timeouts());
+  ASSERT_TRUE(vote_after_a_change({{1, 0}, {2, 0}}));
+  EXPECT_TRUE(within(before_any_timeout(), [this] { return status({2, 0}).wide_view() == 1; }));
   EXPECT_TRUE(serves(1));
 }
 

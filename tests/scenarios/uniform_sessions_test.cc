@@ -1,0 +1,47 @@
+// A trusted node has no results, so their size must never decide whether a session expires.
+#include <gtest/gtest.h>
+
+#include <memory>
+
+#include "state/execution.h"
+#include "state/testing/memory_store.h"
+#include "trusted/order_table.h"
+#include "trusted/testing/node_part_test.h"
+#include "wire/limits.h"
+
+namespace steward::trusted {
+namespace {
+
+class UniformSessions : public NodePartTest {};
+
+TEST_F(UniformSessions, LargeResultsOfUpdatesWithoutAnOriginExpireNoSession) {
+  crypto::KeyDirectory keys = *keys_.directory;
+  keys.rules = Rules::first_with(Feature::kSessionOwners).number();
+  state::PageSet pages;
+  state::Execution execution(std::make_unique<state::testing::Notebook>(), pages,
+                             std::make_shared<const crypto::KeyDirectory>(keys));
+  OrderTable node(keys, {}, box_);
+  constexpr std::size_t kResultBytes = 256 << 10;
+  constexpr std::uint64_t kSessions = 2 * limits::kMaxClientResultBytes / kResultBytes;
+  for (std::uint64_t session = 1; session <= kSessions; ++session) {
+    wire::Update old_style;
+    old_style.set_client(keys_.client->public_key());
+    old_style.set_session(session);
+    old_style.set_timestamp(1);
+    old_style.set_payload(Bytes(session == 1 ? kResultBytes : 1, 'x'));  // The result is the page.
+    const auto batch = wire::make_batch({sign(old_style)});
+    execution.execute(session, batch);
+    node.execute(session, batch);
+  }
+  std::size_t kept_bytes = 0;
+  for (std::uint64_t session = 1; session <= kSessions; ++session) {
+    EXPECT_TRUE(node.due(key(session, 2)));
+    ASSERT_TRUE(execution.due(key(session, 2)));
+    kept_bytes += execution.table().find(key(session).client, session)->result.size();
+  }
+  EXPECT_GT(kept_bytes, limits::kMaxClientResultBytes / 2);
+  EXPECT_LE(kept_bytes, limits::kMaxClientResultBytes);
+}
+
+}  // namespace
+}  // namespace steward::trusted
