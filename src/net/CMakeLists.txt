@@ -10,5 +10,5 @@ endif()
 steward_test(net
   SOURCES client_channel_test.cc connection_test.cc frame_test.cc key_renewal_test.cc
           link_word_test.cc links_test.cc lookup_test.cc shaper_test.cc tls_identity_test.cc
-          asker_test.cc pieces_test.cc twins_test.cc
+          asker_test.cc pieces_test.cc twins_test.cc unknown_guests_test.cc
   DEPS steward_net HEADERS wire JOINED)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/log.h"
 
@@ -9,8 +10,8 @@ namespace steward::net {
 
 class ClientSessions::Session final : private Connection::Owner {
  public:
-  Session(ClientSessions& parent, ClientConnectionId id, ConnectionPtr connection)
-      : parent_(parent), id_(id), connection_(std::move(connection)) {
+  Session(ClientSessions& parent, ClientConnectionId id, ConnectionPtr connection, Bytes key)
+      : parent_(parent), id_(id), key_(std::move(key)), connection_(std::move(connection)) {
     connection_->set_owner(*this);
     connection_->set_traffic(parent_.traffic_);
     connection_->send(std::make_shared<const Bytes>());  // the greeting
@@ -23,8 +24,8 @@ class ClientSessions::Session final : private Connection::Owner {
 
  private:
   void on_ready(Connection&) override {}
-  void on_frame(Connection& connection, Bytes frame) override {
-    parent_.callbacks_.on_client_frame(id_, connection.peer_key(), std::move(frame));
+  void on_frame(Connection&, Bytes frame) override {
+    parent_.on_frame(id_, key_, std::move(frame));  // It may destroy this.
   }
   void on_written(Connection&, std::size_t) override {}
   void on_closed(Connection& connection, const std::string& reason) override {
@@ -34,6 +35,7 @@ class ClientSessions::Session final : private Connection::Owner {
 
   ClientSessions& parent_;
   const ClientConnectionId id_;
+  const Bytes key_;  // for the callbacks
   const ConnectionPtr connection_;
 };
 
@@ -51,21 +53,63 @@ void ClientSessions::admit(ConnectionPtr connection) {
     connection->close();
     return;
   }
-  add(std::move(connection));
+  Bytes key = connection->peer_key();
+  add(std::move(connection), std::move(key));
   ++count_;
 }
 
 void ClientSessions::admit_guest(ConnectionPtr connection) {
   constexpr std::size_t kMostOfOneGuest = 4;
-  make_room_for(connection->peer_key(), kMostOfOneGuest);
-  guests_.insert(add(std::move(connection)));
+  Bytes key = connection->peer_key();
+  make_room_for(key, kMostOfOneGuest);
+  guests_.insert(add(std::move(connection), std::move(key)));
 }
 
-ClientConnectionId ClientSessions::add(ConnectionPtr connection) {
+void ClientSessions::admit_unknown_guest(ConnectionPtr connection) {
+  const UnknownGuestLimits& limits = options_.unknown_guests.value();
+  if (unknown_.size() >= limits.connections) {
+    refuse(unknown_.begin()->first, "too many unknown keys are connected");
+  }
+  connection->limit_frames(limits.frame_bytes);
+  const ClientConnectionId id = add(std::move(connection), Bytes(kUnknownGuest));
+  guests_.insert(id);
+  unknown_.emplace(id, 0);
+}
+
+void ClientSessions::end_unknown_guests(const std::set<Bytes>& keys) {
+  for (const auto& [id, intervals] : std::map(unknown_)) {
+    if (keys.contains(sessions_.at(id)->connection().peer_key())) end(id);
+  }
+}
+
+void ClientSessions::begin_interval() {
+  unknown_frames_ = unknown_bytes_ = 0;
+  std::vector<ClientConnectionId> expired;
+  for (auto& [id, intervals] : unknown_) {
+    if (++intervals > options_.unknown_guests->intervals_of_connection) expired.push_back(id);
+  }
+  for (const ClientConnectionId id : expired) end(id);
+}
+
+ClientConnectionId ClientSessions::add(ConnectionPtr connection, Bytes key) {
   const ClientConnectionId id = ++last_id_;
-  callbacks_.on_client_open(id, connection->peer_key());
-  sessions_.emplace(id, std::make_unique<Session>(*this, id, std::move(connection)));
+  callbacks_.on_client_open(id, key);
+  sessions_.emplace(id,
+                    std::make_unique<Session>(*this, id, std::move(connection), std::move(key)));
   return id;
+}
+
+void ClientSessions::on_frame(ClientConnectionId from, const Bytes& key, Bytes frame) {
+  if (unknown_.contains(from)) {
+    const UnknownGuestLimits& limits = options_.unknown_guests.value();
+    if (unknown_frames_ == limits.frames_per_interval ||
+        unknown_bytes_ + frame.size() > limits.bytes_per_interval) {
+      return refuse(from, "unknown keys send too much");
+    }
+    ++unknown_frames_;
+    unknown_bytes_ += frame.size();
+  }
+  callbacks_.on_client_frame(from, key, std::move(frame));
 }
 
 // A client that comes back again and again without closing must not use up everybody's places.
@@ -121,6 +165,7 @@ void ClientSessions::refuse(ClientConnectionId client, const std::string& reason
 }
 
 void ClientSessions::end(ClientConnectionId client) {
+  unknown_.erase(client);
   if (sessions_.erase(client) > guests_.erase(client)) --count_;
   callbacks_.on_client_closed(client);
 }

@@ -24,6 +24,11 @@ class ClientSessions {
   void admit(ConnectionPtr connection);
   // The same for a server. Only the number of their keys bounds how many there are.
   void admit_guest(ConnectionPtr connection);
+  // The same for any other key, within LinksOptions::unknown_guests.
+  void admit_unknown_guest(ConnectionPtr connection);
+  // These keys have become known, and connect again as guests.
+  void end_unknown_guests(const std::set<Bytes>& keys);
+  void begin_interval();  // of the limits of unknown guests
 
   // Ends a client that lets too much pile up: it would wait for replies that never come.
   void send(ClientConnectionId to, FramePtr frame);
@@ -42,7 +47,8 @@ class ClientSessions {
  private:
   class Session;
 
-  ClientConnectionId add(ConnectionPtr connection);
+  ClientConnectionId add(ConnectionPtr connection, Bytes key);
+  void on_frame(ClientConnectionId from, const Bytes& key, Bytes frame);
   void make_room_for(const Bytes& key, std::size_t most);
   void end(ClientConnectionId client);
 
@@ -51,6 +57,11 @@ class ClientSessions {
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::map<ClientConnectionId, std::unique_ptr<Session>> sessions_;  // the oldest first
   std::set<ClientConnectionId> guests_;                              // among them
+  // The unknown ones among the guests, with the number of intervals that have begun since they
+  // came.
+  std::map<ClientConnectionId, std::size_t> unknown_;
+  std::size_t unknown_frames_ = 0;  // in this interval
+  std::size_t unknown_bytes_ = 0;   // likewise
   ClientConnectionId last_id_ = 0;
   OccasionalLog log_;
   std::size_t sent_since_ = 0;  // that look

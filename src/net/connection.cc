@@ -107,8 +107,7 @@ void Connection::on_read(const SocketError& error, std::size_t bytes) {
   count_traffic();
   if (closed_) return;
   if (error && ready_) return fail(describe(error));
-  if (error)
-    return fail("we were refused, as if our key were not listed there: " + describe(error));
+  if (error) return fail(std::string(kRefused) + ": " + describe(error));
   last_read_ = std::chrono::steady_clock::now();
   std::vector<Bytes> frames;
   const bool sound = parser_.feed({read_buffer_.data(), bytes}, frames);

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/bytes.h"
@@ -27,6 +28,9 @@ namespace steward::net {
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
 using FramePtr = std::shared_ptr<const Bytes>;
+
+// The reason for the end of a connection begins with this if the other side did not admit us.
+inline constexpr std::string_view kRefused = "we were refused, as if our key were not listed there";
 
 // What one peer has cost so far; read from any thread. Bytes are those of the socket, TLS included.
 struct Traffic {
@@ -65,6 +69,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void start(Owner& owner, Duration limit);
   void set_owner(Owner& owner) { owner_ = &owner; }
   void set_traffic(std::shared_ptr<Traffic> traffic) { traffic_ = std::move(traffic); }
+  // Lowers the size limit of incoming frames. Only the accepting side calls it, in on_ready.
+  void limit_frames(std::size_t most_bytes) { parser_ = FrameParser(most_bytes); }
 
   // What is sent within one turn of the event loop leaves in as few writes as possible.
   void send(FramePtr frame);

@@ -96,6 +96,7 @@ class Links::Impl final : private Listener::Owner {
     FramePtr frame;  // null: close the client
   };
 
+  bool is_listed(BytesView key) const;
   Status listen();
   Status add_peers(SiteId site);
   void enqueue(Outgoing outgoing);
@@ -144,13 +145,17 @@ Status Links::Impl::start() {
   return {};
 }
 
+bool Links::Impl::is_listed(BytesView key) const {
+  const auto server = options_.directory->find_server(key);
+  return server ? are_linked(options_.config, *server, options_.self)
+                : options_.directory->is_client(key) || guests_.contains(key);
+}
+
 Status Links::Impl::listen() {
-  const auto is_listed = [this](BytesView key) {
-    const auto server = options_.directory->find_server(key);
-    return server ? are_linked(options_.config, *server, options_.self)
-                  : options_.directory->is_client(key) || guests_.contains(key);
-  };
-  auto tls = TlsContext::make(TlsRole::kServer, options_.seed, is_listed, tls_options_);
+  TlsOptions accepting = tls_options_;
+  accepting.accepts_any_guest = options_.unknown_guests.has_value();
+  const auto accept = [this](BytesView key) { return is_listed(key); };
+  auto tls = TlsContext::make(TlsRole::kServer, options_.seed, accept, accepting);
   if (!tls) return tls.error();
   const ServerConfig address = options_.listen.value_or(
       options_.config.sites[options_.self.site].member(options_.self.server));
@@ -187,9 +192,9 @@ Status Links::Impl::add_peers(SiteId site) {
                                  BytesView key) { return key == expected; };
     auto tls = TlsContext::make(TlsRole::kClient, options_.seed, is_expected, tls_options_);
     if (!tls) return tls.error();
-    peers_[id] =
-        std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port}, *tls,
-                               options_, shaper, callbacks_.on_server_frame, on_twin_);
+    peers_[id] = std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port},
+                                        *tls, options_, shaper, callbacks_.on_server_frame,
+                                        on_twin_, callbacks_.on_refused);
   }
   return {};
 }
@@ -200,7 +205,9 @@ void Links::Impl::on_authenticated(ConnectionPtr connection) {
     return clients_.admit(std::move(connection));
   }
   if (connection->peer_process() == kGuestProcess) {
-    return clients_.admit_guest(std::move(connection));
+    const bool is_unknown = options_.unknown_guests && !is_listed(connection->peer_key());
+    return is_unknown ? clients_.admit_unknown_guest(std::move(connection))
+                      : clients_.admit_guest(std::move(connection));
   }
   // One of the two is in another epoch, and finds that out by its questions.
   if (!server || !options_.has_peers) return connection->close();
@@ -224,6 +231,7 @@ void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
 void Links::Impl::call_peers() {
   for (const auto& [id, peer] : peers_) peer->tick();
   clients_.keep_within_bounds();
+  clients_.begin_interval();
   address_watch_->check();
   call_timer_.expires_after(options_.call_interval);
   call_timer_.async_wait([this](const boost::system::error_code& error) {
@@ -288,7 +296,10 @@ void Links::Impl::ask(Bytes server, ServerConfig address, Bytes frame) {
 }
 
 void Links::Impl::admit_guests(std::set<Bytes> keys) {
-  asio::post(context_, [this, keys = std::move(keys)] { guests_ = {keys.begin(), keys.end()}; });
+  asio::post(context_, [this, keys = std::move(keys)] {
+    guests_ = {keys.begin(), keys.end()};
+    clients_.end_unknown_guests(keys);
+  });
 }
 
 Status Links::Impl::set_cut(const std::vector<SiteId>& sites, bool cut) {

@@ -36,6 +36,19 @@ namespace steward::net {
 // Of a connection from a client; never used twice.
 using ClientConnectionId = std::uint64_t;
 
+// The callbacks get this in place of the key of every guest that nobody has admitted. Anybody can
+// make such a key, so all of them share one identity, and its limits.
+inline constexpr BytesView kUnknownGuest = "unknown guest";
+
+// Of all unknown guests together. An interval is LinksOptions::call_interval.
+struct UnknownGuestLimits {
+  std::size_t frame_bytes = 0;
+  std::size_t connections = 16;  // The oldest gives way.
+  std::size_t intervals_of_connection = 5;
+  std::size_t frames_per_interval = 64;
+  std::size_t bytes_per_interval = 2 << 20;
+};
+
 struct LinksOptions {
   ServerId self;
   Bytes seed;  // of the server's Ed25519 key, 32 bytes
@@ -54,6 +67,7 @@ struct LinksOptions {
   KeyRenewal::Limits renewal;
   std::optional<ServerConfig> listen;  // in place of this server's address in the cluster file
   bool has_peers = true;               // False: this server is not a member of the current epoch.
+  std::optional<UnknownGuestLimits> unknown_guests;  // Without it they are refused.
 };
 
 // All on the net thread; they must be quick, and may send but not destroy the Links.
@@ -64,6 +78,8 @@ struct LinksCallbacks {
   std::function<void(ClientConnectionId, const Bytes& public_key, Bytes frame)> on_client_frame;
   std::function<void(ClientConnectionId)> on_client_closed;
   std::function<void(const Bytes& server, Bytes frame)> on_answer = {};  // to Links::ask
+  // That server has refused this one's link. It is called for each attempt to connect.
+  std::function<void(ServerId by)> on_refused = {};
 };
 
 struct PeerStats {

@@ -29,7 +29,8 @@ FramePtr make_hello(const Settings& settings) {
 
 Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
            std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
-           std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin)
+           std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin,
+           const OnRefused& on_refused)
     : id_(id),
       name_("server " + to_string(id) + " at " + target.host + ":" + std::to_string(target.port)),
       max_queue_bytes_(options.max_peer_queue_bytes),
@@ -37,6 +38,7 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
       hello_(make_hello(options.settings)),
       on_frame_(on_frame),
       on_twin_(on_twin),
+      on_refused_(on_refused),
       shaper_(std::move(shaper)),
       dialer_(std::make_shared<Dialer>(context, std::move(target), std::move(tls),
                                        options.handshake_limit, traffic_,
@@ -159,6 +161,7 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
   } else if (!std::exchange(failure_logged_, true)) {
     log::warning("cannot connect to {}, trying on: {}", name_, reason);
   }
+  if (on_refused_ && reason.starts_with(kRefused)) on_refused_(id_);
 }
 
 void Peer::on_frame(Bytes frame) {

@@ -24,12 +24,14 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   using OnFrame = std::function<void(ServerId from, Bytes frame)>;
   // It says that another server with our key is connected to it, from this address.
   using OnTwin = std::function<void(ServerId by, const std::string& address)>;
+  using OnRefused = std::function<void(ServerId by)>;  // It may be empty.
 
   // `shaper` is shared by the peers of one site; null for a link that is not shaped. `options` and
   // the functions outlive this.
   Peer(asio::io_context& context, ServerId id, Dialer::Target target,
        std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
-       std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin);
+       std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin,
+       const OnRefused& on_refused);
   ~Peer();
 
   void start() { dialer_->start(); }
@@ -77,6 +79,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const FramePtr hello_;
   const OnFrame& on_frame_;
   const OnTwin& on_twin_;
+  const OnRefused& on_refused_;
   std::shared_ptr<Shaper> shaper_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Dialer> dialer_;

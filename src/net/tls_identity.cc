@@ -67,15 +67,14 @@ Result<CertificatePtr> make_certificate(EVP_PKEY* key, std::uint64_t process) {
   return certificate;
 }
 
-// Replaces OpenSSL's chain verification. That the peer holds the certificate's key is proven by
-// the handshake itself.
-int verify_peer(X509_STORE_CTX* verification, void* accept) {
-  const X509* certificate = X509_STORE_CTX_get0_cert(verification);
-  const auto key =
-      certificate == nullptr ? std::nullopt : raw_public_key(X509_get0_pubkey(certificate));
-  if (key && (*static_cast<const AcceptKey*>(accept))(*key)) return 1;
-  X509_STORE_CTX_set_error(verification, X509_V_ERR_APPLICATION_VERIFICATION);
-  return 0;
+std::uint64_t process_in(const X509* certificate) {
+  std::uint64_t process = 1;
+  if (certificate == nullptr ||
+      ASN1_INTEGER_get_uint64(&process, X509_get0_serialNumber(certificate)) != 1) {
+    ERR_clear_error();
+    return 1;
+  }
+  return process;
 }
 
 int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
@@ -115,8 +114,24 @@ Result<Bytes> public_key_of_seed(BytesView seed) {
   return *std::move(raw);
 }
 
-TlsContext::TlsContext(TlsRole role, AcceptKey accept, const KeyRenewal::Limits& renewal)
-    : role_(role), renewal_(renewal), accept_(std::move(accept)) {}
+TlsContext::TlsContext(TlsRole role, AcceptKey accept, const TlsOptions& options)
+    : role_(role),
+      renewal_(options.renewal),
+      accept_(std::move(accept)),
+      accepts_any_guest_(options.accepts_any_guest) {}
+
+// Replaces OpenSSL's chain verification. That the peer holds the certificate's key is proven by
+// the handshake itself.
+int TlsContext::verify_peer(X509_STORE_CTX* verification, void* context) {
+  const TlsContext& self = *static_cast<const TlsContext*>(context);
+  const X509* certificate = X509_STORE_CTX_get0_cert(verification);
+  const auto key =
+      certificate == nullptr ? std::nullopt : raw_public_key(X509_get0_pubkey(certificate));
+  const bool is_guest = self.accepts_any_guest_ && process_in(certificate) == kGuestProcess;
+  if (key && (is_guest || self.accept_(*key))) return 1;
+  X509_STORE_CTX_set_error(verification, X509_V_ERR_APPLICATION_VERIFICATION);
+  return 0;
+}
 
 TlsContext::~TlsContext() { SSL_CTX_free(context_); }
 
@@ -128,7 +143,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(TlsRole role, BytesVi
   auto certificate = make_certificate(key->get(), options.process);
   if (!certificate) return certificate.error();
 
-  const std::shared_ptr<TlsContext> made(new TlsContext(role, std::move(accept), options.renewal));
+  const std::shared_ptr<TlsContext> made(new TlsContext(role, std::move(accept), options));
   made->context_ =
       SSL_CTX_new(role == TlsRole::kServer ? TLS_server_method() : TLS_client_method());
   if (made->context_ == nullptr) return tls_error("no context");
@@ -138,7 +153,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(TlsRole role, BytesVi
     return tls_error("the settings were not accepted");
   }
   SSL_CTX_set_verify(made->context_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  SSL_CTX_set_cert_verify_callback(made->context_, verify_peer, &made->accept_);
+  SSL_CTX_set_cert_verify_callback(made->context_, verify_peer, made.get());
   return std::shared_ptr<const TlsContext>(made);
 }
 
@@ -158,14 +173,7 @@ std::optional<Bytes> proven_key(const SSL* session) {
 }
 
 std::uint64_t peer_process(const SSL* session) {
-  const X509* certificate = SSL_get0_peer_certificate(session);
-  std::uint64_t process = 1;
-  if (certificate == nullptr ||
-      ASN1_INTEGER_get_uint64(&process, X509_get0_serialNumber(certificate)) != 1) {
-    ERR_clear_error();
-    return 1;
-  }
-  return process;
+  return process_in(SSL_get0_peer_certificate(session));
 }
 
 }  // namespace steward::net

@@ -14,6 +14,7 @@
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX and SSL
 struct ssl_st;
+struct x509_store_ctx_st;
 
 namespace steward::net {
 
@@ -31,6 +32,7 @@ inline constexpr std::uint64_t kGuestProcess = 4;
 struct TlsOptions {
   std::uint64_t process = 1;  // the other side learns it: peer_process()
   KeyRenewal::Limits renewal;
+  bool accepts_any_guest = false;  // AcceptKey is not asked about a peer that gives kGuestProcess.
 };
 
 // The Ed25519 public key of a seed. Fails unless it has kSeedBytes.
@@ -52,11 +54,13 @@ class TlsContext {
   const KeyRenewal::Limits& renewal() const { return renewal_; }
 
  private:
-  TlsContext(TlsRole role, AcceptKey accept, const KeyRenewal::Limits& renewal);
+  TlsContext(TlsRole role, AcceptKey accept, const TlsOptions& options);
+  static int verify_peer(x509_store_ctx_st* verification, void* context);
 
   TlsRole role_;
   KeyRenewal::Limits renewal_;
   AcceptKey accept_;
+  bool accepts_any_guest_;
   ssl_ctx_st* context_ = nullptr;
 };
 

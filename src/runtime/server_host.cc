@@ -9,6 +9,7 @@
 #include "crypto/secret.h"
 #include "runtime/agreed_settings.h"
 #include "runtime/counters.h"
+#include "verify/chain_offer.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
@@ -111,7 +112,18 @@ Status ServerHost::open() {
   if (!server) return server.error();
   server_ = std::move(*server);
   keep_older_programs_out(server_->status().rules());
+  if (Status opened = open_links(); !opened) return opened;
+  open_ = true;
+  loop_.post([this] {
+    perform(server_->start());
+    open_passages();
+    if (options_.publish) publish();
+  });
+  loop_.start();
+  return {};
+}
 
+Status ServerHost::open_links() {
   net::LinksOptions links_options;
   links_options.self = options_.self;
   links_options.listen = options_.listen;
@@ -124,6 +136,9 @@ Status ServerHost::open() {
   }
   links_options.has_peers =
       !options_.chain || options_.chain->current().has_member(options_.signer->public_key());
+  if (options_.chain) {
+    links_options.unknown_guests = net::UnknownGuestLimits{.frame_bytes = verify::kMaxOfferBytes};
+  }
   net::LinksCallbacks callbacks;
   callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
     on_server_frame(from, std::move(frame));
@@ -143,16 +158,10 @@ Status ServerHost::open() {
   callbacks.on_answer = [this](const Bytes& member, Bytes frame) {
     on_answer(member, std::move(frame));
   };
+  callbacks.on_refused = [this](ServerId by) { loop_.post([this, by] { on_refused(by); }); };
   auto links = net::Links::start(std::move(links_options), std::move(callbacks));
   if (!links) return links.error();
   links_ = std::move(*links);
-  open_ = true;
-  loop_.post([this] {
-    perform(server_->start());
-    open_passages();
-    if (options_.publish) publish();
-  });
-  loop_.start();
   return {};
 }
 
@@ -286,6 +295,15 @@ void ServerHost::on_client_closed(net::ClientConnectionId connection) {
 }
 
 // --- the protocol thread
+
+// That member may have lost its chain. Its answer tells the server which links to offer.
+void ServerHost::on_refused(ServerId by) {
+  if (!options_.chain || options_.chain->current().number == 0) return;
+  epochs::Member member = options_.chain->current().member(by);
+  wire::ClientMessage message;
+  *message.mutable_epoch_request() = options_.chain->request();
+  links_->ask(std::move(member.key), std::move(member.address), message.SerializeAsString());
+}
 
 void ServerHost::hear_vote(ServerId from, BytesView frame) {
   verify::Work work;

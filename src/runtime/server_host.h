@@ -92,6 +92,7 @@ class ServerHost {
   explicit ServerHost(ServerHostOptions options);
 
   Status open();
+  Status open_links();
   void on_server_frame(ServerId from, Bytes frame);
   void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
   void on_answer(const Bytes& member, Bytes frame);
@@ -101,7 +102,8 @@ class ServerHost {
   void serve_operator(net::ClientConnectionId connection, const Bytes& key,
                       const wire::ClientMessage& ours, Inbox::Ticket ticket);
 
-  void hear_vote(ServerId from, BytesView frame);  // protocol thread
+  void on_refused(ServerId by);                    // protocol thread
+  void hear_vote(ServerId from, BytesView frame);  // likewise
   void hear_query(net::ClientConnectionId connection, const Bytes& key,
                   BytesView frame);  // likewise
   // Likewise. The log writer calls `then` after it has sent the promises.

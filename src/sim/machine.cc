@@ -93,9 +93,9 @@ void Machine::mend() {
 }
 
 Result<std::unique_ptr<replica::Server>> Machine::open() {
-  auto chain = replica::enter_newest_epoch(disk_, identity_.chain, key_);
+  auto chain = replica::enter_newest_epoch(disk_, chain_file_.value_or(identity_.chain), key_);
   if (!chain) return chain.error();
-  chain_ = std::move(*chain);
+  chain_file_ = chain_ = std::move(*chain);
   take_seat();
   checker_ = &env_.checker_of(chain_);
   replica::Server::Options options;

@@ -87,7 +87,11 @@ class Machine {
   const Bytes& key() const { return key_; }
   std::uint32_t epoch() const { return chain_.current().number; }  // of its last run
   const std::optional<epochs::Proposal>& invitation() const { return identity_.invitation; }
-  void take_chain_file(const epochs::Chain& chain) { identity_.chain = chain; }
+  const epochs::Chain& chain() const { return chain_; }  // of its last run
+  // Each run saves its chain in a file. Without that file, it knows the chain of its key folder.
+  void take_chain_file(const epochs::Chain& chain) { chain_file_ = chain; }
+  void lose_chain_file() { chain_file_.reset(); }
+  void back_up_key_folder() { identity_.chain = chain_; }
   std::uint64_t runs() const { return runs_; }
   // Whether it would accept a connection with this key: as a peer's link, or for requests.
   bool is_linked_with(const Bytes& key) const {
@@ -200,7 +204,8 @@ class Machine {
   Network& network_;
   const ToClient to_client_;
   std::shared_ptr<Adversary> adversary_;  // null: correct
-  epochs::Chain chain_;                   // These five are those of its last run.
+  std::optional<epochs::Chain> chain_file_;
+  epochs::Chain chain_;  // These five are those of its last run.
   epochs::Seat seat_;
   wire::Domain domain_;
   std::optional<verify::Verifier> verifier_;

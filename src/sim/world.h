@@ -110,6 +110,8 @@ class World {
   // Starts the server with this key, if the change adds one.
   void invite(std::shared_ptr<const crypto::Signer> key, const epochs::Proposal& proposal);
   void dismiss(const Bytes& key);  // stops it for good
+  // The present members of the site start on clean machines, with their stored key folders.
+  void rebuild_site(SiteId site);
   bool has_host(const Bytes& key) const { return hosts_.contains(key); }
   Machine& host(const Bytes& key) const { return *hosts_.at(key); }
   using Hear = std::function<void(wire::EpochReply)>;
@@ -163,6 +165,8 @@ class World {
   void on_end(Machine& host, step::Then then);
   bool holds_seat(const Machine& host) const;
   Machine* receiver_of(ServerId from, ServerId to, const Bytes& frame);
+  void on_refused(Machine& sender, const Machine& by);
+  void draw_loss_of_chain_file(Machine& host);
   bool is_left_behind(const Machine& host) const;
   void supply_chain_files();
   bool epochs_are_settled();
@@ -247,6 +251,7 @@ class World {
   epochs::Chain chain_;
   std::unique_ptr<Reconfigurer> reconfigurer_;
   std::map<step::ConnectionId, std::pair<ServerId, Hear>> questions_;  // with where the asker is
+  std::map<std::pair<Bytes, Bytes>, Duration> next_dial_;  // by sender and refusing receiver
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   std::unique_ptr<RestoredStart> restore_;

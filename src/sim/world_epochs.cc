@@ -2,7 +2,10 @@
 // questions that members of any epoch ask each other.
 
 #include <utility>
+#include <vector>
 
+#include "common/probe.h"
+#include "net/links.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -10,6 +13,8 @@ namespace {
 
 constexpr Duration kReopenTime = 50ms;
 constexpr Duration kLongestAnswer = 10s;
+constexpr Duration kDialPause = 2s;    // net/dialer.h
+constexpr Duration kRebuildTime = 1s;  // Messages to the lost machines are gone by then.
 
 }  // namespace
 
@@ -53,6 +58,29 @@ void World::dismiss(const Bytes& key) {
   if (!has_host(key)) return;
   gone_.insert(key);
   crash(*hosts_.at(key));
+}
+
+void World::rebuild_site(SiteId site) {
+  tell("FAULT site " + std::to_string(site) + " is rebuilt on clean machines");
+  std::vector<Machine*> lost;
+  for (const epochs::Member& member : chain_.current().members()) {
+    if (member.id.site == site) lost.push_back(&host(member.key));
+  }
+  for (Machine* each : lost) crash(*each);
+  run_for(kRebuildTime);
+  checker_.site_lost_memory(site);
+  for (Machine* each : lost) {
+    each->wipe();
+    each->lose_chain_file();
+    start(*each);
+  }
+}
+
+// The file is not in the data directory, so it may or may not be lost with that.
+void World::draw_loss_of_chain_file(Machine& host) {
+  if (host.epoch() == 0 || random_.below(2) == 0) return;
+  probe<"machine loses its chain file">();
+  host.lose_chain_file();
 }
 
 // --- new epochs
@@ -126,7 +154,18 @@ Machine* World::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
   };
   if (!exists(from) || !exists(to)) return nullptr;
   Machine* host = hosts_.at(epoch->member(to).key);
-  return host->is_linked_with(epoch->member(from).key) ? host : nullptr;
+  const Bytes sender = epoch->member(from).key;
+  if (host->is_linked_with(sender)) return host;
+  if (host->running()) on_refused(*hosts_.at(sender), *host);
+  return nullptr;
+}
+
+// As runtime::ServerHost does after each attempt to connect that is refused.
+void World::on_refused(Machine& sender, const Machine& by) {
+  Duration& next = next_dial_[{sender.key(), by.key()}];
+  if (!sender.running() || sender.epoch() == 0 || events_.now() < next) return;
+  next = events_.now() + kDialPause;
+  ask_as_member(sender, {by.key(), {}, sender.chain().request()});
 }
 
 // An executor of a removed site cannot retire once its trusted nodes have.
@@ -134,14 +173,16 @@ bool World::is_left_behind(const Machine& host) const {
   return host.is_executor() && !epochs::find_site(chain_.current().config, host.member().site);
 }
 
-// A server that knows none of the members that are left needs the chain from an operator.
+// A server whose chain ends before it joined does not listen, so nobody can offer it the rest. If
+// it knows none of the members that are left, it needs the chain from an operator.
 void World::supply_chain_files() {
   for (const epochs::Member& member : chain_.current().members()) {
     Machine& late = host(member.key);
-    if (!late.running() || late.epoch() == chain_.current().number) continue;
+    if (!late.running() || late.is_member()) continue;
     const auto can_tell = [&](const epochs::Member& other) {
-      return other.key != member.key && other.is_linked_with(member) &&
-             !gone_.contains(other.key) && !host(other.key).is_corrupt();
+      if (!other.is_linked_with(member) || gone_.contains(other.key)) return false;
+      const Machine& teller = host(other.key);
+      return !teller.is_corrupt() && (teller.is_member() || teller.epoch() > late.epoch());
     };
     if (std::ranges::any_of(chain_.epochs()[late.epoch()]->members(), can_tell)) continue;
     const auto& invitation = late.invitation();
@@ -195,11 +236,12 @@ void World::ask(ServerId from, const Bytes& key, const Bytes& member,
   const auto arrival = network_.carry_question(from, asked.id(), frame->size());
   if (!arrival) return;
   events_.at(*arrival, [=, this, &asked, hear = std::move(hear)] {
-    if (!asked.admits(key)) return;
+    const bool is_known = asked.admits(key);
+    if (!is_known && !(has_host(key) && asked.running() && asked.is_member())) return;
     const step::ConnectionId connection = next_connection_++;
     questions_[connection] = {from, hear};
     events_.after(kLongestAnswer, [this, connection] { questions_.erase(connection); });
-    asked.receive_from_client(connection, key, frame);
+    asked.receive_from_client(connection, is_known ? key : Bytes(net::kUnknownGuest), frame);
   });
 }
 

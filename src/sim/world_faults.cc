@@ -50,6 +50,7 @@ void World::apply(const Backup& fault) {
 void World::apply(const Wipe& fault) {
   hold(fault.server);
   machine(fault.server).wipe();
+  machine(fault.server).lose_chain_file();
   checker_.server_lost_memory(fault.server);
   lost_.insert(fault.server);
 }
@@ -57,6 +58,7 @@ void World::apply(const Wipe& fault) {
 void World::apply(const Rollback& fault) {
   hold(fault.server);
   machine(fault.server).restore();
+  machine(fault.server).lose_chain_file();
   checker_.server_rolled_back(fault.server);
   lost_.insert(fault.server);
 }
@@ -141,6 +143,7 @@ void World::apply(const LoseDisk& fault) {
   }
   if (!victim.disk().damaged() && victim.disk().image() == before) return;
   ++*count;
+  draw_loss_of_chain_file(victim);
   if (fault.how == LoseDisk::How::kRolledBack) {
     checker_.server_rolled_back(fault.server);
     const bool only_crashes = !config_.sites[fault.server.site].quorums().byzantine;
@@ -175,6 +178,7 @@ void World::replace_disks(SiteId site, Disks disks, bool executors_too) {
     Machine& each = machine(id);
     if (each.is_executor() && !executors_too) continue;
     disks == Disks::kEmpty ? each.wipe() : each.restore();
+    draw_loss_of_chain_file(each);
     if (disks == Disks::kDeclaredBackups) each.declare_restored();
   }
 }

@@ -8,6 +8,7 @@
 #include "common/features.h"
 #include "common/probe.h"
 #include "site/machine_timers.h"
+#include "verify/chain_offer.h"
 #include "verify/verifier_parts.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
@@ -354,8 +355,7 @@ Status Verifier::check_gone(const wire::GoneRequest& request, BytesView client, 
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
                                                             Work& work) const {
   const bool is_client = keys_->is_client(client);
-  if (!is_client && frame.size() > limits::kMaxGuestFrameBytes)
-    return bad_input("too large for a guest");
+  if (!is_client && frame.size() > kMaxOfferBytes) return bad_input("too large for a guest");
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
   work.bytes += frame.size();
   auto message = read_any<wire::ClientMessage>(frame, "client message");
@@ -367,7 +367,8 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   const auto verified = [](auto value) {
     return wire::Verified<ClientInbound>(ClientInbound(std::move(value)), wire::Voucher{});
   };
-  if (message->has_epoch_request() && frame.size() <= limits::kMaxGuestFrameBytes) {
+  if (message->has_epoch_request() && (frame.size() <= limits::kMaxGuestFrameBytes ||
+                                       is_bounded_offer(message->epoch_request(), frame.size()))) {
     return verified(EpochAsked{message->epoch_request(), Bytes(client)});
   }
   if (!is_client) return bad_input("a request of an unknown client");

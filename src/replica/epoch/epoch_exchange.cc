@@ -106,6 +106,7 @@ void EpochExchange::on_timer(step::TimerClass timer) {
   if (timer == step::TimerClass::kEpochRelay) return routes_.on_timer();
   timer_.on_fired();
   asked_for_epoch_.clear();
+  offered_.clear();
   if (!is_asking_) return;
   if (newest_.current().number > chain_.current().number) ++ticks_since_link_;
   if (interval() < kWhileCalm) {
@@ -144,6 +145,39 @@ void EpochExchange::ask(const epochs::Member& member) {
   const auto own = votes_.find(self_.key);
   if (own != votes_.end()) *request.mutable_vote() = own->second;
   routes_.ask(member, std::move(request));
+}
+
+// --- members that have lost their chain
+
+// A member that knows this server and its address asks for the links by itself. A liar gets each
+// link at most once between two ticks.
+void EpochExchange::offer_links(const Bytes& to, std::uint32_t its_epoch) {
+  const epochs::Epoch& now = chain_.current();
+  const auto member = now.keys->find_server(to);
+  if (!member || its_epoch >= now.number || its_epoch < offered_[to]) return;
+  const epochs::Epoch& then = *chain_.epochs()[its_epoch];
+  if (const auto id = then.keys->find_server(self_.key)) {
+    const ServerConfig known = then.member(*id).address;
+    if (known.host == self_.address.host && known.port == self_.address.port) return;
+  }
+  wire::EpochRequest request;
+  request.set_epoch(its_epoch);
+  wire::EpochReply missing = chain_.answer(request);
+  offered_[to] = its_epoch + static_cast<std::uint32_t>(missing.links_size());
+  request = newest_.request();
+  request.set_first_link(its_epoch);
+  request.mutable_links()->Swap(missing.mutable_links());
+  routes_.ask(now.member(*member), std::move(request));
+}
+
+// Links verify themselves, so it does not matter who offers them.
+void EpochExchange::take_offer(const wire::EpochRequest& request) {
+  wire::EpochReply offer;
+  offer.set_first_link(request.first_link());
+  *offer.mutable_links() = request.links();
+  if (!newest_.take(offer)) return;
+  probe<"server takes the chain that a member offers">();
+  timer_.restart(interval());
 }
 
 // --- the pending change
@@ -267,12 +301,15 @@ void EpochExchange::form_link() {
 
 wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequest& request) {
   if (request.has_vote()) take_vote(asker, request.vote());
+  if (!request.links().empty()) take_offer(request);
   // A removed member sends no envelopes, and may be the only one within an executor's reach.
   if (request.epoch() > newest_.current().number) {
     if (const auto ahead = chain_.current().keys->find_server(asker)) on_other_epoch(*ahead);
   }
-  wire::EpochReply reply = newest_.answer(request);
   const bool is_trusted = takes_part(asker) || chain_.current().keys->is_client(asker);
+  // An unknown key learns only the number of the epoch.
+  const bool is_known = is_trusted || newest_.seat_of(asker);
+  wire::EpochReply reply = newest_.answer(is_known ? request : newest_.request());
   if (!is_trusted) return reply;
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
   const epochs::Epoch& now = chain_.current();
@@ -286,6 +323,7 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
 
 void EpochExchange::on_reply(const Bytes& from, const wire::EpochReply& reply) {
   if (reply.has_vote()) take_vote(from, reply.vote());
+  if (reply.route().empty()) offer_links(from, reply.epoch());
   if (!newest_.take(reply)) return;
   probe<"server is told of a new epoch">();
   timer_.restart(interval());

@@ -62,6 +62,8 @@ class EpochExchange {
   void ask(const epochs::Member& member);
   bool is_new_or_moves(const epochs::Member& next) const;
   void ask_all();
+  void offer_links(const Bytes& to, std::uint32_t its_epoch);
+  void take_offer(const wire::EpochRequest& request);
   Duration interval() const;
   void take_vote(const Bytes& from, const wire::EndVote& vote);
   std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
@@ -82,7 +84,8 @@ class EpochExchange {
   std::map<Bytes, wire::EndVote> votes_;
   bool refuses_readers_ = false;
   bool is_asking_ = false;
-  std::set<ServerId> asked_for_epoch_;  // since the last tick
+  std::set<ServerId> asked_for_epoch_;      // since the last tick
+  std::map<Bytes, std::uint32_t> offered_;  // since then, by member: the epoch that the links reach
   std::size_t turn_ = 0;
   std::uint32_t ticks_since_link_ = 0;
 };
