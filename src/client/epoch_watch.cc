@@ -55,13 +55,25 @@ bool EpochWatch::is_in_doubt() const {
   return !ahead_.empty() || std::ranges::any_of(now.members(), is_unheard);
 }
 
+bool EpochWatch::accepts(ServerId server) const {
+  return chain_.current().number == 0 || level_.contains(server) || ahead_.contains(server);
+}
+
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
                                                    const wire::ClientMessage& message) {
   const wire::QueryReply& reply = message.query_reply();
   may_change_ = may_change_ || Rules(reply.rules()).has(Feature::kReconfiguration);
   if (reply.id() != wire::kEpochProbeId) return {};
   heard_of_.insert(from);
-  if (reply.epoch() <= chain_.current().number) {
+  if (reply.epoch() < chain_.current().number) {
+    steward::probe<"client refuses a server of an older epoch">();
+    level_.erase(from);
+    ahead_.erase(from);
+    behind_.insert(from);
+    return {};
+  }
+  behind_.erase(from);
+  if (reply.epoch() == chain_.current().number) {
     level_.insert(from);
     return {};
   }
@@ -73,7 +85,7 @@ std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
 
 void EpochWatch::disconnected(ServerId server) {
   // A server that closes its connections may be entering the next epoch.
-  if (level_.erase(server) + ahead_.erase(server) > 0) {
+  if (level_.erase(server) + ahead_.erase(server) + behind_.erase(server) > 0) {
     heard_of_.erase(server);
   } else {
     heard_of_.insert(server);
@@ -107,6 +119,7 @@ bool EpochWatch::on_answer(const wire::ClientMessage& message) {
   if (!chain_.take(message.epoch_reply())) return false;
   steward::probe<"client follows a change of the configuration">();
   level_.clear();
+  behind_.clear();
   ahead_.clear();
   has_claimed_.clear();
   heard_of_.clear();

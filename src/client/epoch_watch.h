@@ -33,6 +33,13 @@ class EpochWatch {
   // Whether the host has to hold the servers' answers back. A later epoch may need more matching
   // answers, so they wait until a quorum has confirmed this one, or for three ticks at most.
   bool is_in_doubt() const;
+  // Whether this server's answers may count. After epoch 0, a server has to say first that it is in
+  // no older epoch: servers that have lost their chain can take themselves for a whole cluster. No
+  // timeout lifts this. At each tick, the host probes the servers again whose answers it holds
+  // back.
+  bool accepts(ServerId server) const;
+  // It has said that it is in an older epoch, so the host drops its answers.
+  bool is_behind(ServerId server) const { return behind_.contains(server); }
 
   // These two return the members that have to be sent question(), over connections of their own.
   [[nodiscard]] std::vector<epochs::Member> on_message(ServerId from,
@@ -48,7 +55,8 @@ class EpochWatch {
 
   epochs::Chain chain_;
   const std::string site_;
-  std::set<ServerId> level_;  // have said that they are in this epoch, or in an earlier one
+  std::set<ServerId> level_;  // have said that they are in this epoch
+  std::set<ServerId> behind_;
   std::set<ServerId> ahead_;
   std::set<ServerId> has_claimed_;  // a later epoch, which renews the doubt once for each server
   std::set<ServerId> heard_of_;     // have answered a probe in this epoch, or could not be reached

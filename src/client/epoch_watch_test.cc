@@ -93,6 +93,26 @@ TEST_F(EpochWatchTest, AnswersWaitForServersThatHaveLeftUntilTheyRefuseAConnecti
   EXPECT_FALSE(watch_.is_in_doubt());
 }
 
+TEST_F(EpochWatchTest, AcceptsNoAnswersFromAnOlderEpochHoweverLongItWaits) {
+  EXPECT_TRUE(watch_.accepts({2, 0}));
+  ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({1, 1})));
+  ASSERT_TRUE(watch_.on_answer(answer()));
+  for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0);
+  EXPECT_EQ(asked_within(2), (std::set<SiteId>{0, 1, 3}));  // Its site has not confirmed the epoch.
+  asked_within(100);
+  EXPECT_TRUE(watch_.is_behind({2, 0}));
+  EXPECT_FALSE(watch_.accepts({2, 0}));
+  EXPECT_FALSE(watch_.is_behind({2, 3}));
+  EXPECT_FALSE(watch_.accepts({2, 3}));
+
+  watch_.disconnected({2, 0});
+  EXPECT_FALSE(watch_.is_behind({2, 0}));
+  hear({2, 0}, 1);
+  EXPECT_TRUE(watch_.accepts({2, 0}));
+  watch_.disconnected({2, 0});
+  EXPECT_FALSE(watch_.accepts({2, 0}));
+}
+
 TEST_F(EpochWatchTest, FollowsItsSiteByName) {
   for (const auto& [removed, own] : {std::pair<SiteId, SiteId>{0, 1}, {1, 0}}) {
     epochs::Draft draft(cluster_.now());

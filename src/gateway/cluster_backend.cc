@@ -214,6 +214,10 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
     return;
   }
   ask(watch_.on_message(servers_[server], message));
+  if (watch_.is_behind(servers_[server])) {
+    held_.erase(server);
+    return release_answers();
+  }
   Held& held = held_[server];
   if (held.bytes > kMostHeldBytes) return release_answers();  // The client asks again.
   held.bytes += frame.size() + sizeof(message);
@@ -224,7 +228,11 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
 void ClusterBackend::Impl::release_answers() {
   if (held_.empty() || watch_.is_in_doubt()) return;
   client::Output out;
-  for (const auto& [server, held] : std::exchange(held_, {})) {
+  for (auto& [server, held] : std::exchange(held_, {})) {
+    if (!watch_.accepts(servers_[server])) {
+      held_[server] = std::move(held);
+      continue;
+    }
     for (const wire::ClientMessage& message : held.messages) client_.received(server, message, out);
   }
   note_lies();
@@ -238,6 +246,9 @@ void ClusterBackend::Impl::watch_later() {
         if (error || alive.expired()) return;
         ask(watch_.on_tick());
         release_answers();
+        for (const auto& [server, held] : held_) {
+          if (!watch_.accepts(servers_[server])) send({{server}, client::EpochWatch::probe()});
+        }
         watch_later();
       });
 }

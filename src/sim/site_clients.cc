@@ -103,6 +103,10 @@ void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
 void SiteClients::tick_watch() {
   ask_members(watch_.on_tick());
   release_answers();
+  for (const Bytes& server : servers_) {
+    const bool is_held = std::ranges::find(held_, server, &Held::from) != held_.end();
+    if (is_held && !watch_.accepts(id_of(server))) send_probe(server);
+  }
   env_.events.after(client::EpochWatch::kTick, [this] { tick_watch(); });
 }
 
@@ -124,11 +128,12 @@ void SiteClients::hear(wire::EpochReply reply) {
   connect_();
 }
 
+void SiteClients::send_probe(const Bytes& server) {
+  carry_(0, server, std::make_shared<const Bytes>(client::EpochWatch::probe().SerializeAsString()));
+}
+
 void SiteClients::connected(const Bytes& server) {
-  if (ask_) {
-    carry_(0, server,
-           std::make_shared<const Bytes>(client::EpochWatch::probe().SerializeAsString()));
-  }
+  if (ask_) send_probe(server);
   for (client::Client& client : clients_) {
     client::Output output;
     client.connected(index_of(server), output);
@@ -153,13 +158,22 @@ void SiteClients::receive(std::size_t process, const Bytes& from,
   if (!ask_) return take(process, from, message);
   ask_members(watch_.on_message(id_of(from), message));
   held_.push_back({process, from, message});
+  if (watch_.is_behind(id_of(from))) {
+    std::erase_if(held_, [&from](const Held& one) { return one.from == from; });
+  }
   release_answers();
 }
 
 void SiteClients::release_answers() {
   if (held_.empty()) return;
   if (watch_.is_in_doubt()) return probe<"client holds answers back while its epoch is in doubt">();
-  for (const Held& one : std::exchange(held_, {})) take(one.process, one.from, one.message);
+  for (Held& one : std::exchange(held_, {})) {
+    if (watch_.accepts(id_of(one.from))) {
+      take(one.process, one.from, one.message);
+    } else {
+      held_.push_back(std::move(one));
+    }
+  }
 }
 
 void SiteClients::take(std::size_t process, const Bytes& from, const wire::ClientMessage& message) {

@@ -122,6 +122,7 @@ class SiteClients {
   void list_servers();
   void ask_members(const std::vector<epochs::Member>& members);
   void tick_watch();
+  void send_probe(const Bytes& server);
   void release_answers();
   void take(std::size_t process, const Bytes& from, const wire::ClientMessage& message);
   void send(std::size_t process, const client::Send& send);
