@@ -221,8 +221,15 @@ wire::Readiness EpochExchange::readiness(const wire::SharedState& state,
 
 // --- the end of the epoch
 
+void EpochExchange::witness(const Bytes& change_digest) {
+  if (std::exchange(witnessed_, change_digest) == change_digest) return;
+  put_witnessed(chain_.current().number, change_digest, box_.output().write);
+  box_.output().sync = true;
+}
+
 void EpochExchange::vote(const wire::EpochEnd& end) {
   if (!signer_ || votes_.contains(self_.key)) return;
+  witness(end.change_digest());
   wire::EndVote& own = votes_[self_.key];
   *own.mutable_end() = end;
   own.mutable_by()->set_key(self_.key);
@@ -313,6 +320,11 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   if (!is_trusted) return reply;
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
   const epochs::Epoch& now = chain_.current();
+  // An operator asks this only before it finishes the change. A member that then lags is not in
+  // doubt.
+  if (request.ready_at() > 0 && page_.has_pending() && now.keys->is_operator(asker)) {
+    witness(crypto::sha256(page_.pending().change()).str());
+  }
   if (request.wants_page() && now.number == 0 && now.keys->is_operator(asker)) {
     reply.set_cluster_file(now.listed.cluster_file());
   }

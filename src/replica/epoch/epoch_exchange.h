@@ -65,6 +65,7 @@ class EpochExchange {
   void offer_links(const Bytes& to, std::uint32_t its_epoch);
   void take_offer(const wire::EpochRequest& request);
   Duration interval() const;
+  void witness(const Bytes& change_digest);
   void take_vote(const Bytes& from, const wire::EndVote& vote);
   std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
   void vote_with_executors(const wire::EpochEnd& end);
@@ -82,6 +83,7 @@ class EpochExchange {
   std::optional<epochs::Proposal> proposal_;
   Status safety_;  // of the pending change, which may not even be readable
   std::map<Bytes, wire::EndVote> votes_;
+  Bytes witnessed_;  // the digest of the last change that this run has noted in its store
   bool refuses_readers_ = false;
   bool is_asking_ = false;
   std::set<ServerId> asked_for_epoch_;      // since the last tick

@@ -13,6 +13,13 @@ namespace {
 
 constexpr BytesView kLinkPrefix = "c";
 constexpr BytesView kEpochKey = "C";
+constexpr BytesView kWitnessedPrefix = "P";
+
+Bytes witnessed_key(std::uint32_t epoch) {
+  Bytes key(kWitnessedPrefix);
+  append_u32(key, epoch);
+  return key;
+}
 
 Error malformed_chain() {
   return {ErrorCode::kCorrupt, "the store holds a malformed chain of configurations"};
@@ -64,11 +71,26 @@ void pass_state_on(const step::layout::Stored& stored, Sequence start, storage::
   }
 }
 
+Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain) {
+  const auto pairs = store.scan(kWitnessedPrefix);
+  if (!pairs) return pairs.error();
+  return std::ranges::any_of(*pairs, [&chain](const std::pair<Bytes, Bytes>& pair) {
+    if (pair.first.size() != witnessed_key(0).size()) return false;
+    const std::size_t next = std::size_t{read_u32(pair.first, kWitnessedPrefix.size())} + 1;
+    return next < chain.epochs().size() &&
+           chain.epochs()[next]->link.end().change_digest() == pair.second;
+  });
+}
+
 // A server that is sure of its memory starts as after a restart, and any other as on an empty disk.
-void pass_doubts_on(const step::layout::Stored& stored, storage::WriteBatch& batch) {
-  if (stored.own_life && !stored.own_life->fresh() && !stored.own_life->amnesiac()) {
-    step::layout::put_own_life({}, batch);
-  }
+// A store that has witnessed no change may have begun empty when its epoch was long over. Peers
+// that were rebuilt with it then made it sure, although it has forgotten its votes in a later
+// epoch.
+void pass_doubts_on(const step::layout::Stored& stored, bool has_witnessed,
+                    storage::WriteBatch& batch) {
+  const bool is_sure = stored.own_life && !stored.own_life->fresh() && !stored.own_life->amnesiac();
+  if (is_sure && has_witnessed) step::layout::put_own_life({}, batch);
+  if (is_sure && !has_witnessed) probe<"store that has witnessed no change stays in doubt">();
   if (stored.start) {
     wire::StartRecord record;
     record.set_reason(stored.start->reason());
@@ -85,6 +107,10 @@ void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBat
     append_u32(key, from);
     batch.puts.emplace_back(std::move(key), chain.epochs()[from + 1]->link.SerializeAsString());
   }
+}
+
+void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteBatch& batch) {
+  batch.puts.emplace_back(witnessed_key(epoch), Bytes(change_digest));
 }
 
 Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain first) {
@@ -110,6 +136,8 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     if (*epoch > 0 && *epoch + 1 < newest.number) probe<"server skips an epoch">();
     const auto stored = step::layout::load(store);
     if (!stored) return stored.error();
+    const auto has_witnessed = has_witnessed_a_link(store, known);
+    if (!has_witnessed) return has_witnessed.error();
     step::layout::erase_epoch(batch);
     for (const auto& evidence : renumber_evidence(stored->evidence, known, *epoch, identity)) {
       probe<"evidence outlives its epoch">();
@@ -121,7 +149,7 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     if (self.role != epochs::Role::kTrustedNode) {
       pass_state_on(*stored, newest.initial_state().position(), batch);
     }
-    pass_doubts_on(*stored, batch);
+    pass_doubts_on(*stored, *has_witnessed, batch);
     Bytes number;
     append_u32(number, newest.number);
     batch.puts.emplace_back(kEpochKey, std::move(number));

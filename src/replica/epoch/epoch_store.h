@@ -10,6 +10,10 @@ namespace steward::replica {
 // Adds the links after the epoch `from` to `batch`.
 void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBatch& batch);
 
+// Notes that the server runs while the change with this digest is pending in `epoch`. If the change
+// comes into force, the store therefore did not begin after the end of that epoch.
+void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteBatch& batch);
+
 // The chain up to the epoch that the store's log and snapshot belong to. `first` has no links.
 Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain first);
 

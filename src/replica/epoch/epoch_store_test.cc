@@ -28,6 +28,19 @@ class EpochStore : public ::testing::Test {
   void replace(ServerId server) {
     EXPECT_TRUE(cluster_.bring_into_force(cluster_.with_replaced(server)));
   }
+  void become_sure() {
+    storage::WriteBatch batch;
+    step::layout::put_own_life({}, batch);
+    write(batch);
+  }
+  void witness(std::uint32_t number, BytesView change_digest) {
+    storage::WriteBatch batch;
+    put_witnessed(number, change_digest, batch);
+    write(batch);
+  }
+  void witness_last_change() {
+    witness(cluster_.now().number - 1, cluster_.now().link.end().change_digest());
+  }
   std::uint32_t enter(const epochs::Chain& known) {
     return enter_newest_epoch(store_, known, self_).value().current().number;
   }
@@ -84,8 +97,27 @@ TEST_F(EpochStore, AServerThatHasForgottenStillDoubtsItself) {
   step::layout::put_own_life(life, batch);
   write(batch);
   replace({0, 1});
+  witness_last_change();
   EXPECT_EQ(enter(cluster_.chain()), 1U);
   EXPECT_FALSE(stored().own_life);
+}
+
+TEST_F(EpochStore, StaysInDoubtUntilItHasWitnessedAChangeThatCameIntoForce) {
+  become_sure();
+  witness(0, "a change that was withdrawn");
+  replace({0, 1});
+  EXPECT_EQ(enter(cluster_.chain()), 1U);
+  EXPECT_FALSE(stored().own_life);
+
+  become_sure();
+  replace({0, 1});
+  witness_last_change();
+  EXPECT_EQ(enter(cluster_.chain()), 2U);
+  EXPECT_TRUE(stored().own_life);
+
+  replace({0, 1});  // It misses this one.
+  EXPECT_EQ(enter(cluster_.chain()), 3U);
+  EXPECT_TRUE(stored().own_life);
 }
 
 TEST_F(EpochStore, RefusesAChainFileThatDisagreesWithIt) {
