@@ -18,7 +18,7 @@
 #include "process/options.h"
 #include "process/own_server.h"
 #include "process/store_kind.h"
-#include "replica/epoch/epoch_store.h"
+#include "replica/epoch/start_conditions.h"
 #include "replica/process_memory.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
@@ -92,7 +92,6 @@ Result<runtime::ServerHostOptions> read_flags(const ServerFlags& flags) {
   if (const auto listen = parse_listen(flags.listen, 1); !flags.listen.empty() && !listen) {
     return listen.error();
   }
-  options.restored = flags.restored;
   options.verify_threads = flags.threads;
   return options;
 }
@@ -204,10 +203,11 @@ Result<std::unique_ptr<storage::RocksStore>> open_own_store(const ServerFlags& f
 }
 
 // Returns false if the process is told to stop while no change adds this server.
-Result<bool> find_seat(storage::Store& store, OwnServer& own) {
+Result<bool> find_seat(storage::Store& store, replica::StartConditions& conditions,
+                       OwnServer& own) {
   own.invitation.reset();
   for (std::uint64_t attempts = 0;; ++attempts) {
-    auto chain = replica::enter_newest_epoch(store, own.chain, own.key());
+    auto chain = conditions.enter(store, own.chain, own.key());
     if (!chain) return chain.error();
     if (chain->current().number > own.chain.current().number) own.invitation.reset();
     own.chain = std::move(*chain);
@@ -331,7 +331,7 @@ class Process {
     if (!options) return options.error();
     auto store = open_own_store(flags_, own_);
     if (!store) return store.error();
-    const auto has_seat = find_seat(**store, own_);
+    const auto has_seat = find_seat(**store, start_conditions_, own_);
     if (!has_seat) return has_seat.error();
     if (!*has_seat) return Host();
     const epochs::Seat seat = own_.seat().value();
@@ -347,6 +347,7 @@ class Process {
     options->folder = flags_.data;
     options->memory = memory_;
     options->measurements = measurements_;
+    options->start_conditions = &start_conditions_;
     options->on_fatal = [this](const Error& error) {
       failure_ = error.code;
       stop_waiting();
@@ -369,6 +370,7 @@ class Process {
       std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
       std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
+  replica::StartConditions start_conditions_{flags_.restored};
   OwnServer own_;                                // It changes only while no host runs.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.

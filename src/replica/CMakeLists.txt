@@ -1,7 +1,7 @@
 # A host environment needs this part for a trusted node too, which must not link the state.
 steward_library(admission
   SOURCES admission.cc epoch/epoch_exchange.cc epoch/epoch_store.cc epoch/outsider.cc
-    epoch/question_routes.cc epoch/renumbering.cc heavy_keys.cc
+    epoch/question_routes.cc epoch/renumbering.cc epoch/start_conditions.cc heavy_keys.cc
   DEPS steward_verify steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc

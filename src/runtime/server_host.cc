@@ -102,7 +102,7 @@ Status ServerHost::open() {
                                           std::move(options_.state_machine),
                                           draw_nonce(),
                                           options_.records};
-  server_options.restored = options_.restored;
+  options_.start_conditions->apply_to(server_options);
   server_options.chain = options_.chain;
   server_options.memory = options_.memory;
   server_options.invitation = options_.invitation;
@@ -116,7 +116,7 @@ Status ServerHost::open() {
   open_ = true;
   loop_.post([this] {
     perform(server_->start());
-    open_passages();
+    follow_start();
     if (options_.publish) publish();
   });
   loop_.start();
@@ -330,13 +330,15 @@ void ServerHost::step(replica::Input input) {
   heavy_keys_.after_step(output, steady_time());
   perform(std::move(output));
   if (failed_) return;
-  open_passages();
+  follow_start();
   throttle();
   tell_changes();
 }
 
-void ServerHost::open_passages() {
-  if (!failed_ && !server_->waits_for_repair()) operators_.open_index();
+void ServerHost::follow_start() {
+  if (failed_ || server_->waits_for_repair()) return;
+  options_.start_conditions->on_started();
+  operators_.open_index();
 }
 
 void ServerHost::throttle() {

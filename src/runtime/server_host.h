@@ -21,6 +21,7 @@
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
 #include "net/links.h"
+#include "replica/epoch/start_conditions.h"
 #include "replica/heavy_keys.h"
 #include "replica/server.h"
 #include "runtime/inbox.h"
@@ -57,7 +58,8 @@ struct ServerHostOptions {
   state::RecordOptions records;
   std::shared_ptr<replica::ProcessMemory> memory;    // as in replica::Server::Options
   std::shared_ptr<Telemetry::Lasting> measurements;  // of the process's earlier hosts; optional
-  bool restored = false;  // an operator declares that the store is a backup
+  // Not null. It outlives the host, and nobody else uses it meanwhile.
+  replica::StartConditions* start_conditions = nullptr;
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
   // Called once, from any thread, when the server cannot go on (its disk failed). If the code is
@@ -113,7 +115,7 @@ class ServerHost {
 
   void step(replica::Input input);                    // protocol thread
   void perform(step::Output output);                  // protocol thread
-  void open_passages();                               // protocol thread
+  void follow_start();                                // protocol thread
   void throttle();                                    // protocol thread
   void tell_changes();                                // protocol thread
   void publish();                                     // protocol thread

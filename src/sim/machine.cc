@@ -4,7 +4,6 @@
 
 #include "common/check.h"
 #include "crypto/key_directory.h"
-#include "replica/epoch/epoch_store.h"
 #include "replica/process_memory.h"
 #include "sim/bit_rot.h"
 #include "sim/durability.h"
@@ -93,7 +92,8 @@ void Machine::mend() {
 }
 
 Result<std::unique_ptr<replica::Server>> Machine::open() {
-  auto chain = replica::enter_newest_epoch(disk_, chain_file_.value_or(identity_.chain), key_);
+  if (!start_conditions_) start_conditions_.emplace(is_declared_restored_);
+  auto chain = start_conditions_->enter(disk_, chain_file_.value_or(identity_.chain), key_);
   if (!chain) return chain.error();
   chain_file_ = chain_ = std::move(*chain);
   take_seat();
@@ -108,7 +108,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   if (!is_executor()) options.share = env_.keys.load_share(site_key(), self_.server, share_file());
   options.nonce = ++runs_;
   options.table = env_.table;
-  options.restored = is_declared_restored_;
+  start_conditions_->apply_to(options);
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
   options.state_machine = env_.new_state_machine();
   // Records are read from the disk at every other server, and are looked after at a small scale.
@@ -182,6 +182,7 @@ bool Machine::abandons(step::Output& output) {
 }
 
 void Machine::crash(Random& random) {
+  if (!abandoned_) start_conditions_.reset();
   if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
   server_.reset();
   if (!abandoned_) memory_.reset();  // Otherwise the process only opens its store again.
@@ -496,6 +497,7 @@ void Machine::tell(const step::Output& output) const {
 }
 
 void Machine::observe(const step::Output& output) {
+  if (!server_->waits_for_repair()) start_conditions_->on_started();
   if (env_.tell) tell(output);
   if (!checker_->distrusts(self_)) checker_->effects().server_stepped(self_, output);
   for (const step::Executed& executed : output.executed) {

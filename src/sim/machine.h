@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "replica/epoch/start_conditions.h"
 #include "replica/heavy_keys.h"
 #include "replica/server.h"
 #include "sim/adversary.h"
@@ -105,12 +106,15 @@ class Machine {
   // another one.
   void back_up() { backup_ = disk_.image(); }
   void wipe() {
-    disk_.replace({});
+    replace_disk({});
     expected_rules_ = Rules::oldest();
   }
-  void replace_disk(Disk::Image image) { disk_.replace(std::move(image)); }
-  void restore() { disk_.replace(backup_); }
-  // Until the server has recorded it, each start says that the disk is a backup.
+  void replace_disk(Disk::Image image) {
+    disk_.replace(std::move(image));
+    start_conditions_.reset();
+  }
+  void restore() { replace_disk(backup_); }
+  // Each new process says that the disk is a backup, until one crashes that has voted.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
   void damage(Random& random) { disk_.damage(random); }
   void lose_share() { share_file() = env_.keys.stray_share(site_key(), self_.server); }
@@ -220,6 +224,7 @@ class Machine {
   std::uint64_t runs_ = 0;
   Rules expected_rules_ = Rules::oldest();
   bool is_declared_restored_ = false;
+  std::optional<replica::StartConditions> start_conditions_;  // for as long as its process lives
   bool has_rotted_ = false;
   std::shared_ptr<replica::ProcessMemory> memory_;
   bool abandoned_ = false;  // a step of this run, so that it takes no further one

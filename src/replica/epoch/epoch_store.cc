@@ -71,17 +71,6 @@ void pass_state_on(const step::layout::Stored& stored, Sequence start, storage::
   }
 }
 
-Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain) {
-  const auto pairs = store.scan(kWitnessedPrefix);
-  if (!pairs) return pairs.error();
-  return std::ranges::any_of(*pairs, [&chain](const std::pair<Bytes, Bytes>& pair) {
-    if (pair.first.size() != witnessed_key(0).size()) return false;
-    const std::size_t next = std::size_t{read_u32(pair.first, kWitnessedPrefix.size())} + 1;
-    return next < chain.epochs().size() &&
-           chain.epochs()[next]->link.end().change_digest() == pair.second;
-  });
-}
-
 // A server that is sure of its memory starts as after a restart, and any other as on an empty disk.
 // A store that has witnessed no change may have begun empty when its epoch was long over. Peers
 // that were rebuilt with it then made it sure, although it has forgotten its votes in a later
@@ -111,6 +100,31 @@ void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBat
 
 void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteBatch& batch) {
   batch.puts.emplace_back(witnessed_key(epoch), Bytes(change_digest));
+}
+
+Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain) {
+  const auto pairs = store.scan(kWitnessedPrefix);
+  if (!pairs) return pairs.error();
+  return std::ranges::any_of(*pairs, [&chain](const std::pair<Bytes, Bytes>& pair) {
+    if (pair.first.size() != witnessed_key(0).size()) return false;
+    const std::size_t next = std::size_t{read_u32(pair.first, kWitnessedPrefix.size())} + 1;
+    return next < chain.epochs().size() &&
+           chain.epochs()[next]->link.end().change_digest() == pair.second;
+  });
+}
+
+Status forget_witnessed(storage::Store& store) {
+  const auto pairs = store.scan(kWitnessedPrefix);
+  if (!pairs) return pairs.error();
+  storage::WriteBatch batch;
+  for (const auto& [key, value] : *pairs) batch.puts.emplace_back(key, std::nullopt);
+  return batch.empty() ? Status() : store.write(batch, true);
+}
+
+Result<bool> starts_without_doubt(const storage::Store& store) {
+  const auto stored = step::layout::load(store);
+  if (!stored) return stored.error();
+  return stored->own_life && !stored->start;
 }
 
 Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain first) {

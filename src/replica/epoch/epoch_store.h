@@ -13,6 +13,11 @@ void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBat
 // Notes that the server runs while the change with this digest is pending in `epoch`. If the change
 // comes into force, the store therefore did not begin after the end of that epoch.
 void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteBatch& batch);
+Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain);
+Status forget_witnessed(storage::Store& store);  // in a synced write
+
+// Whether the store has a run on record, and no reason to wait at its start.
+Result<bool> starts_without_doubt(const storage::Store& store);
 
 // The chain up to the epoch that the store's log and snapshot belong to. `first` has no links.
 Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain first);

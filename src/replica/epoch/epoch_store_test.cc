@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "epochs/testing/changing_cluster.h"
+#include "replica/epoch/start_conditions.h"
 #include "state/page_keys.h"
 #include "step/store_layout.h"
 #include "storage/testing/memory_store.h"
@@ -118,6 +119,53 @@ TEST_F(EpochStore, StaysInDoubtUntilItHasWitnessedAChangeThatCameIntoForce) {
   replace({0, 1});  // It misses this one.
   EXPECT_EQ(enter(cluster_.chain()), 3U);
   EXPECT_TRUE(stored().own_life);
+}
+
+TEST_F(EpochStore, ARestoreIsDeclaredUntilAServerHasStarted) {
+  StartConditions conditions(/*is_restored=*/true);
+  Server::Options options;
+  for (const bool is_declared : {true, true, false}) {
+    if (!is_declared) conditions.on_started();
+    ASSERT_TRUE(conditions.enter(store_, first_, self_));
+    conditions.apply_to(options);
+    EXPECT_EQ(options.restored, is_declared);
+  }
+}
+
+TEST_F(EpochStore, ABackupThatEndsItsWaitInAnOldEpochIsInDoubtInTheNewest) {
+  replace({0, 1});
+  witness_last_change();
+  StartConditions conditions(/*is_restored=*/true);
+  ASSERT_TRUE(conditions.enter(store_, cluster_.chain(), self_));
+  conditions.on_started();
+  become_sure();
+  replace({0, 1});
+  ASSERT_TRUE(conditions.enter(store_, cluster_.chain(), self_));
+  EXPECT_FALSE(stored().own_life);
+}
+
+TEST_F(EpochStore, RecoveryIsStrictUntilTheProcessHasEndedItsWait) {
+  ClusterConfig config = first_.current().config;
+  config.strict_recovery = true;
+  const epochs::Chain strict(config, first_.current().keys);
+  StartConditions conditions;
+  const auto is_strict = [&] {
+    EXPECT_TRUE(conditions.enter(store_, strict, self_));
+    Server::Options options;
+    options.config = config;
+    conditions.apply_to(options);
+    return options.config.strict_recovery;
+  };
+  become_sure();
+  EXPECT_TRUE(is_strict());
+  conditions.on_started();
+  storage::WriteBatch batch;
+  step::layout::put_start({}, batch);
+  write(batch);
+  EXPECT_TRUE(is_strict());
+  step::layout::erase_start(batch);
+  write(batch);
+  EXPECT_FALSE(is_strict());
 }
 
 TEST_F(EpochStore, RefusesAChainFileThatDisagreesWithIt) {
