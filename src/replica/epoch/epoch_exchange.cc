@@ -306,6 +306,28 @@ void EpochExchange::form_link() {
 
 // --- answers
 
+// An unknown key gets no links. A removed member gets them up to the one that removes it. If it has
+// those, it gets the proof that their last epoch is over, without the next configuration.
+wire::EpochReply EpochExchange::links_for(const Bytes& asker,
+                                          const wire::EpochRequest& request) const {
+  const auto seat = newest_.seat_of(asker);
+  const bool is_known = seat || takes_part(asker) || chain_.current().keys->is_client(asker);
+  wire::EpochReply reply = newest_.answer(is_known ? request : newest_.request());
+  if (!seat || seat->is_current) return reply;
+  const std::uint32_t last = seat->epoch->number + 1;
+  const std::uint32_t allowed = last - std::min(last, request.epoch());
+  while (std::cmp_greater(reply.links_size(), allowed)) reply.mutable_links()->RemoveLast();
+  if (request.epoch() != last || last == newest_.current().number) return reply;
+  probe<"removed server is refused a later configuration">();
+  const wire::EpochLink& next = newest_.epochs()[last + 1]->link;
+  wire::EpochLink& proof = *reply.add_links();
+  *proof.mutable_end() = next.end();
+  for (const wire::KeySignature& vote : next.votes()) {
+    if (newest_.epochs()[last]->has_member(vote.key())) *proof.add_votes() = vote;
+  }
+  return reply;
+}
+
 wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequest& request) {
   if (request.has_vote()) take_vote(asker, request.vote());
   if (!request.links().empty()) take_offer(request);
@@ -313,10 +335,8 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   if (request.epoch() > newest_.current().number) {
     if (const auto ahead = chain_.current().keys->find_server(asker)) on_other_epoch(*ahead);
   }
+  wire::EpochReply reply = links_for(asker, request);
   const bool is_trusted = takes_part(asker) || chain_.current().keys->is_client(asker);
-  // An unknown key learns only the number of the epoch.
-  const bool is_known = is_trusted || newest_.seat_of(asker);
-  wire::EpochReply reply = newest_.answer(is_known ? request : newest_.request());
   if (!is_trusted) return reply;
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
   const epochs::Epoch& now = chain_.current();

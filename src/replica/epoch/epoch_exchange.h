@@ -70,6 +70,7 @@ class EpochExchange {
   std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
   void vote_with_executors(const wire::EpochEnd& end);
   void form_link();
+  wire::EpochReply links_for(const Bytes& asker, const wire::EpochRequest& request) const;
   void name_members();
 
   const epochs::Chain chain_;

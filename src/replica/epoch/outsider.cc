@@ -7,12 +7,29 @@
 #include "common/probe.h"
 #include "step/store_layout.h"
 #include "wire/sessions.h"
+#include "wire/signing.h"
 
 namespace steward::replica {
 namespace {
 
 // They are a second apart. Clients that know only removed servers reconnect in that time.
 constexpr std::uint64_t kPollsBeforeRetiring = 5;
+
+// Whether a quorum of the chain's last epoch has voted for its end, and so has had the chain. It
+// stops at the first wrong vote, so a forgery costs at most one verification for each member.
+bool shows_end_of(const epochs::Chain& chain, const wire::EpochLink& proof) {
+  const epochs::Epoch& last = chain.current();
+  if (proof.end().epoch_id() != last.id()) return false;
+  const Bytes statement = wire::end_statement(chain.cluster_id(), proof.end());
+  std::set<Bytes> voters;
+  for (const wire::KeySignature& vote : proof.votes()) {
+    if (!last.has_member(vote.key()) || !voters.insert(vote.key()).second ||
+        !last.keys->signatures->verify(vote.key(), statement, vote.signature())) {
+      return false;
+    }
+  }
+  return last.is_quorum(voters);
+}
 
 }  // namespace
 
@@ -98,6 +115,9 @@ void Outsider::add_readiness(Sequence /*mark*/, wire::EpochReply& reply) {
 
 void Outsider::on_reply(const Bytes& source, const wire::EpochReply& reply) {
   if (reply.epoch() >= epoch().number) arrived_.insert(source);
+  if (is_removed_ && !is_epoch_over_ && !reply.links().empty()) {
+    is_epoch_over_ = shows_end_of(exchange_.chain(), reply.links(0));
+  }
   if (!is_removed_ && reply.epoch() == epoch().number) take_page(reply.page());
   exchange_.on_reply(source, reply);
 }
@@ -126,6 +146,7 @@ void Outsider::on_timer(step::TimerClass timer) {
 
 // An executor leaves the other sites to its trusted nodes.
 bool Outsider::has_passed_chain_on() const {
+  if (is_epoch_over_) return true;
   const epochs::Member& self = exchange_.self();
   if (self.role != epochs::Role::kExecutor) return epoch().is_quorum(arrived_);
   const epochs::Epoch& last = exchange_.within_reach();

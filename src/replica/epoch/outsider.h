@@ -52,6 +52,7 @@ class Outsider : public Server {
   step::Outbox box_;
   EpochExchange exchange_;
   std::set<Bytes> arrived_;  // in the current epoch
+  bool is_epoch_over_ = false;
   std::uint64_t polls_ = 0;
 };
 
