@@ -76,6 +76,12 @@ Status ChainFiles::save(const epochs::Chain& chain) const {
   return saved || save_in_key_folder(key_folder, chain) ? Status() : saved;
 }
 
+std::string ChainFiles::path() const {
+  std::error_code ignored;
+  const bool is_beside = std::filesystem::exists(chain_path(cluster_file), ignored);
+  return chain_path(is_beside ? cluster_file : key_folder + kInKeyFolder);
+}
+
 Status save_in_key_folder(const std::string& folder, const epochs::Chain& chain) {
   return save_chain(folder + kInKeyFolder, chain);
 }

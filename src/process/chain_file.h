@@ -27,6 +27,7 @@ struct ChainFiles {
 
   Status extend(epochs::Chain& chain) const;  // from both
   Status save(const epochs::Chain& chain) const;
+  std::string path() const;  // of the file that `save` writes
 };
 Status save_in_key_folder(const std::string& folder, const epochs::Chain& chain);
 

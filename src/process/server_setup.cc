@@ -340,6 +340,8 @@ class Process {
     if (const Status saved = ChainFiles{flags_.cluster, own_.folder}.save(own_.chain); !saved) {
       log::warning("{}; copy that file here from an operator's machine", saved.error().message);
     }
+    // A backup of the key folder then contains the chain. The folder may be read-only.
+    (void)save_in_key_folder(own_.folder, own_.chain);
     if (Status taken = take_seat(flags_, own_, unlock_, *options); !taken) return taken.error();
     if (Status opened = open_endpoint(); !opened) return opened.error();
     role_.equip(*options);

@@ -33,6 +33,10 @@ class ChangeReport {
     json_["instructions"] = instructions;
     for (const std::string& line : instructions) say(line);
   }
+  void add_instruction(const std::string& instruction) {
+    json_["instructions"].push_back(instruction);
+    say(instruction);
+  }
   int end(const char* state, const std::string& sentence) {
     json_["state"] = state;
     say(sentence);
@@ -187,6 +191,9 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
     deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
   if (Status done = run.bring_into_force(*proposal, deadline); !done)
     return report.fail(done.error());
+  const auto instruction =
+      instruction_after_growth(run.chain(), proposal->next->number, run.own().files.path());
+  if (instruction) report.add_instruction(*instruction);
   return report.end("in force", fmt::format("Epoch {} is in force.", proposal->next->number));
 }
 
