@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
 #include "epochs/safety.h"
 #include "wire/signing.h"
 
@@ -89,7 +90,11 @@ const crypto::SiteKeys* Draft::unchanged_keys_of(SiteId site) const {
   const bool is_same = keys.servers == members_[site].servers &&
                        keys.site->threshold() == threshold_for(config_.sites[site]) &&
                        site_scheme(now_.config, *before) == site_scheme(config_, site);
-  return is_same ? &keys : nullptr;
+  if (!is_same) return nullptr;
+  const RenewedShares shares = shares_.contains(*before) ? shares_.at(*before) : RenewedShares();
+  if (!why_key_must_change(now_, *before, config_.wide, absent_, shares)) return &keys;
+  probe<"site gets a new key because of renewals">();
+  return nullptr;
 }
 
 Result<wire::Configuration> Draft::finish(const MakeKey& make_key) const {

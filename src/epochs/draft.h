@@ -2,12 +2,15 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "crypto/signature.h"
 #include "epochs/chain.h"
+#include "epochs/kept_key.h"
 
 namespace steward::epochs {
 
@@ -37,7 +40,12 @@ class Draft {
   void add_client(const std::string& name, const Bytes& key, wire::ClientRole role);
   Status set_role(const std::string& name, wire::ClientRole role);
 
-  // A site gets a new key if its servers, its threshold or its scheme have changed.
+  // What decides whether a site can keep its key (kept_key.h). `site` is its number in `now`.
+  void set_shares(SiteId site, RenewedShares shares) { shares_[site] = shares; }
+  void set_absent(std::set<Bytes> members) { absent_ = std::move(members); }
+
+  // A site gets a new key if its servers, its threshold or its scheme have changed, or if it could
+  // not go on signing with the shares of its present key.
   Result<wire::Configuration> finish(const MakeKey& make_key) const;
 
  private:
@@ -59,6 +67,8 @@ class Draft {
   ClusterConfig config_;
   std::vector<SiteMembers> members_;  // their keys, by site
   wire::Configuration listed_;        // only for its clients
+  std::map<SiteId, RenewedShares> shares_;
+  std::set<Bytes> absent_;
 };
 
 // A withdrawal if `next` is null. `last_serial` is that of the cluster's ChangePage.

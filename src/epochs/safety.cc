@@ -146,6 +146,15 @@ Tolerance tolerance_of(const Epoch& epoch, const std::set<Bytes>& absent) {
   return tolerance;
 }
 
+Status check_kept_key(const Epoch& now, SiteId site, const Proposal& proposal,
+                      RenewedShares shares) {
+  const Epoch& next = *proposal.next;
+  const auto reason = why_key_must_change(now, site, next.config.wide, proposal.absent, shares);
+  if (!reason || !keeps_key(now, site, next)) return {};
+  return bad_input("site '" + now.config.sites[site].name + "' needs a new key, because " +
+                   *reason + ": withdraw the change, and make it again with --out");
+}
+
 Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& now = chain.current();
   const Epoch& next = *proposal.next;
@@ -156,6 +165,9 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {
     Status status = check_site_key(chain, next.config.sites[site], next.keys->sites[site]);
     if (!status) return status;
+  }
+  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
+    if (Status status = check_kept_key(now, site, proposal, {}); !status) return status;
   }
   return check_absent(proposal);
 }

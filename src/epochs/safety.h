@@ -7,11 +7,16 @@
 #include <vector>
 
 #include "epochs/chain.h"
+#include "epochs/kept_key.h"
 
 namespace steward::epochs {
 
 // The error says why not, and what to do instead.
 Status check_safety(const Chain& chain, const Proposal& proposal);
+
+// Fails if the change keeps the key of `site`, a site of the epoch `now`, and must not.
+Status check_kept_key(const Epoch& now, SiteId site, const Proposal& proposal,
+                      RenewedShares shares);
 
 // How many more faults a configuration tolerates while some members are absent.
 struct Tolerance {

@@ -67,13 +67,21 @@ DrawnChange resize_site(const World& world, SiteId site) {
           }};
 }
 
+// The Steward protocol refuses two settings, which return with any other protocol.
+void set_wide_protocol(ClusterConfig& config, WideProtocol wide, const ClusterConfig& first) {
+  const bool is_integrated = wide == WideProtocol::kSteward;
+  config.wide = wide;
+  config.crypto.refresh_interval = is_integrated ? Duration(0) : first.crypto.refresh_interval;
+  config.timeouts.wide_view_change = is_integrated ? Duration(0) : first.timeouts.wide_view_change;
+}
+
 DrawnChange add_or_remove_site(const World& world, SiteId like) {
   const ClusterConfig& first = world.config();
   const auto added = static_cast<SiteId>(first.sites.size());
   if (world.chain().current().config.sites.size() > added) {
-    return {"remove a site", [added, wide = first.wide](Draft& draft, const NewKey&) {
+    return {"remove a site", [added, &first](Draft& draft, const NewKey&) {
               draft.remove_site(added);
-              draft.config().wide = wide;
+              set_wide_protocol(draft.config(), first.wide, first);
             }};
   }
   return {"add a site", [model = first.sites[like]](Draft& draft, const NewKey& new_key) {
@@ -87,10 +95,12 @@ DrawnChange add_or_remove_site(const World& world, SiteId like) {
           }};
 }
 
-DrawnChange change_wide_protocol(Random& random) {
+DrawnChange change_wide_protocol(const World& world, Random& random) {
   const auto wide = static_cast<WideProtocol>(random.below(3));
   return {fmt::format("change to wide {}", to_string(wide)),
-          [wide](Draft& draft, const NewKey&) { draft.config().wide = wide; }};
+          [wide, &first = world.config()](Draft& draft, const NewKey&) {
+            set_wide_protocol(draft.config(), wide, first);
+          }};
 }
 
 }  // namespace
@@ -104,7 +114,10 @@ DrawnChange draw_change(const World& world, Random& random) {
   if (kind < 2 && may_change_site) return replace_server(world, site, random);
   if (kind == 2 && may_change_site) return resize_site(world, site);
   if (kind == 3 || kind == 4) return add_or_remove_site(world, site);
-  if (kind == 5 && !world.has_lying_site()) return change_wide_protocol(random);
+  const bool renews = world.config().crypto.refresh_interval != Duration(0);
+  if ((kind == 5 || (kind == 7 && renews)) && !world.has_lying_site()) {
+    return change_wide_protocol(world, random);
+  }
   return kind == 6 ? add_client(world) : change_settings(random);
 }
 

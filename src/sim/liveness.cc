@@ -173,6 +173,8 @@ void run_until_epoch(World& world, std::uint32_t epoch) {
 }  // namespace
 
 void demand_share_recovery(World& world, ServerId server, Duration bound) {
+  // A change may have led to the Steward protocol, which neither renews nor recovers shares.
+  if (world.chain().current().config.wide == WideProtocol::kSteward) return;
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});

@@ -67,21 +67,40 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
 }
 
 void Reconfigurer::begin(const Edit& edit) {
-  epochs::Draft draft(world_.chain().current());
+  drafted_from_ = world_.chain().epochs().back();
+  epochs::Draft& draft = draft_.emplace(*drafted_from_);
   new_keys_.clear();
+  site_keys_.clear();
   edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
   assign_addresses(draft.config());
-  auto next = draft.finish([this](const ClusterConfig& config, SiteId site, const auto&) {
-    return world_.keys().new_site_key(config, site);
-  });
-  if (!next) return;
-  next_ = std::move(*next);
+  const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
+  if (!overlooks_renewals_ && !(draws_ && renews && random_.below(4) == 0)) survey_shares();
   if (auto proposal = make_proposal({})) propose(std::move(*proposal));
 }
 
-std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes>& absent) const {
+void Reconfigurer::survey_shares() {
+  std::map<SiteId, epochs::RenewedShares> sites;
+  for (const epochs::Member& member : drafted_from_->members()) {
+    Machine& host = world_.host(member.key);
+    if (!host.running() || host.is_corrupt() || host.epoch() != drafted_from_->number) continue;
+    const auto said = epochs::RenewedShares::in(host.server().status(),
+                                                *drafted_from_->keys->sites[member.id.site].site);
+    sites[member.id.site].differ_from_dealt |= said.differ_from_dealt;
+    sites[member.id.site].have_deals |= said.have_deals;
+  }
+  for (const auto& [site, shares] : sites) draft_->set_shares(site, shares);
+}
+
+std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes>& absent) {
   const epochs::Chain& chain = world_.chain();
-  Bytes change = epochs::encode_change(chain, serial_, &next_, absent);
+  draft_->set_absent(absent);
+  const auto next = draft_->finish([this](const ClusterConfig& config, SiteId site, const auto&) {
+    crypto::SitePublicKeyPtr& key = site_keys_[site];
+    if (!key) key = world_.keys().new_site_key(config, site).value();
+    return Result<crypto::SitePublicKeyPtr>(key);
+  });
+  if (!next) return std::nullopt;
+  Bytes change = epochs::encode_change(chain, serial_, &*next, absent);
   auto proposal =
       chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[site_]));
   if (!proposal || !epochs::check_safety(chain, *proposal)) return std::nullopt;
@@ -167,6 +186,7 @@ void Reconfigurer::give_up() {
   for (const epochs::Progress::Waiting& one : progress_.waiting) {
     if (world_.chain().current().has_member(one.member.key)) absent.insert(one.member.key);
   }
+  if (!overlooks_renewals_) survey_shares();
   auto again = has_stopped_ || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
   if (again) {
     probe<"change lists a member as absent">();

@@ -33,6 +33,8 @@ class Reconfigurer {
   // It begins no further change, and withdraws one that is not finished yet.
   void stop() { has_stopped_ = true; }
   void resume() { has_stopped_ = false; }
+  // It drafts changes as if no site had renewed its shares, so the members have to refuse them.
+  void overlook_renewals(bool on) { overlooks_renewals_ = on; }
   void set_patience(Duration patience) { patience_ = patience; }
 
   bool is_idle() const { return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_); }
@@ -45,7 +47,8 @@ class Reconfigurer {
   void tick();
   void order(const wire::ChangeStep& step, Then then);
   void begin(const Edit& edit);
-  std::optional<epochs::Proposal> make_proposal(const std::set<Bytes>& absent) const;
+  void survey_shares();
+  std::optional<epochs::Proposal> make_proposal(const std::set<Bytes>& absent);
   void propose(epochs::Proposal proposal);
   void follow(const wire::ChangeResult& result, Sequence position);
   void go_on();
@@ -59,10 +62,13 @@ class Reconfigurer {
   std::deque<Edit> edits_;
   bool draws_ = false;
   bool has_stopped_ = false;
+  bool overlooks_renewals_ = false;
   Duration patience_ = 3s;
   Phase phase_ = Phase::kIdle;
   std::uint64_t serial_ = 0;  // the cluster's
-  wire::Configuration next_;
+  epochs::EpochPtr drafted_from_;
+  std::optional<epochs::Draft> draft_;
+  std::map<SiteId, crypto::SitePublicKeyPtr> site_keys_;  // that were dealt for the draft
   std::vector<std::shared_ptr<const crypto::Signer>> new_keys_;
   std::optional<epochs::Proposal> proposal_;
   Duration proposed_at_{0};

@@ -238,7 +238,7 @@ void Node::on_question(step::ConnectionId connection, const verify::EpochAsked& 
   if (!asker || asked.request.has_part()) return;
   wire::EpochReply reply = exchange_.answer(asker->key, asked.request);
   if (asked.request.ready_at() > 0 && epoch_.keys->is_operator(asker->key)) {
-    *reply.mutable_readiness() = exchange_.readiness({}, replica::obstacle_in(status()));
+    *reply.mutable_readiness() = exchange_.readiness({}, exchange_.obstacle_in(status()));
   }
   exchange_.routes().answer(*asker, std::move(reply));
 }

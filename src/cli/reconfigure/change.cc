@@ -119,8 +119,8 @@ Error with_remedy(Error invalid) {
   return invalid;
 }
 
-Result<std::set<Bytes>> absent_members(const ChangeFlags& flags, const ChangeRun& run,
-                                       const wire::Configuration& next) {
+// The members of the current epoch that are silent, or that --absent names.
+Result<std::set<Bytes>> members_away(const ChangeFlags& flags, const ChangeRun& run) {
   std::set<Bytes> away = run.silent();
   const std::vector<epochs::Member> members = run.chain().current().members();
   for (const std::string& name : flags.absent) {
@@ -131,6 +131,10 @@ Result<std::set<Bytes>> absent_members(const ChangeFlags& flags, const ChangeRun
     }
     away.insert(member->key);
   }
+  return away;
+}
+
+std::set<Bytes> absent_members(const std::set<Bytes>& away, const wire::Configuration& next) {
   std::set<Bytes> absent;
   for (const wire::KeysOfSite& site : next.sites()) {
     for (const auto* keys : {&site.servers(), &site.executors()}) {
@@ -151,13 +155,17 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   if (keys.has_unused_keys())
     return bad_input("--public-key is given more often than it is needed");
   if (Status set = apply_settings(flags.settings, draft); !set) return set.error();
+  const auto away = members_away(flags, run);
+  if (!away) return away.error();
+  draft.set_absent(*away);
+  for (SiteId site = 0; site < chain.current().config.sites.size(); ++site) {
+    draft.set_shares(site, run.shares_of(site));
+  }
   const auto next = draft.finish([&keys](const auto& config, SiteId site, const auto& servers) {
     return keys.site_key(config, site, servers);
   });
   if (!next) return with_remedy(next.error());
-  const auto absent = absent_members(flags, run, *next);
-  if (!absent) return absent.error();
-  Bytes change = epochs::encode_change(chain, last_serial, &*next, *absent);
+  Bytes change = epochs::encode_change(chain, last_serial, &*next, absent_members(*away, *next));
   auto proposal = chain.read(epochs::sign_change(chain, std::move(change), *run.own().signer));
   if (!proposal) return proposal;
   if (Status safe = epochs::check_safety(chain, *proposal); !safe) return safe.error();
@@ -197,6 +205,17 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
   return report.end("in force", fmt::format("Epoch {} is in force.", proposal->next->number));
 }
 
+void explain_new_keys(const ChangeRun& run, const epochs::Proposal& proposal) {
+  const epochs::Epoch& now = run.chain().current();
+  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
+    const std::string& name = now.config.sites[site].name;
+    const auto reason = epochs::why_key_must_change(now, site, proposal.next->config.wide,
+                                                    proposal.absent, run.shares_of(site));
+    if (!reason || !epochs::find_site(proposal.next->config, name)) continue;
+    process::remark("site {} needs a new key, because {}\n", name, *reason);
+  }
+}
+
 // A dry run orders nothing.
 Result<wire::ChangePage> read_page(const ChangeFlags& flags, ChangeRun& run) {
   auto page = run.look();
@@ -232,6 +251,7 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, Cha
   NewKeys keys(flags.public_keys, flags.dry_run);
   const auto proposal = draft_change(flags, edit, run, page->serial(), keys);
   if (!proposal) return report.fail(proposal.error());
+  explain_new_keys(run, *proposal);
   report.describe(run.chain().current(), *proposal, run.silent());
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
   if (keys.has_files(run.chain(), *proposal) && flags.out.empty()) {

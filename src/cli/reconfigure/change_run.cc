@@ -73,6 +73,7 @@ Result<SiteId> ChangeRun::survey() {
       continue;
     }
     answering.insert(member.key);
+    make_presentable(now.config, member.id, statuses_[member.id] = answer->second.status_reply());
     if (Rules(answer->second.status_reply().rules()).has(Feature::kReconfiguration)) {
       raised.insert(member.key);
     }
@@ -87,6 +88,20 @@ Result<SiteId> ChangeRun::survey() {
                                  Rules::first_with(Feature::kReconfiguration).number()));
   }
   return static_cast<SiteId>(std::ranges::min_element(missing) - missing.begin());
+}
+
+epochs::RenewedShares ChangeRun::shares_of(SiteId site) const {
+  const epochs::Epoch& now = chain().current();
+  std::uint32_t renewed = 0;
+  std::uint32_t with_deals = 0;
+  for (const auto& [id, status] : statuses_) {
+    if (id.site != site) continue;
+    const auto said = epochs::RenewedShares::in(status, *now.keys->sites[site].site);
+    renewed += said.differ_from_dealt ? 1U : 0U;
+    with_deals += said.have_deals ? 1U : 0U;
+  }
+  const std::uint32_t enough = now.config.sites[site].quorums().one_correct();
+  return {renewed >= enough, with_deals >= enough};
 }
 
 Result<wire::ChangePage> ChangeRun::look() {

@@ -11,6 +11,8 @@
 #include <string>
 
 #include "cli/client/site_client.h"
+#include "cli/client/witnesses.h"
+#include "epochs/kept_key.h"
 #include "epochs/progress.h"
 #include "process/member_poll.h"
 
@@ -27,6 +29,9 @@ class ChangeRun {
   const epochs::Chain& chain() const { return own_.chain; }
   // The members of the current epoch that did not answer or did not vote when it was opened.
   const std::set<Bytes>& silent() const { return silent_; }
+
+  // What a correct server of this site said about its shares at that time.
+  epochs::RenewedShares shares_of(SiteId site) const;
 
   // The page as a correct member shows it, without ordering anything. It fails if the members run
   // with another cluster file, because a change would replace theirs unnoticed.
@@ -55,6 +60,7 @@ class ChangeRun {
   process::OwnClient own_;
   process::MemberPoll poll_;
   std::unique_ptr<SiteClient> client_;
+  Statuses statuses_;  // when it was opened
   std::set<Bytes> silent_;
   std::uint32_t rules_ = 0;             // the cluster version at the last step
   std::map<Bytes, std::string> shown_;  // why each member was last said to be waited for

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "epochs/kept_key.h"
 #include "epochs/safety.h"
 #include "replica/epoch/epoch_store.h"
 #include "wire/signing.h"
@@ -24,18 +25,6 @@ bool is_same_end(const wire::EpochEnd& one, const wire::EpochEnd& other) {
 }
 
 }  // namespace
-
-std::string obstacle_in(const wire::StatusReply& status) {
-  if (!status.silent().empty()) return status.silent();
-  if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
-  if (status.fork().sites_size() > 0) return "holds another state than some other site";
-  const std::string& phase = status.refresh_phase();
-  const bool is_renewing = !phase.empty() && phase != "idle" && phase != "paused";
-  if (is_renewing || status.own_share_epoch() != status.share_epoch()) {
-    return "waits for a renewed key share";
-  }
-  return {};
-}
 
 EpochExchange::EpochExchange(epochs::Chain chain, epochs::Member self,
                              std::shared_ptr<const crypto::Signer> signer, step::Outbox& box)
@@ -198,6 +187,26 @@ void EpochExchange::follow(const wire::ChangePage& page) {
   name_members();
   if (is_asking_) ask_soon();
   form_link();
+}
+
+std::string EpochExchange::obstacle_in(const wire::StatusReply& status) const {
+  if (!status.silent().empty()) return status.silent();
+  if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
+  if (status.fork().sites_size() > 0) return "holds another state than some other site";
+  const epochs::Epoch& now = chain_.current();
+  const SiteId site = self_.id.site;
+  // The present share does not matter if the site gets a new key.
+  if (!proposal_ || !epochs::keeps_key(now, site, *proposal_->next)) return {};
+  const std::string& phase = status.refresh_phase();
+  const bool is_renewing = !phase.empty() && phase != "idle" && phase != "paused";
+  if (is_renewing || status.own_share_epoch() != status.share_epoch()) {
+    return "waits for a renewed key share";
+  }
+  const auto shares = epochs::RenewedShares::in(status, *now.keys->sites[site].site);
+  const Status can_sign = epochs::check_kept_key(now, site, *proposal_, shares);
+  if (can_sign) return {};
+  probe<"member refuses to keep a renewed key">();
+  return "refuses the change: " + can_sign.error().message;
 }
 
 wire::Readiness EpochExchange::readiness(const wire::SharedState& state,

@@ -49,6 +49,9 @@ class EpochExchange {
   void vote(const wire::EpochEnd& end);
   // The end for which a quorum of the current epoch has voted.
   std::optional<wire::EpochEnd> agreed_end() const;
+  // Why this member, which has this status, could not vote and sign in the next epoch. Empty if
+  // it could.
+  std::string obstacle_in(const wire::StatusReply& status) const;
   // Why the pending change cannot come into force, or this member's signature that it is ready.
   // `obstacle` is empty unless the caller knows of a reason.
   wire::Readiness readiness(const wire::SharedState& state, const std::string& obstacle = {}) const;
@@ -92,8 +95,5 @@ class EpochExchange {
   std::size_t turn_ = 0;
   std::uint32_t ticks_since_link_ = 0;
 };
-
-// Why a member with this status could not take part in the next epoch. Empty if it could.
-std::string obstacle_in(const wire::StatusReply& status);
 
 }  // namespace steward::replica

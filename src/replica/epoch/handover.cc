@@ -62,7 +62,7 @@ void Handover::on_request(step::ConnectionId connection, const verify::EpochAske
 wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
                                     const wire::StatusReply& status) const {
   const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
-  const std::string obstacle = obstacle_in(status);
+  const std::string obstacle = exchange_.obstacle_in(status);
   if (state != reply.offers().end()) return exchange_.readiness(*state, obstacle);
   return exchange_.readiness({}, obstacle.empty() ? "has not caught up with the others" : obstacle);
 }
