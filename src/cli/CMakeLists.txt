@@ -17,7 +17,8 @@ add_library(steward_verbs OBJECT
   snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
-  status/recovery_status.cc status/status.cc status/stored.cc)
+  status/recovery_status.cc status/status.cc status/stored.cc
+  cluster/stopped_cluster.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
@@ -54,6 +55,7 @@ steward_test(cli
     snapshot/certificate_test.cc status/health.cc status/health_test.cc
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
+    cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)
 if(STEWARD_TESTS)

@@ -72,6 +72,7 @@ cluster_test(wide_pbft ci ALONE)
 
 cluster_test(alerts soak)
 cluster_test(clients soak ALONE)
+cluster_test(cut_off_site soak)
 cluster_test(failover soak ALONE)
 cluster_test(fairness soak ALONE)
 cluster_test(faults soak ALONE)

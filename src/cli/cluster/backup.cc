@@ -3,13 +3,19 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
+#include <system_error>
+#include <vector>
 
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
+#include "cli/cluster/stopped_cluster.h"
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "cli/snapshot/certificate.h"
 #include "cli/snapshot/snapshot.h"
 #include "gateway/resp.h"
 #include "process/exit_code.h"
@@ -136,6 +142,7 @@ struct BackupFlags {
   std::string snapshot;
   std::string verify;
   bool never_stale = false;
+  bool allow_stale = false;
 };
 
 Result<std::uint64_t> copy_all(Backup& backup, Result<std::int64_t> keys) {
@@ -150,31 +157,121 @@ SiteClientOptions client_of(const BackupFlags& flags) {
   return options;
 }
 
-Result<std::uint64_t> back_up_cluster(const ClusterConfig& config, const BackupFlags& flags) {
-  auto client = SiteClient::open(client_of(flags));
-  if (!client) return client.error();
-  const auto ask = [&client](const Bytes& payload, bool ordered) {
-    return ordered ? (*client)->submit(payload) : (*client)->query(payload);
-  };
-  Backup backup(ask, config.accountability.enabled);
-  auto keys = backup.count_keys(true);
-  const bool unordered = !keys && (keys.error().code == ErrorCode::kUnavailable ||
-                                   keys.error().code == ErrorCode::kUnknown);
-  if (!unordered || flags.never_stale) return copy_all(backup, std::move(keys));
-  keys = backup.count_keys(false);
-  if (!keys) {
-    const std::string remedy =
-        config.cross_site_answers
-            ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster file"
-            : "; too few servers of this site agree: try another --site";
-    return Error{keys.error().code, keys.error().message + remedy +
-                                        ", or stop a server and use --data with its directory"};
+struct Sighting {
+  Statuses statuses;
+  std::set<ServerId> refusing;  // Nothing listens on their ports.
+};
+
+Sighting look_at_servers(const ClusterConfig& config, const OperatorOptions& connection) {
+  wire::ClientMessage request;
+  request.mutable_status_request()->set_id(1);
+  const auto heard = ask_servers(connection, config, all_servers(config), request,
+                                 [](const auto& message) { return message.has_status_reply(); });
+  Sighting seen;
+  if (!heard) return seen;
+  for (const auto& [id, message] : heard->answers) seen.statuses[id] = message.status_reply();
+  const std::string refused = std::make_error_code(std::errc::connection_refused).message();
+  for (const auto& [id, reason] : heard->failures) {
+    if (reason == refused) seen.refusing.insert(id);
   }
-  process::remark(
-      "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
-      "copy may be stale: it may lack the newest writes\n");
-  return copy_all(backup, std::move(keys));
+  return seen;
 }
+
+// Copies a running cluster, through another site than the one that was named if it has to.
+class ClusterBackup {
+ public:
+  // Both outlive it.
+  ClusterBackup(const ClusterConfig& config, const BackupFlags& flags)
+      : config_(config), flags_(flags), named_(flags.client.site) {}
+
+  Result<std::uint64_t> run() {
+    const auto keys = begin(named_, /*ordered=*/true);
+    if (!has_timed_out(keys)) return copy(keys);
+    const Statuses statuses = look_at_servers(config_, flags_.client.connection).statuses;
+    const std::vector<SiteId> sites = most_advanced_first(statuses);
+    for (const SiteId site : sites) {
+      if (site == named_) continue;
+      process::remark("nothing was ordered in time; trying site {}\n", config_.sites[site].name);
+      if (const auto there = begin(site, /*ordered=*/true)) return copy(there);
+    }
+    return flags_.never_stale ? keys.error() : copy_stale(sites.front());
+  }
+
+ private:
+  static bool has_timed_out(const Result<std::int64_t>& keys) {
+    return !keys && (keys.error().code == ErrorCode::kUnavailable ||
+                     keys.error().code == ErrorCode::kUnknown);
+  }
+
+  // The named site, and those of which a server answers.
+  std::vector<SiteId> most_advanced_first(const Statuses& statuses) const {
+    std::vector<SiteId> sites = {named_};
+    for (const auto& [id, status] : statuses) {
+      if (std::ranges::count(sites, id.site) == 0) sites.push_back(id.site);
+    }
+    std::ranges::stable_sort(sites, std::greater(), [&](SiteId site) {
+      return reached(config_, statuses, site, &wire::StatusReply::sequence);
+    });
+    return sites;
+  }
+
+  // Connects to the site, and counts the keys. Where sites may lie, only the named one is trusted.
+  Result<std::int64_t> begin(SiteId site, bool ordered) {
+    SiteClientOptions options = client_of(flags_);
+    options.site = site;
+    auto backend = backend_of(options);
+    if (!backend) return backend.error();
+    backend->deadline = options.deadline;
+    backend->needs_several_sites = site != named_ && needs_several_sites(config_);
+    auto client = SiteClient::open(*std::move(backend));
+    if (!client) return client.error();
+    client_ = std::move(*client);
+    return backup_.count_keys(ordered);
+  }
+
+  Result<std::uint64_t> copy(const Result<std::int64_t>& keys) { return copy_all(backup_, keys); }
+
+  Result<std::uint64_t> copy_stale(SiteId most_advanced) {
+    auto keys = begin(most_advanced, /*ordered=*/false);
+    if (!keys && most_advanced != named_) keys = begin(named_, /*ordered=*/false);
+    if (!keys) {
+      const std::string remedy =
+          config_.cross_site_answers
+              ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster "
+                "file"
+              : "; too few servers of this site agree: try another --site";
+      return Error{keys.error().code, keys.error().message + remedy +
+                                          ", or stop a server and use --data with its directory"};
+    }
+    process::remark(
+        "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
+        "copy may be stale: it may lack the newest writes\n");
+    auto copied = copy(keys);
+    if (!copied || flags_.allow_stale || has_stopped()) return copied;
+    return Error{ErrorCode::kUnavailable,
+                 fmt::format("{} keys are copied, but the cluster may be taking writes that the "
+                             "copy lacks: run the backup where the other servers can be reached, "
+                             "or accept such a copy with --allow-stale",
+                             *copied)};
+  }
+
+  // An update of this backup has been waiting for at least twice the time that is asked for here.
+  bool has_stopped() const {
+    const auto own = own_client(flags_.client.connection);
+    const Sighting seen = look_at_servers(config_, flags_.client.connection);
+    return own && is_seen_stopped((*own)->chain.current(), seen.statuses, seen.refusing,
+                                  kPatienceWithOrdering / 2);
+  }
+
+  const ClusterConfig& config_;
+  const BackupFlags& flags_;
+  const SiteId named_;
+  std::unique_ptr<SiteClient> client_;
+  Backup backup_{[this](const Bytes& payload, bool ordered) {
+                   return ordered ? client_->submit(payload) : client_->query(payload);
+                 },
+                 config_.accountability.enabled};
+};
 
 Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const BackupFlags& flags) {
   const auto server = StoppedServer::open(config, flags.client.connection.keys, flags.data);
@@ -211,7 +308,7 @@ int run(const BackupFlags& flags) {
       flags.data.empty() ? current_config(connection) : load_cluster_config(connection.cluster);
   if (!config) return process::report(config.error());
   const auto copied =
-      flags.data.empty() ? back_up_cluster(*config, flags) : back_up_directory(*config, flags);
+      flags.data.empty() ? ClusterBackup(*config, flags).run() : back_up_directory(*config, flags);
   if (!copied) return process::report(copied.error());
   process::remark("{} keys are copied\n", *copied);
   return process::kExitOk;
@@ -233,11 +330,17 @@ void add_backup(process::Verb app, int& exit_code) {
       "are not of one moment if clients write meanwhile.\n"
       "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
       "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
-      "the backup warns and copies what f+1 servers agree on, which may be stale. It is\n"
-      "complete only if the exit code is 0.");
+      "the backup warns and copies what f+1 servers agree on, which may be stale. For\n"
+      "Redis commands it tries the other sites first, and it ends with exit code 2 if the\n"
+      "cluster may be taking writes that the copy lacks. Keep a backup only after exit\n"
+      "code 0.");
   add_site_client_options(verb, flags->client);
   const process::Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
                                                     "Fail if the cluster cannot order updates");
+  verb.add_flag("--allow-stale", flags->allow_stale,
+                "End with exit code 0 even if the cluster may be taking writes that the\n"
+                "copy lacks")
+      .excludes(never_stale);
   const process::Option data =
       verb.add_option("--data", flags->data,
                       "Copy from the data directory of a stopped server instead. The copy may\n"
