@@ -12,6 +12,7 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kOperatorTick = 100ms;
+constexpr Duration kPatienceWithSite = 5s;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
 constexpr std::uint64_t kTicksBetweenRaises = 40;
@@ -27,10 +28,7 @@ void assign_addresses(ClusterConfig& config) {
 
 }  // namespace
 
-Reconfigurer::Reconfigurer(World& world, SiteId site, Random random)
-    : world_(world), site_(site), random_(random) {
-  tick();
-}
+Reconfigurer::Reconfigurer(World& world, Random random) : world_(world), random_(random) { tick(); }
 
 void Reconfigurer::tick() {
   world_.after(kOperatorTick, [this] { tick(); });
@@ -56,14 +54,26 @@ void Reconfigurer::tick() {
 }
 
 // A step whose session has expired is ordered again, and the page shows what became of the first.
+// The command needs the same answer from F+1 sites, so the answer of a lying site alone is ignored.
 void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
   phase_ = Phase::kOrdering;
-  const auto done = [this, step, then = std::move(then)](const client::Completion& completion) {
+  const std::uint64_t attempt = ++attempt_;
+  const auto done = [this, step, then, attempt](const client::Completion& completion) {
+    if (attempt != attempt_ || world_.deceives_clients(site_)) return;
     wire::ChangeResult result;
     if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
+    ++attempt_;
     then(result, completion.sequence);
   };
   world_.clients(site_).reconfigure(step.SerializeAsString(), done);
+  const auto sites = static_cast<SiteId>(world_.config().sites.size());
+  if (sites == 1) return;
+  world_.after(kPatienceWithSite, [this, step, then = std::move(then), attempt, sites] {
+    if (attempt != attempt_) return;
+    probe<"operator tries another site">();
+    site_ = (site_ + 1) % sites;
+    order(step, then);
+  });
 }
 
 void Reconfigurer::begin(const Edit& edit) {
@@ -102,7 +112,7 @@ std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes
   if (!next) return std::nullopt;
   Bytes change = epochs::encode_change(chain, serial_, &*next, absent);
   auto proposal =
-      chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[site_]));
+      chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[0]));
   if (!proposal || !epochs::check_safety(chain, *proposal)) return std::nullopt;
   return std::move(*proposal);
 }
@@ -140,7 +150,8 @@ void Reconfigurer::go_on() {
       random_.below(8) == 0) {
     return finish(progress_.ready, true);
   }
-  if (draws_ && random_.below(kTicksBetweenRaises) == 0) return try_to_raise();
+  if (draws_ && random_.below(kTicksBetweenRaises) == 0 && !world_.deceives_clients(site_))
+    return try_to_raise();
   const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
   if (has_stopped_ || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
@@ -196,7 +207,7 @@ void Reconfigurer::give_up() {
   const epochs::Chain& chain = world_.chain();
   wire::ChangeStep step;
   *step.mutable_propose() = epochs::sign_change(
-      chain, epochs::encode_change(chain, serial_++, nullptr, {}), *world_.keys().clients[site_]);
+      chain, epochs::encode_change(chain, serial_++, nullptr, {}), *world_.keys().clients[0]);
   order(step, [this](const wire::ChangeResult& result, Sequence /*position*/) {
     if (result.page().has_pending())
       world_.checker().violation("operator: a withdrawal has failed");

@@ -25,8 +25,9 @@ class Reconfigurer {
   using NewKey = std::function<Bytes()>;
   using Edit = std::function<void(epochs::Draft&, const NewKey&)>;
 
-  // It is an operator of `site`. `world` outlives it.
-  Reconfigurer(World& world, SiteId site, Random random);
+  // It orders its steps through the first site, and moves on to the next site whenever it gets no
+  // answer that it could believe. `world` outlives it.
+  Reconfigurer(World& world, Random random);
 
   void change(Edit edit) { edits_.push_back(std::move(edit)); }
   void draw_changes(bool on) { draws_ = on; }  // whenever it has nothing else to do
@@ -57,7 +58,8 @@ class Reconfigurer {
   void give_up();
 
   World& world_;
-  const SiteId site_;
+  SiteId site_ = 0;
+  std::uint64_t attempt_ = 0;  // Only the answer to the latest attempt to order a step counts.
   Random random_;
   std::deque<Edit> edits_;
   bool draws_ = false;

@@ -21,9 +21,7 @@ constexpr Duration kRebuildTime = 1s;  // Messages to the lost machines are gone
 Reconfigurer& World::reconfigurer() {
   if (reconfigurer_) return *reconfigurer_;
   for (SiteId site = 0; site < clients_.size(); ++site) watch_epochs(site);
-  SiteId site = 0;
-  while (deceives_clients(site)) ++site;
-  reconfigurer_ = std::make_unique<Reconfigurer>(*this, site, random_.fork());
+  reconfigurer_ = std::make_unique<Reconfigurer>(*this, random_.fork());
   return *reconfigurer_;
 }
 

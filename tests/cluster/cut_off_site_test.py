@@ -45,5 +45,18 @@ class Backup(CutOffCase):
         self.assertIn(b"may be stale", self.expect_backup(b"revoked", 0))
 
 
+class Changes(CutOffCase):
+    def test_the_site_blocks_neither_a_change_nor_its_own_removal(self):
+        cluster = self.cluster
+        said = cluster.change("client disable", "gateway-amsterdam", "--absent", "0.0")
+        self.assertIn("Epoch 1 is in force", said)
+        self.assertIn("--via", cluster.ask("cluster withdraw", "--via", "nowhere", code=3)["error"])
+        cluster.change("cluster remove-site", "--site", "amsterdam", "--set", "site_faults=0",
+                       "--no-wait", "--via", "chennai")
+        self.assertEqual(cluster.ask("cluster resume")["state"], "in force")
+        with self.redis(1) as redis:
+            self.assertEqual(redis.command("INCR", "count"), 1)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -216,9 +216,26 @@ void explain_new_keys(const ChangeRun& run, const epochs::Proposal& proposal) {
   }
 }
 
+// Steps do not go through a site that the pending change removes or does not wait for.
+void avoid_sites_left_out(const wire::ChangePage& page, ChangeRun& run) {
+  auto pending = run.chain().read(page.pending());
+  if (!pending) return;
+  pending->absent.insert(run.silent().begin(), run.silent().end());
+  run.choose_sites(pending->next->config, pending->absent);
+}
+
+// The same for a change that is not drafted yet. Drafting it reports any mistake in the options.
+void avoid_sites_left_out(const ChangeFlags& flags, const Edit& edit, ChangeRun& run) {
+  epochs::Draft trial(run.chain().current());
+  NewKeys unused(flags.public_keys, /*is_dry_run=*/true);
+  const auto away = members_away(flags, run);
+  if (away && edit(trial, unused)) run.choose_sites(trial.config(), *away);
+}
+
 // A dry run orders nothing.
 Result<wire::ChangePage> read_page(const ChangeFlags& flags, ChangeRun& run) {
   auto page = run.look();
+  if (page) avoid_sites_left_out(*page, run);
   return !page || flags.dry_run ? page : run.mark();
 }
 
@@ -242,6 +259,7 @@ Result<wire::ChangePage> with_change(Result<wire::ChangePage> page) {
 }
 
 int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, ChangeReport& report) {
+  avoid_sites_left_out(flags, edit, run);
   const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
   if (page->has_pending()) {
@@ -279,14 +297,15 @@ int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
 }
 
 int withdraw(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
-  const auto page = with_change(flags.dry_run ? run.look() : run.mark());
+  const auto shown = run.look();
+  if (shown) avoid_sites_left_out(*shown, run);
+  const auto page = with_change(flags.dry_run ? shown : run.mark());
   if (!page) return report.fail(page.error());
   if (const auto proposal = run.chain().read(page->pending())) {
     report.describe(run.chain().current(), *proposal, run.silent());
   }
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
-  const auto after = run.propose(epochs::encode_change(run.chain(), page->serial(), nullptr, {}));
-  if (!after) return report.fail(after.error());
+  if (Status done = run.withdraw(page->serial()); !done) return report.fail(done.error());
   return report.end("withdrawn",
                     "The change is withdrawn. Stop any server that was started for it.");
 }
@@ -294,7 +313,7 @@ int withdraw(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
 template <class Command>
 int with_cluster(const ChangeFlags& flags, const Command& command) {
   ChangeReport report(flags.json);
-  const auto run = ChangeRun::open(flags.connection);
+  const auto run = ChangeRun::open(flags.connection, flags.via);
   return run ? command(flags, **run, report) : report.fail(run.error());
 }
 
@@ -316,6 +335,10 @@ void add_report_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_flag("--json", flags.json, "Print one JSON object instead of text");
   verb.add_flag("--dry-run", flags.dry_run,
                 "Show the difference and the faults tolerated, and change nothing");
+  verb.add_option("--via", flags.via,
+                  "Order the steps only through this site, given by name or number. By\n"
+                  "default the command tries one site after the other")
+      .not_empty();
 }
 
 void add_waiting_options(process::Verb verb, ChangeFlags& flags) {

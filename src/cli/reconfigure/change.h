@@ -21,6 +21,7 @@ struct ChangeFlags {
   bool dry_run = false;
   std::vector<std::string> settings;
   std::vector<std::string> absent;
+  std::string via;
   std::string out;
   std::vector<std::string> public_keys;
   std::string approved;  // the name of the change that a further operator approves

@@ -3,21 +3,31 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <thread>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "cli/client/presentable.h"
 #include "cli/reconfigure/difference.h"
+#include "cli/snapshot/certificate.h"
+#include "cli/status/reach.h"
 #include "common/features.h"
 #include "epochs/draft.h"
+#include "epochs/safety.h"
 #include "process/backend.h"
 #include "process/chain_file.h"
+#include "process/options.h"
 #include "process/output.h"
 
 namespace steward::cli {
 namespace {
 
 constexpr Duration kPatienceWithMember = 3s;
+// The sites share the first of these, but each gets the time that it takes to replace a leader.
+constexpr Duration kPatienceWithStep = 60s;
+constexpr Duration kLeastPatienceWithSite = 20s;
 constexpr Duration kPollPause = 100ms;
 constexpr Duration kShownAfter = 1s;  // Shorter waits are not worth a line.
 // What a joining server has to fetch during the pause was written since the last mark.
@@ -33,27 +43,37 @@ std::string first_other_line(const std::string& text, const std::string& other) 
   return text.substr(begin, text.find('\n', begin) - begin);
 }
 
+Error refusal_in(const wire::ChangeResult& result) {
+  return bad_input(presentable(result.refusal()) + ": see `steward cluster show`");
+}
+
 bool has_passed(std::optional<ChangeRun::Clock::time_point> deadline) {
   return deadline && ChangeRun::Clock::now() >= *deadline;
 }
 
 }  // namespace
 
-Result<std::unique_ptr<ChangeRun>> ChangeRun::open(const OperatorOptions& options) {
+Result<std::unique_ptr<ChangeRun>> ChangeRun::open(const OperatorOptions& options,
+                                                   const std::string& via) {
   const auto own = own_client(options);
   if (!own) return own.error();
   if (Status allowed = check_operator(options); !allowed) return allowed.error();
   std::unique_ptr<ChangeRun> run(new ChangeRun(**own));
-  const auto site = run->survey();
-  if (!site) return site.error();
-  auto client = SiteClient::open(process::backend_of(run->own_, *site));
-  if (!client) return client.error();
-  run->client_ = std::move(*client);
+  const ClusterConfig& config = run->chain().current().config;
+  if (!via.empty()) {
+    const auto number = process::whole_number(via);
+    const Result<SiteId> site = number && *number < config.sites.size()
+                                    ? static_cast<SiteId>(*number)
+                                    : process::site_named(config, via);
+    if (!site) return bad_input("--via " + via + ": give a site as `steward status` shows it");
+    run->via_ = config.sites[*site].name;
+  }
+  if (Status surveyed = run->survey(); !surveyed) return surveyed.error();
+  run->choose_sites(config, run->silent_);
   return run;
 }
 
-// Returns the site that lacks the fewest servers.
-Result<SiteId> ChangeRun::survey() {
+Status ChangeRun::survey() {
   const epochs::Epoch& now = chain().current();
   wire::ClientMessage question;
   question.mutable_status_request()->set_id(1);
@@ -61,12 +81,10 @@ Result<SiteId> ChangeRun::survey() {
   std::set<Bytes> answering;
   std::set<Bytes> raised;
   std::string unreachable;
-  std::vector<std::size_t> missing(now.config.sites.size());
   for (const epochs::Member& member : now.members()) {
     const auto answer = answers.find(member.key);
     if (answer == answers.end() || !answer->second.status_reply().silent().empty()) {
       silent_.insert(member.key);
-      ++missing[member.id.site];
     }
     if (answer == answers.end()) {
       unreachable += " " + to_string(member.id);
@@ -87,7 +105,30 @@ Result<SiteId> ChangeRun::survey() {
     return bad_input(fmt::format("changes need cluster version {}: run `steward rules --raise`",
                                  Rules::first_with(Feature::kReconfiguration).number()));
   }
-  return static_cast<SiteId>(std::ranges::min_element(missing) - missing.begin());
+  return {};
+}
+
+void ChangeRun::choose_sites(const ClusterConfig& next, const std::set<Bytes>& absent) {
+  const epochs::Epoch& now = chain().current();
+  const Reach reach(now.config, statuses_);
+  const epochs::Tolerance tolerance = epochs::tolerance_of(now, absent);
+  std::vector<std::size_t> missing(now.config.sites.size());
+  for (const epochs::Member& member : now.members()) {
+    if (absent.contains(member.key)) ++missing[member.id.site];
+  }
+  std::vector<SiteId> sites(now.config.sites.size());
+  std::iota(sites.begin(), sites.end(), SiteId{0});
+  std::ranges::stable_sort(sites, {}, [&](SiteId site) {
+    return std::tuple(!epochs::find_site(next, now.config.sites[site].name),
+                      tolerance.by_site[site].has_failed(), !reach.able_sites().contains(site),
+                      missing[site]);
+  });
+  client_.reset();
+  sites_.clear();
+  for (const SiteId site : sites) {
+    const std::string& name = now.config.sites[site].name;
+    if (via_.empty() || name == via_) sites_.push_back(name);
+  }
 }
 
 epochs::RenewedShares ChangeRun::shares_of(SiteId site) const {
@@ -131,8 +172,30 @@ Result<wire::ChangePage> ChangeRun::look() {
   return newest;
 }
 
-Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
-  const auto answer = client_->reconfigure(step.SerializeAsString());
+// A step that is sent through several sites may be executed more than once.
+Result<Bytes> ChangeRun::submit(const Bytes& step) {
+  for (std::size_t tried = 1;; ++tried) {
+    if (!client_) {
+      const ClusterConfig& config = chain().current().config;
+      auto backend =
+          process::backend_of(own_, epochs::find_site(config, sites_.front()).value_or(0));
+      backend.needs_several_sites = needs_several_sites(config);
+      backend.deadline = std::max(kLeastPatienceWithSite, kPatienceWithStep / std::ssize(sites_));
+      auto opened = SiteClient::open(std::move(backend));
+      if (!opened) return opened.error();
+      client_ = std::move(*opened);
+    }
+    auto answer = client_->reconfigure(step);
+    if (answer || tried == sites_.size()) return answer;
+    sites_.push_back(sites_.front());
+    sites_.pop_front();
+    client_.reset();
+    process::remark("no answer through site {}; trying site {}\n", sites_.back(), sites_.front());
+  }
+}
+
+Result<wire::ChangeResult> ChangeRun::execute(const wire::ChangeStep& step) {
+  const auto answer = submit(step.SerializeAsString());
   if (!answer) return answer.error();
   wire::ChangeResult result;
   if (!result.ParseFromString(*answer)) return Error{ErrorCode::kCorrupt, "a malformed answer"};
@@ -140,8 +203,14 @@ Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
     return bad_input("the configuration has changed meanwhile: see `steward cluster history`");
   }
   rules_ = result.rules();
-  if (result.refusal().empty()) return result.page();
-  return bad_input(presentable(result.refusal()) + ": see `steward cluster show`");
+  return result;
+}
+
+Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
+  const auto result = execute(step);
+  if (!result) return result.error();
+  if (result->refusal().empty()) return result->page();
+  return refusal_in(*result);
 }
 
 Result<wire::ChangePage> ChangeRun::mark() { return order({}); }
@@ -150,6 +219,17 @@ Result<wire::ChangePage> ChangeRun::propose(Bytes change) {
   wire::ChangeStep step;
   *step.mutable_propose() = epochs::sign_change(chain(), std::move(change), *own_.signer);
   return order(step);
+}
+
+// The page decides, because a step that is executed for the second time is refused.
+Status ChangeRun::withdraw(std::uint64_t serial) {
+  wire::ChangeStep step;
+  *step.mutable_propose() = epochs::sign_change(
+      chain(), epochs::encode_change(chain(), serial, nullptr, {}), *own_.signer);
+  const auto result = execute(step);
+  if (!result) return result.error();
+  if (result->page().has_pending()) return refusal_in(*result);
+  return {};
 }
 
 void ChangeRun::show(const epochs::Progress& progress) {
@@ -202,6 +282,24 @@ Result<wire::AllReady> ChangeRun::await_members(const epochs::Proposal& proposal
   }
 }
 
+// An earlier copy of the step may have ended the epoch, even if no answer has come.
+Status ChangeRun::finish(const epochs::Proposal& proposal, const wire::AllReady& ready) {
+  wire::ChangeStep step;
+  *step.mutable_finish() = ready;
+  const auto result = execute(step);
+  if (result) {
+    const wire::ChangePage& page = result->page();
+    if (page.ended_at() > 0 && page.pending().change() == proposal.encoded()) return {};
+    return refusal_in(*result);
+  }
+  epochs::Chain newest = chain();
+  poll_.follow(newest);
+  const std::uint32_t next = proposal.next->number;
+  const bool is_in_force = next < newest.epochs().size() &&
+                           newest.epochs()[next]->link.change().change() == proposal.encoded();
+  return is_in_force ? Status() : result.error();
+}
+
 // The leaving members may hold the only link, and the others listen at their new addresses.
 Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
                                    std::optional<Clock::time_point> deadline) {
@@ -234,11 +332,9 @@ Status ChangeRun::bring_into_force(const epochs::Proposal& proposal,
   const auto ready = await_members(proposal, deadline);
   if (!ready) return ready.error();
   process::remark("all servers are ready; switching to the new configuration\n");
-  wire::ChangeStep step;
-  *step.mutable_finish() = *ready;
-  if (const auto finished = order(step); !finished) return finished.error();
+  if (Status finished = finish(proposal, *ready); !finished) return finished;
   if (Status arrived = await_next_epoch(proposal, deadline); !arrived) return arrived;
-  const auto ordered = client_->reconfigure({});
+  const auto ordered = submit({});
   return ordered ? Status() : ordered.error();
 }
 

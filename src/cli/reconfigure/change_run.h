@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,8 +23,10 @@ class ChangeRun {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Fails unless the client is an operator, and the cluster's version allows changes.
-  static Result<std::unique_ptr<ChangeRun>> open(const OperatorOptions& options);
+  // Fails unless the client is an operator, and the cluster's version allows changes. `via` is the
+  // name or number of the only site through which steps are ordered, or empty.
+  static Result<std::unique_ptr<ChangeRun>> open(const OperatorOptions& options,
+                                                 const std::string& via);
 
   const process::OwnClient& own() const { return own_; }
   const epochs::Chain& chain() const { return own_.chain; }
@@ -36,10 +39,15 @@ class ChangeRun {
   // The page as a correct member shows it, without ordering anything. It fails if the members run
   // with another cluster file, because a change would replace theirs unnoticed.
   Result<wire::ChangePage> look();
+  // Chooses the order in which sites are tried. Those that `next` lacks come last, and before them
+  // those that are cut off or have too many `absent` members.
+  void choose_sites(const ClusterConfig& next, const std::set<Bytes>& absent);
   // Orders an empty step, and returns the cluster's page.
   Result<wire::ChangePage> mark();
   // Signs an encoded Change and orders it. Returns the page after it.
   Result<wire::ChangePage> propose(Bytes change);
+  // Withdraws the change with this serial number.
+  Status withdraw(std::uint64_t serial);
   // Fails with kUnhealthy if the change is still pending at `deadline`.
   Status bring_into_force(const epochs::Proposal& proposal,
                           std::optional<Clock::time_point> deadline);
@@ -47,20 +55,25 @@ class ChangeRun {
  private:
   explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer, false) {}
 
-  Result<SiteId> survey();
+  Status survey();
+  Result<Bytes> submit(const Bytes& step);
+  Result<wire::ChangeResult> execute(const wire::ChangeStep& step);
   Result<wire::ChangePage> order(const wire::ChangeStep& step);
   Result<epochs::Progress> await_mark(const epochs::Proposal& proposal,
                                       std::optional<Clock::time_point> deadline);
   Result<wire::AllReady> await_members(const epochs::Proposal& proposal,
                                        std::optional<Clock::time_point> deadline);
+  Status finish(const epochs::Proposal& proposal, const wire::AllReady& ready);
   Status await_next_epoch(const epochs::Proposal& proposal,
                           std::optional<Clock::time_point> deadline);
   void show(const epochs::Progress& progress);
 
   process::OwnClient own_;
   process::MemberPoll poll_;
-  std::unique_ptr<SiteClient> client_;
-  Statuses statuses_;  // when it was opened
+  std::string via_;
+  std::deque<std::string> sites_;       // by name, in the order in which they are tried
+  std::unique_ptr<SiteClient> client_;  // of the first of them, or null
+  Statuses statuses_;                   // when it was opened
   std::set<Bytes> silent_;
   std::uint32_t rules_ = 0;             // the cluster version at the last step
   std::map<Bytes, std::string> shown_;  // why each member was last said to be waited for
