@@ -371,12 +371,13 @@ void Node::check_invariants() const {
 
 Result<std::unique_ptr<replica::Server>> open_node(replica::Server::Options options,
                                                    const storage::Store& store) {
-  if (!Rules(options.keys->rules).has(Feature::kSessionOwners)) {
-    return bad_input("the keys are of a cluster version that has no trusted nodes: make new ones");
-  }
   if (!options.chain) options.chain.emplace(options.config, options.keys);
   if (replica::is_outsider(options)) {
     return std::unique_ptr<replica::Server>(std::make_unique<replica::Outsider>(options));
+  }
+  // Only a member's keys tell: a proposal has the version with which the current epoch began.
+  if (!Rules(options.keys->rules).has(Feature::kSessionOwners)) {
+    return bad_input("the keys are of a cluster version that has no trusted nodes: make new ones");
   }
   const auto stored = step::layout::load(store);
   if (!stored) return stored.error();
