@@ -55,7 +55,7 @@ steward_test(cli
     snapshot/certificate_test.cc status/health.cc status/health_test.cc
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
-    cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc
+    cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)
 if(STEWARD_TESTS)

@@ -289,8 +289,7 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
 
 Status run_on_snapshot(const BackupFlags& flags) {
   const OperatorOptions& connection = flags.client.connection;
-  if (flags.snapshot.empty())
-    return verify_snapshot(connection.cluster, connection.keys, flags.verify);
+  if (flags.snapshot.empty()) return verify_snapshot(connection, flags.verify);
   return take_snapshot(client_of(flags), flags.snapshot, flags.never_stale);
 }
 
@@ -352,8 +351,8 @@ void add_backup(process::Verb app, int& exit_code) {
           .not_empty()
           .excludes(data);
   verb.add_option("--verify", flags->verify,
-                  "Check the snapshot in this directory against the cluster file and the\n"
-                  "public keys. It needs no server and no secret key")
+                  "Check the snapshot in this directory against the cluster file, its chain\n"
+                  "file and the public keys. It needs no server and no secret key")
       .not_empty()
       .excludes(data)
       .excludes(snapshot)

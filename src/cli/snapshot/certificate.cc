@@ -1,5 +1,9 @@
 #include "cli/snapshot/certificate.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "cli/client/witnesses.h"
 #include "wire/signing.h"
 
@@ -24,6 +28,33 @@ bool is_signed_by(const ClusterConfig& config, const crypto::KeyDirectory& keys,
                                                    certificate.sequence, certificate.digest.view());
   return keys.signatures->verify(keys.sites[server.site].member(server.server), statement,
                                  signature);
+}
+
+std::optional<std::string> why_outside_epoch(const epochs::Chain& known,
+                                             const epochs::Chain& signed_in, Sequence sequence) {
+  const epochs::Epoch& epoch = signed_in.current();
+  const std::uint32_t common = std::min(epoch.number, known.current().number);
+  if (known.epochs()[common]->id() != signed_in.epochs()[common]->id()) {
+    return fmt::format("its epoch {} is not the one in your chain file", common);
+  }
+  if (sequence < epoch.initial_state().position()) {
+    return fmt::format(
+        "the servers of epoch {} have signed sequence {}, which is before that epoch", epoch.number,
+        sequence);
+  }
+  if (epoch.number >= known.current().number) return std::nullopt;
+  const Sequence end = known.epochs()[epoch.number + 1]->initial_state().position();
+  if (sequence <= end) return std::nullopt;
+  return fmt::format("the servers of epoch {} have signed sequence {}, but that epoch ended at {}",
+                     epoch.number, sequence, end);
+}
+
+bool rests_on_members(const epochs::Epoch& now, const epochs::Epoch& signed_in,
+                      SnapshotCertificate certificate) {
+  std::erase_if(certificate.signatures, [&](const auto& signature) {
+    return !now.has_member(signed_in.member(signature.first).key);
+  });
+  return has_enough_signers(signed_in.config, certificate);
 }
 
 }  // namespace steward::cli

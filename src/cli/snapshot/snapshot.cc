@@ -7,6 +7,7 @@
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
+#include "crypto/key_files.h"
 #include "process/chain_file.h"
 #include "process/output.h"
 
@@ -125,23 +126,33 @@ Status take_snapshot(const SiteClientOptions& options, const std::string& direct
   return {};
 }
 
-Status verify_snapshot(const std::string& cluster_file, const std::string& keys,
-                       const std::string& directory) {
-  const auto first = load_cluster_config(cluster_file);
-  if (!first) return first.error();
-  const ClusterConfig& config = *first;
-  const auto trusted = process::load_first_epoch(config, keys);
-  if (!trusted) return trusted.error();
+Status verify_snapshot(const OperatorOptions& options, const std::string& directory) {
+  const auto config = load_cluster_config(options.cluster);
+  if (!config) return config.error();
+  auto known = process::load_first_epoch(*config, options.keys);
+  if (!known) return known.error();
+  const auto folder = crypto::find_client_folder(options.keys, options.client);
+  const process::ChainFiles files{options.cluster, folder ? *folder : options.keys};
+  if (Status extended = files.extend(*known); !extended) return extended;
   const auto snapshot = Snapshot::open(directory);
   if (!snapshot) return snapshot.error();
-  if (Status genuine = snapshot->check_against(*trusted); !genuine) return genuine;
+  const auto signed_in = snapshot->check_against(*known);
+  if (!signed_in) return signed_in.error();
   if (Status whole = snapshot->read("checking"); !whole) return whole;
   warn_if_stale(snapshot->may_be_stale);
+  const epochs::Epoch& epoch = **signed_in;
+  const epochs::Epoch& newest = known->current();
+  if (newest.number > epoch.number && !rests_on_members(newest, epoch, snapshot->certificate)) {
+    process::remark(
+        "warning: servers that certify this snapshot have since been removed, and whoever has "
+        "their keys could have made it: trust it only if you know where it has been kept\n");
+  }
   fmt::print(
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
-      "The cluster's id is {}.\n",
-      directory, config.name, snapshot->certificate.sequence, signers_of(snapshot->certificate),
-      snapshot->keys.cluster_id().hex());
+      "The cluster's id is {}.\n"
+      "It was signed in epoch {}, and the newest epoch in your chain file is {}.\n",
+      directory, config->name, snapshot->certificate.sequence, signers_of(snapshot->certificate),
+      snapshot->keys.cluster_id().hex(), epoch.number, newest.number);
   return {};
 }
 

@@ -11,8 +11,8 @@ namespace steward::cli {
 Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
                      bool never_stale);
 
-// `keys` is a directory that has the cluster's cluster.pub.
-Status verify_snapshot(const std::string& cluster_file, const std::string& keys,
-                       const std::string& directory);
+// It trusts the cluster file, cluster.pub and the chain files that `options` lead to, and reads no
+// secret key.
+Status verify_snapshot(const OperatorOptions& options, const std::string& directory);
 
 }  // namespace steward::cli

@@ -181,13 +181,14 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
   }
   Snapshot snapshot{directory, manifest->certificate, *std::move(config),
                     std::move(keys->directory), manifest->may_be_stale};
-  const Status certified = snapshot.check_against(
+  const auto certified = snapshot.check_against(
       {snapshot.config, std::make_shared<crypto::KeyDirectory>(snapshot.keys)});
   if (!certified) return certified.error();
   return snapshot;
 }
 
-Status Snapshot::check_against(epochs::Chain chain) const {
+Result<epochs::EpochPtr> Snapshot::check_against(const epochs::Chain& known) const {
+  epochs::Chain chain(known.epochs().front()->config, known.epochs().front()->keys);
   if (keys.cluster_id().view() != chain.cluster_id()) {
     return bad_input(
         fmt::format("the snapshot in {} is of cluster '{}' with the id {}, and the keys are of "
@@ -209,8 +210,13 @@ Status Snapshot::check_against(epochs::Chain chain) const {
     return damaged_snapshot(directory,
                             "the signature of server " + to_string(signer) + " is wrong");
   }
-  if (has_enough_signers(trusted, certificate)) return {};
-  return damaged_snapshot(directory, "too few servers have signed it");
+  if (!has_enough_signers(trusted, certificate)) {
+    return damaged_snapshot(directory, "too few servers have signed it");
+  }
+  if (const auto reason = why_outside_epoch(known, chain, certificate.sequence)) {
+    return damaged_snapshot(directory, *reason);
+  }
+  return chain.epochs().back();
 }
 
 Status Snapshot::read(const std::string& activity, state::SnapshotWalk::Visitor visitor,

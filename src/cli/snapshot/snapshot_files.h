@@ -47,8 +47,9 @@ struct Snapshot {
 
   // Checks all but the state against the snapshot's own copies of the cluster file and keys.
   static Result<Snapshot> open(const std::string& directory);
-  // Checks the same against a first epoch that the caller trusts, and the snapshot's chain file.
-  Status check_against(epochs::Chain chain) const;
+  // Checks the same against a chain that the caller trusts, which may be shorter or longer than
+  // the snapshot's. Returns the epoch in which it was signed.
+  Result<epochs::EpochPtr> check_against(const epochs::Chain& known) const;
   // Reads and checks the state, and shows its progress. `after_piece` may end that with an error.
   Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
               const std::function<Status()>& after_piece = {}) const;
