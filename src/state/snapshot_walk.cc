@@ -8,6 +8,12 @@
 
 namespace steward::state {
 
+const crypto::Digest& SnapshotWalk::next_digest() const {
+  if (!has_list_) return digest_;
+  if (!groups_.empty()) return groups_.begin()->second;
+  return pages_.empty() ? nodes_.back().digest : pages_.begin()->second;
+}
+
 bool SnapshotWalk::take(BytesView piece) {
   if (is_complete()) return false;
   const bool is_next = !has_list_         ? take_list(piece)

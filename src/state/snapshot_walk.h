@@ -28,6 +28,8 @@ class SnapshotWalk {
       : digest_(digest), visitor_(std::move(visitor)) {}
 
   bool is_complete() const { return has_list_ && !is_in_pages() && nodes_.empty(); }
+  // The digest that the next piece must have, unless the walk is complete.
+  const crypto::Digest& next_digest() const;
   // False, and nothing changes, unless this is the next piece.
   bool take(BytesView piece);
 

@@ -3,12 +3,15 @@
 #include <fmt/ranges.h>
 
 #include <array>
+#include <utility>
 
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
 #include "crypto/key_files.h"
+#include "process/backend.h"
 #include "process/chain_file.h"
+#include "process/options.h"
 #include "process/output.h"
 
 namespace steward::cli {
@@ -34,9 +37,10 @@ Status order_nothing(SiteClient& client) {
 // The client has just had an update ordered. The servers must hear of a position before they pass
 // it, and the client's updates then take the cluster there even if all others fall silent.
 Result<SnapshotCertificate> certify_recent(const ClusterConfig& config, SiteClient& client,
-                                           SnapshotServers& servers) {
+                                           SnapshotServers& servers, const bool& has_epoch_ended) {
   const Sequence first = client.seen();
   for (const Sequence lead : kLeads) {
+    if (has_epoch_ended) break;
     const Sequence target = client.seen() + lead;
     servers.hold(target);
     while (client.seen() < target) {
@@ -62,7 +66,7 @@ Result<SnapshotCertificate> certify_present(const ClusterConfig& config, Snapsho
 
 // Returns the size of the state.
 Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotServers& servers,
-                               SnapshotWriter& writer) {
+                               EarlierPieces& earlier, SnapshotWriter& writer) {
   Status status;
   std::uint64_t bytes = 0;
   const auto write = [&](BytesView piece) {
@@ -75,7 +79,9 @@ Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotS
   state::SnapshotWalk walk(certificate.digest, {write, check});
   WalkProgress progress("copying");
   while (!walk.is_complete()) {
-    if (Status given = servers.advance(certificate.sequence, walk); !given) return given.error();
+    const Status given =
+        earlier.advance(walk) ? Status() : servers.advance(certificate.sequence, walk);
+    if (!given) return given.error();
     if (!status) return status.error();
     progress.show(walk);
   }
@@ -89,41 +95,85 @@ std::string signers_of(const SnapshotCertificate& certificate) {
   return fmt::format("server{} {}", names.size() == 1 ? "" : "s", fmt::join(names, ", "));
 }
 
+// Servers forget the state that they hold when their epoch ends, so there is one attempt in each.
+class SnapshotCopy {
+ public:
+  // `options` and `writer` outlive it.
+  SnapshotCopy(const SiteClientOptions& options, bool never_stale, process::OwnClient own,
+               SnapshotWriter& writer)
+      : options_(options), never_stale_(never_stale), own_(std::move(own)), writer_(writer) {}
+
+  Status run(const std::string& directory) {
+    const std::string site = own_.config().sites[options_.site].name;
+    while (true) {
+      const Status copied = attempt(epochs::find_site(own_.config(), site).value_or(0));
+      if (copied) return finish(directory);
+      const std::uint32_t before = own_.chain.current().number;
+      process::follow_cluster(own_);
+      if (own_.chain.current().number == before) return copied;
+      process::remark("the configuration has changed; going on with the state of epoch {}\n",
+                      own_.chain.current().number);
+      Status begun = writer_.begin_again(manifest_.certificate.digest, earlier_);
+      if (!begun) return begun;
+    }
+  }
+
+ private:
+  Status attempt(SiteId site) {
+    bool has_epoch_ended = false;
+    gateway::ClusterBackendOptions backend = process::backend_of(own_, site);
+    const ClusterConfig& config = backend.config;
+    backend.deadline = options_.deadline;
+    backend.needs_several_sites = needs_several_sites(config);
+    backend.on_new_epoch = [&has_epoch_ended](const epochs::Chain&) { has_epoch_ended = true; };
+    const auto client = SiteClient::open(backend);
+    if (!client) return client.error();
+    Status ordered = order_nothing(**client);
+    if (!ordered && never_stale_) return ordered;
+    const auto servers = SnapshotServers::open(backend);
+    if (!servers) return servers.error();
+    const auto certificate = ordered ? certify_recent(config, **client, **servers, has_epoch_ended)
+                                     : certify_present(config, **servers);
+    if (!certificate) return certificate.error();
+    manifest_ = {backend.directory->cluster_id(), *certificate, {}, {}, !ordered};
+    process::remark("copying the state at sequence {}\n", certificate->sequence);
+    const auto bytes = download(*certificate, **servers, earlier_, writer_);
+    if (!bytes) return bytes.error();
+    bytes_ = *bytes;
+    return {};
+  }
+
+  Status finish(const std::string& directory) {
+    if (Status done = writer_.finish(own_.chain, options_.connection.keys, manifest_); !done) {
+      return done;
+    }
+    warn_if_stale(manifest_.may_be_stale);
+    fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
+               directory, own_.config().name, manifest_.certificate.sequence,
+               static_cast<double>(bytes_) / 1e6, signers_of(manifest_.certificate));
+    return {};
+  }
+
+  const SiteClientOptions& options_;
+  const bool never_stale_;
+  process::OwnClient own_;
+  SnapshotWriter& writer_;
+  EarlierPieces earlier_;
+  SnapshotManifest manifest_;  // of the last attempt that got a certificate
+  std::uint64_t bytes_ = 0;
+};
+
 }  // namespace
 
 Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
                      bool never_stale) {
-  const OperatorOptions& connection = options.connection;
-  if (Status allowed = check_operator(connection); !allowed) return allowed;
-  auto own = backend_of(options);
+  const auto own = own_client(options.connection);
   if (!own) return own.error();
-  own->deadline = options.deadline;
-  const ClusterConfig& config = own->config;
-  own->needs_several_sites = needs_several_sites(config);
-  own->config.cross_site_answers |= own->needs_several_sites;
-  const auto client = SiteClient::open(*own);
-  if (!client) return client.error();
+  if (Status allowed = check_operator(options.connection); !allowed) return allowed;
+  if (Status site = process::check_site((*own)->config(), options.site); !site) return site;
   const auto writer = SnapshotWriter::create(directory);
   if (!writer) return writer.error();
-
-  Status ordered = order_nothing(**client);
-  if (!ordered && never_stale) return ordered;
-  const auto servers = SnapshotServers::open(*own);
-  if (!servers) return servers.error();
-  const auto certificate =
-      ordered ? certify_recent(config, **client, **servers) : certify_present(config, **servers);
-  if (!certificate) return certificate.error();
-
-  process::remark("copying the state at sequence {}\n", certificate->sequence);
-  const auto bytes = download(*certificate, **servers, **writer);
-  if (!bytes) return bytes.error();
-  const SnapshotManifest manifest{own->directory->cluster_id(), *certificate, {}, {}, !ordered};
-  if (Status done = (*writer)->finish(*own->chain, connection.keys, manifest); !done) return done;
-  warn_if_stale(manifest.may_be_stale);
-  fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
-             directory, config.name, certificate->sequence, static_cast<double>(*bytes) / 1e6,
-             signers_of(*certificate));
-  return {};
+  return SnapshotCopy(options, never_stale, **own, **writer).run(directory);
 }
 
 Status verify_snapshot(const OperatorOptions& options, const std::string& directory) {

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "cli/snapshot/progress.h"
 #include "common/features.h"
@@ -15,7 +16,6 @@
 #include "process/output.h"
 #include "state/page_keys.h"
 #include "storage/files.h"
-#include "wire/limits.h"
 #include "wire/restore.pb.h"
 
 namespace steward::cli {
@@ -57,16 +57,6 @@ Status check_copy(const std::string& directory, const std::string& path,
   if (!content) return unreadable_file(directory, content.error());
   if (crypto::sha256(content->view()) == digest) return {};
   return damaged_snapshot(directory, path + " does not match its digest");
-}
-
-// False at the end of the file, and if the piece is cut off or larger than any.
-bool read_piece(std::istream& file, Bytes& piece) {
-  piece.resize(sizeof(std::uint32_t));
-  if (!file.read(piece.data(), std::ssize(piece))) return false;
-  const std::uint32_t size = read_u32(piece, 0);
-  if (size > limits::kMaxFrameBytes) return false;
-  piece.resize(size);
-  return !file.read(piece.data(), std::ssize(piece)).fail();
 }
 
 }  // namespace
@@ -116,13 +106,16 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::create(const std::string
       fmt::format("{}.partial-{}", target, to_hex(crypto::SecretBytes::random(4).view()));
   if (Status made = crypto::make_new_directory(partial); !made) return made.error();
   std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(target, partial));
-  const std::string path = partial + kStateFile;
-  if (Status made = crypto::write_new_file(path, "", crypto::kSecretFileMode); !made) {
-    return made.error();
-  }
-  writer->state_ = std::fopen(path.c_str(), "ab");
-  if (writer->state_ == nullptr) return process::cannot_write(path, errno);
+  if (Status made = writer->create_state_file(); !made) return made.error();
   return writer;
+}
+
+Status SnapshotWriter::create_state_file() {
+  const std::string path = directory_ + kStateFile;
+  if (Status made = crypto::write_new_file(path, "", crypto::kSecretFileMode); !made) return made;
+  state_ = std::fopen(path.c_str(), "ab");
+  if (state_ == nullptr) return process::cannot_write(path, errno);
+  return {};
 }
 
 SnapshotWriter::~SnapshotWriter() {
@@ -136,6 +129,14 @@ Status SnapshotWriter::add(BytesView piece) {
   append_framed(framed, piece);
   if (std::fwrite(framed.data(), 1, framed.size(), state_) == framed.size()) return {};
   return process::cannot_write(directory_ + kStateFile, errno);
+}
+
+Status SnapshotWriter::begin_again(const crypto::Digest& digest, EarlierPieces& earlier) {
+  const std::string path = directory_ + kStateFile;
+  if (std::fclose(std::exchange(state_, nullptr)) != 0) return process::cannot_write(path, errno);
+  earlier.keep(path, digest);
+  if (std::remove(path.c_str()) != 0) return process::cannot_write(path, errno);
+  return create_state_file();
 }
 
 Status SnapshotWriter::finish(const epochs::Chain& chain, const std::string& keys,

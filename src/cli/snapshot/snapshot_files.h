@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "cli/snapshot/earlier_pieces.h"
 #include "cli/snapshot/manifest.h"
 #include "epochs/chain.h"
 #include "state/snapshot_walk.h"
@@ -26,12 +27,16 @@ class SnapshotWriter {
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
   Status add(BytesView piece);
+  // Hands the pieces so far, which are of the state with this digest, over to `earlier`.
+  Status begin_again(const crypto::Digest& digest, EarlierPieces& earlier);
   // The snapshot is durable when it returns. `keys` is the directory that has cluster.pub.
   Status finish(const epochs::Chain& chain, const std::string& keys, SnapshotManifest manifest);
 
  private:
   SnapshotWriter(std::string target, std::string directory)
       : target_(std::move(target)), directory_(std::move(directory)) {}
+
+  Status create_state_file();
 
   const std::string target_;
   const std::string directory_;
