@@ -1,6 +1,7 @@
 steward_library(epochs
-  SOURCES chain.cc draft.cc epoch.cc progress.cc safety.cc kept_key.cc
+  SOURCES chain.cc draft.cc epoch.cc progress.cc safety.cc kept_key.cc chain_size.cc
   DEPS steward_wire steward_config HEADERS wire JOINED COLD)
 steward_test(epochs
   SOURCES chain_test.cc draft_test.cc progress_test.cc safety_test.cc kept_key_test.cc
+    chain_size_test.cc
   DEPS steward_epochs HEADERS wire JOINED)

@@ -6,6 +6,7 @@
 #include "config/rules.h"
 #include "crypto/ed25519.h"
 #include "crypto/key_files.h"
+#include "epochs/chain_size.h"
 
 namespace steward::epochs {
 namespace {
@@ -158,8 +159,9 @@ Status check_kept_key(const Epoch& now, SiteId site, const Proposal& proposal,
 Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& now = chain.current();
   const Epoch& next = *proposal.next;
-  for (const Status& status : {check_settings(now.config, next.config), check_keys_differ(next),
-                               check_members(chain, next), check_clients(now, next)}) {
+  for (const Status& status :
+       {check_settings(now.config, next.config), check_keys_differ(next),
+        check_members(chain, next), check_clients(now, next), check_chain_size(chain, proposal)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

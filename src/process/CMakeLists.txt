@@ -11,5 +11,5 @@ target_compile_definitions(steward_process_without_service PUBLIC
 steward_library(process
   SOURCES backend.cc service_setup.cc
   DEPS steward_process_without_service steward_replica steward_service HEADERS wire JOINED COLD)
-steward_test(process SOURCES cluster_keys_test.cc options_test.cc DEPS steward_process
-  HEADERS wire JOINED)
+steward_test(process SOURCES cluster_keys_test.cc options_test.cc chain_saving_test.cc
+  DEPS steward_process HEADERS wire JOINED)

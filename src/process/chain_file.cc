@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "crypto/key_file_io.h"
+#include "epochs/chain_size.h"
 #include "process/cluster_keys.h"
 #include "process/output.h"
 
 namespace steward::process {
 namespace {
 
-constexpr std::uintmax_t kMaxChainFileBytes = 256 << 20;
 constexpr const char* kInKeyFolder = "/cluster";  // in place of a cluster file's name
 
 // Empty if there is no file.
@@ -22,10 +22,35 @@ Result<Bytes> read_chain_file(const std::string& path) {
   const std::uintmax_t size = std::filesystem::file_size(path, failed);
   if (failed == std::errc::no_such_file_or_directory) return Bytes();
   if (failed) return Error{ErrorCode::kIo, "cannot read " + path + ": " + failed.message()};
-  if (size > kMaxChainFileBytes) return bad_input(path + " is too large for a chain file");
+  if (size > epochs::kMaxChainBytes) return bad_input(path + " is too large for a chain file");
   std::ifstream file(path, std::ios::binary);
   if (!file) return Error{ErrorCode::kPermission, "cannot open " + path};
   return Bytes(std::istreambuf_iterator<char>(file), {});
+}
+
+// Whether the file has all epochs of `chain`. Links are verified only if they differ from those of
+// `chain` in more than the choice of votes, which each member makes for itself.
+bool holds_as_much(const std::string& path, const epochs::Chain& chain) {
+  const std::uint32_t links = chain.current().number;
+  if (links == 0) return true;
+  epochs::Chain saved(chain.epochs().front()->config, chain.epochs().front()->keys);
+  const auto content = read_chain_file(path);
+  wire::EpochChain file;
+  if (!content || !content->starts_with(saved.to_file()) || !file.ParseFromString(*content) ||
+      std::cmp_less(file.links_size(), links)) {
+    return false;
+  }
+  for (std::uint32_t i = 0; i < links; ++i) {
+    const wire::EpochLink& own = chain.epochs()[i + 1]->link;
+    const wire::EpochLink& other = file.links(static_cast<int>(i));
+    if (own.change().change() == other.change().change() &&
+        own.end().SerializeAsString() == other.end().SerializeAsString()) {
+      continue;
+    }
+    (void)saved.take_file(*content);
+    return saved.current().number >= links;
+  }
+  return true;
 }
 
 }  // namespace
@@ -55,9 +80,7 @@ Status extend_from_file(const std::string& cluster_file, epochs::Chain& chain) {
 
 Status save_chain(const std::string& cluster_file, const epochs::Chain& chain) {
   const std::string path = chain_path(cluster_file);
-  epochs::Chain saved(chain.epochs().front()->config, chain.epochs().front()->keys);
-  (void)extend_from_file(cluster_file, saved);
-  if (saved.current().number >= chain.current().number) return {};
+  if (holds_as_much(path, chain)) return {};
   const std::string draft = path + ".new-" + to_hex(crypto::SecretBytes::random(4).view());
   Status written = crypto::write_new_file(draft, chain.to_file(), crypto::kPublicFileMode);
   if (!written || std::rename(draft.c_str(), path.c_str()) == 0) return written;

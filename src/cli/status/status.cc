@@ -10,6 +10,7 @@
 #include "cli/status/record_status.h"
 #include "cli/status/stored.h"
 #include "common/bytes.h"
+#include "epochs/chain_size.h"
 #include "process/exit_code.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
@@ -352,7 +353,11 @@ int run(const StatusFlags& flags) {
   for (auto& [id, message] : heard->answers) {
     statuses[id] = std::move(*message.mutable_status_reply());
   }
-  const Health health = judge(*config, statuses);
+  Health health = judge(*config, statuses);
+  if (const auto warning =
+          epochs::warning_about_size(own_client(flags.connection).value()->chain)) {
+    health.problems.push_back(*warning);
+  }
   if (flags.json) {
     print_json(*config, statuses, heard->failures, health);
   } else {
