@@ -13,26 +13,7 @@ const char* malloc_conf = "narenas:2,dirty_decay_ms:1000";
 namespace {
 
 constexpr const char* kDescription =
-    "Steward is a replicated key-value store for wide-area networks. It stays correct\n"
-    "and available when some of its servers crash or are compromised.\n"
-    "\n"
-    "One TOML file describes a cluster (--cluster). `steward init` writes that file\n"
-    "and the keys for your hosts. To set up a cluster by hand:\n"
-    "  1. Generate all keys, once, on a trusted machine:\n"
-    "       steward keygen --cluster c.toml --out keys\n"
-    "  2. Start each server:\n"
-    "       steward server --cluster c.toml --keys keys --site 0 --server 0 --data d00\n"
-    "  3. Start a gateway for each site:\n"
-    "       steward gateway --cluster c.toml --keys keys --site 0 --client gateway-NAME\n"
-    "  4. Connect to a gateway with any Redis client:\n"
-    "       redis-cli -p PORT\n"
-    "  5. Check the health of the cluster:\n"
-    "       steward status --cluster c.toml --keys keys\n"
-    "\n"
-    "`steward SUBCOMMAND --help` explains the options of a subcommand.\n"
-    "\n"
-    "Exit codes: 0 success, 1 error, 2 no connection, 3 bad input, 5 cluster\n"
-    "unhealthy, 128 bad arguments.";
+    "Steward is a replicated key-value store that survives compromised servers.";
 
 }  // namespace
 

@@ -35,6 +35,22 @@ std::string read_fraction(std::string& text) {
   return decimal ? "" : "'" + text + "' is no decimal number";
 }
 
+// The help of a program with many subcommands. It gives only the first line of each description, so
+// that it fits on one screen.
+std::string summarize(const CLI::App* app, const std::string& name, CLI::AppFormatMode /*mode*/) {
+  const std::vector<const CLI::App*> verbs = app->get_subcommands({});
+  std::size_t width = 0;
+  for (const CLI::App* verb : verbs) width = std::max(width, verb->get_name().size());
+  std::string text = app->get_description() + "\nUsage: " + name +
+                     " [--version] SUBCOMMAND [--help] [OPTIONS]\nSubcommands:\n";
+  for (const CLI::App* verb : verbs) {
+    const std::string description = verb->get_description();
+    text += "  " + verb->get_name() + std::string(width + 2 - verb->get_name().size(), ' ') +
+            description.substr(0, description.find('\n')) + "\n";
+  }
+  return text;
+}
+
 }  // namespace
 
 Option Option::required(bool is) const { return Option(option_->required(is)); }
@@ -132,6 +148,8 @@ int run(const Program& program, int argc, const char* const* argv) {
   app.set_version_flag("--version", program.name + " " + STEWARD_VERSION);
   program.add_verbs(Verb(app));
   if (!app.get_subcommands({}).empty()) app.require_subcommand(1);
+  // The subcommands have been added by now, and so keep the full format.
+  if (app.get_subcommands({}).size() > 1) app.formatter_fn(summarize);
   read_numbers_as_decimal(app);
   try {
     app.parse(argc, argv);

@@ -173,6 +173,18 @@ class Files(Checks, unittest.TestCase):
         self.assertEqual(run("server", "--help").returncode, OK)
         self.assertEqual(run("--version").returncode, OK)
 
+    def test_the_help_fits_on_one_screen(self):
+        lines = run("--help").stdout.splitlines()
+        self.assertLessEqual(len(lines), 24)
+        self.assertEqual([line for line in lines if len(line) > 80], [])
+        summaries = dict(line.split(maxsplit=1) for line in lines[lines.index("Subcommands:") + 1:])
+        self.assertIn("status", summaries)
+        for name, summary in summaries.items():
+            self.assertTrue(summary.endswith("."), name)
+            first, *rest = run(name, "--help").stdout.splitlines()
+            self.assertEqual(first, summary)
+            self.assertIn("Options:", rest)
+
     def test_nobody_answers(self):
         status = run("status", cluster=self.mine.file, keys=self.mine.keys)
         self.refuse(status, NO_CONNECTION, "no server answers")

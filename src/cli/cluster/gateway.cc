@@ -130,7 +130,7 @@ void add_gateway(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<GatewayFlags>();
   const process::Verb verb = app.add_subcommand(
       "gateway",
-      "Run a gateway, which connects Redis clients to the servers of one site.\n"
+      "Run a gateway, which connects Redis clients to one site.\n"
       "The gateway speaks RESP2 and RESP3. It signs its clients' writes, and accepts an\n"
       "answer only when enough servers agree on it (f+1 in a PBFT site). Clients trust\n"
       "their gateway, so run it on their machine and never on a server's. It runs until\n"

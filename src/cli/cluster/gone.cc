@@ -138,7 +138,7 @@ void add_gone(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<GoneFlags>();
   const process::Verb verb = app.add_subcommand(
       "gone",
-      "State that a site or server is gone, so that the others stop waiting for it.\n"
+      "State that a site or server is gone, so that others stop waiting.\n"
       "Servers that start on empty or restored disks wait for their peers, which may be\n"
       "the only ones that know what those disks have forgotten. `steward status` says\n"
       "who waits for whom. Use this command if the peer has never run or is lost for\n"

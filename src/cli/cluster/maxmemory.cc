@@ -47,7 +47,7 @@ void add_maxmemory(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<MaxmemoryFlags>();
   const process::Verb verb = app.add_subcommand(
       "maxmemory",
-      "Show or set the limit on the bytes of keys and values in the cluster.\n"
+      "Show or set the limit on the bytes of keys and values.\n"
       "Only an operator can set the limit. A write that would exceed it fails with the\n"
       "Redis OOM error, and no key is evicted. Each server needs several times the\n"
       "limit in disk space.");

@@ -69,7 +69,7 @@ void add_verify(process::Verb app, int& exit_code) {
   auto data = std::make_shared<std::string>();
   const process::Verb verb = app.add_subcommand(
       "verify",
-      "Check the data directory of a stopped server against its checksums and digests.\n"
+      "Check the data directory of a stopped server for damage.\n"
       "It reads the log and the newest snapshot, changes nothing, and needs no keys.\n"
       "The exit code is 0 if all is intact, and 1 if something is damaged or unreadable.\n"
       "A running server checks its records by itself; `steward status` shows when.");

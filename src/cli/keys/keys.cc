@@ -159,8 +159,8 @@ void add_keys_protect(process::Verb keys, int& exit_code) {
 }
 
 void add_keys(process::Verb app, int& exit_code) {
-  const process::Verb keys = app.add_subcommand(
-      "keys", "Inspect, verify and encrypt key files, and renew the key shares of a site.");
+  const process::Verb keys =
+      app.add_subcommand("keys", "Inspect, verify and encrypt key files, and renew key shares.");
   keys.require_subcommand();
   add_keys_show(keys, exit_code);
   add_keys_verify(keys, exit_code);

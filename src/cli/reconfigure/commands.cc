@@ -165,7 +165,7 @@ void add_pending_verbs(process::Verb cluster, int& exit_code) {
 void add_cluster(process::Verb app, int& exit_code) {
   const process::Verb cluster = app.add_subcommand(
       "cluster",
-      "Show or change the servers, sites and settings of a running cluster.\n"
+      "Show or change the servers, sites and settings of a cluster.\n"
       "Each change begins a new epoch. Clients pause for a moment, and lose nothing.\n"
       "Leave the cluster file and cluster.pub as they are: later configurations are in\n"
       "the chain file beside the cluster file. docs/reconfiguration.md has recipes.");
