@@ -228,7 +228,7 @@ groups:
         annotations:
           summary: Site {{ $labels.site }} holds evidence that server {{ $labels.server }} is faulty.
           description: >-
-            Stop the server, isolate its host and reinstall it. `steward status` names the offence.
+            Isolate the host, and replace the server. `steward status` names the offence.
             See docs/recovery.md#a-server-is-byzantine.
 
       - alert: StewardEvidenceAgainstSite
@@ -263,8 +263,8 @@ groups:
             The gateway at {{ $labels.instance }} has outvoted wrong answers of server
             {{ $labels.peer }}.
           description: >-
-            Confirm this with `steward status` or another gateway, then stop the server and
-            reinstall it. See docs/recovery.md#a-server-is-byzantine.
+            Confirm this with `steward status` or another gateway, then replace the server.
+            See docs/recovery.md#a-server-is-byzantine.
 
       # A member's sequence number and digest as labels. It exists only while the state rests.
       - record: steward:member:state
