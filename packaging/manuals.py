@@ -11,6 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+# The summary that `steward --help` prints names these only in its line of usage.
+PROGRAM_OPTIONS = {"-h,--help": "List the subcommands", "--version": "Print the program's version"}
+
 
 class Verb(NamedTuple):
     words: list[str]         # from the program's name on
@@ -43,9 +46,10 @@ def entries(section: str) -> dict[str, str]:
 def read_verbs(program: Path, words: list[str]) -> Iterator[Verb]:
     said = subprocess.check_output([str(program), *words[1:], "--help"], encoding="utf-8")
     about, rest = said.split("\nUsage: ")
-    options, _, verbs = rest.partition("\nSubcommands:")
-    yield Verb(words, about, rest.splitlines()[0], entries(options), entries(verbs))
-    for word in entries(verbs):
+    options, _, listed = rest.partition("\nSubcommands:")
+    verbs = dict(re.findall(r"^  (\S+)\s+(.*(?:\n {30}.*)*)", listed, re.MULTILINE))
+    yield Verb(words, about, rest.splitlines()[0], entries(options) or PROGRAM_OPTIONS, verbs)
+    for word in verbs:
         yield from read_verbs(program, [*words, word])
 
 
@@ -72,6 +76,19 @@ def guide_page(name: str, source: Path) -> str:
     return subprocess.check_output(
         ["lowdown", "-stman", "--out-no-smarty", f"-Mtitle={name.upper()}", "-Msection=7"],
         input=f"# NAME\n\n{name} - {title.lstrip('# ')}\n\n# DESCRIPTION\n{text}", encoding="utf-8")
+
+
+def man_name(page: Path, docs: Path) -> str:
+    parts = page.relative_to(docs).with_suffix("").parts
+    return "-".join(["steward", *(part for part in parts if part != "README")])
+
+
+def link_moved_pages(docs: Path, man7: Path) -> None:
+    """Repeats among the man pages the links that cmake/link_moved_pages.cmake has made."""
+    for old in filter(Path.is_symlink, docs.rglob("*.md")):
+        link = man7 / f"{man_name(old, docs)}.7.gz"
+        link.unlink(missing_ok=True)
+        link.symlink_to(f"{man_name(old.resolve(), docs)}.7.gz")
 
 
 def quoted(text: str) -> str:
@@ -119,25 +136,24 @@ def for_fish(verbs: list[Verb]) -> str:
 
 def main(prefix: Path) -> None:
     verbs = list(read_verbs(prefix / "bin/steward", ["steward"]))
-    docs = prefix / "share/doc/steward/docs"
-    guides = {f"steward-{path.stem}": path for path in sorted(docs.glob("*.md"))}
-    guides |= {f"steward-{path.parent.name}": path for path in sorted(docs.glob("*/README.md"))}
-    # The other pages of a folder are too many for SEE ALSO.
-    chapters = {f"steward-{path.parent.name}-{path.stem}": path
-                for path in sorted(docs.glob("*/*.md")) if path.stem != "README"}
+    docs = (prefix / "share/doc/steward/docs").resolve()
+    pages = [path for path in sorted(docs.rglob("*.md")) if not path.is_symlink()]
+    # The pages of a folder are too many for SEE ALSO.
+    guides = [man_name(path, docs) for path in pages if path.parent == docs]
     files = {"bash-completion/completions/steward": for_bash(verbs),
              "zsh/vendor-completions/_steward": for_zsh(verbs),
              "fish/vendor_completions.d/steward.fish": for_fish(verbs)}
     trusted = read_verbs(prefix / "bin/steward-trusted", ["steward-trusted"])
-    files |= {f"man/man1/{'-'.join(one.words)}.1.gz": man_page(one, list(guides))
+    files |= {f"man/man1/{'-'.join(one.words)}.1.gz": man_page(one, guides)
               for one in [*verbs, *trusted]}
-    files |= {f"man/man7/{name}.7.gz": guide_page(name, path)
-              for name, path in (guides | chapters).items()}
+    files |= {f"man/man7/{man_name(path, docs)}.7.gz": guide_page(man_name(path, docs), path)
+              for path in pages}
     for name, text in files.items():
         path = prefix / "share" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         content = text.encode()
         path.write_bytes(gzip.compress(content, mtime=0) if path.suffix == ".gz" else content)
+    link_moved_pages(docs, prefix / "share/man/man7")
 
 
 if __name__ == "__main__":

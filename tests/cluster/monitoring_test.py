@@ -54,7 +54,7 @@ class AllKindsOfSites(MonitoredCase):
     def test_3_all_metrics_that_are_named_exist(self):
         known = set(self.api("label/__name__/values")) | {"steward:member:outvoted"}
         for file in RULES, SHIPPED / "grafana-dashboard.json", (
-                SHIPPED.parents[1] / "docs" / "monitoring.md"):
+                SHIPPED.parents[1] / "docs" / "operations.md"):
             self.assertEqual(set(re.findall(r"steward[_:][\w:]+", file.read_text())) - known, set())
 
     def test_4_certificate_and_maxmemory(self):

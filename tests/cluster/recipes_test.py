@@ -1,4 +1,4 @@
-"""Every command of docs/reconfiguration.md works, in the order of the page, on a fresh cluster."""
+"""Every change in docs/changing.md works, in the order of the page, on a fresh cluster."""
 
 import collections
 import re
@@ -10,7 +10,7 @@ from pathlib import Path
 from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, ClusterCase
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "reconfiguration.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "changing.md"
 
 
 def commands_by_heading():
@@ -50,7 +50,8 @@ class Recipes(ClusterCase):
 
     def test_each_recipe(self):
         recipes = commands_by_heading()
-        del recipes["The chain file"]
+        for heading in "The chain file", "Upgrade a cluster", "Releases and cluster versions":
+            self.assertEqual(recipes.pop(heading), [])
         said = self.finish_interrupted_changes(*recipes.pop("What every change does"))
         said += self.replace_with_own_key(*recipes.pop("Keys"))
         for heading, lines in recipes.items():

@@ -11,7 +11,10 @@ _steward steward --pass verify
 grep StewardNoProgress /usr/share/steward/monitoring/alerts.yml
 zgrep repair /usr/share/man/man1/steward-server.1.gz
 zgrep executors /usr/share/man/man1/steward-trusted.1.gz
-zgrep ceremony /usr/share/man/man7/steward-operations.7.gz
+zgrep ceremony /usr/share/man/man7/steward-keys.7.gz
+# The names of earlier releases lead to the pages that have taken in their subjects.
+zgrep Prometheus /usr/share/man/man7/steward-monitoring.7.gz
+grep BLink /usr/share/doc/steward/docs/protocols/blink.md
 
 steward init --site home=127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4
 for archive in cluster/*.tar; do tar -C / --skip-old-files -xf "$archive"; done

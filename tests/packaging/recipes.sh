@@ -42,18 +42,18 @@ for unit in steward-server@0-{0..3} steward-gateway@home; do systemctl start "$u
 
 options=/etc/steward/gateway-home.env
 cp $options /srv/gateway.env
-follow gateways 'Require a password' 1
-recipe gateways 'Require a password' 2 >> $options
-follow gateways 'Require a password' 3 > /srv/said
+follow keys 'Require a password' 1
+recipe keys 'Require a password' 2 >> $options
+follow keys 'Require a password' 3 > /srv/said
 grep -x PONG /srv/said
 old=$(cat passwords)
-follow gateways 'Change a password' 1
-follow gateways 'Change a password' 2
+follow keys 'Change a password' 1
+follow keys 'Change a password' 2
 until [[ $(redis-cli auth "$old") == WRONGPASS* ]]; do sleep 0.2; done
 [[ $(redis-cli auth "$(cat passwords)") == OK ]]
-follow gateways 'Use TLS' 1
-sed -i "\$s|\"\$| $(recipe gateways 'Use TLS' 2 | xargs)\"|" $options
-follow gateways 'Use TLS' 3 > /srv/said
+follow keys 'Use TLS' 1
+sed -i "\$s|\"\$| $(recipe keys 'Use TLS' 2 | xargs)\"|" $options
+follow keys 'Use TLS' 3 > /srv/said
 grep -x PONG /srv/said
 cp /srv/gateway.env $options
 
@@ -80,11 +80,11 @@ systemctl start steward-server@0-2
 # This machine is both the old host and the new one.
 systemctl stop steward-server@0-2
 rm -r /var/lib/steward/server-0-2 /etc/steward/server-0-2.env
-follow reconfiguration 'Replace a server' 1 > /srv/said &
+follow changing 'Replace a server' 1 > /srv/said &
 changing=$!
 until grep '^Move new/server-0-2' /srv/said; do kill -0 $changing; sleep 0.1; done
 mv new/server-0-2 .
-follow reconfiguration 'Replace a server' 3
+follow changing 'Replace a server' 3
 wait $changing
 until steward status; do sleep 0.2; done
 

@@ -1,4 +1,5 @@
-"""Checks the manual: links, anchors and the names of source files resolve, and no page is too long."""
+"""Checks the manual: its length, that links, anchors and the names of source files resolve, and
+that the pages of earlier releases still lead somewhere."""
 
 import functools
 import os
@@ -7,9 +8,11 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from checks.tree import ROOT, Problems, lines_of
+from checks.tree import ROOT, Problems, lines_of, run_or_die
 
-MAX_WORDS = 3500
+MAX_WORDS = 65_000  # in all of docs/
+MOVED_PAGES = Path("packaging/moved_pages.txt")
+RELEASES = ("bd0ce17", "0e40f3d", "201b8b6")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s+(\S+)")
 # How comments, messages and help texts name a page.
 PAGE_NAMED = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md(?:#[\w-]+)?")
@@ -61,12 +64,37 @@ def check_page(page: Path, problems: Problems) -> None:
         for name in SOURCE_NAMED.findall(line):
             if not any(any((ROOT / folder).glob(name)) for folder in ("src", "include", ".")):
                 problems.add(page, number, f"names the file {name}, which does not exist")
-    words = sum(len(line.split()) for line in lines_of(page))
+
+
+def check_length(text_files: list[Path], problems: Problems) -> None:
+    pages = [path for path in text_files if path.parts[0] == "docs" and path.suffix == ".md"]
+    words = sum(len(line.split()) for page in pages for line in lines_of(page))
     if words > MAX_WORDS:
-        problems.add(page, 1, f"has {words} words, and a page may have {MAX_WORDS}: split it")
+        problems.add("docs", 1, f"the manual has {words} words and may have {MAX_WORDS}: shorten it")
+
+
+def check_moved_pages(problems: Problems) -> None:
+    docs = ROOT / "docs"
+    moved = set()
+    for number, line in enumerate(lines_of(MOVED_PAGES), 1):
+        if line.startswith("#"):
+            continue
+        old, _, new = line.partition(" ")
+        moved.add(docs / old)
+        if (docs / old).exists():
+            problems.add(MOVED_PAGES, number, f"a link would replace the page {old}: remove this row")
+        if not (docs / new).is_file():
+            problems.add(MOVED_PAGES, number, f"{old} has moved to '{new}', which does not exist")
+    released = {name for release in RELEASES for name in
+                run_or_die(["git", "ls-tree", "-r", "--name-only", release, "docs"]).splitlines()}
+    for name in sorted(released):
+        if name.endswith(".md") and not (ROOT / name).exists() and ROOT / name not in moved:
+            problems.add(MOVED_PAGES, 1, f"the released page {name} is gone: add a row for it")
 
 
 def check_manual(text_files: list[Path], problems: Problems) -> None:
+    check_length(text_files, problems)
+    check_moved_pages(problems)
     for path in text_files:
         if path.suffix == ".md":
             check_page(path, problems)
