@@ -1,5 +1,5 @@
 // graph_study: the studies of the Accountability Graph whose data is made, as tables on standard
-// output and pictures in a folder. tools/case-study runs it; docs/accountability-design.md says
+// output and pictures in a folder. tools/case-study runs it; docs/protocols/graph.md says
 // what came out.
 #include <fmt/core.h>
 

@@ -1,4 +1,4 @@
-# Alert rules for Steward; see docs/monitoring.md. They need the job name, the target labels and
+# Alert rules for Steward; see docs/operations.md. They need the job name, the target labels and
 # the safeguards of prometheus.yml in this folder.
 #
 # A Byzantine server can export any series with any value. The rules therefore follow three
@@ -209,7 +209,7 @@ groups:
           summary: The process at {{ $labels.instance }} is not what its target labels say.
           description: >-
             The other alerts rely on the labels site, role and server. Make them agree with
-            steward_info of this process. See docs/monitoring.md#set-up-prometheus.
+            steward_info of this process. See docs/operations.md#set-up-prometheus.
 
       # --- Byzantine faults and differing states
 
@@ -394,7 +394,7 @@ groups:
           summary: The certificate of the gateway at {{ $labels.instance }} expires within 14 days.
           description: >-
             Replace the files of --tls-cert and --tls-key. The gateway loads them without a restart.
-            See docs/gateways.md#use-tls.
+            See docs/keys.md#use-tls.
 
       - alert: StewardCertificateExpiring
         expr: |
@@ -407,4 +407,4 @@ groups:
             expired.
           description: >-
             Replace the files of --tls-cert and --tls-key now, because clients refuse an expired
-            certificate. The gateway loads them without a restart. See docs/gateways.md#use-tls.
+            certificate. The gateway loads them without a restart. See docs/keys.md#use-tls.

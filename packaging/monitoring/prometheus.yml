@@ -1,4 +1,4 @@
-# An example for one site of four servers and its gateway; see docs/monitoring.md.
+# An example for one site of four servers and its gateway; see docs/operations.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -24,7 +24,7 @@
 // same as never marked, and the order of marks cannot matter. Cost: O(n + d) over the nodes and
 // dependencies from the mark on, one byte a node. A worklist over dependents would do less for a
 // mark with few dependents, and need twice the memory for the way back; the whole pass over 4
-// million updates takes less than people notice (docs/performance-accountability.md).
+// million updates takes less than people notice (docs/performance.md).
 //
 // Limits. A mark that reaches before the graph's horizon cannot be followed there: the result is
 // then unbounded(), and everything that rests on forgotten nodes counts as suspect. Labels that

@@ -261,7 +261,7 @@ class Core {
   // Why inputs were dropped, by reason code.
   virtual const metrics::Counters& rejections() const = 0;
 
-  // Aborts if an invariant of docs/protocols/invariants.md does not hold.
+  // Aborts if an invariant of docs/architecture.md#invariants does not hold.
   virtual void check_invariants() const = 0;
 
   // Whole state in canonical bytes, and back: used where the core is itself replicated state (the

@@ -1,5 +1,5 @@
 // What a core does that may not vote yet, that has lost its memory, or whose peers have
-// (docs/protocols/server-recovery.md).
+// (docs/protocols/state-loss.md#recovering-a-server).
 
 #include <algorithm>
 

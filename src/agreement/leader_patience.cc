@@ -1,5 +1,6 @@
 // Peers that are far from each other: who has no patience with its leader says so before it leaves,
-// and what happens where a link has lost something (docs/protocols/wide-view-changes.md).
+// and what happens where a link has lost something
+// (docs/protocols/sites.md#replacing-the-leader-site).
 
 #include "agreement/leader_core.h"
 #include "wire/limits.h"

@@ -1,4 +1,4 @@
-// How a leader is replaced: docs/protocols/view-changes.md.
+// How a leader is replaced: docs/protocols/agreement.md#view-changes.
 
 #include <algorithm>
 

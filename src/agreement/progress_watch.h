@@ -1,6 +1,6 @@
 // When to give up on a leader: it gets nothing done while progress is expected, its new view does
-// not come, or it proposes late again and again (docs/protocols/view-changes.md). Asks for two
-// timers and judges by events alone.
+// not come, or it proposes late again and again (docs/protocols/agreement.md#view-changes). Asks
+// for two timers and judges by events alone.
 //
 // Not thread-safe. Does nothing where view changes are switched off.
 #pragma once

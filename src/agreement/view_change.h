@@ -1,5 +1,6 @@
 // What a change of view is decided from: the ViewChanges of a quorum, and the plan that follows
-// from them (docs/protocols/view-changes.md). Plain values and pure rules; not thread-safe.
+// from them (docs/protocols/agreement.md#view-changes). Plain values and pure rules; not
+// thread-safe.
 #pragma once
 
 #include <map>

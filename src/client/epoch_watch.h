@@ -1,5 +1,5 @@
 // Finds out for a client when the cluster's configuration has changed
-// (docs/protocols/reconfiguration.md). A server that enters a new epoch closes its connections, so
+// (docs/protocols/epochs.md). A server that enters a new epoch closes its connections, so
 // the host sends probe() over each new one. Answers may be lies. Not thread-safe.
 #pragma once
 

@@ -1,6 +1,6 @@
-// Which sets of servers a client may believe (docs/protocols/cross-site-answers.md). A client talks
-// to the servers of its own site, or to those of all sites. It numbers them consecutively, site by
-// site, and its own site comes first.
+// Which sets of servers a client may believe (docs/protocols/clients.md#cross-site-answers). A
+// client talks to the servers of its own site, or to those of all sites. It numbers them
+// consecutively, site by site, and its own site comes first.
 #pragma once
 
 #include <cstdint>

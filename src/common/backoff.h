@@ -1,5 +1,6 @@
-// Decides when to repeat a message that has not been answered (docs/protocols/overload.md). Time is
-// counted in periods of a timer that the caller runs. Not thread-safe.
+// Decides when to repeat a message that has not been answered
+// (docs/protocols/clients.md#slow-servers). Time is counted in periods of a timer that the caller
+// runs. Not thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // What an ordered update does to the replicated state may change between releases. Servers that
 // restart execute their logs again and stop at different positions, so such a change must apply
 // from one ordered position on: where an operator raises the rules number. Code asks for a feature
-// by name. A release adds at most one number. See docs/protocols/cluster-versions.md.
+// by name. A release adds at most one number. See docs/protocols/epochs.md#cluster-versions.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // Decides for how long heavy work pauses after it has slowed a light client down
-// (docs/protocols/admission-control.md). Going first does not help a light request, because it
-// still waits for the heavy work that has begun. Gateways and servers both use this rule.
+// (docs/protocols/clients.md#admission-control). Going first does not help a light request, because
+// it still waits for the heavy work that has begun. Gateways and servers both use this rule.
 //
 // Reads no clock: times are since any fixed instant. Not thread-safe.
 #pragma once

@@ -9,7 +9,8 @@
 // that are zero at the asker, so f + δ is uniform among those that pass through the asker's share.
 // A faulty dealer cannot cancel that deal: a helper checks each subshare alone, so it adds only
 // values that the faulty dealer knew (see bls_renewal.cc). The caller must ensure that this also
-// holds across all sets of deals from which parts are made (docs/protocols/share-recovery.md).
+// holds across all sets of deals from which parts are made
+// (docs/protocols/site-keys.md#share-recovery).
 #include <algorithm>
 
 #include "common/check.h"

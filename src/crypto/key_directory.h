@@ -41,7 +41,7 @@ struct KeyDirectory {
   std::uint32_t rules = 0;       // with which the cluster or epoch began (common/features.h)
   std::shared_ptr<const SignatureVerifier> signatures;
   std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
-  // These four are set once the configuration has changed (docs/protocols/reconfiguration.md).
+  // These four are set once the configuration has changed (docs/protocols/epochs.md).
   std::optional<Digest> first_id = {};  // It remains the cluster's id.
   Bytes epoch_id = {};
   std::uint32_t operators_needed = 1;  // to sign the next change

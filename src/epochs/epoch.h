@@ -1,5 +1,5 @@
 // One configuration of a cluster, from the change that brings it into force until the next
-// (docs/protocols/reconfiguration.md). A plain value.
+// (docs/protocols/epochs.md). A plain value.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Has the small requests of many connections travel as one, under one signature
-// (docs/protocols/client-batching.md). What is asked in one turn of the event loop leaves together.
-// While packs of its kind are under way the next one gathers until they are answered, or for a
-// moment.
+// (docs/protocols/clients.md#client-side-batching). What is asked in one turn of the event loop
+// leaves together. While packs of its kind are under way the next one gathers until they are
+// answered, or for a moment.
 //
 // On the context's thread. Made with make_shared; `backend` and `seen` outlive it.
 #pragma once

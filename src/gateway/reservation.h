@@ -1,6 +1,6 @@
 // How much room one connection's updates reserve for their results
-// (docs/protocols/request-limits.md). Too little costs another attempt, and too much delays other
-// connections. Not thread-safe.
+// (docs/protocols/clients.md#limits-on-results-and-work). Too little costs another attempt, and too
+// much delays other connections. Not thread-safe.
 #pragma once
 
 #include <algorithm>

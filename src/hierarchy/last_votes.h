@@ -1,5 +1,6 @@
 // The last vote of each site that this server has seen. A site that may have lost its state
-// compares it with what it remembers (docs/protocols/start-wait.md). Not thread-safe.
+// compares it with what it remembers (docs/protocols/state-loss.md#waiting-after-a-start). Not
+// thread-safe.
 #pragma once
 
 #include <map>

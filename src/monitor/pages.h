@@ -1,4 +1,4 @@
-// The pages /metrics, /health and /ready of one process (docs/monitoring.md).
+// The pages /metrics, /health and /ready of one process (docs/operations.md).
 //
 // The thread that does the process's work publishes a copy of its figures once a second, and the
 // HTTP thread answers from the last copy. The two share only a pointer, so requests cause no work

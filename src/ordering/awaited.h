@@ -1,7 +1,7 @@
 // Sequences that servers of a site wait for though nobody has anything to order: a server that
 // forgot votes again only beyond its bound (readmission.h), and others bring the site there with
-// empty batches. docs/protocols/server-recovery.md says why that ends and what a liar can do with
-// it.
+// empty batches. docs/protocols/state-loss.md#recovering-a-server says why that ends and what a
+// liar can do with it.
 //
 // Each server is heard for one sequence at a time, at most `reach` above the stable checkpoint
 // here, and for another one once that has been reached. The first brings an empty batch after

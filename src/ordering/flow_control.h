@@ -1,5 +1,5 @@
 // Bounds the bytes that a leader has in flight, and those that the log holds since the last
-// checkpoint (docs/protocols/large-messages.md). Not thread-safe.
+// checkpoint (docs/protocols/clients.md#large-messages). Not thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Each epoch begins in view 0, whose leader may be dead or may have been replaced. This class
 // stores who leads, and the store carries that into the next epoch (replica/epoch/renumbering.h).
 // There it says whose timeouts the ordering need not wait for. It is a hint that affects only when
-// views change (docs/protocols/reconfiguration.md). Not thread-safe.
+// views change (docs/protocols/epochs.md). Not thread-safe.
 #pragma once
 
 #include "ordering/epoch_config.h"

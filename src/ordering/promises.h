@@ -1,5 +1,6 @@
 // Which messages bind the server that sends them, so that they may leave only when what they rest
-// on is durable (docs/protocols/durability.md). Closed lists: whoever adds a kind has to decide.
+// on is durable (docs/protocols/storage.md#durability). Closed lists: whoever adds a kind has to
+// decide.
 //
 // Pure and thread-safe.
 #pragma once

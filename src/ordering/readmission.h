@@ -1,7 +1,7 @@
 // Amnesia: may this server vote? A server that lost its disk, or runs on an old copy of it, has
 // forgotten what it promised. It finds out before it votes, learns without voting, and votes again
-// once no vote of its can contradict a forgotten one. docs/protocols/state-loss.md and
-// server-recovery.md have the whole argument; in short:
+// once no vote of its can contradict a forgotten one. docs/protocols/state-loss.md
+// has the whole argument; in short:
 //
 // Lives. Each run of a server on its disk is a *life*: an incarnation number that grows with each
 // start, a nonce that its world draws, and a count of the durable steps made while it voted. A life

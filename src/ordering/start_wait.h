@@ -1,6 +1,7 @@
 // A server whose disk is empty or restored cannot know what its site has promised. It waits until
 // the other sites have answered, or an operator has stated that the silent ones are gone. No
-// timeout ends that wait. docs/protocols/start-wait.md has the protocol and its argument.
+// timeout ends that wait. docs/protocols/state-loss.md#waiting-after-a-start has the protocol and
+// its argument.
 //
 // Under the Steward protocol the answers decide here. In the composable architecture the logical
 // machine compares (site/site_memory.h), and this class only says whether it may give up on a site.

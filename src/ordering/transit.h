@@ -1,6 +1,7 @@
-// The bulk that is under way as far as one server can tell (docs/protocols/large-messages.md).
-// Cores repeat whatever is not answered soon, and give up on whoever is slow; here copies are taken
-// out of what they send while the first may still be travelling, and their time-outs are drawn out.
+// The bulk that is under way as far as one server can tell
+// (docs/protocols/clients.md#large-messages). Cores repeat whatever is not answered soon, and give
+// up on whoever is slow; here copies are taken out of what they send while the first may still be
+// travelling, and their time-outs are drawn out.
 //
 // To a core that is a message lost, or a slow clock: nothing that its safety rests on. Not
 // thread-safe.

@@ -1,5 +1,5 @@
 // The chain of a cluster's configurations, in a file beside its cluster file
-// (docs/reconfiguration.md). There is none until the configuration has changed.
+// (docs/changing.md). There is none until the configuration has changed.
 #pragma once
 
 #include <string>

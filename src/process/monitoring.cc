@@ -9,7 +9,7 @@ namespace steward::process {
 void add_http_option(Verb verb, std::string& address) {
   verb.add_option("--http", address,
                   "Serve /metrics, /health and /ready at HOST:PORT, or at PORT on the\n"
-                  "loopback. There is no password and no TLS (docs/monitoring.md)")
+                  "loopback. There is no password and no TLS (docs/operations.md)")
       .not_empty();
 }
 

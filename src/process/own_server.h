@@ -1,5 +1,5 @@
 // A server's identity key, and what it needs for its seat in each epoch of its cluster
-// (docs/protocols/reconfiguration.md).
+// (docs/protocols/epochs.md).
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
 // Copies the nodes of a forest to the end of its node log, in order of position, so that the old
-// part of the log can be dropped (docs/protocols/disk-space.md). It walks all roots together, so
-// that nodes which they share stay shared. Not thread-safe.
+// part of the log can be dropped (docs/protocols/storage.md#disk-space). It walks all roots
+// together, so that nodes which they share stay shared. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // Finds and mends nodes that the disk no longer holds as they were written
-// (docs/protocols/repair.md). Each failed read leaves its range among the forest's *suspects*. A
-// *hole* is a node of one tree that fails now; a leaf counts as one if one of its chunks fails.
+// (docs/protocols/storage.md#scrubbing-and-repair). Each failed read leaves its range among the
+// forest's *suspects*. A *hole* is a node of one tree that fails now; a leaf counts as one if one
+// of its chunks fails.
 #pragma once
 
 #include <cstdint>

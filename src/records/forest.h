@@ -1,6 +1,7 @@
-// All trees of records of one server, and the tape that they lie on (docs/protocols/records.md). A
-// node that is written never changes, so a root is a snapshot. The tape is kept from the oldest
-// node on that a root leads to, and old nodes are moved to its end as trees change.
+// All trees of records of one server, and the tape that they lie on
+// (docs/protocols/storage.md#records). A node that is written never changes, so a root is a
+// snapshot. The tape is kept from the oldest node on that a root leads to, and old nodes are moved
+// to its end as trees change.
 //
 // Where a node lies differs from server to server, and no result depends on it. Not thread-safe.
 #pragma once

@@ -1,4 +1,4 @@
-// What trees of records are made of (docs/protocols/records.md), and how it is encoded:
+// What trees of records are made of (docs/protocols/storage.md#records), and how it is encoded:
 //   content  <kind:1> <number of links> <digest:32>... <data>; what is digested, and travels
 //   stored   <bytes of content> <content> (<distance> <size> <age>)...; where its links lead here
 // The kind of a branch is below 16 and has a bit for each child, in place of their number. Numbers

@@ -1,6 +1,7 @@
-// Holds received frames until a server has dealt with them (docs/protocols/admission-control.md).
-// It bounds the bytes of each source and the unanswered updates of each client key, and it chooses
-// the next frame to work on. A source is a client key or a server.
+// Holds received frames until a server has dealt with them
+// (docs/protocols/clients.md#admission-control). It bounds the bytes of each source and the
+// unanswered updates of each client key, and it chooses the next frame to work on. A source is a
+// client key or a server.
 //
 // Reads no clock: times are since any fixed instant. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // Decides when this server reports its clock, so that agreed time passes the service's deadlines
-// (docs/protocols/agreed-time.md). It does nothing while there are none. Not thread-safe.
+// (docs/protocols/time-and-scripts.md). It does nothing while there are none. Not thread-safe.
 #pragma once
 
 #include <array>

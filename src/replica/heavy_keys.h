@@ -1,6 +1,6 @@
 // Finds the client keys whose updates a leader holds back for a while, because they slow a light
-// key down (docs/protocols/admission-control.md). The host environment shows it each step of its
-// server.
+// key down (docs/protocols/clients.md#admission-control). The host environment shows it each step
+// of its server.
 //
 // Reads no clock: times are since any fixed instant. Not thread-safe.
 #pragma once

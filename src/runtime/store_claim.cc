@@ -47,7 +47,7 @@ Status claim(storage::Store& store, const std::string& path, const char* key, co
     return bad_input(
         fmt::format("the data in {} was made with {} = {}, and the cluster file now makes that {}: "
                     "put it back; "
-                    "see 'Changing the cluster file' in docs/operations.md",
+                    "see 'Change settings or protocols' in docs/changing.md",
                     path, name, there, value));
   }
   return bad_input("the data in " + path + " was made with another cluster file");

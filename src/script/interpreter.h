@@ -1,5 +1,6 @@
 // Runs Lua 5.1 scripts so that every server gets the same result, and meets a limit at the same
-// point (docs/protocols/scripts.md). Not thread-safe, and a script cannot start another one.
+// point (docs/protocols/time-and-scripts.md). Not thread-safe, and a script cannot start another
+// one.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// An opt-in interface for a service that has deadlines (docs/protocols/agreed-time.md).
+// An opt-in interface for a service that has deadlines (docs/protocols/time-and-scripts.md).
 #pragma once
 
 #include <cstddef>

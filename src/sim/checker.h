@@ -67,7 +67,7 @@ class Checker {
   // Its disk was copied; holds that copy again; lost what it held. The votes since the copy do not
   // count if nobody has heard any of them. Who forgot a promise may have to vote below it; who
   // forgot everything votes only above all slots that it had voted for
-  // (docs/protocols/server-recovery.md).
+  // (docs/protocols/state-loss.md#recovering-a-server).
   void server_backed_up(ServerId server);
   void server_rolled_back(ServerId server);
   void server_lost_memory(ServerId server);

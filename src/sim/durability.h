@@ -1,5 +1,5 @@
 // Persist before promise, looked at from outside: what a server's disk has to hold at the moment
-// when a vote of its leaves (docs/protocols/durability.md).
+// when a vote of its leaves (docs/protocols/storage.md#durability).
 #pragma once
 
 #include <optional>

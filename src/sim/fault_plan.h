@@ -77,7 +77,8 @@ struct FailDisk {
 // The server stops, and what it stored is gone, damaged or as it was backed up last: unless as many
 // of its site lie, or have lost their memory and were not readmitted yet, as may be faulty. Then it
 // only stops. Damaged data is refused when the server is started, and put aside. Restart starts it.
-// Where servers only crash, the operator declares an old copy: docs/protocols/start-wait.md.
+// Where servers only crash, the operator declares an old copy:
+// docs/protocols/state-loss.md#waiting-after-a-start.
 struct LoseDisk {
   enum class How { kWiped, kDamaged, kRolledBack };
   ServerId server;

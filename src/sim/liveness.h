@@ -11,7 +11,7 @@ namespace steward::sim {
 
 // How long a correct client waits at most while, in each of enough sites, a quorum of servers is
 // well and connected, after they were not for `outage`. From the time-outs of the cluster file;
-// docs/protocols/liveness.md has the derivation.
+// docs/protocols/agreement.md#liveness-bounds has the derivation.
 Duration progress_bound(const ClusterConfig& config, Duration outage);
 
 // How long one may wait who asks when all are well while others are served: as long as it takes to

@@ -1,5 +1,5 @@
 // What sites say to each other and take from each other, looked at from outside (the rules are in
-// docs/protocols/logical-machine.md and blink.md). Hears of correct servers only.
+// docs/protocols/sites.md). Hears of correct servers only.
 //   one site      the servers of a site execute the same batches, and take the same messages of
 //                 other sites from them
 //   one voice     what they tell other sites is the same, byte for byte; but for the signature,

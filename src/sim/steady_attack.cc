@@ -6,7 +6,8 @@
 namespace steward::sim {
 namespace {
 
-// A leader counts as late after this part of its timeout (docs/protocols/view-changes.md).
+// A leader counts as late after this part of its timeout
+// (docs/protocols/agreement.md#view-changes).
 constexpr int kLateAfterPart = 4;
 constexpr std::uint32_t kFloodCopies = 8;
 

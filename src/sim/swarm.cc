@@ -268,7 +268,7 @@ class MechanismDraw {
     run_.config.accountability.enabled =
         run_.config.accountability.enabled || chosen("accountability", 6);
     // The history would grow faster than a lost or late site could fetch it over the same full
-    // links (docs/protocols/site-state-transfer.md, "Limits").
+    // links (docs/protocols/storage.md#limits).
     const auto loses_site = [](const Episode& one) {
       return std::holds_alternative<LoseSite>(one.fault) ||
              std::holds_alternative<DeclareGone>(one.fault);

@@ -42,7 +42,7 @@ struct Testbed {
 // "uplinks":   all that a place sends shares one link like `wide`.
 // "planetlab": five places on five continents, as the Steward papers emulated them.
 // "cairn":     five places on two coasts, with one slow link between the coasts.
-// docs/experiments.md says which values of the last two are assumed.
+// docs/performance.md says which values of the last two are assumed.
 Result<Testbed> make_testbed(const std::string& name, std::uint32_t places, const LinkConfig& wide);
 
 }  // namespace steward::sim

@@ -210,7 +210,8 @@ std::optional<SiteId> World::lost_site() const {
   return doomed_ && doomed_->is_lost ? std::optional(doomed_->site) : std::nullopt;
 }
 
-// A Byzantine server could replay what its site has forgotten: docs/protocols/site-recovery.md.
+// A Byzantine server could replay what its site has forgotten:
+// docs/protocols/state-loss.md#recovering-a-site.
 bool World::can_bear_loss_of(SiteId site) {
   const std::vector<ServerId> servers = servers_of(site);
   const auto lies = [this](ServerId id) { return checker_.distrusts(id); };

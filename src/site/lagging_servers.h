@@ -1,6 +1,6 @@
 // Tracks the servers that have not confirmed a share of the site's current epoch, so that scheduled
 // renewals can pause before the site forgets deals that one of them needs. It is part of the
-// replicated state (docs/protocols/key-renewal.md). Not thread-safe.
+// replicated state (docs/protocols/site-keys.md#renewal). Not thread-safe.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
 // How a site that was away for longer than others keep batches for it takes their state
-// (docs/protocols/site-state-transfer.md). What is decided here is which state, and at which place
-// in the order of events it comes in; the servers fetch it beside that
+// (docs/protocols/storage.md#state-transfer-between-sites). What is decided here is which state,
+// and at which place in the order of events it comes in; the servers fetch it beside that
 // (ordering/composed/site_catch_up.h).
 
 #include <algorithm>

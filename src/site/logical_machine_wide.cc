@@ -1,5 +1,5 @@
 // The wide protocol inside a site: what it proposes, what it says and hears, and which work it
-// knows of (docs/protocols/logical-machine.md and wide-view-changes.md).
+// knows of (docs/protocols/sites.md).
 
 #include <algorithm>
 

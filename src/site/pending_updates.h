@@ -1,6 +1,7 @@
-// Updates that a site knows of and that are not executed yet (docs/protocols/wide-view-changes.md):
-// in the leader site those to be proposed, in any other those that the leader site is late with.
-// Part of the replicated state of a logical machine: changed only by executing ordered events.
+// Updates that a site knows of and that are not executed yet
+// (docs/protocols/sites.md#replacing-the-leader-site): in the leader site those to be proposed, in
+// any other those that the leader site is late with. Part of the replicated state of a logical
+// machine: changed only by executing ordered events.
 //
 // Late ones come first. Bounded in number and bytes, in all and for each site.
 // Not thread-safe.

@@ -205,7 +205,7 @@ TEST(ShareKeeper, RubbishInThePlaceOfAnOfferUnderOlderRulesVoidsNoDeal) {
   EXPECT_EQ(site.epoch(0), 1U);
 }
 
-// One of the limits that docs/protocols/key-renewal.md names.
+// One of the limits that docs/protocols/site-keys.md#renewal names.
 TEST(ShareKeeper, WhoseDealWasLeftOutKeepsTheWayBackUntilAllAreDone) {
   Site site(4, 1);
   const auto first = site.refresh().key();

@@ -1,6 +1,6 @@
 // The replicated side of share recovery: which servers have asked for a share of the current epoch,
-// and what the other servers have contributed. docs/protocols/share-recovery.md describes the
-// protocol. recovery_tasks.h has each server's side. Not thread-safe.
+// and what the other servers have contributed. docs/protocols/site-keys.md#share-recovery describes
+// the protocol. recovery_tasks.h has each server's side. Not thread-safe.
 #pragma once
 
 #include <map>

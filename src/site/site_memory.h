@@ -1,6 +1,6 @@
 // Amnesia of a whole site: may it vote among the sites? One whose servers all run on empty disks,
-// or on old copies, has forgotten what it promised. docs/protocols/site-recovery.md has the
-// argument.
+// or on old copies, has forgotten what it promised. docs/protocols/state-loss.md#recovering-a-site
+// has the argument.
 //
 // Asking. When its servers have started anew the site *closes* its links: it says nothing new on
 // them and takes nothing, so their numbers stay as the disks have them. Its acknowledgements carry

@@ -1,8 +1,8 @@
 // How much of its clients' updates a leader has under way: proposed, and not executed yet
-// (docs/protocols/large-messages.md). What is under way cannot be overtaken, so the rest stays in
-// the leader's queues, where it can. Each client has a little room of its own; beyond it all share
-// one window. Nothing is held back for longer than `patience`, since others would suspect the
-// leader.
+// (docs/protocols/clients.md#large-messages). What is under way cannot be overtaken, so the rest
+// stays in the leader's queues, where it can. Each client has a little room of its own; beyond it
+// all share one window. Nothing is held back for longer than `patience`, since others would suspect
+// the leader.
 //
 // No replicated state, and no promise. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // The cluster's clock, which follows from the clock reports that have been ordered
-// (docs/protocols/agreed-time.md). Replicated state. Not thread-safe.
+// (docs/protocols/time-and-scripts.md). Replicated state. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The change of the configuration that operators have proposed, as a page of the replicated state
-// (docs/protocols/reconfiguration.md). It checks signatures only. Whether a configuration is safe
+// (docs/protocols/epochs.md). It checks signatures only. Whether a configuration is safe
 // is judged by each member before it signs that it is ready, so that later releases may judge
 // differently without computing another state. Not thread-safe.
 #pragma once

@@ -82,7 +82,7 @@ class Execution : public site::Application, public step::OrderState {
     return std::exchange(digests_, {});
   }
 
-  // --- Epochs (docs/protocols/reconfiguration.md)
+  // --- Epochs (docs/protocols/epochs.md)
 
   // False in a new epoch until a state is installed.
   bool has_state() const { return !initial_digest_ || base_ > 0; }

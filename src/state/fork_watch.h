@@ -1,6 +1,7 @@
 // Compares the digests of this server's checkpoints with those of the other sites. Any difference
 // is reported, and keeps the server from taking the state of other sites. When a quorum of sites
-// agrees on another digest, the server stops and keeps its data (docs/protocols/forks.md).
+// agrees on another digest, the server stops and keeps its data
+// (docs/protocols/state-loss.md#noticing-a-fork).
 //
 // Answers may be lies. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // Gives the disk space of deleted records back when too little is written for compaction to do so
-// by itself (docs/protocols/disk-space.md). Not thread-safe.
+// by itself (docs/protocols/storage.md#disk-space). Not thread-safe.
 #pragma once
 
 #include <array>

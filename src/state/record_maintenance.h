@@ -1,6 +1,6 @@
 // Keeps the records on disk sound. It scrubs and repairs them, saves the Merkle node store, and
-// delays the start of a server that has met damage (docs/protocols/repair.md).
-// Not thread-safe.
+// delays the start of a server that has met damage
+// (docs/protocols/storage.md#scrubbing-and-repair). Not thread-safe.
 #pragma once
 
 #include "state/record_repair.h"

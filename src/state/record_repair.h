@@ -1,7 +1,7 @@
 // Fetches the damaged ranges of the stored snapshot from other servers, and mends all trees with
-// them (docs/protocols/repair.md). It uses the messages of a state transfer. Each node is checked
-// against the digest in its parent here, so it needs no certificate, and any snapshot of a source
-// will do in which the range has not changed. Not thread-safe.
+// them (docs/protocols/storage.md#scrubbing-and-repair). It uses the messages of a state transfer.
+// Each node is checked against the digest in its parent here, so it needs no certificate, and any
+// snapshot of a source will do in which the range has not changed. Not thread-safe.
 #pragma once
 
 #include <optional>

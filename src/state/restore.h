@@ -1,6 +1,7 @@
 // Takes a snapshot of another cluster's service in ordered steps, and puts it in the place of the
-// service's first state (docs/protocols/snapshots.md). What has arrived is part of the replicated
-// state, so restarts and state transfers need no rules of their own. Not thread-safe.
+// service's first state (docs/protocols/storage.md#snapshots-for-backups). What has arrived is part
+// of the replicated state, so restarts and state transfers need no rules of their own. Not
+// thread-safe.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
 // Reads all records of the stored snapshot from the disk, at a bounded rate: once when the process
-// starts, and then after each interval (docs/protocols/repair.md). What it finds becomes the
-// forest's suspects. Not thread-safe.
+// starts, and then after each interval (docs/protocols/storage.md#scrubbing-and-repair). What it
+// finds becomes the forest's suspects. Not thread-safe.
 #pragma once
 
 #include "state/scrub_progress.h"

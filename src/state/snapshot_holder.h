@@ -1,5 +1,6 @@
 // Holds the state at positions that operators name, and gives it to them part by part
-// (docs/protocols/snapshots.md). Nothing of it is replicated or stored. Not thread-safe.
+// (docs/protocols/storage.md#snapshots-for-backups). Nothing of it is replicated or stored. Not
+// thread-safe.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,6 @@
 // Goes through a snapshot in its one fixed order, and checks each piece against the digests before
-// it (docs/protocols/snapshots.md). The pieces may come from servers or from a file, and are
-// untrusted. It leaves out the client table, and keeps no contents. Not thread-safe.
+// it (docs/protocols/storage.md#snapshots-for-backups). The pieces may come from servers or from a
+// file, and are untrusted. It leaves out the client table, and keeps no contents. Not thread-safe.
 #pragma once
 
 #include <functional>

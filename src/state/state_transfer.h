@@ -1,5 +1,5 @@
 // Fetches the snapshots that the ordering asks for, and holds a complete one until the ordering
-// installs it (docs/protocols/state-transfer.md). Not thread-safe.
+// installs it (docs/protocols/storage.md#state-transfer). Not thread-safe.
 #pragma once
 
 #include <optional>

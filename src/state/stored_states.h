@@ -1,5 +1,5 @@
 // Whole shared states that a server stores beside its snapshot, because they pass from one epoch
-// to the next (docs/protocols/reconfiguration.md). Not thread-safe.
+// to the next (docs/protocols/epochs.md). Not thread-safe.
 #pragma once
 
 #include <map>

@@ -43,7 +43,7 @@ Error not_ours(const std::string& path, const std::string& file) {
 // No damage, and nothing to repair.
 Error other_format(const std::string& path, const std::string& what) {
   return bad_input("the data in " + path + " was written by another version of steward (" + what +
-                   "): start that version, and see docs/upgrading.md");
+                   "): start that version, and see docs/changing.md");
 }
 
 // Where the files must be there and make sense, since we have made them.

@@ -1,5 +1,5 @@
 // The limits of an EpochRequest that offers links, which anybody may send
-// (docs/protocols/reconfiguration.md).
+// (docs/protocols/epochs.md).
 #pragma once
 
 #include <cstddef>

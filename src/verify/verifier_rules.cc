@@ -1,5 +1,5 @@
 // The table of the edge: everything that one server may say to another
-// (docs/protocols/message-validation.md).
+// (docs/architecture.md#message-validation).
 
 #include "verify/verifier.h"
 #include "wire/limits.h"

@@ -1,5 +1,5 @@
 // What sites say to each other, checked: Verifier. The sender's own vote is proven by its
-// message, here as in every certificate of a site (docs/protocols/logical-machine.md).
+// message, here as in every certificate of a site (docs/protocols/sites.md).
 
 #include <set>
 

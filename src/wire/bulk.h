@@ -1,4 +1,4 @@
-// What size costs in time (docs/protocols/large-messages.md). Time-outs are made for small
+// What size costs in time (docs/protocols/clients.md#large-messages). Time-outs are made for small
 // messages; whoever waits for bulk adds what is computed here.
 #pragma once
 

@@ -1,5 +1,5 @@
 // Requests that travel as one update or query, or their results
-// (docs/protocols/client-batching.md):
+// (docs/protocols/clients.md#client-side-batching):
 // each part as append_framed writes it. Part of rules 5.
 #pragma once
 

@@ -25,7 +25,7 @@ inline bool raises_rules(const Update& update) {
   return !Rules(update.raise_rules()).is(Rules::oldest());
 }
 
-// A server numbers the sessions of its clock reports from 1 (docs/protocols/agreed-time.md).
+// A server numbers the sessions of its clock reports from 1 (docs/protocols/time-and-scripts.md).
 inline constexpr std::uint64_t kClockSessions = 8;
 
 inline Update clock_report(BytesView server, std::uint64_t session, std::uint64_t timestamp,

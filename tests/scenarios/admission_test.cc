@@ -1,4 +1,4 @@
-// One client key cannot starve another (docs/protocols/admission-control.md).
+// One client key cannot starve another (docs/protocols/clients.md#admission-control).
 #include <gtest/gtest.h>
 
 #include <algorithm>

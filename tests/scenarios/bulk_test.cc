@@ -1,4 +1,5 @@
-// Large updates cost time in proportion, and nothing else (docs/protocols/large-messages.md).
+// Large updates cost time in proportion, and nothing else
+// (docs/protocols/clients.md#large-messages).
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Clients that accept only what F+1 sites have answered (docs/protocols/cross-site-answers.md).
+// Clients that accept only what F+1 sites have answered
+// (docs/protocols/clients.md#cross-site-answers).
 #include <gtest/gtest.h>
 
 #include "sim/testing/clusters.h"

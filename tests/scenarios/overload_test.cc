@@ -1,4 +1,5 @@
-// Slow servers must not multiply the load on the links between sites (docs/protocols/overload.md).
+// Slow servers must not multiply the load on the links between sites
+// (docs/protocols/clients.md#slow-servers).
 #include <gtest/gtest.h>
 
 #include "sim/testing/world_case.h"

@@ -1,5 +1,5 @@
 // Many requests under one signature, and reads that go to a few servers
-// (docs/protocols/client-batching.md and clients.md).
+// (docs/protocols/clients.md#client-side-batching).
 #include <gtest/gtest.h>
 
 #include "service/kv/kv_store.h"

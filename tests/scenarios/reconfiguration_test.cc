@@ -1,4 +1,4 @@
-// Changes of the configuration under load and faults (docs/protocols/reconfiguration.md). Forged
+// Changes of the configuration under load and faults (docs/protocols/epochs.md). Forged
 // links and unsafe changes have unit tests in src/epochs/.
 #include "reconfiguration.h"
 

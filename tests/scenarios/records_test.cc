@@ -1,5 +1,6 @@
-// A state moves to records while servers fail (docs/protocols/records.md). The checker holds
-// all answers against a store that never moves, and the digests of all servers against each other.
+// A state moves to records while servers fail (docs/protocols/storage.md#records). The checker
+// holds all answers against a store that never moves, and the digests of all servers against each
+// other.
 #include <gtest/gtest.h>
 
 #include "service/kv/kv.pb.h"

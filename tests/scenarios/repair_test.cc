@@ -1,5 +1,5 @@
 // Bits flip in stored records, and deleted records give their space back
-// (docs/protocols/repair.md and disk-space.md). The checker compares all answers with a reference.
+// (docs/protocols/storage.md). The checker compares all answers with a reference.
 #include <gtest/gtest.h>
 
 #include "sim/run.h"

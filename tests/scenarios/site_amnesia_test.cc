@@ -1,5 +1,5 @@
 // All servers of a site come back on empty disks, or on old copies: the site takes the state of the
-// others, and counts again once they have let it (docs/protocols/site-recovery.md).
+// others, and counts again once they have let it (docs/protocols/state-loss.md#recovering-a-site).
 #include <gtest/gtest.h>
 
 #include "client/client.h"

@@ -1,5 +1,5 @@
 // No timeout lets an empty or restored site vote, and a fork is noticed if one happens all the same
-// (docs/protocols/start-wait.md and forks.md).
+// (docs/protocols/state-loss.md).
 #include <gtest/gtest.h>
 
 #include "common/probe.h"

@@ -1,4 +1,4 @@
-// The servers of a site take turns as its leader (docs/protocols/leader-terms.md).
+// The servers of a site take turns as its leader (docs/protocols/agreement.md#leader-terms).
 #include <gtest/gtest.h>
 
 #include "sim/steady_attack.h"

@@ -1,1 +1,1 @@
-"""The experiments of `tools/bench paper` (docs/experiments.md)."""
+"""The experiments of `tools/bench paper` (docs/performance.md)."""

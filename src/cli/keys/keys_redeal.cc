@@ -89,7 +89,7 @@ int run(const KeysRedealFlags& flags) {
   if (std::error_code none; std::filesystem::exists(process::chain_path(flags.cluster), none)) {
     return process::report(
         bad_input("the cluster's configuration has changed, so cluster.pub no longer has its keys: "
-                  "see 'Keys' in docs/reconfiguration.md"));
+                  "see 'Keys' in docs/changing.md"));
   }
   if (Status status = process::check_site(*config, flags.site); !status)
     return process::report(status.error());

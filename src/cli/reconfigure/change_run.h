@@ -1,5 +1,5 @@
 // An operator's part in one change of the configuration: proposing it, asking the members until all
-// are ready, finishing it, and waiting until it is in force (docs/protocols/reconfiguration.md).
+// are ready, finishing it, and waiting until it is in force (docs/protocols/epochs.md).
 // Progress goes to standard error.
 #pragma once
 

@@ -168,7 +168,7 @@ void add_cluster(process::Verb app, int& exit_code) {
       "Show or change the servers, sites and settings of a cluster.\n"
       "Each change begins a new epoch. Clients pause for a moment, and lose nothing.\n"
       "Leave the cluster file and cluster.pub as they are: later configurations are in\n"
-      "the chain file beside the cluster file. docs/reconfiguration.md has recipes.");
+      "the chain file beside the cluster file. docs/changing.md has recipes.");
   cluster.require_subcommand();
   add_view(cluster, "show", "Show the configuration, and what a pending change waits for.",
            show_cluster, exit_code);

@@ -1,4 +1,4 @@
-// The file manifest.json of a snapshot (docs/protocols/snapshots.md).
+// The file manifest.json of a snapshot (docs/protocols/storage.md#snapshots-for-backups).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,5 @@
-// `steward restore`: sends a snapshot to a new cluster (docs/protocols/snapshots.md).
+// `steward restore`: sends a snapshot to a new cluster
+// (docs/protocols/storage.md#snapshots-for-backups).
 #include "state/restore.h"
 
 #include <fmt/format.h>
@@ -37,7 +38,7 @@ class StepSender {
     if (progress_.phase() == RestoreProgress::USED) {
       return bad_input(
           "this cluster has already executed updates, and a snapshot can only be restored into a "
-          "new one: see 'Restore a snapshot' in docs/backups.md");
+          "new one: see 'Restore a snapshot' in docs/recovery.md");
     }
     if (progress_.phase() == RestoreProgress::DONE && progress_.id() != id_) {
       return bad_input("this cluster was already restored from another snapshot: create a new one");

@@ -1,5 +1,5 @@
 // A snapshot in a directory: the state, its manifest, and copies of the cluster file and of the
-// public keys (docs/protocols/snapshots.md). What is read is untrusted.
+// public keys (docs/protocols/storage.md#snapshots-for-backups). What is read is untrusted.
 #pragma once
 
 #include <cstdio>

@@ -1,5 +1,5 @@
 // The newest checkpoint for which each other server of a PBFT site has voted
-// (docs/protocols/state-transfer.md). Not thread-safe.
+// (docs/protocols/storage.md#state-transfer). Not thread-safe.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Links run ahead of each other. This keeps a site from ordering the wide-area votes that its core
-// could not use yet, and releases them if they block progress (docs/protocols/blink.md).
+// could not use yet, and releases them if they block progress (docs/protocols/sites.md#links).
 // Not thread-safe.
 #pragma once
 

@@ -1,6 +1,6 @@
-// This server's part in the renewal of its site's key shares (docs/protocols/key-renewal.md). It
-// queues the renewal's messages for ordering, and follows what the logical machine makes of them.
-// Not thread-safe.
+// This server's part in the renewal of its site's key shares (docs/protocols/site-keys.md#renewal).
+// It queues the renewal's messages for ordering, and follows what the logical machine makes of
+// them. Not thread-safe.
 #pragma once
 
 #include <map>

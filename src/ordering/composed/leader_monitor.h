@@ -1,6 +1,6 @@
 // Times each queue of events that waits to be ordered. It tells the whole site of those that wait
-// long, and notices a leader that passes over a client or a link (docs/protocols/view-changes.md).
-// Not thread-safe.
+// long, and notices a leader that passes over a client or a link
+// (docs/protocols/agreement.md#view-changes). Not thread-safe.
 #pragma once
 
 #include <map>

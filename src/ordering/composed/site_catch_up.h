@@ -1,6 +1,7 @@
 // Helps a site that has fallen too far behind to take the state of other sites
-// (docs/protocols/site-state-transfer.md). It fetches the state that the logical machine wants,
-// votes that it holds it, and delays the batch that installs it until it does. Not thread-safe.
+// (docs/protocols/storage.md#state-transfer-between-sites). It fetches the state that the logical
+// machine wants, votes that it holds it, and delays the batch that installs it until it does. Not
+// thread-safe.
 #pragma once
 
 #include <deque>

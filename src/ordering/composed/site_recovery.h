@@ -1,5 +1,5 @@
 // Lets the servers of a site notice that all of them have restarted, and then has the site ask the
-// others whether it has lost state (docs/protocols/site-recovery.md).
+// others whether it has lost state (docs/protocols/state-loss.md#recovering-a-site).
 //
 // In the site restart handshake, a server is unsure until a start event with its own nonce has been
 // executed, or enough peers have assured it. The handshake goes on until it has also executed the

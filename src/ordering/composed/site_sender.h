@@ -1,5 +1,5 @@
 // Has the outputs of the logical machine signed, and sends them over the links for which this
-// server is the forwarder (docs/protocols/blink.md). Not thread-safe.
+// server is the forwarder (docs/protocols/sites.md#links). Not thread-safe.
 #pragma once
 
 #include "ordering/epoch_config.h"

@@ -1,5 +1,6 @@
 // How much longer a timer of the composable architecture runs while large messages are in flight
-// (docs/protocols/large-messages.md) or links are slow (docs/protocols/overload.md).
+// (docs/protocols/clients.md#large-messages) or links are slow
+// (docs/protocols/clients.md#slow-servers).
 #pragma once
 
 #include "ordering/composed/site_sender.h"

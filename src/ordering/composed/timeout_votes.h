@@ -1,5 +1,5 @@
 // A logical machine has no clock. Each server times the machine's timers by itself and votes for
-// their expiry, and enough votes make a timeout event (docs/protocols/logical-machine.md).
+// their expiry, and enough votes make a timeout event (docs/protocols/sites.md).
 // Not thread-safe.
 #pragma once
 

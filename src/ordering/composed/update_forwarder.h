@@ -1,6 +1,6 @@
 // Passes clients' updates on to the leader of the site, or to the leader site. It keeps those for
 // the leader site until they are executed, notices which are late, and hands them to the next
-// leader site (docs/protocols/wide-view-changes.md). Not thread-safe.
+// leader site (docs/protocols/sites.md#replacing-the-leader-site). Not thread-safe.
 #pragma once
 
 #include <functional>

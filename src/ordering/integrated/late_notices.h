@@ -1,6 +1,6 @@
 // Decides when a server of the Steward protocol tells other sites about an update that is late
-// (docs/protocols/overload.md). Time is counted in ticks of the caller's timer. It holds one entry
-// for each update that the caller keeps. Not thread-safe.
+// (docs/protocols/clients.md#slow-servers). Time is counted in ticks of the caller's timer. It
+// holds one entry for each update that the caller keeps. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // Decides whether a server of the Steward protocol may promise anything. It may not while it or its
-// site may have lost state (docs/protocols/start-wait.md), nor beyond the reach that its peers have
-// on record (docs/protocols/server-recovery.md). Not thread-safe.
+// site may have lost state (docs/protocols/state-loss.md#waiting-after-a-start), nor beyond the
+// reach that its peers have on record (docs/protocols/state-loss.md#recovering-a-server). Not
+// thread-safe.
 #pragma once
 
 #include "hierarchy/core.h"

@@ -1,6 +1,6 @@
 // Exchanges links and the votes that end an epoch with the members of the current and the next
 // configuration. Once it has a link that leads on, it stores it and has the server opened again
-// (docs/protocols/reconfiguration.md). Answers may be lies. Not thread-safe.
+// (docs/protocols/epochs.md). Answers may be lies. Not thread-safe.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Keeps a server's chain in its store, and moves the store from one epoch to a later one while no
-// server has it open (docs/protocols/reconfiguration.md).
+// server has it open (docs/protocols/epochs.md).
 #pragma once
 
 #include "epochs/chain.h"

@@ -1,4 +1,4 @@
-// Passes the shared state into and out of a member's epoch (docs/protocols/reconfiguration.md). It
+// Passes the shared state into and out of a member's epoch (docs/protocols/epochs.md). It
 // obtains the initial state, offers states to other members, says whether this member is ready for
 // a change, and stores the final state before it votes for the end. Not thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // An outsider that a pending change adds as a holder of the state. It fetches the marked states and
-// the final one, and votes for the end of the epoch (docs/protocols/reconfiguration.md).
+// the final one, and votes for the end of the epoch (docs/protocols/epochs.md).
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// A server that is no member of the current epoch (docs/protocols/reconfiguration.md). If a pending
+// A server that is no member of the current epoch (docs/protocols/epochs.md). If a pending
 // change adds it, it gets ready to join. If a change has removed it, it passes the chain on until
 // the new members have it, and then retires. It has no service and takes no part in the order.
 #pragma once

@@ -1,5 +1,5 @@
 // Carries the questions of one member to another, and their answers
-// (docs/protocols/reconfiguration.md). Between an executor and another site they go by way of
+// (docs/protocols/epochs.md). Between an executor and another site they go by way of
 // trusted nodes, each of which speaks only for its own executors. Not thread-safe.
 #pragma once
 

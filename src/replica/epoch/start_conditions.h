@@ -1,7 +1,7 @@
 // Decides what `--restored` and `recovery = "strict"` mean for each run of one process. Both are
 // about what may have happened to the store before the process began. The process itself opens the
 // store again at each switch of epochs and after damage, and neither is a restart
-// (docs/protocols/start-wait.md). A plain value.
+// (docs/protocols/state-loss.md#waiting-after-a-start). A plain value.
 #pragma once
 
 #include "epochs/chain.h"

@@ -11,7 +11,7 @@
 // gives one, as a gateway does. A mark on a key alone concerns all its users, also those to come.
 //
 // From rules 6 on labels have the second degree, and an adoption adds to the updates that it has
-// executed what they read then (docs/protocols/dependency-tracking.md).
+// executed what they read then (docs/protocols/graph.md#dependency-tracking).
 //
 // Memory. When the graph takes more than it may, the oldest updates are forgotten, in pieces. Of
 // those it is remembered which were tainted. What is read and was last written by an update that is

@@ -1,6 +1,6 @@
 // Runs the commands of one request within its limits on the size of the result and on work
-// (docs/protocols/request-limits.md). Results of updates depend on these limits, so they change
-// only with a feature.
+// (docs/protocols/clients.md#limits-on-results-and-work). Results of updates depend on these
+// limits, so they change only with a feature.
 #pragma once
 
 #include <cstdint>

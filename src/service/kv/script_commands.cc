@@ -1,4 +1,5 @@
-// EVAL, EVALSHA and SCRIPT: they connect the interpreter to the keys (docs/protocols/scripts.md).
+// EVAL, EVALSHA and SCRIPT: they connect the interpreter to the keys
+// (docs/protocols/time-and-scripts.md).
 
 #include <algorithm>
 #include <array>

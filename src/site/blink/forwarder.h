@@ -4,7 +4,7 @@
 //
 // It uses go-back-N over a window of bytes. The retransmission timeout follows the observed delay
 // of acknowledgements. Every server measures that delay, so that a new forwarder knows it too
-// (docs/protocols/overload.md). Not thread-safe.
+// (docs/protocols/clients.md#slow-servers). Not thread-safe.
 #pragma once
 
 #include <map>
