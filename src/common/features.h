@@ -57,8 +57,7 @@ enum class Feature : std::uint8_t {
   kAlternativeReads,
   kBoundedOvertaking,
   kCountedStarts,
-  kUniformSessions,
-  kCarriedRenewals,
+  kVersionBesideLinks,
   kCount,
 };
 
@@ -143,9 +142,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The leader site proposes late updates in turns with the older ones that they overtake."},
     {Feature::kCountedStarts, 7,
      "A restarted server forwards no messages until it has executed its peers' start events."},
-    {Feature::kUniformSessions, 8,
-     "No session expires because of the size of its results, which trusted nodes do not know."},
-    {Feature::kCarriedRenewals, 8, "The deals of a key renewal outlive the epoch."},
+    {Feature::kVersionBesideLinks, 8,
+     "Links and key files name the cluster version in a form that clients of release 0.3 ignore."},
 }};
 
 // New clusters begin with these rules.
