@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "crypto/site_scheme.h"
+#include "crypto/bls.h"
 
 namespace steward::epochs {
 

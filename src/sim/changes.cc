@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -95,8 +97,13 @@ DrawnChange add_or_remove_site(const World& world, SiteId like) {
           }};
 }
 
-DrawnChange change_wide_protocol(const World& world, Random& random) {
-  const auto wide = static_cast<WideProtocol>(random.below(3));
+bool has_renewed_shares(const World& world) {
+  return std::ranges::any_of(world.machines(), [](const auto& entry) {
+    return entry.second->running() && entry.second->server().status().share_epoch() > 0;
+  });
+}
+
+DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
   return {fmt::format("change to wide {}", to_string(wide)),
           [wide, &first = world.config()](Draft& draft, const NewKey&) {
             set_wide_protocol(draft.config(), wide, first);
@@ -108,15 +115,17 @@ DrawnChange change_wide_protocol(const World& world, Random& random) {
 DrawnChange draw_change(const World& world, Random& random) {
   const bool has_bad_client = !world.bad_clients().empty();
   if (has_bad_client && random.below(2) == 0) return restrict_bad_client(world, random);
+  if (!world.has_lying_site() && has_renewed_shares(world) && random.below(3) == 0) {
+    return change_wide_protocol(world, WideProtocol::kSteward);
+  }
   const auto site = static_cast<SiteId>(random.below(world.config().sites.size()));
   const bool may_change_site = !world.lies(site) && !world.is_doomed(site);
   const std::uint64_t kind = random.below(8);
   if (kind < 2 && may_change_site) return replace_server(world, site, random);
   if (kind == 2 && may_change_site) return resize_site(world, site);
   if (kind == 3 || kind == 4) return add_or_remove_site(world, site);
-  const bool renews = world.config().crypto.refresh_interval != Duration(0);
-  if ((kind == 5 || (kind == 7 && renews)) && !world.has_lying_site()) {
-    return change_wide_protocol(world, random);
+  if (kind == 5 && !world.has_lying_site()) {
+    return change_wide_protocol(world, static_cast<WideProtocol>(random.below(3)));
   }
   return kind == 6 ? add_client(world) : change_settings(random);
 }

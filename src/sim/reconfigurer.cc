@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "epochs/link_version.h"
 #include "epochs/safety.h"
 #include "sim/changes.h"
 #include "sim/world.h"
@@ -15,6 +16,7 @@ constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kPatienceWithSite = 5s;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
+constexpr std::uint64_t kTicksWithRenewals = 30;    // Each change restarts their schedule.
 constexpr std::uint64_t kTicksBetweenRaises = 40;
 
 void assign_addresses(ClusterConfig& config) {
@@ -42,11 +44,12 @@ void Reconfigurer::tick() {
       !world_.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }
+  const bool renews = world_.chain().current().config.crypto.refresh_interval != Duration(0);
   if (!edits_.empty()) {
     begin(edits_.front());
     edits_.pop_front();
     if (phase_ == Phase::kIdle) world_.checker().violation("operator: a change is not valid");
-  } else if (draws_ && random_.below(kTicksBetweenChanges) == 0) {
+  } else if (draws_ && random_.below(renews ? kTicksWithRenewals : kTicksBetweenChanges) == 0) {
     const DrawnChange drawn = draw_change(world_, random_);
     begin(drawn.edit);
     if (phase_ != Phase::kIdle) world_.tell("OPERATOR proposes to " + drawn.name);
@@ -84,7 +87,7 @@ void Reconfigurer::begin(const Edit& edit) {
   edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
   assign_addresses(draft.config());
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
-  if (!overlooks_renewals_ && !(draws_ && renews && random_.below(4) == 0)) survey_shares();
+  if (!overlooks_renewals_ && !(draws_ && renews && random_.below(3) == 0)) survey_shares();
   if (auto proposal = make_proposal({})) propose(std::move(*proposal));
 }
 
@@ -110,7 +113,8 @@ std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes
     return Result<crypto::SitePublicKeyPtr>(key);
   });
   if (!next) return std::nullopt;
-  Bytes change = epochs::encode_change(chain, serial_, &*next, absent);
+  const auto versioned = epochs::with_version(chain.current(), *next, world_.checker().rules());
+  Bytes change = epochs::encode_change(chain, serial_, &versioned.value(), absent);
   auto proposal =
       chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[0]));
   if (!proposal || !epochs::check_safety(chain, *proposal)) return std::nullopt;
