@@ -48,9 +48,10 @@ class Backup(CutOffCase):
 class Changes(CutOffCase):
     def test_the_site_blocks_neither_a_change_nor_its_own_removal(self):
         cluster = self.cluster
-        said = cluster.change("client disable", "gateway-amsterdam", "--absent", "0.0")
+        said = cluster.change("client add", "billing", "--absent", "0.0")
         self.assertIn("Epoch 1 is in force", said)
         self.assertIn("--via", cluster.ask("cluster withdraw", "--via", "nowhere", code=3)["error"])
+        cluster.cut(0)  # A server forgets the cut when it enters an epoch.
         cluster.change("cluster remove-site", "--site", "amsterdam", "--set", "site_faults=0",
                        "--no-wait", "--via", "chennai")
         self.assertEqual(cluster.ask("cluster resume")["state"], "in force")

@@ -18,7 +18,10 @@ class SnapshotAndChanges(ClusterCase):
     sites = 1
 
     def copied_bytes(self):
-        return sum(file.stat().st_size for file in self.directory.glob("snapshot.partial-*/state"))
+        try:
+            return sum(one.stat().st_size for one in self.directory.glob("snapshot.partial-*/state"))
+        except FileNotFoundError:  # The command is beginning another attempt.
+            return 0
 
     def pause_after(self, backup, size):
         """The command runs in short turns, so that it cannot finish before it is paused."""

@@ -109,6 +109,7 @@ class SnapshotCopy {
       const Status copied = attempt(epochs::find_site(own_.config(), site).value_or(0));
       if (copied) return finish(directory);
       const std::uint32_t before = own_.chain.current().number;
+      (void)own_.files.extend(own_.chain);  // All members that it knows may have retired.
       process::follow_cluster(own_);
       if (own_.chain.current().number == before) return copied;
       process::remark("the configuration has changed; going on with the state of epoch {}\n",
