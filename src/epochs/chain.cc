@@ -2,8 +2,9 @@
 
 #include <utility>
 
-#include "common/features.h"
+#include "common/rules_field.h"
 #include "crypto/site_scheme.h"
+#include "epochs/link_version.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 #include "wire/signing.h"
@@ -89,7 +90,7 @@ Result<Epoch> Chain::decode(const wire::Configuration& listed) const {
   auto keys = std::make_shared<crypto::KeyDirectory>();
   keys->signatures = current().keys->signatures;
   keys->first_id = crypto::Digest::from(cluster_id_);
-  keys->rules = current().keys->rules;
+  keys->rules = version_after(current(), listed).number();
   keys->operators_needed = listed.operators_needed();
   for (const wire::KeysOfSite& one : listed.sites()) {
     auto site = decode(one, config->sites[keys->sites.size()]);
@@ -132,7 +133,8 @@ Status Chain::append(const wire::EpochLink& link) {
   const bool fits = end.epoch_id() == current().id() &&
                     end.change_digest() == crypto::sha256(link.change().change()).view() &&
                     end.state().position() > current().initial_state().position() &&
-                    crypto::Digest::from(end.state().digest());
+                    crypto::Digest::from(end.state().digest()) &&
+                    Rules(end.rules()).is(kRulesFieldLimit);
   if (!fits) return bad_input("a link does not lead on from the epoch before it");
   const auto proposal = read(link.change());
   if (!proposal) return proposal.error();
@@ -147,13 +149,8 @@ Status Chain::append(const wire::EpochLink& link) {
       !proposed.is_quorum_with_state(*voters)) {
     return bad_input("too few operators or members have signed a change of the configuration");
   }
-  if (!Rules(end.rules()).is_known()) {
-    return bad_input("the cluster follows rules " + std::to_string(end.rules()) +
-                     ", which this program does not know: use a newer one");
-  }
   auto keys = std::make_shared<crypto::KeyDirectory>(*proposed.keys);
   keys->epoch_id = crypto::sha256(statement).str();
-  keys->rules = end.rules();
   auto next = std::make_shared<Epoch>(proposed);
   next->keys = std::move(keys);
   next->link = link;

@@ -106,6 +106,9 @@ void World::enter(const epochs::EpochPtr& entered) {
   if (epoch.initial_state().position() != checker_.agreed()) {
     checker_.violation("epochs: updates were executed after the end of an epoch");
   }
+  if (!Rules(epoch.keys->rules).is(checker_.rules())) {
+    checker_.violation("epochs: an epoch begins with another cluster version than its state has");
+  }
   for (const epochs::Member& member : epoch.members()) {
     Machine* host = hosts_.at(member.key);
     if (host->is_corrupt()) checker.distrust(member.id);
@@ -145,7 +148,7 @@ Machine* World::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
   envelope.ParseFromString(frame);
   const epochs::Epoch* epoch = &chain_.current();
   for (const epochs::EpochPtr& one : chain_.epochs()) {
-    if (wire::epoch_tag({{}, 0, one->id()}) == envelope.epoch()) epoch = one.get();
+    if (wire::epoch_tag(wire::domain_of(*one->keys, 0)) == envelope.epoch()) epoch = one.get();
   }
   const auto exists = [&sites = epoch->config.sites](ServerId id) {
     return id.site < sites.size() && id.server < sites[id.site].members();

@@ -1,5 +1,7 @@
 #include "wire/signing.h"
 
+#include "common/rules_field.h"
+
 namespace steward::wire {
 namespace {
 
@@ -10,9 +12,13 @@ Bytes tagged(std::string_view tag, BytesView scope) {
   return out;
 }
 
-// An epoch id covers the cluster's id.
+constexpr std::size_t kEpochIdBytes = sizeof(crypto::Digest::bytes);
+
+// An epoch id covers the cluster's id. Signatures do not cover the version that may follow it,
+// because clients of release 0.3 verify some of them.
 Bytes tagged(std::string_view tag, const Domain& domain) {
-  Bytes out = tagged(tag, domain.epoch_id.empty() ? domain.cluster_id : domain.epoch_id);
+  const BytesView epoch_id = BytesView(domain.epoch_id).substr(0, kEpochIdBytes);
+  Bytes out = tagged(tag, epoch_id.empty() ? BytesView(domain.cluster_id) : epoch_id);
   append_u64(out, domain.epoch);
   return out;
 }
@@ -25,11 +31,20 @@ void append_state(Bytes& out, const SharedState& state) {
 }  // namespace
 
 Domain domain_of(const crypto::KeyDirectory& keys, std::uint64_t epoch) {
-  return {keys.cluster_id().str(), epoch, keys.epoch_id};
+  Domain domain{keys.cluster_id().str(), epoch, keys.epoch_id};
+  if (!keys.epoch_id.empty() && !fits_rules_field(Rules(keys.rules))) {
+    append_u64(domain.epoch_id, keys.rules);
+  }
+  return domain;
 }
 
+// A server of release 0.3 takes every link for one of version 7. The tag of a later version differs
+// from the one that it computes, so it exchanges no envelope with the members of that epoch.
 std::uint64_t epoch_tag(const Domain& domain) {
-  return domain.epoch_id.empty() ? 0 : read_u64(domain.epoch_id, 0) | 1;
+  const Bytes& id = domain.epoch_id;
+  if (id.empty()) return 0;
+  const std::uint64_t version = id.size() > kEpochIdBytes ? read_u64(id, kEpochIdBytes) : 0;
+  return (read_u64(id, 0) ^ (version << 1)) | 1;
 }
 
 Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesView body) {

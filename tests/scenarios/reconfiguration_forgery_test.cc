@@ -1,5 +1,6 @@
 // Changes of the configuration against forged links and answers, stolen keys, and operators who do
 // not follow the rules.
+#include "common/rules_field.h"
 #include "reconfiguration.h"
 #include "service/kv/kv.pb.h"
 #include "wire/sessions.h"
@@ -111,7 +112,7 @@ class ChangeMeetsForgery : public Reconfiguration {
     end.set_change_digest(crypto::sha256(change.change()).str());
     end.mutable_state()->set_position(chain.current().initial_state().position() + 1000);
     end.mutable_state()->set_digest(crypto::sha256("false").str());
-    end.set_rules(kNewestRules);
+    end.set_rules(kRulesFieldLimit.number());
     for (const auto& [id, key] : world_->keys().servers) {
       if (!sites.contains(id.site)) continue;
       wire::KeySignature& vote = *link.add_votes();

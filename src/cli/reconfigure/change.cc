@@ -9,6 +9,7 @@
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
 #include "config/settings.h"
+#include "epochs/link_version.h"
 #include "epochs/safety.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -165,7 +166,10 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
     return keys.site_key(config, site, servers);
   });
   if (!next) return with_remedy(next.error());
-  Bytes change = epochs::encode_change(chain, last_serial, &*next, absent_members(*away, *next));
+  const auto versioned = epochs::with_version(chain.current(), *next, run.rules());
+  if (!versioned) return versioned.error();
+  Bytes change =
+      epochs::encode_change(chain, last_serial, &*versioned, absent_members(*away, *next));
   auto proposal = chain.read(epochs::sign_change(chain, std::move(change), *run.own().signer));
   if (!proposal) return proposal;
   if (Status safe = epochs::check_safety(chain, *proposal); !safe) return safe.error();

@@ -13,6 +13,7 @@
 
 #include "cli/client/site_client.h"
 #include "cli/client/witnesses.h"
+#include "common/features.h"
 #include "epochs/kept_key.h"
 #include "epochs/progress.h"
 #include "process/member_poll.h"
@@ -32,6 +33,8 @@ class ChangeRun {
   const epochs::Chain& chain() const { return own_.chain; }
   // The members of the current epoch that did not answer or did not vote when it was opened.
   const std::set<Bytes>& silent() const { return silent_; }
+  // The cluster version at the last ordered step, and the oldest one before the first step.
+  Rules rules() const { return Rules(rules_); }
 
   // What a correct server of this site said about its shares at that time.
   epochs::RenewedShares shares_of(SiteId site) const;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/features.h"
+#include "common/rules_field.h"
 #include "crypto/ed25519.h"
 #include "crypto/ed25519_multi.h"
 #include "epochs/draft.h"
@@ -20,7 +21,8 @@ namespace steward::epochs {
 class ChangingCluster {
  public:
   // Its clients are the operator "first", the operator "second" and "gateway".
-  explicit ChangingCluster(std::uint32_t sites = 3) : chain_(first_epoch(sites)) {}
+  explicit ChangingCluster(std::uint32_t sites = 3, Rules version = Rules::newest())
+      : chain_(first_epoch(sites, version)) {}
 
   Chain& chain() { return chain_; }
   const Epoch& now() const { return chain_.current(); }
@@ -67,7 +69,7 @@ class ChangingCluster {
     end.set_change_digest(crypto::sha256(change.change()).str());
     end.mutable_state()->set_position(now().initial_state().position() + kEpochLength);
     end.mutable_state()->set_digest(crypto::sha256(state).str());
-    end.set_rules(now().keys->rules);
+    end.set_rules(kRulesFieldLimit.number());
     for (const Bytes& key : voters) {
       wire::KeySignature& vote = *out.add_votes();
       vote.set_key(key);
@@ -83,7 +85,7 @@ class ChangingCluster {
   static constexpr Sequence kEpochLength = 10;
 
  private:
-  Chain first_epoch(std::uint32_t sites) {
+  Chain first_epoch(std::uint32_t sites, Rules version) {
     ClusterConfig config;
     config.name = "changing";
     config.site_faults = (sites - 1) / 2;
@@ -103,7 +105,7 @@ class ChangingCluster {
     keys->clients = {new_key(), new_key(), new_key()};
     keys->client_names = {"first", "second", "gateway"};
     keys->operators = {keys->clients[0], keys->clients[1]};
-    keys->rules = Rules::newest().number();
+    keys->rules = version.number();
     keys->signatures = std::make_shared<crypto::Ed25519Verifier>();
     return {std::move(config), std::move(keys)};
   }

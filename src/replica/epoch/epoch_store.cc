@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "epochs/link_version.h"
 #include "replica/epoch/renumbering.h"
 #include "state/page_keys.h"
 #include "step/store_layout.h"
@@ -52,6 +53,7 @@ Result<std::uint32_t> take_stored_links(const storage::Store& store, std::uint32
                        ": compare `steward cluster show` with other operators");
     }
   }
+  if (Status known = epochs::check_version_is_known(chain.current()); !known) return known.error();
   return number;
 }
 

@@ -168,6 +168,17 @@ TEST_F(EpochStore, RecoveryIsStrictUntilTheProcessHasEndedItsWait) {
   EXPECT_FALSE(is_strict());
 }
 
+TEST_F(EpochStore, RefusesAnEpochOfAnUnknownVersionAndStaysAsItIs) {
+  wire::Configuration next = cluster_.with_replaced({0, 1});
+  next.set_cluster_file("# cluster version 1000\n" + next.cluster_file());
+  ASSERT_TRUE(cluster_.bring_into_force(next));
+  const auto before = store_.pairs;
+  const auto entered = enter_newest_epoch(store_, cluster_.chain(), self_);
+  ASSERT_FALSE(entered);
+  EXPECT_TRUE(entered.error().message.starts_with("the cluster has version 1000"));
+  EXPECT_EQ(store_.pairs, before);
+}
+
 TEST_F(EpochStore, RefusesAChainFileThatDisagreesWithIt) {
   const wire::SignedChange change = cluster_.sign(cluster_.with_replaced({0, 1}));
   epochs::Chain other = first_;

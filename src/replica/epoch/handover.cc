@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "common/rules_field.h"
+#include "epochs/link_version.h"
 
 namespace steward::replica {
 
@@ -61,6 +63,8 @@ void Handover::on_request(step::ConnectionId connection, const verify::EpochAske
 
 wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
                                     const wire::StatusReply& status) const {
+  const std::string other = epochs::version_obstacle(exchange_.proposal(), execution_.rules());
+  if (!other.empty()) return exchange_.readiness({}, other);
   const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
   const std::string obstacle = exchange_.obstacle_in(status);
   if (state != reply.offers().end()) return exchange_.readiness(*state, obstacle);
@@ -140,7 +144,7 @@ void Handover::store_final_state() {
   end.set_change_digest(crypto::sha256(execution_.change().pending().change()).str());
   end.mutable_state()->set_position(execution_.position());
   end.mutable_state()->set_digest(state::pages_root(pages).str());
-  end.set_rules(execution_.rules().number());
+  end.set_rules(kRulesFieldLimit.number());  // The change names a later version.
   offers_.keep(execution_.position(), pages);
   stored_.put(execution_.position(), std::move(pages));
   box_.output().when_durable.push_back(step::timer_id(step::TimerClass::kFinalStateStored));

@@ -5,6 +5,7 @@
 
 #include "common/overloaded.h"
 #include "common/probe.h"
+#include "epochs/link_version.h"
 #include "step/store_layout.h"
 #include "wire/sessions.h"
 #include "wire/signing.h"
@@ -99,6 +100,10 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
                                             std::to_string(asked.request.rules()));
   } else if (asked.request.ready_at() > 0 && epoch().keys->is_operator(asker->key)) {
     add_readiness(asked.request.ready_at(), reply);
+    // It has no state of its own, so it relies on the version that the operator has seen.
+    const std::string other =
+        epochs::version_obstacle(exchange_.proposal(), Rules(asked.request.rules()));
+    if (!other.empty()) *reply.mutable_readiness() = exchange_.readiness({}, other);
   }
   // Nobody asks once the change is finished. A server that has been ready therefore cannot be one
   // that has voted in the next epoch and then lost its disk.
