@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/features.h"
+#include "crypto/version_entry.h"
 
 namespace steward::crypto {
 namespace {
@@ -42,6 +43,7 @@ Status KeyDirectory::redealt(SiteId site, SitePublicKeyPtr key,
 
 Digest KeyDirectory::cluster_id() const {
   if (first_id) return *first_id;
+  if (needs_version_entry(*this)) return with_version_entry(*this).cluster_id();
   Bytes keys;
   append_u32(keys, static_cast<std::uint32_t>(sites.size()));
   for (const SiteKeys& site : sites) {

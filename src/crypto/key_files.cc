@@ -7,6 +7,7 @@
 #include "crypto/key_document.h"
 #include "crypto/key_file_io.h"
 #include "crypto/site_scheme.h"
+#include "crypto/version_entry.h"
 
 namespace steward::crypto {
 namespace {
@@ -20,6 +21,9 @@ constexpr char kClusterFormatWithRules[] = "steward cluster keys 3";
 constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
 constexpr char kClusterFormatWithExecutors[] = "steward cluster keys 5";
 constexpr char kServerFormat[] = "steward server key 2";
+// Where cluster.pub has a version entry. A server of release 0.3 would overlook that entry and run
+// version 7, so it has to refuse its key.
+constexpr char kServerFormatWithVersion[] = "steward server key 3";
 constexpr char kClientFormat[] = "steward client key 2";
 constexpr char kJoiningServerFormat[] = "steward joining server key 1";
 constexpr char kJoiningClientFormat[] = "steward joining client key 1";
@@ -75,6 +79,10 @@ const char* format_of(const KeyDirectory& directory) {
   if (directory.has_executors()) return kClusterFormatWithExecutors;
   if (directory.covered_name) return kClusterFormatCovered;
   return covers_rules(directory.rules) ? kClusterFormatWithRules : kClusterFormat;
+}
+
+const char* server_format_of(const KeyDirectory& directory) {
+  return needs_version_entry(directory) ? kServerFormatWithVersion : kServerFormat;
 }
 
 Status read_clients(const json& entries, ClusterKeys& keys) {
@@ -230,6 +238,7 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   if (id == nullptr || *id != keys.directory.cluster_id().hex()) {
     return malformed(path, "its \"cluster_id\" is not that of the keys in it");
   }
+  keys.directory = without_version_entry(std::move(keys.directory));
   return keys;
 }
 
@@ -244,8 +253,8 @@ Result<ServerIdentity> load_server_identity(const std::string& folder, const Clu
                                             const Unlock& unlock) {
   const std::string path = server_key_path(folder);
   const bool joins = is_joining_key(path);
-  const auto document =
-      open_identity(path, joins ? kJoiningServerFormat : kServerFormat, cluster, unlock);
+  const char* format = joins ? kJoiningServerFormat : server_format_of(cluster.directory);
+  const auto document = open_identity(path, format, cluster, unlock);
   if (!document) return document.error();
   const json& value = (*document)->value();
   const std::optional<std::uint32_t> site = number_at(value, "site");
@@ -308,7 +317,7 @@ Result<ClientKey> load_client_key(const std::string& folder, const ClusterKeys& 
 }
 
 Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
-  const KeyDirectory& directory = cluster.directory;
+  const KeyDirectory directory = with_version_entry(cluster.directory);
   json sites = json::array();
   for (const SiteKeys& site : directory.sites) {
     json servers = json::array();
@@ -324,8 +333,8 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
     sites.back()["endorsement"] = to_hex(site.endorsement);
   }
   json clients = json::array();
-  for (std::size_t i = 0; i < cluster.directory.client_names.size(); ++i) {
-    clients.push_back({{"name", cluster.directory.client_names[i]},
+  for (std::size_t i = 0; i < directory.client_names.size(); ++i) {
+    clients.push_back({{"name", directory.client_names[i]},
                        {"operator", directory.is_operator(directory.clients[i])},
                        {"key", to_hex(directory.clients[i])}});
   }
@@ -341,7 +350,8 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
 Status write_server_key(const std::string& path, const ClusterKeys& cluster, ServerId id,
                         const Ed25519Signer& signer, const SealingKeyPtr& protection) {
   const bool is_listed = cluster.directory.find_server(signer.public_key()).has_value();
-  json object = secret_header(is_listed ? kServerFormat : kJoiningServerFormat, cluster, signer);
+  const char* format = is_listed ? server_format_of(cluster.directory) : kJoiningServerFormat;
+  json object = secret_header(format, cluster, signer);
   object["site"] = id.site;
   object["server"] = id.server;
   return write_secret(path, std::move(object), protection);
