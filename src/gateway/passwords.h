@@ -1,6 +1,6 @@
 // The passwords of the Redis port: the lines of a file, each as good as the other, so that a new
 // one can be handed out before the old one goes. Blank lines and lines that start with '#' are
-// skipped. Only digests are kept.
+// skipped. A backslash before such a line makes it a password. Only digests are kept.
 #pragma once
 
 #include <string>
@@ -19,12 +19,16 @@ class Passwords {
 
   // Takes as long for a password that is nearly right as for any other.
   bool accept(BytesView password) const;
-  std::size_t size() const { return digests_.size(); }
+  std::size_t size() const { return size_; }
 
   // About lines that are probably not what was meant. They quote no password.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
+  // `place` names the line in messages.
+  Status add_line(BytesView line, const std::string& place);
+
+  std::size_t size_ = 0;
   std::vector<crypto::Digest> digests_;
   std::vector<std::string> warnings_;
 };

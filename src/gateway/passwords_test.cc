@@ -37,6 +37,28 @@ TEST(Passwords, CommentsAndBlankLinesAreNone) {
   EXPECT_TRUE(passwords->warnings().empty());
 }
 
+TEST(Passwords, ABackslashTurnsACommentIntoOne) {
+  const auto passwords = Passwords::parse("\\#Xk29\n\\ #indented\n\\plain\n\\\n", "file");
+  ASSERT_TRUE(passwords.ok()) << passwords.error().message;
+  EXPECT_EQ(passwords->size(), 4U);
+  for (const char* right : {"#Xk29", "\\#Xk29", " #indented", "\\plain", "\\"}) {
+    EXPECT_TRUE(passwords->accept(right)) << right;
+  }
+  for (const char* wrong : {"Xk29", "plain", ""}) EXPECT_FALSE(passwords->accept(wrong)) << wrong;
+  EXPECT_TRUE(passwords->warnings().empty());
+}
+
+TEST(Passwords, ACommentThatLooksLikeOneIsWarnedOf) {
+  const auto passwords =
+      Passwords::parse("old\n#Xk29-secret \r\n#two words\n####\n#---\n #Xk30\n", "file");
+  ASSERT_TRUE(passwords.ok()) << passwords.error().message;
+  EXPECT_FALSE(passwords->accept("#Xk29-secret "));
+  ASSERT_EQ(passwords->warnings().size(), 2U);
+  EXPECT_TRUE(passwords->warnings()[0].starts_with("file:2: this comment looks like a password"));
+  EXPECT_TRUE(passwords->warnings()[1].starts_with("file:6: this comment looks like a password"));
+  EXPECT_EQ(passwords->warnings()[0].find("Xk29"), std::string::npos);
+}
+
 TEST(Passwords, BlanksAroundOneCountAndAreWarnedOf) {
   const auto passwords = Passwords::parse("in side\r\nsecret \r\n\tsecret\n", "file");
   ASSERT_TRUE(passwords.ok()) << passwords.error().message;
@@ -49,9 +71,10 @@ TEST(Passwords, BlanksAroundOneCountAndAreWarnedOf) {
 
 // An open door would be the worst reading of a file that somebody emptied.
 TEST(Passwords, WhatHoldsNoneIsRefused) {
-  for (const char* text : {"", "\n", "\r\n\r\n", "\xef\xbb\xbf", "# none\n \t\n"}) {
+  for (const char* text : {"", "\n", "\r\n\r\n", "\xef\xbb\xbf", "# none\n \t\n", "#Xk29"}) {
     EXPECT_EQ(error_of(text),
-              "file holds no password: write one into it, on a line that does not start with #");
+              "file holds no password: write one into it, and put a backslash before it if it "
+              "starts with #");
   }
   EXPECT_EQ(error_of(BytesView("\xff\xfep\0w\0", 6)),
             "file is not a text in UTF-8: save it as one, a password a line");
