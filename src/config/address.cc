@@ -24,6 +24,20 @@ bool is_within(const Ipv6& address, const std::string& first, const std::string&
   return standard_address(first) <= address && address <= standard_address(last);
 }
 
+bool is_multicast_or_broadcast(const Ipv6& address) {
+  return address.front() == 0xff || is_within(address, "224.0.0.0", "239.255.255.255") ||
+         address == standard_address("255.255.255.255");
+}
+
+// The resolver also accepts octal and hexadecimal parts, and fewer than four of them.
+std::optional<std::string> lenient_reading(const std::string& host) {
+  in_addr address{};
+  if (::inet_aton(host.c_str(), &address) == 0) return std::nullopt;
+  std::array<char, INET_ADDRSTRLEN> text{};
+  ::inet_ntop(AF_INET, &address, text.data(), text.size());
+  return text.data();
+}
+
 }  // namespace
 
 std::optional<ServerConfig> parse_endpoint(const std::string& text) {
@@ -47,14 +61,11 @@ std::optional<ServerConfig> parse_endpoint(const std::string& text) {
 
 std::optional<std::string> why_malformed(const std::string& host) {
   if (standard_address(host)) return std::nullopt;
-  // The resolver also accepts octal and hexadecimal parts, and fewer than four of them.
-  if (in_addr lenient{}; ::inet_aton(host.c_str(), &lenient) != 0) {
-    std::array<char, INET_ADDRSTRLEN> meant{};
-    ::inet_ntop(AF_INET, &lenient, meant.data(), meant.size());
+  if (const auto meant = lenient_reading(host)) {
     return fmt::format(
         "'{}' is ambiguous, and the system reads it as {}: write four decimal "
         "numbers without leading zeros",
-        host, meant.data());
+        host, *meant);
   }
   const bool is_name = host.find(':') == std::string::npos &&
                        host.find_first_not_of("0123456789.") != std::string::npos;
@@ -73,11 +84,14 @@ std::optional<std::string> why_unreachable(const std::string& host) {
         "`--listen {}` if it must listen on all",
         host, host);
   }
-  const bool is_multicast =
-      address->front() == 0xff || is_within(*address, "224.0.0.0", "239.255.255.255");
-  if (!is_multicast && address != standard_address("255.255.255.255")) return std::nullopt;
+  if (!is_multicast_or_broadcast(*address)) return std::nullopt;
   return fmt::format("'{}' is a multicast or broadcast address: write the server's own address",
                      host);
+}
+
+bool is_usable(const std::string& host) {
+  const std::optional<Ipv6> address = standard_address(lenient_reading(host).value_or(host));
+  return address ? !is_multicast_or_broadcast(*address) : !why_malformed(host);
 }
 
 }  // namespace steward::config

@@ -17,4 +17,7 @@ std::optional<std::string> why_malformed(const std::string& host);
 // The same, and also if `host` is an address that identifies no single machine.
 std::optional<std::string> why_unreachable(const std::string& host);
 
+// Whether a cluster with a server at `host` can work at all, if only on one machine.
+bool is_usable(const std::string& host);
+
 }  // namespace steward::config

@@ -414,6 +414,24 @@ Check check_ordering(const OrderingConfig& ordering) {
   return std::nullopt;
 }
 
+Check check_addresses(const ClusterConfig& config, bool only_unusable) {
+  const auto counts = [only_unusable](const std::string& host) {
+    return !only_unusable || !is_usable(host);
+  };
+  for (std::size_t i = 0; i < config.sites.size(); ++i) {
+    const SiteConfig& site = config.sites[i];
+    const std::string path = fmt::format("site[{}]", i);
+    for (ServerIndex s = 0; s < site.members(); ++s) {
+      const std::string& host = site.member(s).host;
+      const auto reason = why_unreachable(host);
+      if (reason && counts(host)) return Violation{key_of_member(site, path, s), *reason};
+    }
+    const auto reason = why_malformed(site.gateway_host);
+    if (reason && counts(site.gateway_host)) return Violation{path + ".gateway_host", *reason};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Violation> find_violation(const ClusterConfig& config) {
@@ -447,21 +465,14 @@ std::optional<Violation> find_violation(const ClusterConfig& config) {
 }
 
 std::optional<Violation> find_bad_address(const ClusterConfig& config) {
-  for (std::size_t i = 0; i < config.sites.size(); ++i) {
-    const SiteConfig& site = config.sites[i];
-    const std::string path = fmt::format("site[{}]", i);
-    for (ServerIndex s = 0; s < site.members(); ++s) {
-      const auto reason = why_unreachable(site.member(s).host);
-      if (reason) return Violation{key_of_member(site, path, s), *reason};
-    }
-    const auto reason = why_malformed(site.gateway_host);
-    if (reason) return Violation{path + ".gateway_host", *reason};
-  }
-  return std::nullopt;
+  return check_addresses(config, /*only_unusable=*/false);
 }
 
-std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config) {
-  if (auto bad = find_bad_address(config)) return bad;
+std::optional<Violation> find_unusable_address(const ClusterConfig& config) {
+  return check_addresses(config, /*only_unusable=*/true);
+}
+
+std::optional<Violation> find_oversized_view_change(const ClusterConfig& config) {
   if (config.wide != WideProtocol::kPbft) return std::nullopt;
   constexpr std::size_t kCandidateBytes = 96;
   const std::size_t vote = limits::max_wide_vote_bytes(longest_site_signature(config));
@@ -470,6 +481,11 @@ std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& conf
   const std::size_t most = limits::max_wide_certificate_bytes(config) + births +
                            candidates * (config.quorums().quorum() * vote + kCandidateBytes);
   return most <= limits::kMaxWideViewChangeBytes ? Check() : wide_interval_too_long(config);
+}
+
+std::optional<Violation> find_risky_setting(const ClusterConfig& config) {
+  if (auto bad = find_bad_address(config)) return bad;
+  return find_oversized_view_change(config);
 }
 
 }  // namespace steward::config

@@ -19,9 +19,15 @@ std::optional<Violation> find_violation(const ClusterConfig& config);
 // The first address that is ambiguous, or at which other machines cannot reach a server.
 std::optional<Violation> find_bad_address(const ClusterConfig& config);
 
-// Stricter rules, which existing clusters cannot be held to: there is no bad address, and a site's
-// view change fits into one message even if Byzantine sites make every proof in it as large as they
-// may.
-std::optional<Violation> find_violation_in_new_cluster(const ClusterConfig& config);
+// The first bad address with which the cluster cannot work even on one machine.
+std::optional<Violation> find_unusable_address(const ClusterConfig& config);
+
+// Whether Byzantine sites could enlarge the proofs in a site's view change until it no longer fits
+// into one message.
+std::optional<Violation> find_oversized_view_change(const ClusterConfig& config);
+
+// A bad address or an oversized view change. Release 0.2 accepted both in a cluster file, so a new
+// cluster only gets a warning. A change of the configuration must not introduce them.
+std::optional<Violation> find_risky_setting(const ClusterConfig& config);
 
 }  // namespace steward::config

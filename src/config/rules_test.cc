@@ -61,15 +61,21 @@ TEST(Rules, PortZeroIsForSimulatedClustersAndNeverClashes) {
   EXPECT_FALSE(find_violation(config));
 }
 
-TEST(Rules, OnlyANewClusterIsRefusedForABadAddress) {
+TEST(Rules, ABadAddressIsRiskyAndSomeAreUnusable) {
   ClusterConfig config = valid();
   config.sites[0].gateway_host = "0.0.0.0";
-  EXPECT_FALSE(find_violation_in_new_cluster(config));
+  EXPECT_FALSE(find_risky_setting(config));
   config.sites[2].gateway_host = "127.0.0.010";
-  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "site[2].gateway_host");
+  EXPECT_EQ(find_risky_setting(config).value().key, "site[2].gateway_host");
   config.sites[1].servers[3].host = "0.0.0.0";
-  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "site[1].servers[3]");
+  EXPECT_EQ(find_risky_setting(config).value().key, "site[1].servers[3]");
   EXPECT_FALSE(find_violation(config));
+  config.sites[1].servers[2].host = "127.1";
+  EXPECT_FALSE(find_unusable_address(config));
+  for (const char* host : {"224.0.0.1", "224.1", "ff02::1", "255.255.255.255", "10.0.0.256"}) {
+    config.sites[2].servers[0].host = host;
+    EXPECT_EQ(find_unusable_address(config).value().key, "site[2].servers[0]") << host;
+  }
 }
 
 struct Case {
@@ -219,9 +225,9 @@ TEST(Rules, ANewClusterLeavesRoomForTheLargestProofsOfByzantineSites) {
   config.wide = WideProtocol::kPbft;
   config.sites.resize(4, config.sites.front());
   config.site_faults = 1;
-  EXPECT_FALSE(find_violation_in_new_cluster(config).has_value());
+  EXPECT_FALSE(find_risky_setting(config).has_value());
   config.ordering.wide_checkpoint_interval = 900;
-  EXPECT_EQ(find_violation_in_new_cluster(config).value().key, "ordering.wide_checkpoint_interval");
+  EXPECT_EQ(find_risky_setting(config).value().key, "ordering.wide_checkpoint_interval");
 }
 
 }  // namespace

@@ -25,8 +25,8 @@ Status check_settings(const ClusterConfig& now, const ClusterConfig& next) {
   if (next.accountability.memory_bytes != now.accountability.memory_bytes) {
     return fixed("accountability_memory");
   }
-  const auto violation = config::find_violation_in_new_cluster(next);
-  if (violation && !config::find_violation_in_new_cluster(now)) {
+  const auto violation = config::find_risky_setting(next);
+  if (violation && !config::find_risky_setting(now)) {
     return bad_input("key '" + violation->key + "': " + violation->reason);
   }
   return {};

@@ -307,7 +307,7 @@ class Process {
       log::info("this is server {} in epoch {}, whose settings replace those in {}",
                 to_string(seat.id), epoch.number, flags_.cluster);
     }
-    // Only a new cluster is refused for this: an existing one may work on a single machine.
+    // The cluster may still work on a single machine.
     if (const auto bad = config::find_bad_address(epoch.config)) {
       log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
     }

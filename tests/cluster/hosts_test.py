@@ -179,9 +179,9 @@ class Installed(unittest.TestCase):
         self.name_hosts(n0="10.9.0.2")
         self.wait_for_logs(logs, "n0 now leads to 10.9.0.2:")
 
-    def test_a_bad_address_stops_a_new_cluster_only(self):
+    def test_a_bad_address_is_warned_of(self):
         self.edit_cluster('"n0:', '"0.0.0.0:')
-        self.expect(run(STEWARD, "keygen", "--out", self.directory / "keys"), BAD_INPUT,
+        self.expect(run(STEWARD, "keygen", "--out", self.directory / "keys"), OK,
                     "site[0].servers[0]", "all addresses of a machine")
         self.wait_for_logs([self.start(*self.member("0"))], "all addresses of a machine")
 

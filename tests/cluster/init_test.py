@@ -64,6 +64,16 @@ class Init(unittest.TestCase):
     def test_it_warns_of_a_trusted_node_beside_an_executor(self):
         self.assertIn("host t2 runs both", self.init("--site=a=t1,t2,t3/e1,t2,e3"))
 
+    def test_it_warns_of_an_address_that_works_on_one_machine_only(self):
+        self.assertRegex(self.init("--site=a=127.0.0.1,127.0.0.1,127.1:7002,0.0.0.0:7003"),
+                         "warning: .*'127.1' is ambiguous")
+
+    def test_it_warns_of_a_view_change_that_may_grow_too_large(self):
+        example = Path(__file__).parents[2] / "examples" / "pbft-pbft-4x4.toml"
+        file = self.out.with_name("long.toml")
+        file.write_text(example.read_text() + "[ordering]\nwide_checkpoint_interval = 900\n")
+        self.assertRegex(self.init("--cluster", file), "warning: .*900 is too long for 4 sites")
+
     def test_a_cluster_file_of_ones_own(self):
         self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
         self.assertEqual(self.cluster()["wide"], "steward")
@@ -72,8 +82,8 @@ class Init(unittest.TestCase):
         for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),
                                 (["--site=a=b,c,d/e,f"], "three executors"),
                                 (['--site=a=b,c,d,e"'], "ASCII letters"),
-                                (["--site=a=b,c,d,0.0.0.0:7001"], "all addresses of a machine"),
-                                (["--site=a=b,c,d/e,f,127.0.0.010"], "executors[2]': '127.0.0.010'"),
+                                (["--site=a=b,c,d,224.0.0.1:7001"], "multicast"),
+                                (["--site=a=b,c,d/e,f,127.0.0.256"], "executors[2]': '127.0.0.256'"),
                                 (["--site=../a=b,c,d,e"], "name"),
                                 (["--site=a=b,c,d,e", "--client=../x"], "name")):
             with self.subTest(arguments):

@@ -12,7 +12,6 @@
 #include "cli/commands.h"
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
-#include "config/rules.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 
@@ -152,9 +151,8 @@ int run(const InitFlags& flags) {
   if (!text) return process::report(text.error());
   const auto config = parse_cluster_config(*text, "the new cluster file");
   if (!config) return process::report(config.error());
-  if (const auto broken = config::find_violation_in_new_cluster(*config)) {
-    return process::report(
-        bad_input("the new cluster file: key '" + broken->key + "': " + broken->reason));
+  if (Status usable = check_new_cluster(*config, "the new cluster file"); !usable) {
+    return process::report(usable.error());
   }
   ::umask(077);
   if (::mkdir(flags.out.c_str(), 0700) != 0)

@@ -68,9 +68,8 @@ Result<crypto::FileSecretPtr> protection_of(const KeygenFlags& flags) {
 int run(const KeygenFlags& flags) {
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return process::report(config.error());
-  if (const auto broken = config::find_violation_in_new_cluster(*config)) {
-    return process::report(
-        bad_input(flags.cluster + ": key '" + broken->key + "': " + broken->reason));
+  if (Status usable = check_new_cluster(*config, flags.cluster); !usable) {
+    return process::report(usable.error());
   }
   if (Status plain = check_no_link(flags.out); !plain) return process::report(plain.error());
   const auto protection = protection_of(flags);
@@ -95,6 +94,23 @@ int run(const KeygenFlags& flags) {
 }
 
 }  // namespace
+
+Status check_new_cluster(const ClusterConfig& config, const std::string& source) {
+  const auto describe = [&source](const config::Violation& one) {
+    return fmt::format("{}: key '{}': {}", source, one.key, one.reason);
+  };
+  if (const auto bad = config::find_unusable_address(config)) return bad_input(describe(*bad));
+  if (const auto bad = config::find_bad_address(config)) {
+    process::remark("warning: {}\n", describe(*bad));
+  }
+  if (const auto bad = config::find_oversized_view_change(config)) {
+    process::remark(
+        "warning: {}, so Byzantine sites could keep the others from replacing the leader site: "
+        "choose a shorter interval\n",
+        describe(*bad));
+  }
+  return {};
+}
 
 Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
                  const crypto::FileSecretPtr& protection) {

@@ -6,6 +6,9 @@
 
 namespace steward::cli {
 
+// Refuses a new cluster that cannot work, and warns of risky settings. `source` names its file.
+Status check_new_cluster(const ClusterConfig& config, const std::string& source);
+
 // `spec` has the rules, and clients and operators beyond those that every cluster gets. Shows its
 // progress.
 Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
