@@ -10,12 +10,15 @@ foreach(name bytes check ids quorum result time)
   configure_file(../common/${name}.h ${public}/steward/common COPYONLY)
 endforeach()
 
+# Programs look for the libraries by this number, so it does not follow the release.
+set(soversion 0.1)
+
 function(steward_shared name file)
   set(target steward_public_${name})
   add_library(${target} SHARED ${ARGN})
   add_library(steward::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME ${file}
-    SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR} INSTALL_RPATH "$ORIGIN")
+    SOVERSION ${soversion} INSTALL_RPATH "$ORIGIN")
   target_compile_features(${target} INTERFACE cxx_std_20)
   target_include_directories(${target} SYSTEM INTERFACE
     $<BUILD_INTERFACE:${public}> $<INSTALL_INTERFACE:include>)

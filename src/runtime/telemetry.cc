@@ -99,6 +99,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   add_peers(links, reply);
   add_round_trips(links, reply);
   reply.set_resident_bytes(resident_bytes());
+  reply.set_release(STEWARD_VERSION);
   latency_.fill(reply);
   std::uint64_t dropped = 0;
   for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;

@@ -9,6 +9,7 @@ namespace {
 
 // Far more than a correct server says.
 constexpr std::size_t kMostSaidBytes = 512;
+constexpr std::size_t kMostReleaseBytes = 24;
 constexpr int kMostSaidItems = 4096;
 
 // `check` may change an item, and says whether it stays.
@@ -40,6 +41,7 @@ void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusRepl
   as_text(*status.mutable_silent());
   as_text(*status.mutable_site_key_scheme());
   as_text(*status.mutable_refresh_phase());
+  status.set_release(net::printable(status.release(), kMostReleaseBytes));
   sift(*status.mutable_counters(),
        [&](wire::Counter& one) { return as_text(*one.mutable_name()); });
   sift(*status.mutable_links(), [&](const wire::LinkStatus& one) { return exists(one.site()); });

@@ -108,6 +108,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"standstill_s", seconds(status.standstill_us())},
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
+  out["release"] = status.release().empty() ? nullptr : nlohmann::json(status.release());
   out["unmoved_bytes"] = status.unmoved_bytes();
   out["transfer"] = to_json(status.transfer());
   out["records"] = to_json(wire::RecordHealth::of(status));
@@ -222,14 +223,15 @@ void print_row(const ClusterConfig& config, const wire::StatusReply& status) {
   fmt::print(
       "{:<12} {:>4}.{:<2} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>4}/{:<3} {:>6} {:>7.1f} "
       "{:>8.2f} "
-      "{:>8.2f} {:>7.1f}\n",
+      "{:>8.2f} {:>7.1f}  {}\n",
       site.name, status.site(), status.server(), unless(is_executor, status.local_view()),
       status.local_changing() ? "none" : unless(is_executor, status.local_leader()),
       unless(is_executor, status.wide_view()), unless(is_executor, status.local_committed()),
       status.sequence(), is_node ? "trusted" : to_hex(status.state_digest()).substr(0, 8),
       unless(is_node, status.keys()), connected, status.peers_size(), status.queued_events(),
       static_cast<double>(queued) / 1024.0, static_cast<double>(wide.in) / 1e6,
-      static_cast<double>(wide.out) / 1e6, static_cast<double>(status.resident_bytes()) / 1e6);
+      static_cast<double>(wide.out) / 1e6, static_cast<double>(status.resident_bytes()) / 1e6,
+      status.release().empty() ? "<0.4" : status.release());
 }
 
 std::string leader_site_line(const ClusterConfig& config, const Statuses& statuses) {
@@ -306,9 +308,9 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
                  const Health& health) {
   fmt::print(
       "{:<12} {:>7} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>8} {:>6} {:>7} {:>8} {:>8} "
-      "{:>7}\n",
+      "{:>7}  {}\n",
       "site", "server ", "view", "led", "wide", "events", "sequence", "digest", "keys", "peers ",
-      "queued", "out KiB", "WAN in", "WAN out", "mem MB");
+      "queued", "out KiB", "WAN in", "WAN out", "mem MB", "release");
   for (const ServerId id : all_servers(config)) {
     const auto status = statuses.find(id);
     if (status != statuses.end()) {
