@@ -2,16 +2,20 @@
 # README.md describes the files. Each test chooses free ports, so they may run side by side.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(release bd0ce17 0e40f3d)
+# fixture_test(NAME CLASS RELEASE KIND): one class of stored_data_test.py on one archive.
+function(fixture_test name class release kind)
+  add_test(NAME releases.${name}_${release}_${kind}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stored_data_test.py -v ${class})
+  set_tests_properties(releases.${name}_${release}_${kind} PROPERTIES
+    LABELS ci
+    TIMEOUT 300
+    ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
+endfunction()
+
+foreach(release bd0ce17 0e40f3d 201b8b6)
   foreach(kind composed steward accountability)
-    add_test(NAME releases.data_${release}_${kind}
-      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stored_data_test.py -v)
-    set_tests_properties(releases.data_${release}_${kind} PROPERTIES
-      LABELS ci
-      TIMEOUT 300
-      ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
+    fixture_test(data StoredData ${release} ${kind})
   endforeach()
-  set_tests_properties(releases.data_${release}_accountability PROPERTIES LABELS quick)
 
   add_executable(program_${release} program_${release}.cc)
   target_link_libraries(program_${release} PRIVATE steward_options steward::client Threads::Threads)
@@ -21,13 +25,28 @@ foreach(release bd0ce17 0e40f3d)
 endforeach()
 target_link_libraries(program_0e40f3d PRIVATE steward::server steward::sim)
 
+fixture_test(data StoredData 201b8b6 epochs)
+fixture_test(snapshot Snapshot 201b8b6 epochs)
+fixture_test(snapshot Snapshot 201b8b6 accountability)
+# The quick tier opens the data of the first release and of the last.
+set_tests_properties(releases.data_bd0ce17_accountability releases.data_201b8b6_accountability
+  PROPERTIES LABELS quick)
+
 add_test(NAME releases.program_bd0ce17 COMMAND program_bd0ce17)
+add_test(NAME releases.program_201b8b6 COMMAND program_201b8b6)
 add_test(NAME releases.program_0e40f3d
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_0e40f3d_test.py -v)
-set_tests_properties(releases.program_bd0ce17 releases.program_0e40f3d PROPERTIES
+set_tests_properties(releases.program_bd0ce17 releases.program_0e40f3d releases.program_201b8b6
+  PROPERTIES
   LABELS quick
   TIMEOUT 300
   ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FROZEN_PROGRAM=$<TARGET_FILE:program_0e40f3d>")
+
+# Programs that were linked against an earlier release look for these files.
+add_test(NAME releases.library_names COMMAND ls
+  $<TARGET_FILE_DIR:steward_public_client>/libsteward.so.0.1
+  $<TARGET_FILE_DIR:steward_public_sim>/libsteward-sim.so.0.1)
+set_tests_properties(releases.library_names PROPERTIES LABELS quick)
 
 # rolling_upgrade_test.py compiles this by itself, once for each version. The target gives
 # clang-tidy a command for the file.

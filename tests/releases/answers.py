@@ -5,16 +5,25 @@ import hashlib
 import json
 from typing import Any, Optional
 
-from release_cluster import Json, ReleaseCluster, ReplyError, connect, wait_for
+from release_cluster import Json, ReleaseCluster, ReplyError, ServerId, connect, wait_for
 
 # Keys that begin with this are written by a test after it has opened a fixture.
 LOAD_PREFIX = "load:"
 # The fields of a server's status that describe the replicated state, where a release has them.
 STATE_FIELDS = ("sequence", "state_digest", "updates_executed", "keys", "stored_bytes", "maxmemory",
-                "rules", "graph")
+                "rules", "graph", "epoch")
+# Fixtures of cluster version 7 and later have loaded this script, and allow no other.
+SCRIPT = ("redis.call('set', KEYS[1], string.upper(ARGV[1]), 'pxat', ARGV[2]) "
+          "return redis.call('incr', KEYS[2])")
+SCRIPT_DIGEST = hashlib.sha1(SCRIPT.encode()).hexdigest()
+# Keys with a deadline begin with this. The deadlines are in the year 2200.
+LEASE_PREFIX = "lease:"
+FAR_FUTURE_MS = 7_258_118_400_000
 
 
-def state(report: Json) -> Json:
+def state(reports: dict[ServerId, Json]) -> Json:
+    """The state that these servers have in common."""
+    report = next(iter(reports.values()))
     return {name: report[name] for name in STATE_FIELDS if name in report}
 
 
@@ -55,6 +64,16 @@ def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str,
             some = keys[first:first + 50]
             found.update(zip(map(repr, some), map(summary, redis.command("MGET", *some))))
         return found
+
+
+def deadlines(cluster: ReleaseCluster, site: int) -> dict[str, int]:
+    with connect(cluster.gateway_ports[site], "inspector") as redis:
+        return {key.decode(): redis.command("PEXPIRETIME", key)
+                for key in redis.command("KEYS", f"{LEASE_PREFIX}*")}
+
+
+def history(cluster: ReleaseCluster) -> Json:
+    return {"epochs": cluster.ask("cluster history"), "clients": cluster.ask("client list")}
 
 
 def account(cluster: ReleaseCluster, keys: list[str]) -> Json:

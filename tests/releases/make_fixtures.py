@@ -9,20 +9,25 @@ program that is not released, and never to make a failing test pass.
 
 import argparse
 import json
+import shutil
 import tempfile
 from pathlib import Path
 from typing import Any, Callable
 
 import answers
-from release_cluster import FIXTURES, Json, ReleaseCluster, ReplyError, connect, free_ports
+from release_cluster import (FIXTURES, Json, ReleaseCluster, ReplyError, connect, free_ports,
+                             wait_for)
 
-# For each kind: the wide-area protocol, the number of sites, and the first lines of the file.
+# For each kind: the protocols, the number of sites, and the first lines of the file.
 KINDS = {
-    "composed": ("paxos", 3, ()),
-    "steward": ("steward", 3, ()),
-    "accountability": ("paxos", 1, ("accountability = true",)),
+    "composed": ("paxos", "pbft", 3, ()),
+    "steward": ("steward", "pbft", 3, ()),
+    "accountability": ("paxos", "pbft", 1, ("accountability = true",)),
+    "epochs": ("paxos", "trusted+single+pbft", 3, ()),
 }
-ORDERING = ("checkpoint_interval = 64", "wide_checkpoint_interval = 16")
+# From cluster version 7 on, these kinds also hold a snapshot.
+WITH_SNAPSHOT = ("accountability", "epochs")
+ORDERING = ("checkpoint_interval = 128", "wide_checkpoint_interval = 16")
 # The composed cluster has one site for each signature scheme.
 SCHEMES = ("ed25519-multi", "bls12-381", "rsa-shoup")
 LARGEST_VALUE = 512 << 10
@@ -62,6 +67,48 @@ def use_every_command(port: int, prefix: str) -> None:
     errors = [one for one in replies if isinstance(one, ReplyError)]
     if errors != replies[-1:]:
         raise RuntimeError(f"only the last command should fail: {replies}")
+
+
+def write_leases(port: int, name: str) -> None:
+    """Sets deadlines in several ways. One of them passes, and one is removed."""
+    def key(suffix: str) -> str:
+        return f"{answers.LEASE_PREFIX}{name}:{suffix}"
+
+    later = answers.FAR_FUTURE_MS
+    with connect(port, "clerk") as redis:
+        replies = redis.pipeline([
+            ("SET", key("set"), "held", "PXAT", later),
+            ("SET", key("set"), "renewed", "IFEQ", "held", "KEEPTTL"),
+            ("SET", key("old name"), "moved"), ("PEXPIREAT", key("old name"), later + 1),
+            ("RENAME", key("old name"), key("renamed")),
+            ("SET", key("kept"), "for good", "PXAT", later), ("PERSIST", key("kept")),
+            ("EVALSHA", answers.SCRIPT_DIGEST, 2, key("scripted"), "script runs", name, later + 2),
+            ("SET", key("passed"), "gone", "PX", 200)])
+    if any(isinstance(one, ReplyError) for one in replies):
+        raise RuntimeError(f"no command should fail: {replies}")
+    with connect(port, "inspector") as redis:
+        wait_for("the deadline passes", lambda: redis.command("GET", key("passed")) is None)
+
+
+def change_configuration(cluster: ReleaseCluster) -> None:
+    """Makes three changes with writes between them. A server that has joined then takes the
+    folders of the one that it has replaced, so that tests start it like any other."""
+    port = free_ports(1)[0]
+    changes = (("client add", "reports", "--read-only"),
+               ("cluster replace-server", "--site=2", "--server=1", f"--address=127.0.0.1:{port}"),
+               ("cluster set", "timeouts.client_retry=1s"))
+    for epoch, change in enumerate(changes, 1):
+        cluster.change(*change)
+        cluster.wait_settled(epoch)
+        use_every_command(cluster.gateway_ports[epoch - 1], f"epoch{epoch}")
+    cluster.stop()
+    for joined, replaced in ((cluster.keys_at(port), cluster.folder("server-2-1")),
+                             (cluster.directory / "data" / str(port), cluster.data(2, 1))):
+        shutil.rmtree(replaced)
+        joined.rename(replaced)
+    cluster.start_servers()
+    cluster.wait_connected()
+    cluster.start_gateways()
 
 
 def fill(cluster: ReleaseCluster) -> None:
@@ -112,16 +159,20 @@ def fill_account(cluster: ReleaseCluster, rules: int) -> list[str]:
     return [*keys, "repaired:rate", "visits", "plan", "largest"]
 
 
+def stable_checkpoints(cluster: ReleaseCluster) -> list[int]:
+    """Of all running servers that order updates."""
+    cluster.wait_equal()
+    return [one["local_stable"] for one in cluster.reports().values()
+            if one.get("role") != "executor"]
+
+
 def write_above_checkpoint(cluster: ReleaseCluster, write: Callable[[str], None]) -> None:
     """Calls write(name) until all that one call wrote lies above every server's last checkpoint,
     so that a server that opens the data must execute it again."""
-    def checkpoints() -> list[int]:
-        return [one["local_stable"] for one in cluster.wait_equal().values()]
-
     for attempt in range(20):
-        before = checkpoints()
+        before = stable_checkpoints(cluster)
         write(f"tail{attempt}")
-        if all(before) and checkpoints() == before:
+        if all(before) and stable_checkpoints(cluster) == before:
             return
     raise RuntimeError("a checkpoint was taken during every attempt to write above the last one")
 
@@ -132,10 +183,16 @@ def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
     fill(cluster)
     if rules >= 3:
         cluster.maxmemory("1GiB")
+    if rules >= 7:
+        cluster.scripts("--allow", answers.SCRIPT_DIGEST)
+        run(cluster.gateway_ports[0], "clerk", ("SCRIPT", "LOAD", answers.SCRIPT))
+        write_leases(cluster.gateway_ports[0], "early")
+    if kind == "epochs":
+        change_configuration(cluster)
     if kind == "composed":
         cluster.refresh_keys(SCHEMES.index("bls12-381"))
     keys = fill_account(cluster, rules) if accountable else []
-    while not all(one["local_stable"] for one in cluster.wait_equal().values()):
+    while not all(stable_checkpoints(cluster)):
         run(cluster.gateway_ports[0], "clerk", *[("INCR", "padding")] * 8)
     # One server crashes here, so its log is shorter than the others.
     cluster.kill_server(len(cluster.sites) - 1, 3)
@@ -144,6 +201,8 @@ def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
         use_every_command(cluster.gateway_ports[0], name)
         run(cluster.gateway_ports[-1], "clerk", ("APPEND", "grown", name),
             ("SET", f"{name}:large", large(name, 100_000)))
+        if rules >= 7:
+            write_leases(cluster.gateway_ports[0], name)
         if accountable:
             keys.extend(incident(cluster, name))
             cluster.graph("regenerate")
@@ -153,8 +212,8 @@ def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
 
 
 def start(steward: str, directory: Path, kind: str) -> ReleaseCluster:
-    wide, sites, top = KINDS[kind]
-    cluster = ReleaseCluster(steward, directory, wide, "pbft", sites, shaped=False,
+    wide, local, sites, top = KINDS[kind]
+    cluster = ReleaseCluster(steward, directory, wide, local, sites, shaped=False,
                              ordering=ORDERING, crypto=("rsa_bits = 2048",), top=top)
     cluster.write_file()
     if kind == "composed":
@@ -181,8 +240,14 @@ def make(steward: str, kind: str, archive: Path) -> None:
             if kind == "accountability":
                 record["account"] = answers.account(cluster, keys)
                 record["clean_values"] = answers.values(cluster, 0, "clean")
+            if kind == "epochs":
+                record["history"] = answers.history(cluster)
+            if rules >= 7:
+                record["deadlines"] = answers.deadlines(cluster, 0)
+            if rules >= 7 and kind in WITH_SNAPSHOT:
+                cluster.run_as("operator", "backup", "--snapshot", f"{directory}/snapshot")
             reports = cluster.wait_equal()
-            record["state"] = answers.state(reports[0, 0])
+            record["state"] = answers.state(reports)
             # For a person who wants to know where each server's checkpoint and log end.
             record["checkpoints"] = {
                 f"{site}.{server}": {key: one[key] for key in ("local_stable", "local_committed")}

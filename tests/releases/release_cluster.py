@@ -13,7 +13,7 @@ sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests" / "cluster")]
 
 from changing_cluster import ChangingCluster, new_address  # type: ignore[import]  # noqa: E402
 from cluster_case import PATIENCE_S, Writer, wait_for  # type: ignore[import]  # noqa: E402
-from demolib.cluster import free_ports  # noqa: E402
+from demolib.cluster import ClusterError, free_ports  # noqa: E402
 from demolib.resp import Redis, ReplyError  # noqa: E402
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
@@ -27,18 +27,22 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
 
     @classmethod
     def unpack(cls, steward: str, archive: Path, directory: Path) -> tuple["ReleaseCluster", Json]:
-        """The cluster that pack() archived, on free ports and not started, and its record."""
+        """The cluster that pack() archived, not started, and its record. It gets free ports unless
+        it has a chain file, in which operators have signed the ports."""
         with tarfile.open(archive) as tar:
             tar.extractall(directory)
         record = json.loads((directory / "record.json").read_text())
         cluster = cls(steward, directory, record["wide"], record["local"], record["sites"],
                       shaped=False)
         cluster.logs.mkdir()
-        cluster._move_to_free_ports()
+        if not cluster.file.with_suffix(".chain").exists():
+            cluster._move_to_free_ports()
+        ports = re.findall(r"gateway_port = (\d+)", cluster.file.read_text())
+        cluster.gateway_ports = [int(one) for one in ports]
         return cluster, record
 
     def pack(self, archive: Path, record: Json) -> None:
-        """Archives the cluster file, keys and data of a stopped cluster, and `record` with them."""
+        """Archives the files of a stopped cluster, and `record` with them."""
         shape = {"wide": self.wide, "local": self.local, "sites": len(self.sites)}
         (self.directory / "record.json").write_text(json.dumps(shape | record, indent=1) + "\n")
 
@@ -48,8 +52,9 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
             return member
 
         with tarfile.open(archive, "w:xz") as tar:
-            for name in "record.json", "cluster.toml", "keys", "data":
-                tar.add(self.directory / name, name, filter=without_owner)
+            for name in "record.json", "cluster.toml", "cluster.chain", "keys", "data", "snapshot":
+                if (self.directory / name).exists():
+                    tar.add(self.directory / name, name, filter=without_owner)
 
     def _move_to_free_ports(self) -> None:
         """Changes the ports in the cluster file, and leaves the rest as the release read it."""
@@ -58,12 +63,17 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         ports = free_ports(len(port.findall(text)))
         text = port.sub(lambda match: f"{match[1]}{ports.pop()}", text)
         self.file.write_text(text)
-        self.gateway_ports = [int(one) for one in re.findall(r"gateway_port = (\d+)", text)]
 
     def start_servers(self, program: Optional[str] = None) -> None:
         for site in range(len(self.sites)):
             for server in range(self.servers_at(site)):
-                self.start_server(site, server, (program or self.steward, "server"))
+                self.start_member(site, server, program or self.steward)
+
+    def start_member(self, site: int, server: int, program: str) -> None:
+        """Starts a server with `program`, or a trusted node with the one beside it."""
+        node = (str(Path(program).with_name("steward-trusted")),)
+        self.start_server(site, server,
+                          node if self.is_trusted_node(site, server) else (program, "server"))
 
     def start_gateways(self) -> None:
         """Starts the gateway of each site."""
@@ -117,16 +127,18 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
 
     def wait_equal(self, sequence: int = 0) -> dict[ServerId, Json]:
         """Waits until all running servers have the same state, at `sequence` or later, and returns
-        their reports."""
+        their reports. Trusted nodes hold no state, and are left out."""
         states: dict[ServerId, tuple[Any, ...]] = {}
 
         def equal() -> Optional[dict[ServerId, Json]]:
-            reports = self.reports()
+            reports = {server: one for server, one in self.reports().items()
+                       if not self.is_trusted_node(*server)}
+            holders = {one for one in self.live_servers() if not self.is_trusted_node(*one)}
             states.clear()
             for server, one in reports.items():
                 states[server] = (one["sequence"], one["state_digest"], one["updates_executed"],
                                   one.get("graph", {}).get("digest"))
-            if set(reports) != set(self.live_servers()) or len(set(states.values())) != 1:
+            if set(reports) != holders or len(set(states.values())) != 1:
                 return None
             return reports if all(one["sequence"] >= sequence for one in reports.values()) else None
 
@@ -154,5 +166,5 @@ def connect(port: int, user: Optional[str] = None) -> Redis:
     return redis
 
 
-__all__ = ["FIXTURES", "Json", "PATIENCE_S", "ROOT", "Redis", "ReleaseCluster", "ReplyError",
-           "ServerId", "Writer", "connect", "free_ports", "new_address", "wait_for"]
+__all__ = ["ClusterError", "FIXTURES", "Json", "PATIENCE_S", "ROOT", "Redis", "ReleaseCluster",
+           "ReplyError", "ServerId", "Writer", "connect", "free_ports", "new_address", "wait_for"]

@@ -1,10 +1,11 @@
-"""A rolling upgrade from the last release: under load, its servers, gateways and library clients
+"""A rolling upgrade from an earlier release: under load, its servers, gateways and library clients
 work beside today's. It builds that release, so tools/soak runs it and ctest does not.
 
   STEWARD=build/release/src/cli/steward python3 tests/releases/rolling_upgrade_test.py
 
 STEWARD is today's program, in a build directory or installation that has the client library.
-STEWARD_RELEASE may name an existing installation of the release, which is then not built.
+RELEASE is the commit of the release, by default that of the last one. STEWARD_RELEASE may name an
+existing installation of it, which is then not built.
 """
 
 import json
@@ -15,15 +16,15 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from release_cluster import (ROOT, ReleaseCluster, Writer, connect, free_ports, new_address,
-                             wait_for)
+from release_cluster import (PATIENCE_S, ROOT, ClusterError, ReleaseCluster, Writer, connect,
+                             free_ports, new_address, wait_for)
 
-RELEASE = "0e40f3d"
+RELEASE = os.environ.get("RELEASE", "201b8b6")
 # The counters of messages that a server could not verify or parse. Other counters tell of ordinary
 # events, such as a message that came twice or a queue that was full.
 REFUSAL = re.compile(r"^rejected\.(?!.*too many bytes waiting)|malformed|bad batch|unknown word"
                      r"|unexpected message|another composition|own state differs")
-# An empty server cannot know the cluster's version, so it asks. The release refuses that question.
+# An empty server cannot know the cluster's version, so it asks. Release 0.2 refuses that question.
 UNKNOWN_MESSAGE = "rejected.server frame: a message that has no place in its kind, or not here"
 
 
@@ -33,11 +34,13 @@ class Version:
     def __init__(self, name, steward, headers, libraries):
         self.name = name
         self.steward = str(steward)
+        self.libraries = str(libraries)
         directory = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
         self.library_client = str(Path(directory) / "library_client")
         subprocess.run(["g++", "-std=c++20", "-pthread", f"-I{headers}",
                         Path(__file__).with_name("library_client.cc"), "-o", self.library_client,
-                        f"-L{libraries}", f"-Wl,-rpath,{libraries}", "-lsteward"], check=True)
+                        f"-L{libraries}", f"-Wl,--enable-new-dtags,-rpath,{libraries}",
+                        "-lsteward"], check=True)
 
     @classmethod
     def of_program(cls, name, steward):
@@ -244,7 +247,7 @@ class RollingUpgrade:
         self.mark_a_user("raised")
         self.stop_and_check()
 
-        # Old clients do not learn of the change, and go on with the three servers that remain.
+        # Clients of 0.2 do not learn of the change, and go on with the three servers that remain.
         self.start_writers("changing")
         self.cluster.change("cluster replace-server", "--site=0", "--server=1", "--address",
                             new_address())
@@ -262,7 +265,7 @@ class ComposedWithAccountability(RollingUpgrade, unittest.TestCase):
 
 
 class ComposedWithAccountabilityFromRules0(RollingUpgrade, unittest.TestCase):
-    """A cluster that runs the last release, but whose operator never raised its rules."""
+    """A cluster that runs the release, but whose operator never raised its rules."""
 
     accountability = True
     keygen = ("--rules=0",)
@@ -273,6 +276,136 @@ class ComposedWithAccountabilityFromRules0(RollingUpgrade, unittest.TestCase):
 
 class Steward(RollingUpgrade, unittest.TestCase):
     wide = "steward"
+
+
+@unittest.skipIf(RELEASE == "0e40f3d", "release 0.2 follows no change of the configuration")
+class OldClientsFollowChanges(unittest.TestCase):
+    """One site, whose clients are of the release. In the end too few of the first servers are left
+    to answer them, so they work only if they have followed the chain."""
+
+    def start(self, version, local):
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
+        self.cluster = cluster = ReleaseCluster(version.steward, directory, "paxos", local, 1,
+                                                shaped=False)
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys("--client=library", "--client=relinked")
+        cluster.start_servers()
+        cluster.wait_connected()
+        cluster.start_site_gateway(0, OLD.steward)
+        self.writers = []
+        self.add_writer(SlowWriter(cluster.gateway_ports[0], "gateway"))
+        self.add_library_writer("library", OLD)
+        self.add_library_writer("relinked", NEW)
+
+    def add_writer(self, writer):
+        self.addCleanup(writer.stop)
+        self.writers.append(writer)
+        writer.wait_progress(2)
+
+    def add_library_writer(self, client, library):
+        """Runs the program that was linked against the release with the library of `library`."""
+        command = ["env", f"LD_LIBRARY_PATH={library.libraries}", OLD.library_client,
+                   self.cluster.file, self.cluster.folder(f"client-{client}"), client, "0"]
+        self.add_writer(LibraryWriter(command, client))
+
+    def progress(self):
+        for writer in self.writers:
+            writer.wait_progress(2)
+
+    def upgrade(self, servers):
+        for server in servers:
+            self.assertEqual(self.cluster.stop_server(0, server), 0)
+            self.cluster.start_member(0, server, NEW.steward)
+            self.cluster.wait_connected()
+            self.progress()
+
+    def replace(self, servers):
+        for server in servers:
+            self.cluster.change("cluster replace-server", "--site=0", f"--server={server}",
+                                "--address", new_address())
+            self.progress()
+
+    def check_writes(self, epoch):
+        for writer in self.writers:
+            writer.stop()
+        self.assertEqual([writer.failed for writer in self.writers], [0] * len(self.writers))
+        self.cluster.wait_settled(epoch)
+        # A gateway that starts now reads the links from the chain file.
+        self.assertEqual(self.cluster.stop_gateway_of("gateway-amsterdam"), 0)
+        self.cluster.start_site_gateway(0, OLD.steward)
+        with connect(self.cluster.gateway_ports[0]) as redis:
+            for writer in self.writers:
+                writer.verify(self, redis)
+
+    def check_releases_in_status(self, new_servers):
+        """The release's `status` has accepted the new field by now."""
+        self.cluster.steward = NEW.steward
+        number = subprocess.check_output([NEW.steward, "--version"], text=True).split()[1]
+        table = self.cluster.run_as("operator", "status").splitlines()[1:]
+        for (_, server), report in self.cluster.reports().items():
+            self.assertEqual(report["release"], number if server in new_servers else None)
+            self.assertEqual(table[server].split()[-1], report["release"] or "<0.4")
+
+    def check_old_operator_is_refused(self):
+        """Its change does not name the raised version."""
+        self.cluster.steward = OLD.steward
+        with self.assertRaisesRegex(ClusterError, "refuses a change for cluster version 7"):
+            self.cluster.change("cluster set", "timeouts.client_retry=3s", "--timeout=1")
+        self.cluster.steward = NEW.steward
+        self.cluster.ask("cluster withdraw")
+
+    def check_old_server_stays_out(self):
+        """No mark keeps it off an empty disk, and it accepts the chain."""
+        cluster = self.cluster
+        self.assertEqual(cluster.stop_server(0, 0), 0)
+        cluster.wipe_server(0, 0)
+        cluster.start_member(0, 0, OLD.steward)
+        wait_for("it is connected", lambda: (0, 0) in (reports := cluster.reports()) and all(
+            peer["connected"] for peer in reports[0, 0]["peers"]))
+        for _ in range(5):
+            self.progress()
+        report = cluster.reports()[0, 0]
+        self.assertEqual((report["sequence"], report["local_committed"]), (0, 0))
+        self.assertTrue(report["silent"])
+        cluster.stop_server(0, 0)
+        cluster.start_member(0, 0, NEW.steward)
+
+    def test_after_a_raise(self):
+        self.start(OLD, "pbft")
+        self.upgrade((0, 3))
+        self.cluster.change("client add", "between")
+        self.cluster.wait_settled(1)
+        self.check_releases_in_status((0, 3))
+        self.upgrade((1, 2))
+        self.cluster.raise_rules()
+        self.check_old_operator_is_refused()
+        self.replace((1, 2, 3))
+        self.check_old_server_stays_out()
+        self.check_writes(epoch=4)
+
+    def test_after_a_raise_with_trusted_nodes(self):
+        """These clients also verify the signatures and positions in the nodes' receipts."""
+        self.start(OLD, "trusted")
+        self.upgrade(range(6))
+        self.cluster.steward = NEW.steward
+        self.cluster.raise_rules()
+        self.replace((4, 5))
+        self.check_writes(epoch=2)
+
+    def test_in_a_cluster_that_began_at_the_newest_version(self):
+        self.start(NEW, "pbft")
+        self.assertEqual(self.cluster.stop_server(0, 0), 0)
+        old = subprocess.run(
+            [OLD.steward, "server", "--cluster", self.cluster.file, "--keys", self.cluster.keys,
+             "--site=0", "--server=0", "--data", self.cluster.directory / "empty"],
+            capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(old.returncode, 3)
+        self.assertIn('"steward server key 3"', old.stderr)
+        self.cluster.start_member(0, 0, NEW.steward)
+        self.cluster.wait_connected()
+        self.replace((1, 2, 3))
+        self.check_writes(epoch=3)
 
 
 if __name__ == "__main__":

@@ -1,21 +1,25 @@
 """Stored data opens, whole: today's program starts on data directories that a release wrote, and
 gives the answers that the release gave. It still does after the rules are raised under load, and
-after a restart.
+after a restart. A snapshot that the release took is restored into a new cluster.
 
-  STEWARD=PROGRAM FIXTURE=0e40f3d-steward python3 stored_data_test.py
+  STEWARD=PROGRAM FIXTURE=0e40f3d-steward python3 stored_data_test.py StoredData
+  STEWARD=PROGRAM FIXTURE=201b8b6-epochs python3 stored_data_test.py Snapshot
 """
 
 import json
 import os
+import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 import answers
-from release_cluster import FIXTURES, ReleaseCluster, Writer, connect
+from release_cluster import FIXTURES, ReleaseCluster, ReplyError, Writer, connect
 
 # From these rules on, what a user writes after reading a tainted value is labelled "exposed".
 EXPOSURE_RULES = 6
+OWN_NETWORK = "STEWARD_TEST_HAS_OWN_NETWORK"
 
 
 def restricted(now, then):
@@ -27,17 +31,64 @@ def restricted(now, then):
     return now
 
 
-class StoredData(unittest.TestCase):
+class FixtureCase(unittest.TestCase):
     def setUp(self):
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-")))
         self.cluster, self.record = ReleaseCluster.unpack(
-            os.environ["STEWARD"], FIXTURES / f"{os.environ['FIXTURE']}.tar.xz", directory)
+            os.environ["STEWARD"], FIXTURES / f"{os.environ['FIXTURE']}.tar.xz",
+            self.new_directory())
         self.addCleanup(self.cluster.stop)
-        self.sites = range(len(self.cluster.sites))
+
+    def new_directory(self):
+        return Path(self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-")))
+
+    @property
+    def sites(self):
+        return range(len(self.cluster.sites))
 
     def assert_same(self, now, then):
         self.assertEqual(restricted(now, then), then)
 
+    def check_values(self):
+        for site in self.sites:
+            self.assertEqual(answers.values(self.cluster, site), self.record["values"])
+            if "deadlines" in self.record:
+                self.assertEqual(answers.deadlines(self.cluster, site), self.record["deadlines"])
+
+    def check_script(self):
+        """The script is still loaded, and still the only one that is allowed. This writes."""
+        with connect(self.cluster.gateway_ports[0], "clerk") as redis:
+            runs = int(redis.command("GET", "script runs"))
+            self.assertEqual(redis.command("EVALSHA", answers.SCRIPT_DIGEST, 2, "scripted",
+                                           "script runs", "now", answers.FAR_FUTURE_MS), runs + 1)
+            self.assertEqual(redis.command("GET", "scripted"), b"NOW")
+            with self.assertRaisesRegex(ReplyError, "not allowed"):
+                redis.command("EVAL", "return 1", 0)
+
+
+class Snapshot(FixtureCase):
+    def test_it_is_restored_into_a_new_cluster(self):
+        snapshot = str(self.cluster.directory / "snapshot")
+        self.assertIn("is intact", self.cluster.run_as("operator", "backup", "--verify", snapshot))
+        self.cluster = new = ReleaseCluster(
+            os.environ["STEWARD"], self.new_directory(), "paxos", "single", 1, shaped=False,
+            top=("accountability = true",) if "account" in self.record else ())
+        self.addCleanup(new.stop)
+        new.write_file()
+        new.make_keys()
+        new.start_servers()
+        new.wait_connected()
+        new.run_as("operator", "restore", snapshot)
+        new.start_gateways()
+        self.check_values()
+        if "account" in self.record:
+            then = self.record["state"]["graph"]
+            now = new.wait_equal()[0, 0]["graph"]
+            for figure in "corrupt", "suspect", "exposed", "marks":
+                self.assertEqual(now[figure], then[figure], figure)
+        self.check_script()
+
+
+class StoredData(FixtureCase):
     def start(self, state):
         """Starts all processes. Every server must reach exactly this state."""
         self.cluster.start_servers()
@@ -46,10 +97,6 @@ class StoredData(unittest.TestCase):
             self.assert_same(report, state)
         self.cluster.start_gateways()
 
-    def check_values(self):
-        for site in self.sites:
-            self.assertEqual(answers.values(self.cluster, site), self.record["values"])
-
     def account(self):
         return answers.account(self.cluster, list(self.record["account"]["explain"]))
 
@@ -57,6 +104,8 @@ class StoredData(unittest.TestCase):
         self.check_values()
         fields = answers.field_names(self.cluster.health()[1])
         self.assertEqual(set(self.record["status_fields"]) - fields, set())
+        if "history" in self.record:
+            self.assert_same(answers.history(self.cluster), self.record["history"])
         if "account" in self.record:
             self.assert_same(self.account(), self.record["account"])
             self.assertEqual(answers.values(self.cluster, 0, "clean"), self.record["clean_values"])
@@ -120,15 +169,27 @@ class StoredData(unittest.TestCase):
         writers = self.raise_under_load()
         self.cluster.wait_equal()
         self.check_after_raise(writers)
+        if "history" in self.record:
+            self.cluster.change("client add", "later")
+            self.cluster.wait_settled(self.record["state"]["epoch"] + 1)
 
-        state = answers.state(self.cluster.wait_equal()[0, 0])
+        state = answers.state(self.cluster.wait_equal())
         self.cluster.stop()
         self.start(state)
         self.check_after_raise(writers)
         if "account" in self.record:
             self.check_repair()
             self.cluster.wait_equal()
+        if "deadlines" in self.record:
+            self.check_script()
 
 
 if __name__ == "__main__":
+    # The ports of this kind cannot be changed, so it runs in a network namespace of its own.
+    if os.environ["FIXTURE"].endswith("-epochs"):
+        if OWN_NETWORK not in os.environ:
+            os.environ[OWN_NETWORK] = "yes"
+            os.execvp("unshare", ["unshare", "--map-root-user", "--net", sys.executable, "-B",
+                                  *sys.argv])
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     unittest.main()
