@@ -125,8 +125,14 @@ void Snapshots::inherit(const Pages& initial) {
 void Snapshots::choose_stored_records() {
   const Pages records = records_group(initial_ && !snapshot_has_state_ ? *initial_ : stored_pages_);
   stored_.records = records_pages(records);
-  own_.keep_stored(records);
-  wide_.keep_stored(records);
+  // An older state may have the only intact copy of a range that peers have to repair.
+  const Pages given = stores_no_state() && awaits_state() ? records_group(*older_) : records;
+  own_.keep_stored(given);
+  wide_.keep_stored(given);
+}
+
+void Snapshots::await_state(const Pages* older) {
+  if (std::exchange(older_, older) != older) choose_stored_records();
 }
 
 // The pages as they are now go to the store in this step.

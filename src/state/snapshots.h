@@ -79,7 +79,7 @@ class Snapshots {
   void forget_fetched();
   // While the server has no state in a new epoch, fetches reuse what it has of `older` instead.
   // Null ends that, and `older` lives until then.
-  void await_state(const Pages* older) { older_ = older; }
+  void await_state(const Pages* older);
   bool awaits_state() const { return older_ != nullptr; }
 
   // The pages become these. Gives those that were there; `installed` follows when the server has

@@ -97,6 +97,33 @@ TEST_P(InitialState, KeepsItsDamageRepairableAcrossAnotherChange) {
   rest();
 }
 
+class OlderState : public InitialState {};
+
+TEST_P(OlderState, OfAnAbsentServerSuppliesARangeThatAllOthersHaveLost) {
+  for (int i = 0; i < 70; ++i) submit({"SET", "other", std::to_string(i)});
+  const Bytes values = read_all();
+  world_->inject(Crash{{0, 2}});
+  change("second");
+  for (const ServerId id : {ServerId{0, 0}, ServerId{0, 1}}) {
+    world_->inject(Crash{id});
+    const auto leaves = leaves_with(world_->machine(id).disk(), "filled77");
+    ASSERT_FALSE(leaves.empty());
+    for (const records::Link& leaf : leaves) world_->machine(id).rot(leaf, random_);
+  }
+  for (const ServerId id : {ServerId{0, 0}, ServerId{0, 1}}) world_->inject(Restart{id});
+  submit({"GET", "filled77"});
+  world_->run_for(5s);
+  ASSERT_TRUE(server({0, 0}).waits_for_repair());
+  world_->inject(Restart{{0, 2}});
+  EXPECT_EQ(read_all(), values);
+  rest();
+}
+
+INSTANTIATE_TEST_SUITE_P(Clusters, OlderState,
+                         testing::Values(NamedCluster{"Paxos",
+                                                      test_cluster(1, 3, LocalProtocol::kPaxos)}),
+                         [](const auto& one) { return one.param.name; });
+
 INSTANTIATE_TEST_SUITE_P(
     Clusters, InitialState,
     testing::Values(NamedCluster{"Pbft", test_cluster(1, 4)},
