@@ -143,7 +143,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
     if (!load_snapshot()) return snapshot_mismatch();
   } catch (const records::Unreadable& failure) {
     if (failure.error.code != ErrorCode::kCorrupt) throw;
-    snapshots_.forest().note_failure(failure.range, box_.output().write);
+    maintenance_.note_failure(failure.range, box_.output().write);
   }
   maintenance_.open();
   forks_.open(stored->fork, stored->digests);
@@ -454,7 +454,7 @@ step::Output WiredServer::abandon_step(const records::Unreadable& failure) {
   probe<"step abandoned for damaged records">();
   step::Output output;
   if (failure.error.code == ErrorCode::kCorrupt) {
-    snapshots_.forest().note_failure(failure.range, output.write);
+    maintenance_.note_failure(failure.range, output.write);
   }
   output.sync = true;
   output.failure = failure.error;

@@ -16,9 +16,20 @@ RecordMaintenance::RecordMaintenance(const ClusterConfig& config, std::uint64_t 
                                      const RecordOptions& options, ScrubProgress& scrub,
                                      Snapshots& snapshots, step::Outbox& box)
     : forest_(snapshots.forest()),
+      scrub_(scrub),
       box_(box),
       scrubber_(snapshots, options.scrub_interval, scrub, box),
       repair_(config, nonce, snapshots, box) {}
+
+void RecordMaintenance::open() {
+  forest_.suspects().merge(scrub_.suspects);
+  repair_.review();
+}
+
+void RecordMaintenance::note_failure(records::Range range, storage::WriteBatch& write) {
+  forest_.note_failure(range, write);
+  scrub_ = {};
+}
 
 // Only damage that a step or the loading of the snapshot has met delays the start, and only if
 // there is a server to wait for.
@@ -31,6 +42,7 @@ bool RecordMaintenance::delays_start() const {
 void RecordMaintenance::finish_step() {
   step::Output& out = box_.output();
   repair_.follow();
+  scrub_.suspects = forest_.suspects();
   if (scrubber_.has_finished() && forest_.suspects().empty()) forest_.forget_failures(out.write);
   if (forest_.should_save()) {
     forest_.save(out.write);

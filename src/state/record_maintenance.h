@@ -15,7 +15,7 @@ class RecordMaintenance {
                     ScrubProgress& scrub, Snapshots& snapshots, step::Outbox& box);
 
   // Follows the opening of the snapshots.
-  void open() { repair_.review(); }
+  void open();
   void start() { scrubber_.start(); }
   bool delays_start() const;
   // Whether repair may fail, so that only a newer snapshot is sure to help.
@@ -29,6 +29,9 @@ class RecordMaintenance {
   void on_scrub_timer(bool has_started) { scrubber_.on_timer(!has_started); }
   void on_repair_timer() { repair_.on_timer(); }  // TimerClass::kRepair with the number 0
   void finish_step();
+  // Notes damage that a step or the loading of the snapshot has met, in `write`. The next scrub
+  // begins at once, since the start may have to wait for it.
+  void note_failure(records::Range range, storage::WriteBatch& write);
 
   std::uint64_t repaired_bytes() const { return repair_.repaired_bytes(); }
   void add_status(wire::StatusReply& reply) const;
@@ -36,6 +39,7 @@ class RecordMaintenance {
 
  private:
   records::Forest& forest_;
+  ScrubProgress& scrub_;
   step::Outbox& box_;
   Scrubber scrubber_;
   RecordRepair repair_;

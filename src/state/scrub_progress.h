@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "common/time.h"
 #include "records/damage.h"
@@ -15,6 +16,8 @@ struct ScrubProgress {
   std::optional<records::Scrub> scrub;
   // It is set between two passes, to the part of the interval for which no timer has been set yet.
   std::optional<Duration> pause;
+  bool has_passed = false;            // since the process began, or last abandoned a step
+  std::set<records::Range> suspects;  // They have been found, and are not repaired yet.
 };
 
 }  // namespace steward::state

@@ -20,11 +20,7 @@ constexpr Duration kWaitForState = 1s;
 
 }  // namespace
 
-// A server that has met damage may have to read everything before it starts.
-void Scrubber::start() {
-  if (!snapshots_.forest().failures().empty()) progress_ = {};
-  wake_after(kScrubPause);
-}
+void Scrubber::start() { wake_after(kScrubPause); }
 
 void Scrubber::wake_after(Duration delay) {
   box_.set_timer(step::timer_id(step::TimerClass::kScrub), delay);
@@ -37,16 +33,20 @@ void Scrubber::go_on_pausing() {
 }
 
 void Scrubber::on_timer(bool hurry) {
-  auto& [key, scrub, pause] = progress_;
-  if (pause > Duration(0)) return go_on_pausing();
+  PageKey& key = progress_.tree;
+  std::optional<records::Scrub>& scrub = progress_.scrub;
+  if (progress_.pause > Duration(0)) return go_on_pausing();
   if (snapshots_.stores_no_state()) return wake_after(kWaitForState);
-  pause.reset();
+  progress_.pause.reset();
   records::Forest& forest = snapshots_.forest();
   const PageMap& trees = snapshots_.stored().records;
   const auto tree = trees.lower_bound(key);
   if (tree == trees.end()) {
     ++passes_;
-    progress_ = {kRecordsPages, std::nullopt, interval_};
+    key = kRecordsPages;
+    scrub.reset();
+    progress_.pause = interval_;
+    progress_.has_passed = true;
     return go_on_pausing();
   }
   if (std::exchange(key, tree->first) != tree->first || !scrub) scrub.emplace();

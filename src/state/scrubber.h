@@ -20,8 +20,8 @@ class Scrubber {
   // TimerClass::kScrub. `hurry`: the server does nothing else, so the rate need not be bounded.
   void on_timer(bool hurry);
 
-  // Whether it has finished a pass in this run, or has no state to read.
-  bool has_finished() const { return passes_ > 0 || snapshots_.stores_no_state(); }
+  // Whether it has finished a pass since the last abandoned step, or has no state to read.
+  bool has_finished() const { return progress_.has_passed || snapshots_.stores_no_state(); }
   void add_to(wire::RecordHealth& health) const;
   void check_invariants() const;
 
