@@ -216,7 +216,8 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
   const bool loaded = load_snapshot();
   STEWARD_CHECK(loaded);
   has_started_ = true;
-  (void)execution_.take_orders();  // An earlier run has logged those of the snapshot.
+  // An earlier run has logged the commands in the server's own snapshot.
+  if (!installed) (void)execution_.take_orders();
   replay();
   std::vector<std::string>& lines = box_.output().orders;
   for (std::string& line : execution_.take_orders()) lines.push_back(std::move(line));

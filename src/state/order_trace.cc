@@ -8,7 +8,7 @@ void OrderTrace::add(Sequence sequence, BytesView client, BytesView words, Rules
   std::string line =
       "order of " + to_hex(client) + " at sequence " + std::to_string(sequence) + ": ";
   for (const char c : words.substr(0, kMostBytes)) line += c < ' ' || c > '~' ? '?' : c;
-  lines_.push_back(line);
+  if (!rules.has(Feature::kAdminLog) || count_ >= logged_before_) lines_.push_back(line);
   if (!rules.has(Feature::kAdminLog)) return;
   if (kept_.size() == kMostKept) kept_.pop_front();
   kept_.push_back(std::move(line));

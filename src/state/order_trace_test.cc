@@ -50,5 +50,14 @@ TEST(OrderTrace, RepeatsNoLineWhenItsProcessLoadsTheStateOfANewEpoch) {
   EXPECT_EQ(after.logged(), 2U);
 }
 
+TEST(OrderTrace, RepeatsNoLineWhenItsProcessReplaysTheLog) {
+  OrderTrace trace;
+  trace.continue_from(1);
+  trace.add(1, "o", "first", Rules::newest());
+  EXPECT_TRUE(trace.take_lines().empty());
+  trace.add(2, "o", "second", Rules::newest());
+  EXPECT_EQ(trace.take_lines().size(), 1U);
+}
+
 }  // namespace
 }  // namespace steward::state
