@@ -26,7 +26,11 @@ class CounterTotals {
   void add_to(wire::StatusReply& status);
 
  private:
-  using Values = std::map<std::string, std::uint64_t>;
+  struct Values {
+    std::map<std::string, std::uint64_t> by_key;
+    std::uint64_t fetched_bytes = 0;  // by state transfers
+    std::uint64_t given_bytes = 0;
+  };
 
   IsCounter is_counter_;
   Values earlier_;

@@ -59,6 +59,7 @@ TEST(Telemetry, CountersAndTheAgeOfTheScrubOutliveAnEpoch) {
     if (epoch < 2) telemetry.reject(counters::kRejectedClientFrame, "too long");
     telemetry.on_disk_write(100us);
     status.Clear();
+    status.mutable_transfer()->set_fetched_bytes(10);
     wire::RecordHealth{.scrubs = epoch == 0 ? 1U : 0U, .scrub_percent = 100}.put_into(status);
     telemetry.add_status(status, {}, {}, start + std::chrono::minutes(epoch));
   }
@@ -66,6 +67,7 @@ TEST(Telemetry, CountersAndTheAgeOfTheScrubOutliveAnEpoch) {
   for (const wire::Counter& counter : status.counters()) values[counter.name()] = counter.value();
   EXPECT_EQ(values.at("rejected.client frame: too long"), 2U);
   EXPECT_EQ(values.at("disk_write_count"), 3U);
+  EXPECT_EQ(status.transfer().fetched_bytes(), 30U);
   EXPECT_EQ(values.at("scrub.passes"), 1U);
   EXPECT_EQ(values.at("scrub.age_s"), 120U);
   EXPECT_EQ(values.at("scrub.percent"), 100U);
