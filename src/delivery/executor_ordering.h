@@ -3,6 +3,8 @@
 // Not thread-safe.
 #pragma once
 
+#include <algorithm>
+
 #include "delivery/catch_up.h"
 #include "delivery/delivery_log.h"
 #include "delivery/read_gate.h"
@@ -49,7 +51,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   // An executor counts as recovered once it has reached a trusted node.
   bool voting() const override { return has_caught_up_; }
   bool may_read() const override { return reads_.is_open(executed()) && has_receipt(); }
-  Stable stable() const override { return {log_.confirmed(), stable_ > 0 ? log_.confirmed() : 0}; }
+  Stable stable() const override { return {log_.confirmed(), std::min(stable_, log_.confirmed())}; }
   std::optional<Sequence> oldest_needed_wide_checkpoint() const override;
   void add_status(wire::StatusReply& reply) const override;
   void check_invariants() const override;

@@ -3,9 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "service/kv/kv.pb.h"
 #include "sim/lost_voter.h"
 #include "sim/testing/world_case.h"
 
@@ -80,6 +82,34 @@ TEST_F(StableCheckpoint, ExecutorsStoreItTwoIntervalsBehindTheirNewest) {
   world_->run_for(1s);
   strike<Crash>({{2, 0}});
   for (const SiteId site : {0U, 1U}) restart(world_->servers_of(site));
+  strike<Restart>(world_->servers_of(3));
+  EXPECT_TRUE(orders(kBetween));
+}
+
+// Idle compaction gives up checkpoints that hold deleted records, but not the stable one.
+TEST_F(StableCheckpoint, ExecutorsKeepItAlthoughMostOfItsKeysAreDeleted) {
+  const auto submit = [this](const Bytes& name, const std::optional<Bytes>& value) {
+    kv::Request request;
+    kv::Command& command = *request.add_commands();
+    command.add_args(name);
+    for (int key = 0; key < 500; ++key) {
+      command.add_args("filled" + std::to_string(key));
+      if (value) command.add_args(*value);
+    }
+    world_->clients(0).submit(request.SerializeAsString(), [](const auto&) {});
+    world_->run_for(500ms);
+  };
+  begin(test_cluster(4, 1, LocalProtocol::kTrusted, WideProtocol::kPbft));
+  strike<Crash>(world_->servers_of(3));
+  submit("MSET", Bytes(240, 'x'));
+  ASSERT_TRUE(orders(5 * kBetween));
+  ASSERT_TRUE(soon([&] { return world_->checker().agreed() % kBetween == kBetween / 2; }, 1ms));
+  const Sequence window_end = (world_->checker().agreed() / kBetween + 2) * kBetween;
+  strike<Crash>({{2, 1}, {2, 2}, {2, 3}});
+  submit("DEL", std::nullopt);
+  ASSERT_TRUE(soon([&] { return server({1, 1}).executed() == window_end; }));
+  world_->run_for(12s);
+  strike<Crash>({{2, 0}});
   strike<Restart>(world_->servers_of(3));
   EXPECT_TRUE(orders(kBetween));
 }
