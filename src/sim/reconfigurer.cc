@@ -28,6 +28,20 @@ void assign_addresses(ClusterConfig& config) {
   }
 }
 
+// A seed may draw smaller limits than a cluster file allows, and no change could keep those.
+void raise_to_valid_limits(ClusterConfig& config) {
+  constexpr std::uint32_t kLeastBatchBytes = 1 << 10;
+  if (config.ordering.max_batch_bytes < kLeastBatchBytes) {
+    config.ordering.max_batch_bytes = kLeastBatchBytes;
+  }
+  TimeoutConfig& timeouts = config.timeouts;
+  timeouts.view_change =
+      std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});
+  if (timeouts.leader_term != Duration(0)) {
+    timeouts.leader_term = std::max(timeouts.leader_term, timeouts.view_change);
+  }
+}
+
 }  // namespace
 
 Reconfigurer::Reconfigurer(World& world, Random random) : world_(world), random_(random) { tick(); }
@@ -86,6 +100,7 @@ void Reconfigurer::begin(const Edit& edit) {
   site_keys_.clear();
   edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
   assign_addresses(draft.config());
+  raise_to_valid_limits(draft.config());
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
   if (!overlooks_renewals_ && !(draws_ && renews && random_.below(3) == 0)) survey_shares();
   if (auto proposal = make_proposal({})) propose(std::move(*proposal));
