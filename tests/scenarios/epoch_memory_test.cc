@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <memory>
 #include <vector>
 
 #include "epochs/testing/changing_cluster.h"
@@ -111,8 +110,7 @@ class LeadersAcrossEpochs : public Reconfiguration,
 
   // Runs until these servers, and their sites, vote in the next epoch.
   bool vote_after_a_change(const std::vector<ServerId>& servers) {
-    operator_ = std::make_unique<Reconfigurer>(*world_, 1U, Random(1));
-    operator_->change(adding_client("first"));
+    world_->reconfigurer().change(adding_client("first"));
     const auto votes = [this](ServerId id) {
       if (!world_->machine(id).running() || world_->machine(id).epoch() == 0) return false;
       const wire::StatusReply now = status(id);
@@ -121,8 +119,6 @@ class LeadersAcrossEpochs : public Reconfiguration,
     return within(120s, [&] { return std::ranges::all_of(servers, votes); });
   }
   Duration before_any_timeout() const { return world_->config().timeouts.view_change * 3 / 4; }
-
-  std::unique_ptr<Reconfigurer> operator_;  // of site 1
 };
 
 INSTANTIATE_TEST_SUITE_P(
@@ -142,10 +138,11 @@ TEST_P(LeadersAcrossEpochs, AReplacedServerDoesNotLeadAgain) {
   ASSERT_TRUE(within(60s, [this] { return status({0, 1}).local_view() == 1; }) && serves(0));
   world_->inject(Restart{{0, 0}});
   ASSERT_TRUE(within(60s, [this] { return status({0, 0}).local_view() == 1; }));
+  const ServerIndex elsewhere = status({1, 2}).local_leader();
   for (const char* name : {"first", "second"}) {
     ASSERT_TRUE(changes(adding_client(name)) && serves(0));
     EXPECT_EQ(status({0, 2}).local_leader(), 1U);
-    EXPECT_EQ(status({1, 2}).local_leader(), 0U);
+    EXPECT_EQ(status({1, 2}).local_leader(), elsewhere);
   }
 }
 

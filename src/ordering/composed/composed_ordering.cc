@@ -335,6 +335,8 @@ void ComposedOrdering::follow_last_leaders() {
     executor_.step(now.changing ? agreement::Event(agreement::TimerFired{kProgress})
                                 : agreement::Event(agreement::SuspectLeader{now.view}));
   }
+  // A site ignores that timeout while it asks the others whether it has lost state.
+  if (recovery_.is_unsure() || machine_.memory().asks() || machine_.memory().learns()) return;
   const std::pair view(wide.view, wide.changing);
   const site::LmTimerId timer = site::kWideTimer | kProgress;
   if (!last_leaders_.skips_site() || skipped_in_ == view || !votes_.generation_of(timer)) return;
