@@ -4,14 +4,22 @@
 #include <string>
 #include <utility>
 
+#include "common/probe.h"
 #include "crypto/sha256.h"
 #include "service/batch_budget.h"
 #include "service/timed.h"
+#include "wire/epoch.pb.h"
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {
+namespace {
+
+// It is part of Feature::kRecords, and shows in results because no script runs during the move.
+constexpr std::uint64_t kBytesMovedAfterBatch = 128 << 10;
+
+}  // namespace
 
 Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
                      std::unique_ptr<StateMachine> service, std::size_t most_sessions)
@@ -26,6 +34,12 @@ void Reference::set_rules(Rules rules) {
   }
 }
 
+void Reference::begin_epoch(Bytes id) {
+  epoch_id_ = std::move(id);
+  change_serial_ = 0;
+  is_change_pending_ = false;
+}
+
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
   begin_batch_of(*service_);
@@ -33,6 +47,9 @@ void Reference::begin_batch() {
 
 void Reference::end_batch() {
   if (has_deadlines()) dynamic_cast<Timed&>(*service_).remove_expired();
+  if (rules_.has(Feature::kRecords) && service_->unmoved_bytes() > 0) {
+    service_->move_to_records(kBytesMovedAfterBatch);
+  }
 }
 
 bool Reference::has_deadlines() const {
@@ -90,6 +107,28 @@ void Reference::take_restore_step(const wire::Update& update) {
   }
 }
 
+void Reference::take_change_step(const wire::Update& update) {
+  wire::ChangeStep step;
+  wire::Change change;
+  const bool is_next = step.ParseFromString(update.payload()) &&
+                       change.ParseFromString(step.propose().change()) &&
+                       change.epoch_id() == epoch_id_ && change.serial() == change_serial_ + 1;
+  if (!is_next) return;
+  ++change_serial_;
+  is_change_pending_ = change.has_next();
+}
+
+Bytes Reference::raise(const wire::Update& update) {
+  const bool is_refused = is_change_pending_ || update.payload() != epoch_id_;
+  if (rules_.has(Feature::kReconfiguration) && is_refused) return {};
+  if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) {
+    probe<"cluster version grows">();
+    if (!epoch_id_.empty()) probe<"cluster version grows after a change">();
+    set_rules(raised);
+  }
+  return std::to_string(rules_.number());
+}
+
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
                                         BytesView encoded, bool is_read_only) {
   if (!admit(sequence, update)) return std::nullopt;
@@ -99,11 +138,11 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
   }
   restored_.clear();
   if (is_read_only) return Bytes();
-  if (update.reconfigures() && keys_->is_operator(update.client())) return std::nullopt;
-  if (wire::raises_rules(update) && keys_->is_operator(update.client())) {
-    if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) set_rules(raised);
-    return std::to_string(rules_.number());
+  if (update.reconfigures() && keys_->is_operator(update.client())) {
+    take_change_step(update);
+    return std::nullopt;
   }
+  if (wire::raises_rules(update) && keys_->is_operator(update.client())) return raise(update);
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
     return service_->apply_from({update.client(), encoded, keys_->is_operator(update.client())},
                                 update.payload());

@@ -24,6 +24,7 @@ class Reference {
   Reference(std::shared_ptr<const crypto::KeyDirectory> keys, std::unique_ptr<StateMachine> service,
             std::size_t most_sessions);
 
+  void begin_epoch(Bytes id);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
@@ -54,6 +55,8 @@ class Reference {
 
   bool admit(Sequence sequence, const wire::Update& update);
   void take_restore_step(const wire::Update& update);
+  void take_change_step(const wire::Update& update);
+  Bytes raise(const wire::Update& update);
   void set_rules(Rules rules);
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;
@@ -63,6 +66,9 @@ class Reference {
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
   std::vector<wire::Update> restored_;
+  Bytes epoch_id_;
+  std::uint64_t change_serial_ = 0;
+  bool is_change_pending_ = false;
 };
 
 }  // namespace steward::sim
