@@ -34,7 +34,7 @@ void LeaseUsers::pause(User& user) {
 }
 
 void LeaseUsers::take(User& user) {
-  if (!user.clients.are_asking()) return pause(user);
+  if (!user.clients.are_asking() || !env_.checker.rules().has(Feature::kExpiry)) return pause(user);
   if (!std::exchange(user.has_allowed_scripts, true)) {
     kv::ScriptOrder order;
     order.mutable_allow()->set_all(true);
@@ -124,13 +124,17 @@ void LeaseUsers::release_by_transaction(User& user) {
 void LeaseUsers::submit(User& user, kv::Request request, Answered answered) {
   const Duration sent = env_.events.now();
   request.set_client_time_ms(env_.clocks.skewed(kFirstUserClock + user.number, sent));
-  user.clients.submit(request.SerializeAsString(),
-                      [this, &user, sent, answered = std::move(answered)](const auto& result) {
-                        kv::Response response;
-                        const bool goes_on = answered && result && user.clients.are_asking() &&
-                                             response.ParseFromString(*result);
-                        goes_on ? answered(response, sent) : pause(user);
-                      });
+  const bool is_audited = env_.config.accountability.enabled;
+  Bytes payload = request.SerializeAsString();
+  if (is_audited) payload = user.provenance.request(payload, true, audit::VIEW_LIVE, "leases");
+  const auto done = [=, this, &user, answered = std::move(answered)](Result<Bytes> result) {
+    if (result && is_audited) result = user.provenance.result(*result);
+    kv::Response response;
+    const bool goes_on =
+        answered && result && user.clients.are_asking() && response.ParseFromString(*result);
+    goes_on ? answered(response, sent) : pause(user);
+  };
+  user.clients.submit(std::move(payload), done);
 }
 
 }  // namespace steward::sim

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 
+#include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
 #include "sim/site_clients.h"
 
@@ -33,6 +34,7 @@ class LeaseUsers {
     Bytes lease = {};
     Bytes token = {};
     Duration time_to_live{0};
+    audit::Provenance provenance = {};
   };
   struct Hold {
     Bytes token;

@@ -19,6 +19,14 @@ std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names
   return keys;
 }
 
+bool has_written(const kv::Command& command, const kv::Value& reply) {
+  const Bytes& name = command.args(0);
+  if (name == "SET") return reply.has_simple();
+  if (name == "INCR") return reply.has_integer();
+  if (name == "DELIFEQ") return reply.integer() == 1;
+  return name == "GETDEL" && reply.has_bulk();
+}
+
 }  // namespace
 
 audit::Dependency NaiveAccount::dependency(std::uint64_t update) const {
@@ -46,11 +54,12 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
                            audit::Response& response) {
   kv::Request inner;
   STEWARD_CHECK(inner.ParseFromString(request.service()));
-  const std::set<std::uint64_t> read = writers_read(inner);
   response.set_adoptions(adoptions_);
   if (!keys_of(inner, {"GETANY"}).empty()) return read_any(inner, response);
-  response.set_service(store_->apply(request.service()));
-  if (keys_of(inner, {"SET", "INCR"}).empty()) {
+  const Effect effect = apply_to_store(author, inner);
+  const std::set<std::uint64_t> read = writers_of(effect.reads);
+  response.set_service(effect.result);
+  if (effect.writes.empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
     return;
   }
@@ -68,9 +77,9 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   if (update.alternatives.empty() && !read.empty()) update.alternatives.push_back(read);
   update.request = inner;
   updates_.push_back(std::move(update));
-  note_writes(inner, updates_.size() - 1);
+  for (const Bytes& key : effect.writes) writers_[key] = updates_.size() - 1;
   *response.mutable_written() = dependency(updates_.size() - 1);
-  if (!keys_of(inner, {"GET", "EXISTS", "INCR"}).empty()) *response.add_read() = response.written();
+  if (!effect.reads.empty()) *response.add_read() = response.written();
 }
 
 void NaiveAccount::read_any(kv::Request request, audit::Response& response) {
@@ -86,16 +95,34 @@ void NaiveAccount::read_any(kv::Request request, audit::Response& response) {
   }
 }
 
-std::set<std::uint64_t> NaiveAccount::writers_read(const kv::Request& request) const {
+std::set<std::uint64_t> NaiveAccount::writers_of(const std::set<Bytes>& keys) const {
   std::set<std::uint64_t> read;
-  for (const Bytes& key : keys_of(request, {"GET", "EXISTS", "INCR"})) {
+  for (const Bytes& key : keys) {
     if (writers_.contains(key)) read.insert(writers_.at(key));
   }
   return read;
 }
 
-void NaiveAccount::note_writes(const kv::Request& request, std::uint64_t update) {
-  for (const Bytes& key : keys_of(request, {"SET", "INCR"})) writers_[key] = update;
+// The replies show what a command has written, and the store says what a script has touched.
+NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
+                                                  const kv::Request& request) {
+  Effect effect{store_->apply_from(author, request.SerializeAsString()),
+                keys_of(request, {"GET", "EXISTS", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
+                {}};
+  kv::Response response;
+  STEWARD_CHECK(response.ParseFromString(effect.result));
+  for (int i = 0; i < request.commands_size(); ++i) {
+    const kv::Command& command = request.commands(i);
+    const bool has_condition = command.args(0) == "SET" && command.args_size() > 3;
+    if (has_condition) effect.reads.insert(command.args(1));
+    if (i < response.values_size() && has_written(command, response.values(i))) {
+      effect.writes.insert(command.args(1));
+    }
+  }
+  const audit::Touched scripts = store_->touched_by_scripts();
+  for (const audit::RecordId& record : scripts.reads) effect.reads.insert(record.key);
+  for (const audit::RecordId& record : scripts.writes) effect.writes.insert(record.key);
+  return effect;
 }
 
 NaiveAccount::Mark NaiveAccount::mark_of(const audit::GraphMark& mark) {
@@ -185,17 +212,19 @@ void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
 void NaiveAccount::adopt(audit::View view) {
   const std::vector<audit::UpdateLabel> all = labels();
   store_ = new_store();
+  store_->set_rules(rules_);
+  if (records_) store_->use_records(*records_);
   writers_.clear();
   ++adoptions_;
   for (std::uint64_t i = 0; i < updates_.size(); ++i) {
     if (all[i] == audit::LABEL_CORRUPT) continue;
     if (all[i] == audit::LABEL_SUSPECT && view != audit::VIEW_CLEAN_AND_SUSPECT) continue;
     if (all[i] == audit::LABEL_EXPOSED && view == audit::VIEW_CLEAN) continue;
-    const std::set<std::uint64_t> read = writers_read(updates_[i].request);
+    const Effect effect = apply_to_store({}, updates_[i].request);
+    const std::set<std::uint64_t> read = writers_of(effect.reads);
     if (!read.empty() && updates_[i].alternatives.empty()) updates_[i].alternatives.emplace_back();
     for (auto& all_of : updates_[i].alternatives) all_of.insert(read.begin(), read.end());
-    (void)store_->apply(updates_[i].request.SerializeAsString());
-    note_writes(updates_[i].request, i);
+    for (const Bytes& key : effect.writes) writers_[key] = i;
   }
 }
 

@@ -1,9 +1,9 @@
 // The Accountability Graph once more, as directly as it can be written: what the checker compares
 // the answers of a cluster with accountability with (service/audit/). It executes the same updates
 // and orders, remembers all of them by name, finds labels by going round until nothing changes, and
-// regenerates a state by executing from the beginning. Of commands it knows those that the
-// simulator's users give. Shares no code with what it checks but the messages and the key-value
-// store.
+// regenerates a state by executing from the beginning, without deadlines. Of commands it knows
+// those that the simulator's users give. Shares no code with what it checks but the messages and
+// the key-value store.
 #pragma once
 
 #include <map>
@@ -13,12 +13,28 @@
 #include <vector>
 
 #include "service/audit/audit.pb.h"
+#include "service/batch_budget.h"
 #include "service/kv/kv_store.h"
+#include "service/timed.h"
 
 namespace steward::sim {
 
-class NaiveAccount final : public StateMachine {
+class NaiveAccount final : public StateMachine, public BatchBudget, public Timed {
  public:
+  void set_rules(std::uint32_t rules) override { store_->set_rules(rules_ = rules); }
+  void use_records(const Records& empty) override { store_->use_records(records_.emplace(empty)); }
+  std::uint64_t unmoved_bytes() const override { return store_->unmoved_bytes(); }
+  void move_to_records(std::uint64_t bytes) override { store_->move_to_records(bytes); }
+  void begin_batch() override { store_->begin_batch(); }
+  bool took_long() const override { return store_->took_long(); }
+  void advance_time(UnixMs now) override { store_->advance_time(now); }
+  // A key that expires keeps its last writer.
+  void remove_expired() override { store_->remove_expired(); }
+  bool has_deadlines() const override { return store_->has_deadlines(); }
+  std::optional<UnixMs> next_expiry(UnixMs after) const override {
+    return store_->next_expiry(after);
+  }
+
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes query(BytesView /*payload*/) const override { return {}; }
@@ -33,6 +49,11 @@ class NaiveAccount final : public StateMachine {
     std::vector<std::set<std::uint64_t>> alternatives;  // kMissing: one that does not exist
     kv::Request request;
   };
+  struct Effect {
+    Bytes result;
+    std::set<Bytes> reads;
+    std::set<Bytes> writes;
+  };
   // In the order in which marks are listed: kind, update, client, from which update on.
   using Mark = std::tuple<int, std::uint64_t, Bytes, std::uint64_t>;
 
@@ -43,11 +64,11 @@ class NaiveAccount final : public StateMachine {
   void read_any(kv::Request request, audit::Response& response);
   void follow(const audit::Order& order, audit::Response& response);
   static Mark mark_of(const audit::GraphMark& mark);
-  void note_writes(const kv::Request& request, std::uint64_t update);
+  Effect apply_to_store(const Author& author, const kv::Request& request);
   void adopt(audit::View view);
   std::vector<audit::UpdateLabel> labels() const;
   void add_exposed(std::vector<audit::UpdateLabel>& labels) const;
-  std::set<std::uint64_t> writers_read(const kv::Request& request) const;
+  std::set<std::uint64_t> writers_of(const std::set<Bytes>& keys) const;
   bool is_corrupt(std::uint64_t update) const;
   audit::Dependency dependency(std::uint64_t update) const;
 
@@ -56,6 +77,8 @@ class NaiveAccount final : public StateMachine {
   std::vector<Update> updates_;
   std::set<Mark> marks_;
   std::uint64_t adoptions_ = 0;
+  std::uint32_t rules_ = 0;
+  std::optional<Records> records_;  // empty ones, once the store uses records
 };
 
 }  // namespace steward::sim

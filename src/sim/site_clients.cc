@@ -394,10 +394,13 @@ void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequ
   if (user.packed && env_.config.accountability.enabled) {
     for (const BytesView part : parts) (void)user.provenance.result(part);
   }
-  kv::Response response;
-  const bool was_undone = workload_.reserves && !parts.empty() &&
-                          response.ParseFromString(Bytes(parts.front())) && response.discarded();
-  if (!was_undone) user.stored = user.writing;
+  if (workload_.reserves && !parts.empty()) {
+    Bytes inner(parts.front());
+    if (env_.config.accountability.enabled) inner = audit::Provenance().result(inner).value();
+    kv::Response response;
+    if (response.ParseFromString(inner) && response.discarded()) return;
+  }
+  user.stored = user.writing;
 }
 
 void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
