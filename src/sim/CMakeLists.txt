@@ -7,12 +7,14 @@ steward_library(sim
     measurement.cc naive_account.cc network.cc reception.cc reconfigurer.cc
     reference.cc restored_start.cc run.cc
     seeds.cc shorten.cc site_checker.cc site_clients.cc steady_attack.cc steward_words.cc story.cc
-    swarm.cc testbed.cc world.cc world_epochs.cc world_faults.cc lost_voter.cc
+    swarm.cc testbed.cc world.cc world_epochs.cc world_faults.cc lost_voter.cc grown_cluster.cc
+    feature_pairs.cc initial_damage.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim
   SOURCES ambush_test.cc checker_test.cc costs_test.cc cpu_test.cc disk_test.cc durability_test.cc
     event_queue_test.cc fault_plan_test.cc flat_test.cc measurement_test.cc network_test.cc
     run_test.cc shorten_test.cc site_checker_test.cc testbed_test.cc world_test.cc
+    feature_pairs_test.cc swarm_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

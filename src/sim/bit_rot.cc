@@ -2,7 +2,15 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
+#include <map>
+#include <memory>
+#include <utility>
 #include <vector>
+
+#include "records/damage.h"
+#include "state/page_set.h"
+#include "step/store_layout.h"
 
 namespace steward::sim {
 namespace {
@@ -26,6 +34,38 @@ class SecondLook final : public storage::Store {
   const Disk& disk_;
 };
 
+// It has no trees if the log is refused, which is another fault.
+class StoredTrees {
+ public:
+  explicit StoredTrees(const Disk& disk) {
+    const SecondLook store(disk);
+    auto stored = step::layout::load(store);
+    if (!stored || !forest_->open(store)) return;
+    add_trees(std::move(stored->pages));
+    if (trees_.empty() && !stored->passed.empty()) add_trees(stored->passed.rbegin()->second);
+  }
+
+  records::Forest& forest() const { return *forest_; }
+  const std::vector<records::Pin>& trees() const { return trees_; }
+
+  // Null for a node that is damaged.
+  std::shared_ptr<const records::Node> read(const records::Link& link) const {
+    return link.empty() ? nullptr : forest_->try_read(link, {}, records::Forest::Use::kOnce);
+  }
+
+ private:
+  void add_trees(std::map<PageKey, Bytes> contents) {
+    state::PageSet pages(forest_);
+    pages.load(std::move(contents));
+    for (const auto& [key, page] : state::records_pages(pages.pages())) {
+      if (page.records) trees_.push_back(page.records);
+    }
+  }
+
+  std::shared_ptr<records::Forest> forest_ = std::make_shared<records::Forest>();
+  std::vector<records::Pin> trees_;
+};
+
 }  // namespace
 
 Result<state::StoredRecords> stored_records(const Disk& disk) {
@@ -33,27 +73,48 @@ Result<state::StoredRecords> stored_records(const Disk& disk) {
 }
 
 std::optional<records::Link> draw_node(const Disk& disk, Random& random) {
-  const auto stored = stored_records(disk);
-  if (!stored || stored->trees().empty()) return std::nullopt;
-  records::Link link = stored->trees()[random.below(stored->trees().size())]->root.link;
-  const auto read = [&stored](const records::Link& one) {
-    return one.empty() ? nullptr : stored->forest().try_read(one, {}, records::Forest::Use::kOnce);
-  };
-  for (auto node = read(link); node && random.below(4) != 0; node = read(link)) {
+  const StoredTrees stored(disk);
+  if (stored.trees().empty()) return std::nullopt;
+  records::Link link = stored.trees()[random.below(stored.trees().size())]->root.link;
+  for (auto node = stored.read(link); node && random.below(4) != 0; node = stored.read(link)) {
     std::vector<records::Link> below;  // a link that is damaged itself may lead anywhere
-    std::ranges::copy_if(node->links, std::back_inserter(below),
-                         [&read](const records::Link& one) { return read(one) != nullptr; });
+    std::ranges::copy_if(
+        node->links, std::back_inserter(below),
+        [&stored](const records::Link& one) { return stored.read(one) != nullptr; });
     if (below.empty()) break;
     link = below[random.below(below.size())];
   }
   return link;
 }
 
-bool has_damaged_records(const Disk& disk) {
-  const auto stored = stored_records(disk);
-  if (!stored) return false;  // its log is refused, which is another fault
-  const auto found = stored->verify();
-  return !found || found->holes > 0;
+std::vector<records::Link> leaves_with(const Disk& disk, BytesView text) {
+  const StoredTrees stored(disk);
+  std::vector<records::Link> leaves;
+  std::vector<records::Link> open;
+  if (!stored.trees().empty()) open.push_back(stored.trees().front()->root.link);
+  while (!open.empty()) {
+    const records::Link link = open.back();
+    open.pop_back();
+    const auto node = stored.read(link);
+    if (!node) continue;
+    if (node->is_branch()) {
+      open.insert(open.end(), node->links.begin(), node->links.end());
+    } else if (node->data.find(text) != Bytes::npos) {
+      leaves.push_back(link);
+    }
+  }
+  return leaves;
+}
+
+bool has_damaged_records(const Disk& disk) try {
+  const StoredTrees stored(disk);
+  return std::ranges::any_of(stored.trees(), [&stored](const records::Pin& tree) {
+    records::Scrub scrub;
+    (void)scrub.step(stored.forest(), tree->root, std::numeric_limits<std::int64_t>::max());
+    return scrub.holes() > 0;
+  });
+} catch (const records::Unreadable&) {
+  return true;
 }
 
 }  // namespace steward::sim

@@ -256,7 +256,7 @@ class Planner {
     const std::uint32_t times = strength(random_, 1024);
     const Duration apart = toss(random_) ? Duration(0) : random_.between(1ms, 500ms);
     for (const ServerId& server : all_) {
-      const Duration from = at + random_.between(Duration(0), apart);
+      const Duration from = std::min(at + random_.between(Duration(0), apart), duration_);
       const Duration until = std::min(over + random_.between(Duration(0), apart), duration_);
       if (kind == 1 || kind == 2) plan_.episodes.push_back({from, until, false, Crash{server}});
       if (kind == 3) plan_.episodes.push_back({from, until, false, Pause{server}});
@@ -398,8 +398,9 @@ struct Describe {
   }
   std::string operator()(const LoseDisk& fault) const {
     static constexpr const char* kHow[] = {"wiped", "damaged", "rolled back"};
-    return fmt::format("disk of {} {}, if its site can bear it", to_string(fault.server),
-                       kHow[static_cast<std::size_t>(fault.how)]);
+    return fmt::format("disk of {} {}{}, if its site can bear it", to_string(fault.server),
+                       kHow[static_cast<std::size_t>(fault.how)],
+                       fault.is_declared ? " as declared" : "");
   }
   std::string operator()(const Rot& fault) const {
     return fmt::format("bits flip in {} nodes of {}{}, if its site can bear it", fault.nodes,

@@ -83,6 +83,7 @@ struct LoseDisk {
   enum class How { kWiped, kDamaged, kRolledBack };
   ServerId server;
   How how = How::kWiped;
+  bool is_declared = false;  // an old copy, also where servers may lie
 };
 // All disks of a site are copied at one moment.
 struct BackUpSite {
@@ -109,7 +110,8 @@ struct Rot {
   bool restarts = false;  // at once, so that it reads its records before it has replaced them
 };
 // No fault, but an event that faults should meet: an operator at this site marks all stores, and
-// raises the cluster to the newest rules.
+// raises the cluster to the newest rules. The operator waits for a restore, and tries again if the
+// cluster refuses.
 struct RaiseRules {
   SiteId site = 0;
 };

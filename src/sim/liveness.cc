@@ -165,12 +165,12 @@ bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) 
   return world.checker().clients_waited(std::move(waits), demand.allowance);
 }
 
+}  // namespace
+
 void run_until_epoch(World& world, std::uint32_t epoch) {
   const Duration end = world.now() + kTimeForChanges;
   while (world.chain().current().number < epoch && world.now() < end) world.run_for(kStep);
 }
-
-}  // namespace
 
 void demand_share_recovery(World& world, ServerId server, Duration bound) {
   // A change may have led to the Steward protocol, which neither renews nor recovers shares.

@@ -44,6 +44,9 @@ void demand_share_recovery(World& world, ServerId server, Duration bound);
 // false, with a violation, if they get no share or the cluster does not come to rest in time.
 bool demand_missed_shares(World& world, Duration bound);
 
+// Gives the operator a fixed time to reach this epoch.
+void run_until_epoch(World& world, std::uint32_t epoch);
+
 // Stops a server of a cluster at rest while the operator makes two random changes, and restarts it.
 // The operator gives up if the cluster cannot change without that server. It is a violation if the
 // cluster does not come to rest again within the bound.

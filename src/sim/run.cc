@@ -7,6 +7,7 @@
 #include <ostream>
 #include <set>
 
+#include "sim/initial_damage.h"
 #include "sim/liveness.h"
 #include "sim/swarm.h"
 
@@ -29,6 +30,35 @@ bool outruns_transfers(const DrawnRun& drawn) {
   constexpr std::uint32_t kLargeValue = 16 << 10;
   return drawn.config.ordering.wide_checkpoint_interval <= kShortInterval ||
          drawn.world.workload.payload_bytes > kLargeValue;
+}
+
+// The end of another cut of the same site would end this one too.
+void add_outage(const Episode& outage, FaultPlan& plan) {
+  if (const auto* cut = std::get_if<CutSite>(&outage.fault)) {
+    std::erase_if(plan.episodes, [&](const Episode& other) {
+      const auto* same = std::get_if<CutSite>(&other.fault);
+      return same != nullptr && same->site == cut->site && !other.kept &&
+             other.until >= outage.from && other.until < outage.until;
+    });
+  }
+  plan.episodes.push_back(outage);
+}
+
+Duration end_of_faults(const FaultPlan& plan, Duration least) {
+  for (const Episode& one : plan.episodes) least = std::max(least, one.kept ? one.from : one.until);
+  return least;
+}
+
+// What a seed may demand of a cluster that is healed.
+void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
+  if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
+  if (!world.settle(settle)) return;
+  if (drawn.misses_renewal && !demand_missed_shares(world, bound)) return;
+  if (drawn.loses_voter && !demand_stable_checkpoint(world, *drawn.loses_voter, bound)) return;
+  if (drawn.initial_damage && !demand_repair_after_change(world, *drawn.initial_damage, bound)) {
+    return;
+  }
+  if (drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
 }
 
 }  // namespace
@@ -58,6 +88,7 @@ std::string standing(ServerId id, Machine& machine) {
   if (status.transfer().sequence() > 0) {
     line += fmt::format("; fetches the state of {}", status.transfer().sequence());
   }
+  if (machine.is_rotten()) line += "; its stored records are damaged";
   return status.silent().empty() ? line : line + "; " + status.silent();
 }
 
@@ -82,7 +113,9 @@ Report report_of(const World& world) {
   for (const auto& [id, machine] : world.machines()) {
     report.damaged_refused += machine->damaged_refused();
     report.reloads += machine->reloads();
+    if (world.checker().distrusts(id) && !world.lies(id.site)) report.has_lying_server = true;
   }
+  report.first_site_lies = world.lies(0);
   report.messages = world.network().delivered();
   report.events = world.events().executed();
   report.max_backlog = world.max_backlog();
@@ -98,11 +131,12 @@ Report report_of(const World& world) {
 }
 
 FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options) {
+  const DrawnRun drawn = draw_run(config, options);
   // Apart from the world's own numbers, so that a run without faults is the same run otherwise.
-  FaultPlan plan = make_fault_plan(config, options.faults, options.duration,
+  FaultPlan plan = make_fault_plan(config, options.faults, options.duration + drawn.extra_time,
                                    Random(options.world.seed ^ 0xfa017ULL));
-  for (const Episode& episode : draw_run(config, options).episodes)
-    plan.episodes.push_back(episode);
+  for (const Episode& episode : drawn.episodes) plan.episodes.push_back(episode);
+  for (const Episode& outage : drawn.outages) add_outage(outage, plan);
   std::ranges::stable_sort(plan.episodes, {}, &Episode::from);
   return plan;
 }
@@ -118,23 +152,23 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   World& world = **made;
   world.checker().effects().bound_volume();
   std::vector<std::string> byzantine;
-  if (options.byzantine) byzantine = world.corrupt_at_random();
+  if (options.byzantine) byzantine = world.corrupt_at_random(drawn.first_site_lies);
   world.schedule(plan);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
   drawn.restorer ? world.start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
   };
-  while (world.now() < options.duration && !stopped()) {
-    world.run_for(std::min(kProbeInterval, options.duration - world.now()));
+  const Duration duration = end_of_faults(plan, options.duration);
+  while (world.now() < duration && !stopped()) {
+    world.run_for(std::min(kProbeInterval, duration - world.now()));
     if (options.probe) options.probe(world);
   }
   if (options.reconfigure) world.reconfigurer().draw_changes(false);
   // A change that is under way takes a quorum of two configurations, one after the other.
   const Duration bound = options.bound.value_or(
-      progress_bound(config, options.duration) +
-      (options.reconfigure ? progress_bound(world.chain().current().config, options.duration)
-                           : 0s));
+      progress_bound(config, duration) +
+      (options.reconfigure ? progress_bound(world.chain().current().config, duration) : 0s));
   // Those who lie are already as many as may be faulty.
   const std::set<ServerId> outside =
       world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
@@ -147,13 +181,10 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   // What goes wrong is among the violations.
   if (longest_wait && !stopped()) {
     world.heal();
-    if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
-    bool is_at_rest = world.settle(options.settle.value_or(bound));
-    if (is_at_rest && drawn.misses_renewal) is_at_rest = demand_missed_shares(world, bound);
-    if (is_at_rest && drawn.loses_voter) {
-      is_at_rest = demand_stable_checkpoint(world, *drawn.loses_voter, bound);
-    }
-    if (is_at_rest && drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
+    demand_rest(world, drawn, bound, options.settle.value_or(bound));
+  }
+  if (longest_wait && drawn.first_site_loss) {
+    demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
   }
   Report report = report_of(world);
   report.longest_wait = longest_wait.value_or(Duration(0));

@@ -51,7 +51,9 @@ struct Report {
   FaultPlan plan;
   std::vector<std::string> byzantine;   // who attacks, and how
   std::vector<std::string> mechanisms;  // that the seed has drawn
-  std::uint64_t updates = 0;            // executed
+  bool has_lying_server = false;        // in a site that is correct as a whole
+  bool first_site_lies = false;
+  std::uint64_t updates = 0;  // executed
   Sequence sequences = 0;
   std::uint32_t epochs = 0;             // changes that have come into force
   std::uint64_t failed = 0;             // requests that clients gave up
@@ -81,6 +83,7 @@ Report report_of(const World& world);
 // The faults of the run that `options` describe.
 FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options);
 
+// The faults go on beyond `options.duration` if the plan does.
 // Fails for a configuration whose keys cannot be made.
 Result<Report> run(const ClusterConfig& config, const RunOptions& options);
 Result<Report> run(const ClusterConfig& config, const RunOptions& options, FaultPlan plan);

@@ -14,6 +14,7 @@
 #include <ostream>
 
 #include "common/probe.h"
+#include "sim/feature_pairs.h"
 
 namespace steward::sim {
 namespace {
@@ -25,6 +26,7 @@ constexpr char kOurs = '\1';
 constexpr char kViolation = 'V';
 constexpr char kTold = 'T';
 constexpr char kProbe = 'P';
+constexpr char kFeature = 'F';
 constexpr char kDone = 'D';
 
 constexpr std::string_view kViolationTold = "VIOLATION ";  // as World tells it
@@ -64,8 +66,12 @@ void say(int to, char what, std::string_view text) {
     _exit(0);
   }
   for (const std::string& violation : report->violations) say(to, kViolation, violation);
-  for (const auto& [name, count] : take_probe_counts()) {
+  const ProbeCounts probes = take_probe_counts();
+  for (const auto& [name, count] : probes) {
     if (count > 0) say(to, kProbe, name);
+  }
+  for (const std::string& name : features_of(config, options, *report, probes)) {
+    say(to, kFeature, name);
   }
   say(to, kDone,
       fmt::format("{} {} {}", report->updates, report->simulated.count(),
@@ -132,6 +138,7 @@ class Run {
     const std::string text = line.substr(2);
     if (line[1] == kViolation) outcome_.violations.push_back(text);
     if (line[1] == kProbe) outcome_.probes.push_back(text);
+    if (line[1] == kFeature) outcome_.features.push_back(text);
     if (line[1] == kTold) {
       told_.push_back(text);
       if (told_.size() > kMaxTold) told_.pop_front();
@@ -180,6 +187,7 @@ class Runner {
                           to_ms(longest.first) / 1e3, longest.second, cluster);
     }
     if (sweep_.print_probes) print_probes();
+    if (sweep_.print_pairs) pairs_.print(out_);
     out_ << all - failed_ << " passed, " << failed_ << " failed" << std::endl;
     return failed_ == 0;
   }
@@ -228,6 +236,7 @@ class Runner {
       updates_ += outcome.updates;
       simulated_ += outcome.simulated;
       for (const std::string& name : outcome.probes) ++runs_by_probe_[name];
+      pairs_.add_run(outcome.features);
       auto& longest = longest_[composition(reported_).arguments];
       longest = std::max(longest, std::pair(outcome.longest_wait, seed(reported_)));
       if (!outcome.passed()) {
@@ -250,6 +259,7 @@ class Runner {
   std::uint64_t updates_ = 0;
   Duration simulated_{0};
   ProbeCounts runs_by_probe_;
+  FeaturePairs pairs_;
   std::map<std::string, std::pair<Duration, std::uint64_t>> longest_;  // wait, and its seed
 };
 

@@ -14,9 +14,10 @@ struct Outcome {
   std::vector<std::string> violations;
   std::uint64_t updates = 0;
   Duration simulated{0};
-  Duration longest_wait{0};         // see Report
-  std::vector<std::string> probes;  // that it has reached (common/probe.h)
-  std::vector<std::string> told;    // WorldOptions::tell, the last of it
+  Duration longest_wait{0};           // see Report
+  std::vector<std::string> probes;    // that it has reached (common/probe.h)
+  std::vector<std::string> features;  // that it has had (feature_pairs.h)
+  std::vector<std::string> told;      // WorldOptions::tell, the last of it
 
   bool passed() const { return violations.empty(); }
   std::string kind() const;  // of the first violation
@@ -40,6 +41,7 @@ struct Sweep {
   std::uint64_t last = 1;
   std::uint32_t jobs = 1;     // runs at once
   bool print_probes = false;  // in how many runs each was reached
+  bool print_pairs = false;   // in how many runs each pair of features was drawn
   // The command that replays one run.
   std::function<std::string(const Composition&, std::uint64_t seed)> replay;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/features.h"
 #include "crypto/sha256.h"
 
 namespace steward::sim {
@@ -17,6 +18,7 @@ constexpr Duration kLongestThought{200'000};
 constexpr Duration kShortestPatience{200'000};
 constexpr Duration kLongestWay{10'000};  // between servers of a site
 constexpr Duration kNearestSites{1'000};
+constexpr Duration kShortestLongOutage = 8s;    // The longest lasts eight times as long.
 constexpr std::uint32_t kSmallestBatch = 512;   // bytes
 constexpr std::uint32_t kShortestInterval = 4;  // sequences between checkpoints
 
@@ -85,6 +87,10 @@ class MechanismDraw {
     if (chosen("leaders take turns", 8)) {
       run_.config.timeouts.leader_term = run_.config.timeouts.view_change * power_of_two(3);
     }
+    if (options_.reconfigure && run_.config.sites.size() == 1 &&
+        chosen("the cluster grows and loses its first site", 2)) {
+      run_.first_site_loss = FirstSiteLoss{random_.below(3) == 0, random_.between(0s, 6s)};
+    }
     if (options_.faults.storms) draw_storms();
     // With the default, another fault nearly always replaces a censoring leader first.
     if (options_.byzantine && chosen("little patience with a censor", 2)) {
@@ -92,9 +98,7 @@ class MechanismDraw {
       fair = std::min(fair, random_.between(2s, 4s));
     }
     if (options_.reconfigure && chosen("a server misses two changes", 4)) {
-      const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
-      const auto server = random_.below(run_.config.sites[site].members());
-      run_.misses_changes = ServerId{site, static_cast<ServerIndex>(server)};
+      run_.misses_changes = some_server();
     }
     if (options_.world.service) return;  // the rest is about the key-value service, or old rules
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
@@ -104,18 +108,19 @@ class MechanismDraw {
       run_.world.bad_client_pause = random_.between(100ms, 400ms);
     }
     if (chosen("a bad client writes large values", 8)) draw_heavy_client();
-    // Older rules have faults that later features have fixed.
-    if (chosen("the rules are raised from 0", 8)) return draw_raise();
+    draw_raise();
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
     draw_values();
     draw_leases();
-    if (chosen("the cluster starts from a snapshot", 8)) {
+    if (begins_with(Feature::kRestore) && chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     }
     draw_checkpoint_ambush();
     draw_admission();
     draw_renewal();
+    draw_outages();
+    draw_damage();
   }
 
  private:
@@ -132,6 +137,24 @@ class MechanismDraw {
     return std::ranges::any_of(run_.config.sites, &SiteConfig::has_executors);
   }
   Duration some_moment() { return random_.between(Duration(0), options_.duration); }
+  SiteId some_site() { return static_cast<SiteId>(random_.below(run_.config.sites.size())); }
+  ServerId some_server() {
+    const SiteId site = some_site();
+    return {site, static_cast<ServerIndex>(random_.below(run_.config.sites[site].members()))};
+  }
+  // Few runs change the configuration, so they draw more often what has to meet a change.
+  std::uint64_t odds(std::uint64_t with_changes, std::uint64_t without) const {
+    return options_.reconfigure ? with_changes : without;
+  }
+  // A version is frozen with its faults, so a run draws only what its first version can bear.
+  // Changes of the configuration and leases wait for the raise instead.
+  bool begins_with(Feature feature) const { return Rules(run_.world.rules).has(feature); }
+  bool loses_site() const {
+    return std::ranges::any_of(run_.episodes, [](const Episode& one) {
+      return std::holds_alternative<LoseSite>(one.fault) ||
+             std::holds_alternative<DeclareGone>(one.fault);
+    });
+  }
 
   void draw_wide_limits() {
     OrderingConfig& ordering = run_.config.ordering;
@@ -205,7 +228,7 @@ class MechanismDraw {
   void draw_recovery() {
     run_.config.strict_recovery = chosen("strict recovery", 6);
     const auto sites = static_cast<SiteId>(run_.config.sites.size());
-    if (run_.config.site_faults == 0) return;
+    if (run_.config.site_faults == 0 || !begins_with(Feature::kUntimedStart)) return;
     if (chosen("a site is missing at the first start", 10)) {
       const auto site = static_cast<SiteId>(random_.below(sites));
       const Duration until = random_.between(options_.duration / 2, options_.duration);
@@ -243,19 +266,75 @@ class MechanismDraw {
     run_.world.bad_client_bytes = 10 << 10;
   }
 
+  std::optional<Rules> draw_older_rules() {
+    if (chosen("the rules are raised from 0", 8)) return Rules::oldest();
+    if (chosen("the rules are raised by one", odds(3, 16))) return Rules(kNewestRules - 1);
+    if (!chosen("the rules are raised from any version", odds(8, 32))) return std::nullopt;
+    return Rules(static_cast<std::uint32_t>(random_.below(kNewestRules)));
+  }
+
   void draw_raise() {
-    const Rules oldest =
-        has_executors() ? Rules::first_with(Feature::kSessionOwners) : Rules::oldest();
-    run_.world.rules = oldest.number();
+    const std::optional<Rules> older = draw_older_rules();
+    if (!older) return;
+    const bool is_too_old = has_executors() && !older->has(Feature::kSessionOwners);
+    run_.world.rules = (is_too_old ? Rules::first_with(Feature::kSessionOwners) : *older).number();
+    run_.mechanisms.back() = "the rules are raised from " + std::to_string(run_.world.rules);
     const Duration at = some_moment();
-    const auto site = static_cast<SiteId>(random_.below(run_.config.sites.size()));
-    run_.episodes.push_back({at, at, false, RaiseRules{site}});
+    run_.episodes.push_back({at, at, false, RaiseRules{some_site()}});
+  }
+
+  void draw_outages() {
+    const ClusterConfig& config = run_.config;
+    if (options_.faults.storms && chosen("a long outage", odds(5, 16))) draw_long_outage();
+    if (!options_.reconfigure || config.site_faults == 0) return;
+    if (options_.faults.cuts && chosen("the first site is cut off", 4)) {
+      const Duration end = options_.duration + run_.extra_time;
+      run_.outages.push_back({some_moment() / 2, end, false, CutSite{0, true}});
+    }
+    run_.first_site_lies = options_.byzantine && config.wide == WideProtocol::kPbft &&
+                           chosen("the first site is Byzantine", 2);
+  }
+
+  // The run gets longer by as much, and its other faults go on meanwhile.
+  void draw_long_outage() {
+    run_.extra_time = random_.between(kShortestLongOutage, 2 * kShortestLongOutage);
+    run_.extra_time *= power_of_two(3);
+    const Duration from = some_moment();
+    const auto add = [&](const Fault& fault) {
+      run_.outages.push_back({from, from + run_.extra_time, false, fault});
+    };
+    const ServerId victim = some_server();
+    const std::uint64_t kind = random_.below(run_.config.sites.size() > 1 ? 5 : 3);
+    if (kind == 0) return add(Crash{victim});
+    if (kind == 1) return add(Pause{victim});
+    if (kind > 2) return add(CutSite{victim.site, true});
+    for (ServerIndex i = 0; i < run_.config.sites[victim.site].members(); ++i) {
+      add(Crash{{victim.site, i}});
+    }
+  }
+
+  void draw_damage() {
+    if (options_.faults.lost_disks && chosen("a declared restore of a disk", odds(4, 32))) {
+      const ServerId server = some_server();
+      const Duration copied = some_moment() / 2;
+      const Duration stop = copied + some_moment() / 4;
+      const Duration start = stop + some_moment() / 4;
+      run_.episodes.push_back({copied, copied, false, Backup{server}});
+      run_.episodes.push_back(
+          {stop, start, false, LoseDisk{server, LoseDisk::How::kRolledBack, true}});
+    }
+    if (options_.reconfigure && options_.faults.rot && chosen("a quiet epoch is damaged", 3)) {
+      run_.initial_damage = random_;
+    }
   }
 
   void draw_sessions() {
-    if (chosen("several processes share a key", 4))
+    if (begins_with(Feature::kSessionOwners) && chosen("several processes share a key", 4)) {
       run_.world.workload.processes = 1 + power_of_two(2);
-    if (chosen("sessions expire", 6)) run_.world.table.sessions = 2 + random_.below(2);
+    }
+    if (begins_with(Feature::kExpiredUpdatesDropped) && chosen("sessions expire", 6)) {
+      run_.world.table.sessions = 2 + random_.below(2);
+    }
     if (chosen("small pages of the client table", 4)) run_.world.table.page_bytes = 64;
   }
 
@@ -265,15 +344,12 @@ class MechanismDraw {
       workload.payload_bytes = (4 << 10) * power_of_two(6);
       workload.think = std::max<Duration>(workload.think, 100ms);
     }
-    run_.config.accountability.enabled =
-        run_.config.accountability.enabled || chosen("accountability", 6);
+    bool& is_audited = run_.config.accountability.enabled;
+    is_audited =
+        is_audited || (begins_with(Feature::kOrderedGraphPages) && chosen("accountability", 6));
     // The history would grow faster than a lost or late site could fetch it over the same full
     // links (docs/protocols/storage.md#limits).
-    const auto loses_site = [](const Episode& one) {
-      return std::holds_alternative<LoseSite>(one.fault) ||
-             std::holds_alternative<DeclareGone>(one.fault);
-    };
-    if (run_.config.accountability.enabled && std::ranges::any_of(run_.episodes, loses_site)) {
+    if (run_.config.accountability.enabled && loses_site()) {
       workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
     }
     // The same holds for any site that lags at the end of an epoch.
@@ -281,14 +357,11 @@ class MechanismDraw {
       workload.payload_bytes = std::min(workload.payload_bytes, 1U << 10);
       run_.world.bad_client_bytes = 0;
     }
-    // The checker's model of accountability knows no refused writes.
-    workload.reserves =
-        !run_.config.accountability.enabled && chosen("results outgrow their reservations", 4);
+    workload.reserves = chosen("results outgrow their reservations", 4);
   }
 
-  // The checker's model of accountability knows no deadlines.
   void draw_leases() {
-    if (run_.config.accountability.enabled || !chosen("users take leases", 4)) return;
+    if (!chosen("users take leases", 4)) return;
     run_.world.lease_users = 1;
     run_.world.clocks.seed = random_.next();
     run_.world.has_burst_of_deadlines = chosen("many keys expire at once", 4);
@@ -324,9 +397,9 @@ class MechanismDraw {
     const auto has_shares = [](const SiteConfig& site) {
       return site.protocol == LocalProtocol::kPbft;
     };
-    const bool possible = config.wide != WideProtocol::kSteward &&
-                          options_.world.crypto == Crypto::kIdeal &&
-                          std::ranges::all_of(config.sites, has_shares);
+    const bool possible =
+        config.wide != WideProtocol::kSteward && options_.world.crypto == Crypto::kIdeal &&
+        begins_with(Feature::kFreshDealKeys) && std::ranges::any_of(config.sites, has_shares);
     if (!possible || !chosen("key shares are renewed", 4)) return;
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);
@@ -334,7 +407,7 @@ class MechanismDraw {
     // Beside f Byzantine servers, a server without a share would be one fault too many.
     if (options_.byzantine || !chosen("a server loses its key share", 2)) return;
     const auto site = static_cast<SiteId>(random_.below(config.sites.size()));
-    if (config.sites[site].faults == 0) return;
+    if (config.sites[site].faults == 0 || !has_shares(config.sites[site])) return;
     const auto server = static_cast<ServerIndex>(random_.below(config.sites[site].servers.size()));
     run_.loses_share = ServerId{site, server};
   }

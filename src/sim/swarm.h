@@ -3,9 +3,11 @@
 // own random numbers, so that a further one leaves the others as they are.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "sim/grown_cluster.h"
 #include "sim/lost_voter.h"
 #include "sim/run.h"
 
@@ -14,13 +16,18 @@ namespace steward::sim {
 struct DrawnRun {
   ClusterConfig config;
   WorldOptions world;
-  std::vector<Episode> episodes;             // besides those of the fault plan
-  std::vector<std::string> mechanisms;       // as people read them
-  std::optional<ServerId> loses_share = {};  // once everything else is healed
+  std::vector<Episode> episodes;                      // besides those of the fault plan
+  std::vector<std::string> mechanisms;                // as people read them
+  std::optional<ServerId> loses_share = {};           // once everything else is healed
+  std::optional<FirstSiteLoss> first_site_loss = {};  // at the very end
   std::optional<SiteId> restorer = {};  // the site of an operator who first restores a snapshot
   std::optional<ServerId> misses_changes = {};  // once the cluster has come to rest
   bool misses_renewal = false;                  // likewise
   std::optional<LostVoter> loses_voter = {};    // likewise
+  std::optional<Random> initial_damage = {};    // likewise (initial_damage.h)
+  bool first_site_lies = false;
+  std::vector<Episode> outages = {};  // No other episode ends one of these early.
+  Duration extra_time{0};             // under faults, for a long outage
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

@@ -311,13 +311,13 @@ void World::corrupt(const std::vector<ServerId>& servers, StrategyPtr strategy) 
   corrupt(servers, std::move(strategies));
 }
 
-std::vector<std::string> World::corrupt_sites_at_random() {
+std::vector<std::string> World::corrupt_sites_at_random(bool first_site) {
   std::vector<std::string> told;
   const bool may_lie = config_.wide == WideProtocol::kPbft && config_.site_faults > 0;
-  if (!may_lie || adversary_random_.below(4) == 0) return told;
+  if (!may_lie || (adversary_random_.below(4) == 0 && !first_site)) return told;
   const std::uint64_t first = adversary_random_.below(config_.sites.size());
-  for (std::uint32_t left = config_.site_faults + beyond_; left > 0; --left) {
-    const auto site = static_cast<SiteId>((first + left) % config_.sites.size());
+  for (std::uint32_t left = first_site ? 1 : config_.site_faults + beyond_; left > 0; --left) {
+    const auto site = static_cast<SiteId>(first_site ? 0 : (first + left) % config_.sites.size());
     std::vector<StrategyPtr> strategies;
     strategies.push_back(draw_site_strategy(seal_of(site), config_, adversary_random_));
     if (config_.cross_site_answers) {
@@ -332,8 +332,8 @@ std::vector<std::string> World::corrupt_sites_at_random() {
   return told;
 }
 
-std::vector<std::string> World::corrupt_at_random() {
-  std::vector<std::string> told = corrupt_sites_at_random();
+std::vector<std::string> World::corrupt_at_random(bool first_site) {
+  std::vector<std::string> told = corrupt_sites_at_random(first_site);
   const auto corrupt_with = [&](const std::vector<ServerId>& servers) {
     const auto draw =
         machine(servers.front()).is_executor() ? draw_executor_strategies : draw_strategies;

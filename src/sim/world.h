@@ -100,8 +100,8 @@ class World {
 
   // Up to f servers of each site with pbft or executors, and under wide pbft mostly all of F sites,
   // with attacks drawn from the seed; one more of each in a run beyond what is tolerated. Says
-  // which and how.
-  std::vector<std::string> corrupt_at_random();
+  // which and how. With `first_site`, the first site is the one that lies, if any may.
+  std::vector<std::string> corrupt_at_random(bool first_site = false);
 
   // --- Changes of the configuration (world_epochs.cc). config() stays the first one, and
   // machines() are those that have its servers' numbers now.
@@ -176,7 +176,7 @@ class World {
   bool carry_answer(const Machine& from, const step::ToClient& message);
   void distrust(ServerId server);
   void distrust_site(SiteId site);
-  std::vector<std::string> corrupt_sites_at_random();
+  std::vector<std::string> corrupt_sites_at_random(bool first_site);
   void watch_disks(const epochs::EpochPtr& epoch);
   bool quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence batch);
   void draw_twin_sides(ServerId server, Duration interval);

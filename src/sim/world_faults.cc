@@ -102,13 +102,21 @@ void World::apply(const Rot& fault) {
   if (!hit) return;
   lost_.insert(fault.server);
   ++lost_disks_.rotted;
+  probe<"bits flip in a server's records">();
   if (tell_) tell_(events_.now(), "records of server " + to_string(fault.server) + " are damaged");
   if (fault.restarts) reload(fault.server);
 }
 
 void World::apply(const RaiseRules& fault) {
-  for (const auto& [id, machine] : machines_) machine->expect_rules(Rules::newest());
-  clients(fault.site).raise_rules(Rules::newest(), [](const Result<Bytes>&) {});
+  const auto try_again = [this, fault] {
+    if (checker_.rules().is(Rules::newest()) || deceives_clients(fault.site)) return;
+    events_.after(kOperatorPause, [this, fault] { apply(fault); });
+  };
+  if (is_restoring_) return try_again();  // The raise would end the restore.
+  for (const auto& [key, host] : hosts_) host->expect_rules(Rules::newest());
+  clients(fault.site).raise_rules(Rules::newest(), [try_again](const Result<Bytes>&) {
+    try_again();
+  });
 }
 
 void World::reload(ServerId server) {
@@ -147,8 +155,12 @@ void World::apply(const LoseDisk& fault) {
   if (fault.how == LoseDisk::How::kRolledBack) {
     checker_.server_rolled_back(fault.server);
     const bool only_crashes = !config_.sites[fault.server.site].quorums().byzantine;
-    if (only_crashes) victim.declare_restored();
+    if (only_crashes || fault.is_declared) {
+      probe<"restore of a disk is declared">();
+      victim.declare_restored();
+    }
   } else {
+    probe<"server loses its disk">();
     checker_.server_lost_memory(fault.server);
   }
   if (tell_) tell_(events_.now(), "the disk of server " + to_string(fault.server) + " " + what);
@@ -219,7 +231,8 @@ bool World::can_bear_loss_of(SiteId site) {
     return machine(id).running() && !machine(id).is_executor() &&
            machine(id).server().executed() >= doomed_->backed_up + kNoticeableBatches;
   };
-  return lying_sites_.empty() && !has_silent_site() && std::ranges::none_of(servers, lies) &&
+  return lying_sites_.size() < config_.site_faults && !has_silent_site() &&
+         std::ranges::none_of(servers, lies) &&
          std::ranges::count_if(servers, has_voted) >= config_.sites[site].quorums().quorum();
 }
 

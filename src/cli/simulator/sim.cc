@@ -8,8 +8,10 @@
 #include <optional>
 
 #include "cli/commands.h"
+#include "common/probe.h"
 #include "process/exit_code.h"
 #include "process/options.h"
+#include "sim/feature_pairs.h"
 #include "sim/flat.h"
 #include "sim/seeds.h"
 #include "sim/shorten.h"
@@ -34,6 +36,7 @@ struct Flags {
   bool json = false;
   bool shortest = false;
   bool probes = false;
+  bool pairs = false;
 };
 
 constexpr std::size_t kStoryLines = 40;
@@ -116,6 +119,7 @@ int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   sweep.last = range->second;
   sweep.jobs = flags.jobs;
   sweep.print_probes = flags.probes;
+  sweep.print_pairs = flags.pairs;
   sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
     const std::string bad =
         flags.bad_clients > 0 ? fmt::format(" --bad-clients {}", flags.bad_clients) : "";
@@ -175,6 +179,10 @@ int run(const Flags& flags) {
     print_json(*result);
   } else {
     sim::print(*result, std::cout);
+    for (const std::string& name :
+         sim::features_of(config, options, *result, take_probe_counts())) {
+      fmt::print("feature: {}\n", name);
+    }
     fmt::print("{:.2f} s of real time: {:.0f} simulated seconds in one\n", taken.count(),
                to_ms(result->simulated) / 1e3 / taken.count());
   }
@@ -210,6 +218,9 @@ void add_sim(process::Verb app, int& exit_code) {
   verb.add_flag("--probes", flags->probes,
                 "With --seeds, print how many runs have reached each rare path of the\n"
                 "code")
+      .excludes(seed);
+  verb.add_flag("--pairs", flags->pairs,
+                "With --seeds, print how many runs have drawn each pair of features")
       .excludes(seed);
   verb.add_option("--jobs", flags->jobs, "Number of parallel runs, each in its own process")
       .between(1, 256)

@@ -1,0 +1,147 @@
+#include "sim/feature_pairs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <optional>
+#include <ostream>
+#include <string_view>
+
+#include "common/check.h"
+#include "sim/swarm.h"
+
+namespace steward::sim {
+namespace {
+
+struct RunFacts {
+  const DrawnRun& drawn;
+  const Report& report;
+  const ProbeCounts& probes;
+};
+using FeatureTest = std::function<bool(const RunFacts&)>;
+
+FeatureTest reached_probe(std::string name) {
+  return [name = std::move(name)](const RunFacts& run) {
+    const auto probe = run.probes.find(name);
+    return probe != run.probes.end() && probe->second > 0;
+  };
+}
+
+FeatureTest drew_mechanism(std::string name) {
+  return [name = std::move(name)](const RunFacts& run) {
+    return std::ranges::count(run.drawn.mechanisms, name) > 0;
+  };
+}
+
+bool has_trusted_site(const RunFacts& run) {
+  return std::ranges::any_of(run.drawn.config.sites, &SiteConfig::has_executors);
+}
+
+bool has_large_values(const RunFacts& run) {
+  return run.drawn.world.workload.payload_bytes >= 4 << 10;
+}
+
+struct PairedFeature {
+  std::string name;
+  FeatureTest is_in;
+};
+
+// A feature needs only a row here. Name a probe if the draw may come to nothing in a run.
+std::vector<PairedFeature> paired_features() {
+  return {
+      {"Steward protocol",
+       [](const RunFacts& run) { return run.drawn.config.wide == WideProtocol::kSteward; }},
+      {"trusted nodes", has_trusted_site},
+      {"accountability",
+       [](const RunFacts& run) { return run.drawn.config.accountability.enabled; }},
+      {"strict recovery", drew_mechanism("strict recovery")},
+      {"change of the configuration", reached_probe("store enters a new epoch")},
+      {"raise of the version", reached_probe("cluster version grows")},
+      {"key renewal", reached_probe("key shares renewed")},
+      {"restore of a snapshot", drew_mechanism("the cluster starts from a snapshot")},
+      {"deadlines", reached_probe("expired key removed")},
+      {"packs", reached_probe("pack executed")},
+      {"reservations", reached_probe("result outgrows its reservation")},
+      {"large values", has_large_values},
+      {"expired sessions", reached_probe("session expired")},
+      {"bad client", [](const RunFacts& run) { return run.drawn.world.bad_clients > 0; }},
+      {"Byzantine server", [](const RunFacts& run) { return run.report.has_lying_server; }},
+      {"Byzantine first site", [](const RunFacts& run) { return run.report.first_site_lies; }},
+      {"cut-off first site", drew_mechanism("the first site is cut off")},
+      {"long outage", drew_mechanism("a long outage")},
+      {"bit rot", reached_probe("bits flip in a server's records")},
+      {"damaged initial state", reached_probe("initial state is damaged on all its holders")},
+      {"lost disk", reached_probe("server loses its disk")},
+      {"declared restore of a disk", reached_probe("restore of a disk is declared")},
+      {"lost chain file", reached_probe("machine loses its chain file")},
+      {"lost site", reached_probe("whole site loses its disks")},
+  };
+}
+
+struct ForbiddenPair {
+  std::string_view one;
+  std::string_view other;
+  std::string_view reason;
+};
+
+// Only a rule of the product belongs here, and never a limit of the simulator.
+constexpr auto kForbiddenPairs = std::to_array<ForbiddenPair>({
+    {"Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
+    {"Steward protocol", "key renewal", "its key shares are renewed only offline"},
+    {"Steward protocol", "Byzantine first site", "only wide PBFT tolerates a Byzantine site"},
+});
+
+std::optional<std::string_view> why_forbidden(std::string_view one, std::string_view other) {
+  for (const ForbiddenPair& pair : kForbiddenPairs) {
+    if (std::minmax(pair.one, pair.other) == std::minmax(one, other)) return pair.reason;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> features_of(const ClusterConfig& config, const RunOptions& options,
+                                     const Report& report, const ProbeCounts& probes) {
+  const DrawnRun drawn = draw_run(config, options);
+  std::vector<std::string> names;
+  for (const PairedFeature& feature : paired_features()) {
+    if (feature.is_in({drawn, report, probes})) names.push_back(feature.name);
+  }
+  return names;
+}
+
+void FeaturePairs::add_run(const std::vector<std::string>& features) {
+  for (const std::string& one : features) {
+    for (const std::string& other : features) ++runs_[{one, other}];
+  }
+}
+
+std::uint64_t FeaturePairs::runs_with(const std::string& one, const std::string& other) const {
+  const auto found = runs_.find({one, other});
+  return found == runs_.end() ? 0 : found->second;
+}
+
+void FeaturePairs::print(std::ostream& out) const {
+  const std::vector<PairedFeature> features = paired_features();
+  for (const PairedFeature& one : features) {
+    out << fmt::format("feature drawn in {:5} runs: {}\n", runs_with(one.name, one.name), one.name);
+  }
+  std::size_t forbidden = 0;
+  for (auto one = features.begin(); one != features.end(); ++one) {
+    for (auto other = one + 1; other != features.end(); ++other) {
+      const std::string pair = one->name + " + " + other->name;
+      if (const auto reason = why_forbidden(one->name, other->name)) {
+        out << fmt::format("pair is forbidden: {}: {}\n", pair, *reason);
+        ++forbidden;
+      } else {
+        out << fmt::format("pair drawn in {:5} runs: {}\n", runs_with(one->name, other->name),
+                           pair);
+      }
+    }
+  }
+  STEWARD_CHECK(forbidden == kForbiddenPairs.size());  // Otherwise one of them names no feature.
+}
+
+}  // namespace steward::sim

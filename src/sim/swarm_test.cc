@@ -1,0 +1,95 @@
+#include "sim/swarm.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "sim/testing/clusters.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr std::uint64_t kSeedsToDraw = 1000;
+
+RunOptions changing_run(std::uint64_t seed) {
+  RunOptions options;
+  options.world.seed = seed;
+  options.duration = 10s;
+  options.vary_load = options.reconfigure = true;
+  return options;
+}
+
+TEST(DrawRun, RaisesFromEveryOlderVersionAndRestoresOnlyWhereItCan) {
+  std::set<std::uint32_t> versions;
+  for (std::uint64_t seed = 1; seed <= kSeedsToDraw; ++seed) {
+    const DrawnRun drawn = draw_run(test_cluster(3, 4), changing_run(seed));
+    versions.insert(drawn.world.rules);
+    EXPECT_TRUE(!drawn.restorer || Rules(drawn.world.rules).has(Feature::kRestore)) << seed;
+  }
+  EXPECT_EQ(versions.size(), kNewestRules + 1);
+}
+
+TEST(DrawRun, NoOtherCutEndsALongOne) {
+  const ClusterConfig config = test_cluster(3, 4);
+  Duration longest{0};
+  for (std::uint64_t seed = 1; seed <= kSeedsToDraw; ++seed) {
+    const DrawnRun drawn = draw_run(config, changing_run(seed));
+    if (drawn.outages.empty()) continue;
+    const Episode& outage = drawn.outages.back();
+    const auto* cut = std::get_if<CutSite>(&outage.fault);
+    if (cut == nullptr) continue;
+    longest = std::max(longest, outage.until - outage.from);
+    for (const Episode& other : plan_of(config, changing_run(seed)).episodes) {
+      const auto* same = std::get_if<CutSite>(&other.fault);
+      if (same == nullptr || same->site != cut->site || other.kept) continue;
+      EXPECT_TRUE(other.until < outage.from || other.until >= outage.until) << seed;
+    }
+  }
+  EXPECT_GT(longest, 45s);
+}
+
+TEST(DrawRun, TheModelOfAccountabilityAgreesOnLeasesAndReservations) {
+  ClusterConfig config = test_cluster(1, 3, LocalProtocol::kPaxos);
+  config.accountability.enabled = true;
+  WorldOptions options;
+  options.workload.think = 100ms;
+  options.workload.reserves = options.workload.as_gateway = true;
+  options.lease_users = 3;
+  const auto world = World::make(config, options).value();
+  world->start_clients();
+  world->run_for(10s);
+  world->stop_clients();
+  EXPECT_TRUE(world->settle(60s));
+  EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+  EXPECT_GT(world->lease_users().taken_after_expiry(), 0U);
+}
+
+TEST(DrawRun, ARaiseThatMeetsAPendingChangeIsRepeatedInTheNextEpoch) {
+  WorldOptions options;
+  options.rules = Rules::first_with(Feature::kReconfiguration).number();
+  const auto world = World::make(test_cluster(1, 3, LocalProtocol::kPaxos), options).value();
+  world->reconfigurer().change([](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
+    draft.add_client("later", new_key(), wire::ROLE_CLIENT);
+  });
+  const auto is_pending = [&world] {
+    return world->machine({0, 0}).server().status().change_is_pending();
+  };
+  while (!is_pending() && world->now() < 10s) world->run_for(1ms);
+  world->inject(RaiseRules{0});
+  world->run_for(50ms);
+  ASSERT_TRUE(is_pending());
+  EXPECT_EQ(world->checker().rules().number(), options.rules);
+  world->run_for(10s);
+  EXPECT_EQ(world->chain().current().number, 1U);
+  EXPECT_EQ(world->checker().rules().number(), kNewestRules);
+  EXPECT_EQ(world->machine({0, 0}).server().status().rules(), kNewestRules);
+  EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
+}
+
+}  // namespace
+}  // namespace steward::sim
