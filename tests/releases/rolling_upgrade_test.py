@@ -161,9 +161,11 @@ class RollingUpgrade:
 
     def check_nothing_refused(self):
         """A restart resets a server's counters, so this is called before each."""
-        reports = self.cluster.reports()
-        self.assertEqual(set(reports), set(self.cluster.live_servers()))
-        for (site, server), report in reports.items():
+        def all_reports():
+            reports = self.cluster.reports()
+            return reports if set(reports) == set(self.cluster.live_servers()) else None
+
+        for (site, server), report in wait_for("all servers answer", all_reports).items():
             refused = {name: count for name, count in report["counters"].items()
                        if count and REFUSAL.search(name)}
             questions = self.refused_questions.get((site, server))
