@@ -229,7 +229,7 @@ TEST_F(ChangeMeetsFault, ASwitchCostsNoFailoverAndOneIfTheFirstLeaderIsAbsent) {
   }
 }
 
-TEST_F(ChangeMeetsFault, ASiteThatKnowsNoMemberAnyMoreReturnsWithTheChainOfAnOperator) {
+TEST_F(ChangeMeetsFault, ASiteThatKnowsNoMemberAnyMoreIsOfferedTheChain) {
   make(test_cluster(3, 1, LocalProtocol::kSingle));
   start();
   world_->reconfigurer().set_patience(900ms);
@@ -239,12 +239,8 @@ TEST_F(ChangeMeetsFault, ASiteThatKnowsNoMemberAnyMoreReturnsWithTheChainOfAnOpe
   ASSERT_TRUE(within(30s, [&known] { return std::ranges::none_of(known, &Machine::running); }));
   for (const SiteId site : {0U, 1U}) world_->clients(site).stop();
   world_->inject(Restart{{2, 0}});
-  world_->run_for(15s);
-  ASSERT_EQ(world_->machine({2, 0}).epoch(), 0U);
-
-  epochs::Chain supplied = world_->keys().first_epoch(world_->config());
-  ASSERT_TRUE(supplied.take_file(world_->chain().to_file()));
-  world_->machine({2, 0}).hear(known[0]->key(), supplied.answer({}));
+  ASSERT_TRUE(enters({2, 0}, 3));
+  EXPECT_TRUE(reached("server takes the chain that a member offers"));
   EXPECT_TRUE(serves(2));
   EXPECT_EQ(world_->clients(2).epoch(), 3U);
   EXPECT_EQ(world_->machine({2, 0}).runs(), 3U);  // It has entered no epoch between.
