@@ -5,6 +5,7 @@
 //   sum:HEX               a checksum, of whichever algorithm
 //   src:NAME              a distribution's source package
 //   makes:NAME            a binary package that is built from this source
+//   resolved:NAME         what a lock file's address names, if its entry says something else
 //   client:NAME           somebody else who had a hand in it
 //   anything else         an SPDX id, or another name
 //

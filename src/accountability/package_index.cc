@@ -20,16 +20,52 @@ char folded(char c) {
   return c == '_' || c == '.' ? '-' : c >= 'A' && c <= 'Z' ? static_cast<char>(c + 'a' - 'A') : c;
 }
 
+bool is_same_folded(std::string_view a, std::string_view b) {
+  return std::ranges::equal(a, b, {}, folded, folded);
+}
+
+// The bare name without what distributions and Scala's build tools add to a package's own name.
+std::string_view upstream_name(std::string_view name) {
+  static constexpr std::pair<std::string_view, std::string_view> kAffixes[] = {
+      {"python-", ""},      {"python2-", ""}, {"python3-", ""}, {"py3-", ""},
+      {"node-", ""},        {"nodejs-", ""},  {"ruby-", ""},    {"rubygem-", ""},
+      {"php-", ""},         {"perl-", ""},    {"lib", "-perl"}, {"lib", "-java"},
+      {"librust-", "-dev"}, {"", "_2.10"},    {"", "_2.11"},    {"", "_2.12"},
+      {"", "_2.13"},        {"", "_3"}};
+  name = bare_name(name);
+  for (const auto& [prefix, suffix] : kAffixes) {
+    if (name.size() > prefix.size() + suffix.size() &&
+        is_same_folded(name.substr(0, prefix.size()), prefix) &&
+        is_same_folded(name.substr(name.size() - suffix.size()), suffix)) {
+      name = name.substr(prefix.size(), name.size() - prefix.size() - suffix.size());
+    }
+  }
+  return name;
+}
+
 std::uint64_t hash_of(std::string_view name) {
   std::uint64_t sum = 0xcbf29ce484222325;
-  for (const char c : bare_name(name)) {
+  for (const char c : upstream_name(name)) {
     sum = (sum ^ static_cast<unsigned char>(folded(c))) * 0x100000001b3;
   }
   return sum;
 }
 
-bool is_same_folded(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, {}, folded, folded);
+// "@acme" of @acme/hue or pkg:npm/@acme/hue, and empty for a name without a scope.
+std::string_view npm_scope(std::string_view name) {
+  const std::size_t at = name.find('@');
+  const std::size_t slash = name.find('/', at);
+  return slash == std::string_view::npos ? std::string_view() : name.substr(at, slash - at);
+}
+
+bool is_npm_or_pypi(std::string_view ecosystem) {
+  return ecosystem == "npm" || ecosystem == "pypi";
+}
+
+// Empty if the text does not say.
+std::string ecosystem_named_by(std::string_view text) {
+  if (const auto url = parse_purl(text)) return url->type;
+  return npm_scope(split_version(text).name).empty() ? "" : "npm";
 }
 
 // The packages that a name may be a file, a part or a variant of: log of log-2.1.jar, of log/tls
@@ -174,26 +210,72 @@ void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to)
   }
 }
 
-std::optional<std::string> PackageIndex::why_near(const Entry& entry, const Alias& wanted) const {
+bool PackageIndex::has_near_name(const Entry& entry, const Alias& wanted,
+                                 std::string_view ecosystem) const {
   const auto [name, version] = alias_of(entry);
+  const Facts& facts = catalogue_.facts[entry.item];
+  if (name.starts_with("client:")) return false;
+  if (is_npm_or_pypi(ecosystem) && is_npm_or_pypi(facts.ecosystem) &&
+      ecosystem != facts.ecosystem) {
+    return false;
+  }
+  const bool are_of_npm =
+      ecosystem == "npm" && (facts.ecosystem == "npm" || !npm_scope(name).empty());
+  if (are_of_npm && !is_same_word(npm_scope(name), npm_scope(wanted.name))) return false;
   const std::string_view bare = bare_name(name);
-  if (!is_same_folded(bare, bare_name(wanted.name)) || name.starts_with("client:")) return {};
-  const bool is_same_name = is_same_folded(name, wanted.name);
+  if (!is_same_folded(bare, bare_name(wanted.name))) {
+    // In npm and PyPI a prefix belongs to the name, as in node-fetch, so the version must agree.
+    return is_same_folded(upstream_name(name), upstream_name(wanted.name)) &&
+           (!wanted.version.empty() || !is_npm_or_pypi(facts.ecosystem));
+  }
   // Without a version and an ecosystem, a longer name is the path of a file or the id of an
   // element.
-  const Facts& facts = catalogue_.facts[entry.item];
-  if (!is_same_name && version.empty() && facts.ecosystem.empty() && bare != name &&
-      !name.starts_with("cpe:")) {
+  return is_same_folded(name, wanted.name) || !version.empty() || !facts.ecosystem.empty() ||
+         bare == name || name.starts_with("cpe:");
+}
+
+std::optional<std::string> PackageIndex::why_incomparable(const Entry& entry,
+                                                          std::string_view wanted) const {
+  const std::string_view version = alias_of(entry).version;
+  const std::string& ecosystem = catalogue_.facts[entry.item].ecosystem;
+  const auto is_release = [](std::string_view one) {
+    return is_plain_version(one) && !is_commit(one);
+  };
+  if (wanted.empty() || (!is_release(version) && is_release(catalogue_.version(entry.item)))) {
     return {};
   }
-  if (!wanted.version.empty() && !is_plain_version(version)) {
-    if (is_plain_version(catalogue_.version(entry.item))) return {};
-    return "its file gives no single version";
+  if (is_commit(version) || is_commit(wanted)) return "a commit cannot be compared with a version";
+  if (!is_plain_version(version)) return "its file gives no single version";
+  for (const auto& [tag, release] : {std::pair(version, wanted), std::pair(wanted, version)}) {
+    if (is_moving_tag_of(ecosystem, tag, release)) {
+      return fmt::format("{} may stand for {}", tag, release);
+    }
   }
+  return {};
+}
+
+std::optional<std::string> PackageIndex::why_near(const Entry& entry, const Alias& wanted,
+                                                  std::string_view ecosystem) const {
+  if (!has_near_name(entry, wanted, ecosystem)) return {};
+  if (auto reason = why_incomparable(entry, wanted.version)) return reason;
+  const auto [name, version] = alias_of(entry);
   if (!wanted.version.empty() && !are_builds_of_one_version(version, wanted.version)) return {};
-  if (is_same_name) return fmt::format("{} may be a build of {}", version, wanted.version);
+  const std::string_view bare = bare_name(name);
+  const std::string& its_ecosystem = catalogue_.facts[entry.item].ecosystem;
   if (name.starts_with("src:")) return fmt::format("its source package is {}", bare);
   if (name.starts_with("makes:")) return fmt::format("it is the source package of {}", bare);
+  if (name.starts_with("resolved:")) {
+    return fmt::format("its lock file resolves it to the archive of {} {}", bare, version);
+  }
+  if (!is_same_folded(bare, bare_name(wanted.name))) {
+    return fmt::format("{} differs only in a prefix or suffix that packagers add", bare);
+  }
+  if (!ecosystem.empty() && !its_ecosystem.empty() && ecosystem != its_ecosystem) {
+    return fmt::format("it has this name in the ecosystem {}", its_ecosystem);
+  }
+  if (is_same_folded(name, wanted.name)) {
+    return fmt::format("{} may be a build of {}", version, wanted.version);
+  }
   return fmt::format("{} differs only in its group, vendor or module suffix", name);
 }
 
@@ -205,17 +287,20 @@ std::vector<PackageIndex::NearMatch> PackageIndex::find_near(std::string_view te
   const auto add = [&](const Entry& entry, const std::string& reason) {
     if (done.insert(entry.item).second) out.push_back({entry.item, clean_name(reason)});
   };
-  for (const auto& [wanted, ecosystem] : readings_of(text)) {
+  const std::string ecosystem = ecosystem_named_by(text);
+  for (const Wanted& reading : readings_of(text)) {
+    const Alias& wanted = reading.alias;
     // A reading that has left the version in the name would match by a part of that.
     const bool is_cpe = wanted.name.starts_with("cpe:");
     if (is_cpe ? wanted.name == text : !split_version(wanted.name).version.empty()) continue;
     for (const Entry& entry : hashed_like(wanted.name)) {
-      if (const auto reason = why_near(entry, wanted)) add(entry, *reason);
+      if (const auto reason = why_near(entry, wanted, ecosystem)) add(entry, *reason);
     }
     if (is_cpe || wanted.name.starts_with("pkg:") || wanted.name.starts_with("src:")) continue;
     for (const Alias& within : packages_within(wanted)) {
       for (const Entry& entry : namesakes({within})) {
-        if (why_near(entry, within)) add(entry, "the bad name begins with " + within.name);
+        if (!why_near(entry, within, ecosystem)) continue;
+        add(entry, "the bad name begins with " + within.name);
       }
     }
   }
@@ -291,6 +376,29 @@ std::vector<ItemIndex> PackageIndex::versions_of(std::string_view text) const {
     add_matches(wanted, items);
   }
   return newest_first(std::move(items));
+}
+
+std::vector<std::string> PackageIndex::versions_between(std::string_view package,
+                                                        std::string_view first,
+                                                        std::string_view last) const {
+  std::vector<ItemIndex> items = versions_of(package);
+  for (const NearMatch& near : find_near(package)) items.push_back(near.item);
+  std::vector<std::string> versions;
+  for (const ItemIndex item : items) {
+    const std::string_view version = catalogue_.version(item);
+    if (is_between(catalogue_.facts[item].ecosystem, version, first, last)) {
+      versions.emplace_back(version);
+    }
+  }
+  return versions;
+}
+
+std::size_t PackageIndex::count_alike(std::string_view package) const {
+  if (const auto url = parse_purl(package)) return hashed_like(url->package).size();
+  for (const auto& alias : {parse_cpe(package), parse_checksum(package)}) {
+    if (alias) return hashed_like(alias->name).size();
+  }
+  return hashed_like(package).size();
 }
 
 PackageIndex::Party PackageIndex::find_party(std::string_view text) const {

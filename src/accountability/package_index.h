@@ -33,12 +33,21 @@ class PackageIndex {
     std::string reason;  // a clause, such as "its file gives no single version"
   };
   // The items that find() does not return and that may be meant all the same. One of their names
-  // has the same bare_name() or begins the text, as in a path or the name of a file, and their
-  // version is a build of the wanted one or is not known.
+  // has the same bare_name(), apart from a distribution's prefix or Scala's suffix, or begins the
+  // text, as in a path or the name of a file. Their version is a build of the wanted one or cannot
+  // be compared with it. Packages of another npm scope are not among them, and npm and PyPI do not
+  // stand in for each other.
   std::vector<NearMatch> find_near(std::string_view text) const;
 
   // As find(), of whichever version.
   std::vector<ItemIndex> versions_of(std::string_view text) const;
+
+  // The versions between two others that a package and its near matches have.
+  std::vector<std::string> versions_between(std::string_view package, std::string_view first,
+                                            std::string_view last) const;
+
+  // How many names a search for this package examines. It takes logarithmic time.
+  std::size_t count_alike(std::string_view package) const;
 
   // Clients with this name or mail address, and the items in which such a one had a hand besides.
   struct Party {
@@ -62,7 +71,10 @@ class PackageIndex {
   static std::vector<Wanted> readings_of(std::string_view text);
   std::span<const Entry> hashed_like(std::string_view name) const;
   std::vector<ItemIndex> with_suffix(std::string_view text) const;
-  std::optional<std::string> why_near(const Entry& entry, const Alias& wanted) const;
+  bool has_near_name(const Entry& entry, const Alias& wanted, std::string_view ecosystem) const;
+  std::optional<std::string> why_incomparable(const Entry& entry, std::string_view wanted) const;
+  std::optional<std::string> why_near(const Entry& entry, const Alias& wanted,
+                                      std::string_view ecosystem) const;
   AliasView alias_of(const Entry& entry) const;
   std::vector<Entry> namesakes(const Wanted& wanted) const;
   void add_matches(const Wanted& wanted, std::vector<ItemIndex>& to) const;
@@ -70,7 +82,7 @@ class PackageIndex {
   std::vector<ItemIndex> newest_first(std::vector<ItemIndex> items) const;
 
   const Catalogue& catalogue_;
-  std::vector<Entry> entries_;  // by the hash of the bare name
+  std::vector<Entry> entries_;  // by the hash of the bare name without affixes
 };
 
 }  // namespace steward::accountability

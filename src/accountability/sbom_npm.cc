@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "accountability/alias.h"
 #include "accountability/json_excerpt.h"
 #include "accountability/plain_text.h"
 #include "accountability/sbom.h"
@@ -34,6 +35,7 @@ void flatten(const json& package, const std::string& folder, json::object_t& pac
     std::string version = text_at(inner, "version");
     json& flat = packages[inner_folder] = {{"integrity", member(inner, "integrity")},
                                            {"peer", member(inner, "peer")},
+                                           {"resolved", member(inner, "resolved")},
                                            {"dependencies", members_at(inner, "requires")}};
     if (const std::size_t at = version.rfind('@');
         version.starts_with("npm:") && at != version.npos) {
@@ -43,6 +45,28 @@ void flatten(const json& package, const std::string& folder, json::object_t& pac
     flat["version"] = version;
     flatten(inner, inner_folder, packages);
   }
+}
+
+// npm installs the archive at this address, whatever name and version the entry gives. A registry's
+// addresses end in /[@SCOPE/]NAME/-/NAME-VERSION.tgz.
+void add_resolved(std::string_view address, Component& to) {
+  constexpr std::string_view kArchive = ".tgz";
+  const std::string path = percent_decoded(address.substr(0, address.find_first_of("?#")));
+  if (!path.ends_with(kArchive)) return;
+  const std::size_t dash = path.rfind("/-/");
+  const std::vector<std::string_view> folders = parts_of(
+      dash == std::string::npos ? to.package : std::string_view(path).substr(0, dash), "/");
+  if (folders.empty()) return;
+  std::string name(folders.back());
+  const std::string_view file = std::string_view(path).substr(path.rfind('/') + 1);
+  if (!file.starts_with(name + "-")) return;
+  std::string_view version = file.substr(name.size() + 1);
+  version.remove_suffix(kArchive.size());
+  if (folders.size() > 1 && folders[folders.size() - 2].starts_with('@')) {
+    name = std::string(folders[folders.size() - 2]) + "/" + name;
+  }
+  if (name == to.package && version == to.version) return;
+  add_alias(to.aliases, {"resolved:" + name, std::string(version)});
 }
 
 class NpmLock {
@@ -80,6 +104,7 @@ class NpmLock {
     if (one.package.empty()) one.package = "(project)";
     one.version = text_at(package, "version");
     one.add_purl("pkg:npm/" + one.package);
+    add_resolved(text_at(package, "resolved"), one);
     const std::string integrity = text_at(package, "integrity");
     for (const std::string_view sum : parts_of(integrity, " ")) one.add_checksum(sum);
     if (one.package[0] == '@') one.supplier = one.package.substr(0, one.package.find('/'));

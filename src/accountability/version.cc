@@ -160,6 +160,32 @@ bool is_range(std::string_view text) {
   return !text.empty() && !is_alphabetic(text[0]) && !is_plain_version(text);
 }
 
+bool is_commit(std::string_view text) {
+  constexpr std::size_t kShortDigits = 7;
+  constexpr std::size_t kFullDigits = 40;
+  // Other lengths of decimal digits are dates and build numbers.
+  const bool is_counter = std::ranges::all_of(text, is_decimal) && text.size() != kShortDigits &&
+                          text.size() != kFullDigits;
+  return text.size() >= kShortDigits && !is_counter &&
+         text.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos;
+}
+
+bool is_moving_tag_of(std::string_view ecosystem, std::string_view tag, std::string_view version) {
+  constexpr std::string_view kWithTags[] = {"github", "githubactions", "docker", "oci", "npm"};
+  const bool has_tags =
+      ecosystem.empty() ? tag.starts_with('v') : std::ranges::count(kWithTags, ecosystem) > 0;
+  const std::string_view numbers = numbers_and_rest(tag).first;
+  return has_tags && !numbers.empty() &&
+         numbers_and_rest(version).first.starts_with(std::string(numbers) + ".");
+}
+
+bool is_between(std::string_view ecosystem, std::string_view version, std::string_view first,
+                std::string_view last) {
+  version = shipped_version(version);
+  return compare_versions(ecosystem, shipped_version(first), version) < 0 &&
+         compare_versions(ecosystem, version, shipped_version(last)) < 0;
+}
+
 bool are_builds_of_one_version(std::string_view a, std::string_view b) {
   const auto [numbers_of_a, rest_of_a] = numbers_and_rest(a);
   const auto [numbers_of_b, rest_of_b] = numbers_and_rest(b);

@@ -47,5 +47,23 @@ TEST(Versions, AreEqualHoweverTheyAreSpelled) {
   EXPECT_FALSE(is_packaging_of("npm", "5.6.0-1", "5.6.0"));
 }
 
+TEST(Versions, SomeCannotBeCompared) {
+  for (const char* commit : {"1f2e3d4", "1234567", "af2e3d4c5b6a79880716253443526170f9e8d7c6"}) {
+    EXPECT_TRUE(is_commit(commit)) << commit;
+  }
+  for (const char* other : {"20250908", "2024a", "1.2.3.4"})
+    EXPECT_FALSE(is_commit(other)) << other;
+  EXPECT_TRUE(is_moving_tag_of("github", "v45", "45.0.7"));
+  EXPECT_TRUE(is_moving_tag_of("docker", "3.11-slim", "3.11.4"));
+  EXPECT_FALSE(is_moving_tag_of("github", "v4", "45.0.7"));
+  EXPECT_FALSE(is_moving_tag_of("pypi", "2.1", "2.1.1"));
+}
+
+TEST(Versions, LieBetweenOthersWhateverTheirEpoch) {
+  EXPECT_TRUE(is_between("deb", "1:2.9-1", "2.0", "2.15"));
+  EXPECT_FALSE(is_between("maven", "2.16", "2.0", "2.15"));
+  EXPECT_FALSE(is_between("maven", "1.9", "2.0", "2.15"));
+}
+
 }  // namespace
 }  // namespace steward::accountability
