@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "accountability/alias.h"
@@ -65,6 +66,20 @@ constexpr std::string_view kCycloneMembers[] = {"name",
 
 constexpr std::string_view kCycloneLists[] = {"components",   "services",    "dependencies",
                                               "compositions", "formulation", "vulnerabilities"};
+
+// npm's generator nests packages by the folders in which they are installed. Only a bundled one
+// came in the archive of the package around it.
+bool is_only_installed_within(const json& inner, const json& outer) {
+  const auto is_of_npm = [](const json& one) {
+    return text_at(one, "purl").starts_with("pkg:npm/");
+  };
+  const auto says_bundled = [](const json& property) {
+    return text_at(property, "name") == "cdx:npm:package:bundled" &&
+           text_at(property, property.contains("value") ? "value" : "content") == "true";
+  };
+  return is_of_npm(inner) && is_of_npm(outer) &&
+         std::ranges::none_of(list_at(inner, "properties"), says_bundled);
+}
 
 class CycloneDx {
  public:
@@ -201,7 +216,8 @@ class CycloneDx {
       for (const json& part : list_at(from, list)) {
         const auto added = add(part, false);
         if (!added) return added.error();
-        sbom_.links.push_back({whole, *added, /*is_part=*/whole != sbom_.self});
+        const bool is_part = whole != sbom_.self && !is_only_installed_within(part, from);
+        sbom_.links.push_back({whole, *added, is_part});
       }
     }
     return {};
