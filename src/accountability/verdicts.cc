@@ -45,28 +45,30 @@ Result<Verdicts> Verdicts::of(const Catalogue& catalogue, const std::vector<Mark
   Verdicts out(catalogue);
   out.has_marks_ = !marks.empty();
   std::vector<Mark> sure;
-  std::vector<Mark> worst;
+  std::set<Node> doubtful;
   for (const Mark& mark : marks) {
-    mark.kind == MarkKind::kDoubtful ? worst.push_back(honest_bad(mark.node))
-                                     : sure.push_back(mark);
+    if (mark.kind == MarkKind::kDoubtful) {
+      doubtful.insert(mark.node);
+    } else {
+      sure.push_back(mark);
+    }
   }
   if (Status status = out.labels_.mark_all(sure); !status) return status.error();
   if (catalogue.origin == Origin::kCluster) {
     out.labels_.follow_exposure(
         [&catalogue](Client client) { return is_one_user(catalogue.clients[client]); });
   }
-  std::set<Node> doubtful;
-  for (const Mark& mark : worst) doubtful.insert(mark.node);
+  std::vector<Mark> worst;
   std::vector<ItemIndex> bad_wholes;
   std::vector<ItemIndex> doubtful_wholes;
   for (ItemIndex i = 0; i < catalogue.facts.size(); ++i) {
     const Item& item = catalogue.items[i];
     if (out.labels_.label(item.own) == Label::kCorrupt) bad_wholes.push_back(i);
-    if (doubtful.contains(item.own)) doubtful_wholes.push_back(i);
-    if (catalogue.facts[i].is_incomplete &&
-        !out.labels_.is_marked(item.whole, MarkKind::kCleared)) {
-      worst.push_back(honest_bad(item.own));
-    }
+    const bool is_doubtful = doubtful.contains(item.own);
+    if (!is_doubtful && !catalogue.facts[i].is_incomplete) continue;
+    if (out.labels_.is_marked(item.whole, MarkKind::kCleared)) continue;
+    worst.push_back(honest_bad(item.own));
+    if (is_doubtful) doubtful_wholes.push_back(i);
   }
   const std::vector<Mark> bad_parts = marks_of_parts(catalogue, out.labels_, bad_wholes);
   if (!bad_parts.empty()) STEWARD_CHECK(out.labels_.mark_all(bad_parts).ok());
