@@ -47,8 +47,10 @@ struct Facts {
   std::string aliases;           // as in alias.h
   std::vector<Need> needs;       // in a catalogue: as they were before circles were condensed
   std::vector<ItemIndex> parts;  // These are bad whenever the item itself is.
-  std::string file;              // Only a product has the name of its file,
-  std::string caveat;            // and a sentence on what that file cannot tell.
+  // A product has the name of its file, and a sentence on what that file cannot tell. If a file is
+  // the product because it declares none, its top components have them too.
+  std::string file;
+  std::string caveat;
 };
 
 // What became of the links in one file.

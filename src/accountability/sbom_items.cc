@@ -97,8 +97,9 @@ void SbomItems::choose_products() {
   const auto tops = std::ranges::count_if(sbom_.components, [&is_used](const Component& one) {
     return one.is_listed && !is_used[one.reference];
   });
+  has_only_tops_ = described.empty() && !is_linked && tops > 1;
   const bool is_needed = described.size() > 1 || described.contains(sbom_.self) ||
-                         (described.empty() && (is_linked || tops > 1));
+                         (described.empty() && is_linked) || has_only_tops_;
   if (!is_needed) return;
   Component& document = sbom_.components.emplace_back();
   document.reference = sbom_.self;
@@ -228,11 +229,15 @@ void SbomItems::contain_what_is_listed(ItemIndex product) {
   }
 }
 
-void SbomItems::make_product(ItemIndex item) {
+void SbomItems::name_file(ItemIndex item) {
   Facts& facts = draft_.entries[item].facts;
-  facts.is_product = true;
   facts.file = clean_name(sbom_.notes.name);
   facts.caveat = sbom_.caveat;
+}
+
+void SbomItems::make_product(ItemIndex item) {
+  draft_.entries[item].facts.is_product = true;
+  name_file(item);
 }
 
 void SbomItems::finish() {
@@ -253,6 +258,8 @@ void SbomItems::finish() {
     if (item != whole) needs.push_back({item});
   }
   if (contains) contain_what_is_listed(whole);
+  if (!has_only_tops_) return;
+  for (const Need& top : needs) name_file(top[0]);
 }
 
 }  // namespace steward::accountability

@@ -42,6 +42,7 @@ class SbomItems {
   void merge(Component& component, ItemIndex item);
   std::vector<bool> reached(std::vector<ItemIndex> from) const;
   std::vector<ItemIndex> tops_of(const std::vector<bool>& among) const;
+  void name_file(ItemIndex item);
   void make_product(ItemIndex item);
   void contain_what_is_listed(ItemIndex product);
 
@@ -52,6 +53,7 @@ class SbomItems {
   std::vector<ItemIndex> items_;     // by reference
   std::vector<ItemIndex> products_;  // each once, in order
   std::vector<bool> is_listed_;      // from `first_` on
+  bool has_only_tops_ = false;       // It declares no product and has several top components.
 };
 
 }  // namespace steward::accountability

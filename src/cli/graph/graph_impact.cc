@@ -55,7 +55,7 @@ class ImpactReport {
     print_levels();
     print_maintainers();
     const bool has_unknown = found_.unknown && found_.unknown->count > 0;
-    if (has_unknown || !found_.essential.empty() || bad_.listed > 0) fmt::print("\n");
+    if (has_unknown || !found_.essential.empty() || !bad_.reading.empty()) fmt::print("\n");
     print_near_matches(catalogue_, verdicts_, bad_, flags_.most());
     print_what_is_unknown(found_);
     print_list(bad_, flags_.most());
@@ -63,25 +63,27 @@ class ImpactReport {
 
   // Piece by piece: it may be tens of megabytes.
   void print_json() const {
-    nlohmann::json head = {
-        {"items", catalogue_.items.size()},
-        {"corrupt", found_.corrupt.names},
-        {"suspect", found_.suspect.names},
-        {"not_affected", found_.not_affected},
-        {"absent", nlohmann::json::array()},
-        {"unknown_products", named(catalogue_, unknown_products_, flags_.most()).names}};
+    const std::vector<ItemIndex> products = with_top_components(impact_.products(), is_affected);
+    const std::vector<ItemIndex> unknown =
+        with_top_components(unknown_products_, [](Label one) { return one == Label::kUnknown; });
+    nlohmann::json head = {{"items", catalogue_.items.size()},
+                           {"corrupt", found_.corrupt.names},
+                           {"suspect", found_.suspect.names},
+                           {"not_affected", found_.not_affected},
+                           {"absent", nlohmann::json::array()},
+                           {"unknown_products", named(catalogue_, unknown, flags_.most()).names}};
     add_the_doubtful(found_, head);
     add_near_matches(catalogue_, verdicts_, bad_, head);
     add_list(bad_, head);
-    for (const auto* products : {&impact_.products(), &unknown_products_}) {
-      for (const ItemIndex product : *products) add_file(product, head);
+    for (const auto* list : {&products, &unknown}) {
+      for (const ItemIndex product : *list) add_file(product, head);
     }
     std::string text = head.dump();
     text.pop_back();
     fmt::print("{},\n\"products\": [", text);
-    for (const ItemIndex& product : impact_.products()) {
-      fmt::print("{}\n{}", &product == impact_.products().data() ? "" : ",",
-                 product_as_json(product));
+    for (const ItemIndex& product : products) {
+      fmt::print("{}\n{}", &product == products.data() ? "" : ",",
+                 product_as_json(product, products.size()));
     }
     fmt::print("],\n\"levels\": [");
     for (const std::vector<ItemIndex>& level : impact_.levels()) {
@@ -131,8 +133,18 @@ class ImpactReport {
     return text;
   }
 
-  Impact::Ways ways_of(ItemIndex product) const {
-    const std::size_t usual = flags_.all || flags_.json ? kWaysInAll / impact_.products().size()
+  // Adds the top components of the files that declare no product, if their label is wanted.
+  std::vector<ItemIndex> with_top_components(std::vector<ItemIndex> products,
+                                             bool (*is_wanted)(Label)) const {
+    for (ItemIndex item = 0; item < catalogue_.facts.size(); ++item) {
+      const bool is_top = !catalogue_.facts[item].is_product && file_of(item) != nullptr;
+      if (is_top && is_wanted(verdicts_.of_item(item))) products.push_back(item);
+    }
+    return products;
+  }
+
+  Impact::Ways ways_of(ItemIndex product, std::size_t products) const {
+    const std::size_t usual = flags_.all || flags_.json         ? kWaysInAll / products
                               : impact_.are_products_declared() ? flags_.top
                                                                 : 0;
     return impact_.ways(product, flags_.ways.value_or(usual));
@@ -181,7 +193,7 @@ class ImpactReport {
     const bool is_bad = verdicts_.of_item(product) == Label::kCorrupt;
     fmt::print("  {}{}{}\n", catalogue_.items[product].name, is_bad ? " is bad itself" : "",
                source_of(product));
-    const Impact::Ways found = ways_of(product);
+    const Impact::Ways found = ways_of(product, impact_.products().size());
     for (const Impact::Way& way : found.ways) {
       std::vector<std::string> steps;
       for (const Node node : std::span(way).subspan(1)) steps.push_back(names_.describe(node));
@@ -240,9 +252,9 @@ class ImpactReport {
     return out + "]";
   }
 
-  std::string product_as_json(ItemIndex product) const {
+  std::string product_as_json(ItemIndex product, std::size_t products) const {
     const Node node = catalogue_.items[product].own;
-    const Impact::Ways found = ways_of(product);
+    const Impact::Ways found = ways_of(product, products);
     std::vector<std::string> ways;
     for (const Impact::Way& way : found.ways) ways.push_back(list_as_json(way));
     return fmt::format(R"({{"name":{},"direct":{},"ways":[{}],"all_ways":{}}})", quoted(node),
