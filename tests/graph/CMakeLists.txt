@@ -1,6 +1,6 @@
 # `steward graph` as people call it.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(program graph_tool impact links misses)
+foreach(program graph_tool impact links lists misses)
   string(REPLACE graph_ "" name ${program})
   add_test(NAME graph.${name}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)

@@ -40,13 +40,6 @@ class Lists(MissesCase):
         self.assertEqual(self.tainted("--list", MISSES / "list-colon.txt"),
                          ["@acme/hue=4.1.1", "shop=1.0.0", "tint=5.6.1"])
 
-    def test_doubt_is_an_error_that_names_the_line(self):
-        self.load("lock.json")
-        for text, words in (("# bad\n\ntint\n5.6.1\n", 'line 4: "5.6.1" cannot be'),
-                            ("Type,Package,Version\nnpm,,5.6.1\n", "line 2: the row has a version and no name"),
-                            ("Package,Version,Other version\n", 'line 1: the columns "Version" and "Other')):
-            self.assertIn(words, self.ask("impact", "--list", self.write("bad", text), code=BAD_INPUT))
-
     def test_the_ways_in_which_people_lay_out_a_list(self):
         self.load("lock.json")
         for text in ("Package,Version\nx,1\n\nVersion;Name\n5.6.1;tint", "tint\u00a05.6.1\u00a0",
@@ -68,32 +61,25 @@ class Lists(MissesCase):
                      "Package-Name,Version,Product\ntint,5.6.1,Storefront",
                      "Package,Affected-versions,Current version\ntint,5.6.1,5.6.2",
                      "ID      Severity Package Version\nMAL-1   high     tint    5.6.1",
+                     "x@1\ntint (malicious package, no fix)\ny@2", "x@1\ntint - package not patched",
+                     "Package,Version,Note\nx,5,\ntint,every version,bad package",
+                     "Package  Affected versions  Fixed\ntint  < 5.6.2  5.6.2",
                      "Ecosystem\tPackage\tVersion\nnpm\t\ttint\t5.6.1"):
             self.assertEqual(self.products("--list", self.write("bad", text)), (["shop"], []), text)
 
     def test_a_name_that_a_misread_table_would_hide_is_possibly_affected(self):
         self.load("lock.json")
-        for text, line in (("x@1\ntint (malicious package, no fix)\ny@2", 2),
-                           ("x@1\ntint - package not patched", 2),
-                           ("Name,Version,Package ID\ntint,5.6.1,PKG-0042", 2),
+        for text, line in (("Name,Version,Package ID\ntint,5.6.1,PKG-0042", 2),
                            ("Compromised packages and versions\ntint@5.6.1, x@1", 2),
                            ("Ecosystem,Package,Version\nnpm,x,1\n\ntint@5.6.1, y@2", 4),
                            ("Package,Version\nx,1\n\ny 2.0, tint 5.6.1", 4),
                            ("Package  Affected versions  Fixed\ntint  5.6.1  5.6.2", 2),
-                           ("Package  Affected versions  Fixed\ntint  < 5.6.2  5.6.2", 2),
                            ("Package  Severity  Version  Fixed\ntint            5.6.1    5.6.2", 2),
                            ("Package\tSeverity\tVersion\tFixed\ntint\t\t5.6.1\t5.6.2\tsee blog", 2)):
             bad = self.write("bad", text)
             self.assertEqual(self.products("--list", bad), ([], ["shop"]), text)
-            self.assertIn(f"line {line} has this name",
+            self.assertIn(f"line {line} says more",
                           self.ask_json("impact", "--list", bad)["possibly_affected"][0]["reason"])
-
-    def test_prose_and_other_versions_raise_no_doubt(self):
-        self.load("lock.json")
-        for text in ("Package,Version,Note\nx,5.6.1,it imitates tint", "Package,Version,Imitates\nx,1,tint",
-                     "Package,Version,Fixed\ntint,5.6.0,tint@5.6.1", "x@1\n# tint@5.6.1", "x@1\n#tint",
-                     "x@1 #typosquat, imitates tint", "Package  Version  Date\ntint  5.6.0  2025-09-08"):
-            self.assertEqual(self.products("--list", self.write("bad", text)), ([], []), text)
 
     def test_the_command_line_takes_what_a_list_does(self):
         self.load("lock.json")

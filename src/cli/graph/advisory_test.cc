@@ -7,17 +7,23 @@
 namespace steward::cli {
 namespace {
 
-// With a star behind what was a range.
+// The entries that are no guesses. A star follows a range, and "?" is a line not understood.
 std::string bad_in(std::string_view text) {
   Advisory advisory;
   std::string out;
   for (const std::string_view line : accountability::parts_of(text, "\n")) {
-    const auto entries = advisory.read(line);
-    if (!entries) return entries.error().message;
-    for (const auto& [name, was_range] : *entries)
-      out += (out.empty() ? "" : " ") + name + (was_range ? "*" : "");
+    const AdvisoryLine read = advisory.read(line);
+    if (!read.is_understood) out += " ?";
+    for (const AdvisoryEntry& entry : read.entries) {
+      if (entry.is_guess) continue;
+      if (entry.has_range() || entry.is_bare()) {
+        out += " " + entry.package + (entry.has_range() ? "*" : "");
+        continue;
+      }
+      for (const std::string& version : entry.versions) out += " " + entry.package + "=" + version;
+    }
   }
-  return out;
+  return out.erase(0, 1);
 }
 
 TEST(Advisory, LosesNoNameOrVersionOfALine) {
@@ -30,7 +36,7 @@ TEST(Advisory, LosesNoNameOrVersionOfALine) {
   EXPECT_EQ(bad_in("t@5, 7zip-bin@5.2, v8-cache"), "t=5 7zip-bin=5.2 v8-cache");
   EXPECT_EQ(bad_in("t 1.0, through 2.3"), "t* through=2.3");
   EXPECT_EQ(bad_in("0ad 1:0.26-0.2~bpo1\nlog=2.0@1"), "0ad=1:0.26-0.2~bpo1 log=2.0@1");
-  EXPECT_EQ(bad_in("pkg:npm/@c/t@4?a=b, 5"), "pkg:npm/@c/t@4 pkg:npm/@c/t@5");
+  EXPECT_EQ(bad_in("pkg:npm/@c/t@4?a=b, 5"), "pkg:npm/@c/t=4 pkg:npm/@c/t=5");
   EXPECT_EQ(bad_in("cpe:2.3:a:x:y:1:*:*"), "cpe:2.3:a:x:y:1:*:*");
 }
 
@@ -49,29 +55,27 @@ TEST(Advisory, ReadsTheUsualWaysToWriteAVersion) {
             "org.x:3d:jar=1.0 src:389-ds is-purl lib=1:2.0");
 }
 
-TEST(Advisory, RefusesWhatCannotBeAName) {
+TEST(Advisory, DoesNotUnderstandWhatCannotBeAName) {
   for (const char* line : {"5.6.1", "v5.6.1", "These are affected:", "“t@5.6”", "<td>t</td>", "{t}",
                            "https://example.org/t", "[t](https://example.org)", "t\u200b@5.6",
                            "t® 5.6", "✅t@5.6", "cpe:2.3:a:x:*:*"}) {
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "cannot be the name", bad_in(line));
+    EXPECT_EQ(bad_in(line), "?") << line;
   }
 }
 
-TEST(Advisory, ChoosesAmongColumnsOrRefuses) {
+TEST(Advisory, ChoosesAmongColumnsOrTakesAll) {
   EXPECT_EQ(bad_in("Package,Fixed version,SHA256\nt,5.7,"), "t");
   EXPECT_EQ(bad_in("Package,First affected version,Last affected version\nt,5.1,5.7"), "t*");
   EXPECT_EQ(bad_in("Package,Version\n\"t, u\",5"), "t=5 u=5 t, u=5");
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, R"("Version" and "Old version" are ambiguous)",
-                      bad_in("Package,Version,Old version"));
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Package,Artifact,Version"));
+  EXPECT_EQ(bad_in("Package,Version,Old version\nt,5,4"), "t=5 t=4");
+  EXPECT_EQ(bad_in("Package,Artifact,Version\nt,u,5"), "t=5 u=5");
 }
 
 TEST(Advisory, TakesNoRowForAHeader) {
   EXPECT_EQ(bad_in("t, is-module, fast-patch"), "t is-module fast-patch");
   EXPECT_EQ(bad_in("Package,Version,Note\nt,all versions,malicious package"), "t*");
   EXPECT_EQ(bad_in("Package,Version\nt,5\nPackage,Version\nu,6"), "t=5 u=6");
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "may be a row or the header",
-                      bad_in("Package,Version,Note\nt,5,\nu,every version,bad package"));
+  EXPECT_EQ(bad_in("Package,Version,Note\nt,5,\nu,,bad package,no fix\nw,6,"), "t=5 u* w=6");
 }
 
 TEST(Advisory, TakesNoColumnForWhatItsTitleResembles) {
@@ -82,7 +86,7 @@ TEST(Advisory, TakesNoColumnForWhatItsTitleResembles) {
     EXPECT_EQ(bad_in(table), "t=5.6") << table;
   }
   EXPECT_EQ(bad_in("Package,Version,Status\nt,5.6,5.7,removed"), "t=5.6 t=5.7");
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "ambiguous", bad_in("Name,Version,Module"));
+  EXPECT_EQ(bad_in("Product,Component,Version\nShop,t,5.6"), "t=5.6");
 }
 
 TEST(Advisory, TakesAllVersionsForARange) {

@@ -1,12 +1,12 @@
 #include "cli/graph/graph_bad.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <utility>
 
+#include "accountability/alias.h"
 #include "accountability/plain_text.h"
 #include "cli/graph/advisory.h"
 #include "cli/graph/graph_input.h"
@@ -19,16 +19,10 @@ using namespace accountability;
 namespace {
 
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
-constexpr std::uint64_t kMaxEntryBytes = 4 * kMaxListBytes;  // with the name before each version
+constexpr std::size_t kMostUnreadLines = 1000;
+constexpr std::size_t kExcerptBytes = 200;
 constexpr std::string_view kSeparators = "\t,;|";
 constexpr std::string_view kDecimalDigits = "0123456789";
-
-// The names of clients and updates may hold anything.
-bool is_one_mark(const ItemNames& names, const std::string& line) {
-  const auto begins_line = [&line](const char* kind) { return line.starts_with(kind); };
-  return !names.are_of_packages() ||
-         std::ranges::any_of(std::array{"client:", "corrupt:", "cleared:"}, begins_line);
-}
 
 void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad) {
   for (auto& [item, reason] : names.near_matches(name)) {
@@ -36,25 +30,13 @@ void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad
   }
 }
 
-void mark_entry(const ItemNames& names, const Advisory::Entry& entry, Bad& bad) {
-  const auto& [name, was_range] = entry;
-  const std::vector<Mark> found = names.marks_if_there(name);
-  if (found.empty()) return bad.absent.push_back({clean_name(name), names.versions_of(name)});
-  bad.marks.insert(bad.marks.end(), found.begin(), found.end());
-  note_near_matches(names, name, bad);
-  if (was_range) process::remark("{}: a range counts as all its versions\n", clean_name(name));
-}
-
-void mark_mention(const ItemNames& names, const std::string& name, std::size_t line, Bad& bad) {
-  for (const ItemIndex item : names.items_called(name)) {
-    const Bad::Near near{
-        clean_name(name),
-        fmt::format("line {} has this name or version where none was expected", line)};
-    if (bad.near.try_emplace(item, near).second) bad.marks.push_back(names.doubt_about(item));
-  }
-}
-
+// Replaces other kinds of space, and the colour codes of a terminal, by as many spaces.
 std::string with_plain_spaces(std::string line) {
+  for (std::size_t at = 0; (at = line.find("\x1b[", at)) != kNowhere;) {
+    const std::size_t size =
+        std::min(line.size() - 1, line.find_first_not_of("0123456789;", at + 2)) + 1 - at;
+    line.replace(at, size, size, ' ');
+  }
   for (const std::string_view space : {"\u00a0", "<br>", "<br/>", "<br />"}) {
     for (std::size_t at = 0; (at = line.find(space, at)) != std::string::npos;) {
       line.replace(at, space.size(), space.size(), ' ');
@@ -84,7 +66,7 @@ bool has_more_cells(std::string_view line, std::size_t at) {
 // In a table, # may also be a title or stand before a number, and the first cells may be empty.
 std::string_view without_comment(std::string_view whole) {
   std::string_view line = trim(whole);
-  if (line.starts_with('#') && !begins_row(line)) return {};
+  if (line.starts_with("sep=") || (line.starts_with('#') && !begins_row(line))) return {};
   if (line.starts_with("#\t") && line.find('\t', 2) == std::string_view::npos) return {};
   if (const std::size_t at = line.find(" #"); at != std::string_view::npos) {
     if (!has_more_cells(line, at + 1)) line = trim(line.substr(0, at));
@@ -93,59 +75,118 @@ std::string_view without_comment(std::string_view whole) {
                                                    : std::string_view(whole.begin(), line.end());
 }
 
-// A package's own name may hold anything too, so a whole line also counts if an item has that name.
-Result<std::vector<Advisory::Entry>> entries_in(const std::string& line, const ItemNames& names,
-                                                Advisory& advisory, bool begins_block) {
-  if (is_one_mark(names, line)) return std::vector{Advisory::Entry{line}};
-  auto entries = advisory.read(with_plain_spaces(line), begins_block);
-  if (!names.has_package_called(line)) return entries;
-  if (!entries) return std::vector{Advisory::Entry{line}};
-  entries->push_back({line});
-  return entries;
+Result<Bytes> list_text(const std::string& path) {
+  std::uint64_t room = kMaxListBytes;
+  auto text = read_input(path, room);
+  const std::string_view all = text ? trim(*text) : "";
+  // Markdown may begin with a bracket too.
+  if (all.starts_with('{') ||
+      (all.starts_with('[') && trim(all.substr(1)).find_first_of("\"{[") == 0)) {
+    return bad_input(path + " is JSON: a list has one name, purl, or name and version a line");
+  }
+  return text;
 }
 
-std::uint64_t bytes_of(const std::vector<Advisory::Entry>& entries,
-                       const std::vector<std::string>& mentions) {
-  std::uint64_t bytes = 0;
-  for (const Advisory::Entry& entry : entries) bytes += entry.name.size();
-  for (const std::string& name : mentions) bytes += name.size();
-  return bytes;
+// Returns a short, printable piece of the line around the offset.
+std::string excerpt_of(std::string_view line, std::size_t offset) {
+  const std::size_t begin = offset - std::min(offset, kExcerptBytes / 2);
+  std::string text(line.substr(begin, kExcerptBytes));
+  std::ranges::replace(text, '\t', ' ');
+  return (begin > 0 ? "…" : "") + clean_name(text) + (begin + text.size() < line.size() ? "…" : "");
 }
+
+// Turns the lines of one list into marks.
+struct ListMarker {
+  const ItemNames& names;
+  Bad& bad;
+  std::uint64_t work = 0;
+  std::set<std::string> done = {};
+  Advisory advisory = {};
+
+  bool may_look_up(std::string_view name) {
+    work += name.size() + work_of_lookup(names.packages().count_alike(split_version(name).name));
+    return work <= kMaxListWork;
+  }
+
+  // Returns whether it added marks.
+  bool mark(const std::string& name, bool is_guess) {
+    if (!may_look_up(name) || done.contains(name)) return false;
+    const std::vector<Mark> found = names.marks_if_there(name);
+    if (found.empty() && is_guess) return false;
+    if (bad.listed++ == 0) bad.first_listed = clean_name(name);
+    done.insert(name);
+    if (found.empty()) bad.absent.push_back({clean_name(name), names.versions_of(name)});
+    if (!found.empty()) note_near_matches(names, name, bad);
+    bad.marks.insert(bad.marks.end(), found.begin(), found.end());
+    return !found.empty();
+  }
+
+  void mark_entry(const AdvisoryEntry& entry) {
+    const std::string name = entry.package.substr(0, 2 * kMaxNameBytes);
+    if (entry.has_range() || entry.is_bare()) {
+      if (!mark(name, entry.is_guess) || entry.is_bare()) return;
+      return process::remark("{}: a range counts as all its versions\n", clean_name(name));
+    }
+    const std::string prefix = name + (parse_purl(name) ? "@" : "=");
+    for (const std::string& version : entry.versions) mark(prefix + version, entry.is_guess);
+    for (const std::size_t i : entry.pairs) {
+      if (!may_look_up(name)) return;
+      const auto inner =
+          names.packages().versions_between(name, entry.versions[i], entry.versions[i + 1]);
+      for (const std::string& version : inner) mark(prefix + version, true);
+    }
+  }
+
+  // The names of clients and updates may hold anything, and so may a package's own name.
+  void mark_line(std::size_t number, std::string whole, const std::string& text,
+                 bool begins_block) {
+    const bool is_plain = !names.are_of_packages() || text.starts_with("client:");
+    AdvisoryLine read;
+    if (is_plain || text.starts_with("corrupt:") || text.starts_with("cleared:")) {
+      if (!text.empty()) mark(text, false);
+      if (!names.are_of_packages()) return;
+      const std::size_t skipped = is_plain ? text.size() : text.find(':') + 1;
+      whole.erase(0, skipped);
+      read.entries.emplace_back(text.substr(skipped));
+    } else {
+      read = advisory.read(with_plain_spaces(text), begins_block);
+      if (!text.empty() && names.packages().has_name(text)) {
+        read.entries.emplace_back("name").package = text;
+        read.is_understood = true;
+      }
+      for (const AdvisoryEntry& entry : read.entries) mark_entry(entry);
+    }
+    if (!read.is_understood && bad.unread_count++ < kMostUnreadLines)
+      bad.unread.push_back({number, excerpt_of(whole, 0)});
+    for (const auto& [item, mention] : find_mentions(with_plain_spaces(whole), read, names, work)) {
+      const Bad::Near near{mention.name, fmt::format("line {} says more than was understood: {}",
+                                                     number, excerpt_of(whole, mention.offset))};
+      if (bad.near.try_emplace(item, near).second) bad.marks.push_back(names.doubt_about(item));
+    }
+  }
+};
 
 Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
-  const auto lines = read_list(path);
-  if (!lines) return lines.error();
-  Advisory advisory;
-  std::set<std::string> done;
-  std::set<std::string> mentioned;
-  std::size_t previous = 0;
-  std::uint64_t entry_bytes = 0;
-  for (const auto& [number, line] : *lines) {
-    const bool begins_block = number > std::exchange(previous, number) + 1;
-    const auto entries = entries_in(line, names, advisory, begins_block);
-    if (!entries) {
-      return bad_input(fmt::format("{}, line {}: {}", path, number, entries.error().message));
-    }
-    std::vector<std::string> mentions = advisory.mentions(with_plain_spaces(line));
-    entry_bytes += bytes_of(*entries, mentions);
-    if (entry_bytes > kMaxEntryBytes) {
-      return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
-    }
-    for (const Advisory::Entry& entry : *entries) {
-      if (!done.insert(entry.name).second) continue;
-      if (done.size() == 1) bad.first_listed = clean_name(entry.name);
-      mark_entry(names, entry, bad);
-    }
-    std::erase_if(mentions,
-                  [&](const std::string& name) { return !mentioned.insert(name).second; });
-    for (const std::string& name : mentions) mark_mention(names, name, number, bad);
+  const auto list = list_text(path);
+  if (!list) return list.error();
+  ListMarker marker{names, bad};
+  std::size_t number = 0;
+  bool begins_block = false;
+  for (std::string_view rest = *list; !rest.empty() && marker.work <= kMaxListWork;) {
+    const std::string_view whole = take_until(rest, '\n');
+    const std::string text(without_comment(whole));
+    marker.mark_line(++number, std::string(trim(whole)), text,
+                     std::exchange(begins_block, text.empty()));
   }
-  if (done.empty()) return bad_input(path + " lists nothing");
-  bad.listed = done.size();
-  bad.reading = names.are_of_packages() ? advisory.reading() : "one mark a line";
+  if (marker.work > kMaxListWork)
+    return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
+  if (bad.listed + bad.unread_count + bad.near.size() == 0)
+    return bad_input(path + " lists nothing");
+  const auto& columns = marker.advisory.columns;
+  bad.reading = columns ? columns->describe() : "names, each with the versions that follow it";
+  if (!names.are_of_packages()) bad.reading = "one mark a line";
   // Those first of which other versions are there.
-  std::stable_partition(bad.absent.begin(), bad.absent.end(),
-                        [](const Bad::Absent& one) { return !one.versions.empty(); });
+  std::ranges::stable_partition(bad.absent, [](const auto& one) { return !one.versions.empty(); });
   return {};
 }
 
@@ -159,20 +200,13 @@ void add_bad_options(process::Verb verb, BadFlags& flags) {
       .not_empty();
 }
 
-Result<std::vector<ListLine>> read_list(const std::string& path) {
-  std::uint64_t room = kMaxListBytes;
-  const auto text = read_input(path, room);
-  if (!text) return text.error();
-  if (trim(*text).starts_with('{') || trim(*text).starts_with('[')) {
-    return bad_input(path + " is JSON: a list has one name, purl, or name and version a line");
-  }
-  std::vector<ListLine> lines;
-  std::size_t number = 0;
-  for (std::string_view rest = *text; !rest.empty();) {
+Result<std::vector<std::string>> read_list(const std::string& path) {
+  const auto list = list_text(path);
+  if (!list) return list.error();
+  std::vector<std::string> lines;
+  for (std::string_view rest = *list; !rest.empty();) {
     const std::string_view line = without_comment(take_until(rest, '\n'));
-    ++number;
-    if (line.empty() || line.starts_with("sep=")) continue;
-    lines.push_back({number, std::string(line)});
+    if (!line.empty()) lines.emplace_back(line);
   }
   if (lines.empty()) return bad_input(path + " lists nothing");
   return lines;

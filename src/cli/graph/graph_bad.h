@@ -37,23 +37,25 @@ struct Bad {
     std::string reason;
   };
 
+  struct Unread {
+    std::size_t line = 0;  // from 1
+    std::string text;
+  };
+
   std::vector<accountability::Mark> marks;
   std::map<accountability::ItemIndex, Near> near;
   std::size_t listed = 0;
   std::string first_listed;
-  std::string reading;         // of the list
+  std::string reading;         // of the list; empty without one
   std::vector<Absent> absent;  // of those that are listed
+  std::vector<Unread> unread;  // the first lines that were not understood
+  std::size_t unread_count = 0;
 };
 
 // A name on the command line has to be there; one in the list need not.
 Result<Bad> find_bad(const ItemNames& names, const BadFlags& flags);
 
-struct ListLine {
-  std::size_t number = 0;  // from 1
-  std::string text;
-};
-
 // The lines are trimmed, except for the tabs before a row. Empty ones and comments are left out.
-Result<std::vector<ListLine>> read_list(const std::string& path);
+Result<std::vector<std::string>> read_list(const std::string& path);
 
 }  // namespace steward::cli

@@ -51,8 +51,18 @@ void add_near_matches(const accountability::Catalogue& catalogue,
 }
 
 void print_list(const Bad& bad, std::size_t most) {
-  if (bad.listed == 0) return;
-  fmt::print("the list was read as {}; its first entry is {}\n", bad.reading, bad.first_listed);
+  if (bad.reading.empty()) return;
+  fmt::print("the list was read as {}; {}\n", bad.reading,
+             bad.listed == 0 ? "it has no entry" : "its first entry is " + bad.first_listed);
+  if (bad.unread_count > 0) fmt::print("lines that were not understood: {}\n", bad.unread_count);
+  for (const auto& [line, text] : std::span(bad.unread).first(std::min(most, bad.unread.size()))) {
+    fmt::print("  line {}: {}\n", line, text);
+  }
+  if (most < bad.unread.size()) {
+    print_rest(bad.unread_count, most);
+  } else if (bad.unread.size() < bad.unread_count) {
+    fmt::print("  … and {} more\n", bad.unread_count - bad.unread.size());
+  }
   fmt::print("absent: {} of the {} in the list\n", bad.absent.size(), bad.listed);
   for (const auto& [name, versions] :
        std::span(bad.absent).first(std::min(most, bad.absent.size()))) {
@@ -63,8 +73,15 @@ void print_list(const Bad& bad, std::size_t most) {
 }
 
 void add_list(const Bad& bad, nlohmann::json& answer) {
-  if (bad.listed == 0) return;
-  answer["list"] = {{"read_as", bad.reading}, {"entries", bad.listed}, {"first", bad.first_listed}};
+  if (bad.reading.empty()) return;
+  answer["list"] = {{"read_as", bad.reading},
+                    {"entries", bad.listed},
+                    {"first", bad.first_listed},
+                    {"lines_not_understood", bad.unread_count},
+                    {"not_understood", nlohmann::json::array()}};
+  for (const auto& [line, text] : bad.unread) {
+    answer["list"]["not_understood"].push_back({{"line", line}, {"text", text}});
+  }
   answer["absent"] = nlohmann::json::array();
   for (const auto& [name, versions] : bad.absent) {
     answer["absent"].push_back({{"name", name}, {"there_is", versions}});

@@ -1,5 +1,6 @@
 // The part of an answer of `steward graph` that says how its question was understood: how the list
-// was read, which of its entries are absent, and which items have nearly the name of a bad one.
+// was read, which of its lines were not understood, which of its entries are absent, and which
+// items are possibly affected.
 #pragma once
 
 #include <cstddef>

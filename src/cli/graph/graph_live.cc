@@ -131,10 +131,10 @@ Status check_user(LiveGraph& live, const OperatorOptions& connection, const audi
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());
-  const auto listed = flags.list.empty() ? std::vector<ListLine>() : read_list(flags.list);
+  const auto listed = flags.list.empty() ? std::vector<std::string>() : read_list(flags.list);
   if (!listed) return process::report(listed.error());
   std::vector<std::string> all = flags.what;
-  for (const ListLine& line : *listed) all.push_back(line.text);
+  all.insert(all.end(), listed->begin(), listed->end());
   if (all.empty()) return process::report(bad_input("say what: by its name, or with --list FILE"));
   auto before = (*live)->overview();
   if (!before) return process::report(before.error());

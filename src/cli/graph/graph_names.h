@@ -42,8 +42,8 @@ class ItemNames {
   // The packages that a mark of this text makes doubtful, each with the reason.
   std::vector<accountability::PackageIndex::NearMatch> near_matches(std::string text) const;
 
-  // Whether a package has just this name, whatever it holds.
-  bool has_package_called(const std::string& name) const { return packages().has_name(name); }
+  const accountability::Catalogue& catalogue() const { return catalogue_; }
+  const accountability::PackageIndex& packages() const;
 
   bool are_of_packages() const { return catalogue_.origin == accountability::Origin::kPackages; }
 
@@ -60,7 +60,6 @@ class ItemNames {
   using Items = std::vector<accountability::ItemIndex>;
   using Marks = std::vector<accountability::Mark>;
 
-  const accountability::PackageIndex& packages() const;
   const std::map<std::string, Items>& by_name() const;  // full and base names
   Marks marks_of_packages(const std::string& name, bool with_clients) const;
   Marks marks_of_client(accountability::MarkKind kind, const std::string& text) const;
