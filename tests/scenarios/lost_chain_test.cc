@@ -140,6 +140,31 @@ TEST_F(LostChain, ARemovedServerGetsNoLaterConfigurationAndStillRetires) {
   EXPECT_TRUE(reached("removed server is refused a later configuration"));
 }
 
+TEST_F(LostChain, ACopyFromBeforeStrictRecoveryWaitsForTheSilentSite) {
+  make(test_cluster(3, 1, LocalProtocol::kSingle));
+  start();
+  ASSERT_TRUE(changes(adding_client("first")) && serves(1) && serves(2));
+  const epochs::Chain old_chain = world_->chain();
+  world_->machine({1, 0}).back_up();
+  ASSERT_TRUE(
+      changes([](epochs::Draft& draft, const auto&) { draft.config().strict_recovery = true; }));
+  ASSERT_TRUE(serves(2));
+  world_->inject(CutSite{2, true});
+  ASSERT_TRUE(serves(1) && serves(0));
+  world_->inject(Crash{{1, 0}});
+  world_->inject(CutSite{0, true});
+  world_->checker().site_lost_memory(1);
+  world_->machine({1, 0}).restore();
+  world_->machine({1, 0}).take_chain_file(old_chain);
+  world_->inject(CutSite{2, false});
+  world_->inject(Restart{{1, 0}});
+  world_->run_for(40s);
+  const wire::StatusReply restored = status({1, 0});
+  EXPECT_EQ(restored.epoch(), 2U);
+  ASSERT_EQ(restored.wait().sites_size(), 1);
+  EXPECT_EQ(restored.wait().sites(0), 0U);
+}
+
 TEST_F(LostChain, ASwitchDoesNotDeclareARestoreAgain) {
   make(test_cluster(3, 1, LocalProtocol::kSingle));
   start();

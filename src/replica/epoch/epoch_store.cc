@@ -104,14 +104,17 @@ void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteB
   batch.puts.emplace_back(witnessed_key(epoch), Bytes(change_digest));
 }
 
-Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain) {
+Result<std::set<Bytes>> witnessed_changes(const storage::Store& store) {
   const auto pairs = store.scan(kWitnessedPrefix);
   if (!pairs) return pairs.error();
-  return std::ranges::any_of(*pairs, [&chain](const std::pair<Bytes, Bytes>& pair) {
-    if (pair.first.size() != witnessed_key(0).size()) return false;
-    const std::size_t next = std::size_t{read_u32(pair.first, kWitnessedPrefix.size())} + 1;
-    return next < chain.epochs().size() &&
-           chain.epochs()[next]->link.end().change_digest() == pair.second;
+  std::set<Bytes> changes;
+  for (const auto& [key, digest] : *pairs) changes.insert(digest);
+  return changes;
+}
+
+bool has_link_of(const epochs::Chain& chain, const std::set<Bytes>& changes) {
+  return std::ranges::any_of(chain.epochs(), [&changes](const epochs::EpochPtr& epoch) {
+    return epoch->number > 0 && changes.contains(epoch->link.end().change_digest());
   });
 }
 
@@ -152,8 +155,8 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     if (*epoch > 0 && *epoch + 1 < newest.number) probe<"server skips an epoch">();
     const auto stored = step::layout::load(store);
     if (!stored) return stored.error();
-    const auto has_witnessed = has_witnessed_a_link(store, known);
-    if (!has_witnessed) return has_witnessed.error();
+    const auto witnessed = witnessed_changes(store);
+    if (!witnessed) return witnessed.error();
     step::layout::erase_epoch(batch);
     for (const auto& evidence : renumber_evidence(stored->evidence, known, *epoch, identity)) {
       probe<"evidence outlives its epoch">();
@@ -165,7 +168,7 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     if (self.role != epochs::Role::kTrustedNode) {
       pass_state_on(*stored, newest.initial_state().position(), batch);
     }
-    pass_doubts_on(*stored, *has_witnessed, batch);
+    pass_doubts_on(*stored, has_link_of(known, *witnessed), batch);
     Bytes number;
     append_u32(number, newest.number);
     batch.puts.emplace_back(kEpochKey, std::move(number));

@@ -2,6 +2,8 @@
 // server has it open (docs/protocols/epochs.md).
 #pragma once
 
+#include <set>
+
 #include "epochs/chain.h"
 #include "storage/store.h"
 
@@ -13,7 +15,8 @@ void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBat
 // Notes that the server runs while the change with this digest is pending in `epoch`. If the change
 // comes into force, the store therefore did not begin after the end of that epoch.
 void put_witnessed(std::uint32_t epoch, BytesView change_digest, storage::WriteBatch& batch);
-Result<bool> has_witnessed_a_link(const storage::Store& store, const epochs::Chain& chain);
+Result<std::set<Bytes>> witnessed_changes(const storage::Store& store);  // their digests
+bool has_link_of(const epochs::Chain& chain, const std::set<Bytes>& changes);
 Status forget_witnessed(storage::Store& store);  // in a synced write
 
 // Whether the store has a run on record, and no reason to wait at its start.

@@ -11,20 +11,23 @@ Result<epochs::Chain> StartConditions::enter(storage::Store& store, epochs::Chai
                                              BytesView identity) {
   auto chain = enter_newest_epoch(store, std::move(known), identity);
   if (!chain) return chain;
-  const bool is_strict = chain->current().config.strict_recovery;
+  is_strict_ = chain->current().config.strict_recovery;
   const bool is_first_run = !std::exchange(has_entered_, true);
   has_ended_wait_ = false;
   // A copy from an epoch that is over could end its wait there, among other such copies.
-  if (is_first_run && (is_restored_ || is_strict)) {
+  if (is_first_run && (is_restored_ || is_strict_)) {
     if (Status forgotten = forget_witnessed(store); !forgotten) return forgotten.error();
   }
-  if (is_first_run || !is_strict) return chain;
-  // A server that joins has not started before, but it has witnessed its change.
-  const auto has_witnessed = has_witnessed_a_link(store, *chain);
-  if (!has_witnessed) return has_witnessed.error();
+  auto witnessed = witnessed_changes(store);
+  if (!witnessed) return witnessed.error();
+  if (is_first_run) witnessed_before_ = *witnessed;
+  if (is_first_run || !is_strict_) return chain;
+  // A process that has not waited may run on a copy from an epoch without strict recovery. Only a
+  // change that it has witnessed itself, as a joining server does, shows that its store is current.
+  for (const Bytes& change : witnessed_before_) witnessed->erase(change);
   const auto is_sure = starts_without_doubt(store);
   if (!is_sure) return is_sure.error();
-  has_ended_wait_ = (has_started_ || *has_witnessed) && *is_sure;
+  has_ended_wait_ = (has_started_strictly_ || has_link_of(*chain, *witnessed)) && *is_sure;
   return chain;
 }
 

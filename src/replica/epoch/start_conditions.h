@@ -4,6 +4,8 @@
 // (docs/protocols/state-loss.md#waiting-after-a-start). A plain value.
 #pragma once
 
+#include <set>
+
 #include "epochs/chain.h"
 #include "replica/server.h"
 #include "storage/store.h"
@@ -18,12 +20,18 @@ class StartConditions {
   Result<epochs::Chain> enter(storage::Store& store, epochs::Chain known, BytesView identity);
   void apply_to(Server::Options& options) const;
   // The server's ordering has started, and has recorded in the store why it waits.
-  void on_started() { has_started_ = true; }
+  void on_started() {
+    has_started_ = true;
+    has_started_strictly_ |= is_strict_;
+  }
 
  private:
   bool is_restored_;
   bool has_entered_ = false;
   bool has_started_ = false;
+  bool is_strict_ = false;  // in this run
+  bool has_started_strictly_ = false;
+  std::set<Bytes> witnessed_before_;  // changes that the store had noted when the process began
   bool has_ended_wait_ = false;
 };
 
