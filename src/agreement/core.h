@@ -219,6 +219,9 @@ struct Options {
   // The host may never get the digest of a checkpoint by itself, so a missing one is a reason to
   // ask the peers where they stand.
   bool may_miss_checkpoints = false;
+  // The host skips leaders while at most so many batches are committed. Until each peer has had one
+  // view, those changes do not double the timeout.
+  std::optional<Sequence> skips_leaders_until;
 };
 
 // For status displays and tests.

@@ -145,7 +145,9 @@ void LeaderCore::change_view(View view, Actions& actions) {
   log_.drop_votes();
   std::erase_if(view_changes_, [&](const auto& entry) { return entry.second->body.view() < view; });
   std::erase_if(announced_, [&](const auto& entry) { return entry.second.view < view; });
-  watch_.changing();
+  const bool may_be_skip =
+      view < options_.quorums.peers && log_.committed() <= options_.skips_leaders_until;
+  if (!may_be_skip) watch_.changing();
   wire::ViewChangeRecord record;
   *record.mutable_own() = make_view_change(view, log_, options_);
   add_births(*record.mutable_own());

@@ -103,6 +103,25 @@ TEST(Renumbering, EvidenceFollowsASiteUntilAllItsServersAreReplaced) {
   EXPECT_TRUE(held.empty());
 }
 
+using SkippedLeaders = Reconfiguration;
+
+TEST_F(SkippedLeaders, DoNotSlowTheNextFailoverOfTheirSite) {
+  make(test_cluster(1, 7));
+  start();
+  for (ServerIndex leader = 0; leader < 5; ++leader) {
+    world_->inject(Crash{{0, leader}});
+    ASSERT_TRUE(serves(0));
+    world_->inject(Restart{{0, leader}});
+    world_->run_for(3s);
+  }
+  ASSERT_TRUE(changes(adding_client("first")) && serves(0));
+  ASSERT_EQ(world_->machine({0, 6}).server().status().local_leader(), 5U);
+  world_->inject(Crash{{0, 5}});
+  const Duration crashed_at = world_->now();
+  ASSERT_TRUE(serves(0));
+  EXPECT_LT(world_->now() - crashed_at, 2 * world_->config().timeouts.view_change);
+}
+
 class LeadersAcrossEpochs : public Reconfiguration,
                             public testing::WithParamInterface<NamedCluster> {
  protected:

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "ordering/core_effects.h"
 #include "ordering/counters.h"
+#include "ordering/last_leaders.h"
 #include "ordering/promises.h"
 
 namespace steward::ordering {
@@ -36,6 +37,7 @@ Status SiteAgreement::open(const std::vector<agreement::Record>& log, const Voti
   options.view_change_cap = config.timeouts.view_change_cap;
   options.adapts_lateness = true;
   options.has_terms = has_terms;
+  if (!epoch_.domain.epoch_id.empty()) options.skips_leaders_until = LastLeaders::kMostBatches;
   options.voting = gate.voting();
   options.since = gate.memory_since();
   options.born = gate.births();
