@@ -358,6 +358,10 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   if (!is_client && frame.size() > kMaxOfferBytes) return bad_input("too large for a guest");
   if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
   work.bytes += frame.size();
+  // Anybody can be a guest, so its frame is bounded before it is parsed.
+  if (!is_client && !wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame)) {
+    return bad_input("a request of an unknown client");
+  }
   auto message = read_any<wire::ClientMessage>(frame, "client message");
   if (!message) return message.error();
   // The first field has chosen the frame's queue, but the parser keeps the last one.

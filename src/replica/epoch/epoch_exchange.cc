@@ -161,6 +161,8 @@ void EpochExchange::offer_links(const Bytes& to, std::uint32_t its_epoch) {
 
 // Links verify themselves, so it does not matter who offers them.
 void EpochExchange::take_offer(const wire::EpochRequest& request) {
+  const auto lacks_votes = [](const wire::EpochLink& link) { return link.votes().empty(); };
+  if (std::ranges::any_of(request.links(), lacks_votes)) return;
   wire::EpochReply offer;
   offer.set_first_link(request.first_link());
   *offer.mutable_links() = request.links();
