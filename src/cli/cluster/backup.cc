@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <set>
@@ -255,14 +256,17 @@ class ClusterBackup {
                              *copied)};
   }
 
-  // An update of this backup has been waiting for at least twice the time that is asked for here.
+  // A server that has executed an update of this backup is at work, even if no answer has come.
   bool has_stopped() const {
+    const auto waited =
+        std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun_);
+    const Duration quiet = std::max(waited, kPatienceWithOrdering) - kPatienceWithOrdering / 2;
     const auto own = own_client(flags_.client.connection);
     const Sighting seen = look_at_servers(config_, flags_.client.connection);
-    return own && is_seen_stopped((*own)->chain.current(), seen.statuses, seen.refusing,
-                                  kPatienceWithOrdering / 2);
+    return own && is_seen_stopped((*own)->chain.current(), seen.statuses, seen.refusing, quiet);
   }
 
+  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   const ClusterConfig& config_;
   const BackupFlags& flags_;
   const SiteId named_;
