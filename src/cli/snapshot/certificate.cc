@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/client/witnesses.h"
 #include "wire/signing.h"
@@ -54,7 +55,10 @@ bool rests_on_members(const epochs::Epoch& now, const epochs::Epoch& signed_in,
   std::erase_if(certificate.signatures, [&](const auto& signature) {
     return !now.has_member(signed_in.member(signature.first).key);
   });
-  return has_enough_signers(signed_in.config, certificate);
+  // The cluster may tolerate more Byzantine servers now than it did in that epoch.
+  std::set<Bytes> keys;
+  for (const auto& [id, signature] : certificate.signatures) keys.insert(signed_in.member(id).key);
+  return has_enough_signers(signed_in.config, certificate) && now.includes_correct(keys);
 }
 
 }  // namespace steward::cli

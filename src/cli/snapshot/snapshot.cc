@@ -195,8 +195,9 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
   const epochs::Epoch& newest = known->current();
   if (newest.number > epoch.number && !rests_on_members(newest, epoch, snapshot->certificate)) {
     process::remark(
-        "warning: servers that certify this snapshot have since been removed, and whoever has "
-        "their keys could have made it: trust it only if you know where it has been kept\n");
+        "warning: servers that certify this snapshot have since been removed, or are fewer than "
+        "the cluster now requires, and whoever has their keys could have made it: trust it only if "
+        "you know where it has been kept\n");
   }
   fmt::print(
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
