@@ -10,6 +10,7 @@ set(ci_scenarios
   Amnesia.OneAfterTheOtherForgets
   BadCarriers.ThatLieAreReplacedWithinTheBound
   ByzantineSeeds.ThreeSites
+  ChangeRoute.TheFirstSiteLiesAboutResults
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
