@@ -2,6 +2,8 @@
 // restart. lagging_voter_test.cc has the same within a PBFT site.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -168,11 +170,18 @@ TEST_P(StableCheckpointAfterMerge, ReachesTheServerThatTheSiteNeeds) {
   ASSERT_TRUE(soon([&] { return status({2, 0}).local_stable() >= 4 * 64; }));
   world_->inject(CutSite{2, true});
   ASSERT_TRUE(orders(200));
-  const Sequence missed = world_->checker().agreed();
+  const auto installations = [this] {
+    const wire::StatusReply now = status({2, 0});
+    const auto found =
+        std::ranges::find(now.counters(), "machine.wide state: installed", &wire::Counter::name);
+    return found == now.counters().end() ? 0 : found->value();
+  };
+  const std::uint64_t before = installations();
   world_->inject(CutSite{2, false});
-  ASSERT_TRUE(soon([&] { return server({2, 0}).executed() >= missed; }, 1ms));
+  ASSERT_TRUE(soon([&] { return installations() > before; }, 1ms));
   const Sequence stable = status({2, 0}).local_stable();
   strike<Crash>({{2, 1}});
+  world_->run_for(100ms);  // The installed state becomes durable.
   restart({{2, 0}});
   strike<Restart>({{2, 2}});
   EXPECT_TRUE(soon([&] { return status({2, 2}).local_stable() > stable; }));

@@ -19,6 +19,9 @@ set(ci_scenarios
   Faults.EverythingAtOnceComesBack
   Faults.LeadersThatStopComeBack
   LaggingVoterAfterMerge.*
+  Changes/LeadersAcrossEpochs.*/PbftOverPaxos
+  CrashOnly/StableCheckpointAfterMerge.*
+  LostVoter/StableCheckpointOf.*/PbftOverPbft
   Leaders.NoneIsReplacedWithoutNeed
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Merges.InSpiteOfLyingSources
