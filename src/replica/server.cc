@@ -145,6 +145,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
     if (failure.error.code != ErrorCode::kCorrupt) throw;
     maintenance_.note_failure(failure.range, box_.output().write);
   }
+  (void)execution_.take_orders();  // An earlier run has logged those of the stored snapshot.
   maintenance_.open();
   forks_.open(stored->fork, stored->digests);
   return {};
@@ -428,7 +429,6 @@ step::Output WiredServer::finish_step() {
   snapshots_.store_older(ordering_->oldest_needed_checkpoint());
   snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
   for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
-  memory_->admin_commands = execution_.logged_orders();
   out.executed = execution_.take_executed();
   holder_.finish_step();
   reporter_.finish_step();
@@ -447,6 +447,7 @@ step::Output WiredServer::finish_step() {
 
   // 5. Sealing counts the step as durable if anything above has asked for a sync.
   ordering_->seal_output();
+  memory_->admin_commands = execution_.logged_orders();  // The step can no longer be abandoned.
   return std::exchange(out, {});
 }
 
