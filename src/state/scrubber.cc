@@ -20,7 +20,12 @@ constexpr Duration kWaitForState = 1s;
 
 }  // namespace
 
-void Scrubber::start() { wake_after(kScrubPause); }
+// A server that has missed a change fetches only what differs from its older state, and so may
+// keep holes that the scrub had found in that. It reads the whole new state.
+void Scrubber::start() {
+  if (snapshots_.stores_no_state()) progress_ = {};
+  wake_after(kScrubPause);
+}
 
 void Scrubber::wake_after(Duration delay) {
   box_.set_timer(step::timer_id(step::TimerClass::kScrub), delay);

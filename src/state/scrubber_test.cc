@@ -68,6 +68,14 @@ TEST(Scrubber, CountsNoPassWhileTheServerLacksTheStateOfItsEpoch) {
   EXPECT_EQ(server.timer(step::TimerClass::kScrub), 1s);
 }
 
+TEST(Scrubber, DoesNotPauseInAnEpochWhoseStateTheServerHasToFetch) {
+  ScrubbedServer server({});
+  server.progress.pause = 1000s;
+  server.snapshots.inherit({});
+  server.scrubber.start();
+  EXPECT_FALSE(server.progress.pause.has_value());
+}
+
 TEST(Scrubber, FinishesAPassAlthoughEachStepIsInAnotherEpoch) {
   ScrubbedServer server(testing::StoredTree::disk_with(4000));
   wire::RecordHealth health;
