@@ -256,7 +256,7 @@ class ClusterBackup {
                              *copied)};
   }
 
-  // A server that has executed an update of this backup is at work, even if no answer has come.
+  // A server that has executed one of the later attempts is at work, even if no answer has come.
   bool has_stopped() const {
     const auto waited =
         std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun_);
