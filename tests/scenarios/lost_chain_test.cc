@@ -1,6 +1,7 @@
 // Servers that have lost their chain, servers that must not get it, and what a switch of epochs
 // means for the wait after a start.
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -146,13 +147,21 @@ TEST_F(LostChain, ACopyFromBeforeStrictRecoveryWaitsForTheSilentSite) {
   ASSERT_TRUE(changes(adding_client("first")) && serves(1) && serves(2));
   const epochs::Chain old_chain = world_->chain();
   world_->machine({1, 0}).back_up();
-  ASSERT_TRUE(
-      changes([](epochs::Draft& draft, const auto&) { draft.config().strict_recovery = true; }));
-  ASSERT_TRUE(serves(2));
+  world_->reconfigurer().change(
+      [](epochs::Draft& draft, const auto&) { draft.config().strict_recovery = true; });
+  ASSERT_TRUE(within(
+      30s, [this] { return epoch() == 2; }, 1ms));
+  // Site 2 enters the epoch, but hears no vote of it, so it cannot contradict the copy.
   world_->inject(CutSite{2, true});
-  ASSERT_TRUE(serves(1) && serves(0));
+  wire::ClientMessage offer;
+  offer.mutable_epoch_request()->set_first_link(1);
+  *offer.mutable_epoch_request()->add_links() = world_->chain().current().link;
+  world_->machine({2, 0}).receive_from_client(
+      1'000'000, "anybody", std::make_shared<const Bytes>(offer.SerializeAsString()));
+  ASSERT_TRUE(serves(1) && serves(1) && serves(0));
   world_->inject(Crash{{1, 0}});
   world_->inject(CutSite{0, true});
+  world_->run_for(2s);
   world_->checker().site_lost_memory(1);
   world_->machine({1, 0}).restore();
   world_->machine({1, 0}).take_chain_file(old_chain);

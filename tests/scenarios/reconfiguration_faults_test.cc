@@ -102,7 +102,16 @@ TEST_F(ChangeMeetsFault, AServerThatWasReadmittedInALaterViewVotesInTheFirstView
   ASSERT_FALSE(world_->machine({0, 0}).server().voting());
   ASSERT_TRUE(within(60s, [this] { return world_->machine({0, 0}).server().voting(); }));
   ASSERT_GT(status({0, 0}).local_view(), 0U);
+  // The next epoch returns to the last leader, so server 0 has to lead again.
+  for (const ServerIndex leader : {1U, 2U}) {
+    world_->inject(Crash{{0, leader}});
+    ASSERT_TRUE(serves(0));
+    world_->inject(Restart{{0, leader}});
+    world_->run_for(3s);
+  }
   world_->inject(Crash{{0, 3}});
+  ASSERT_TRUE(serves(0));
+  ASSERT_EQ(status({0, 0}).local_leader(), 0U);
   ASSERT_TRUE(changes(adding_client("later")));
   EXPECT_TRUE(serves(0));
   EXPECT_EQ(status({0, 0}).local_view(), 0U);
