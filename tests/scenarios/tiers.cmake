@@ -5,27 +5,31 @@ set(ci_scenarios
   Accountability.TheGraphSurvivesRestartTransferAndALiar
   Amnesia.ACopyIsNoMajorityWithOneThatWasAway
   Amnesia.ADiskOfTheFirstVersionIsToldFromAnOldCopyOfIt
+  Amnesia.ANewClusterAndOneThatRestartsAsAWholeComeUp
   Amnesia.ANewSiteComesUpThoughADiskIsLostAtOnce
   Amnesia.AServerWithAnOldBackupKnowsIt
   Amnesia.OneAfterTheOtherForgets
   BadCarriers.ThatLieAreReplacedWithinTheBound
   ByzantineSeeds.ThreeSites
   ChangeRoute.TheFirstSiteLiesAboutResults
+  Changes/LeadersAcrossEpochs.*/PbftOverPaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
+  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeader/PaxosOverPbft
+  Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/PaxosOverPbft
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
   Compositions/Terms.LeaveASlowLeaderOnlyItsShareOfTheTime/*
+  CrashOnly/StableCheckpointAfterMerge.*
+  Determinism.OtherSeedsGiveOtherTraces
+  DrawnRot.DamagesRecordsAndMakesServersAbandonSteps
   Evidence.AServerThatWasDownHearsOfItLater
   Faults.EverythingAtOnceComesBack
   Faults.LeadersThatStopComeBack
   LaggingVoterAfterMerge.*
-  Changes/LeadersAcrossEpochs.*/PbftOverPaxos
-  CrashOnly/StableCheckpointAfterMerge.*
-  LostVoter/StableCheckpointOf.*/PbftOverPbft
   Leaders.NoneIsReplacedWithoutNeed
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
+  LostVoter/StableCheckpointOf.*/PbftOverPbft
   Merges.InSpiteOfLyingSources
-  RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
   Merges/PowerLoss.*
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
@@ -33,16 +37,19 @@ set(ci_scenarios
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks
-  TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
   Refresh.AServerThatMissedTheLastRenewalSignsAgain
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
+  RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
   Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars
+  Sizes/OneSite.AFloodFromFarAwayHindersNobody/0
+  Sizes/OneSite.ForgedCertificatesConvinceNobody/0
   Sizes/OneSite.LeadersThatAreAlwaysLateAreReplaced/0
   Sizes/OneSite.MutatedMessagesDoNoHarm/0
   Sizes/OneSite.MuteServersAreDoneWithoutUnderLoad/0
   Stalls.ALeaderThatOrdersNoTimeOutsIsReplaced
   Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
   Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
+  StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
   Steward.ABusySiteIsServedLikeTheOthers
   Steward.ADeadRepresentativeIsReplaced
   Steward.ALeaderSiteThatIsCutOffIsReplacedAndComesBack
@@ -52,6 +59,7 @@ set(ci_scenarios
   Steward.AllComeBackFromTheirDisks
   Steward.TheFormOfThePapersWorks
   StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
+  StewardSeeds.ThreeSitesOfFour
   Swarm.FlatPaxosOf3
   Swarm.FlatPaxosOf5
   Swarm.FlatPbftOf10
@@ -62,6 +70,7 @@ set(ci_scenarios
   ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
   Transfer.AWipedServerBecomesLevelUnderLoad
+  TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
   TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
   TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
   TrustedRecovery.ExecutorsThatLoseAFetchedStateGetANewerOne
@@ -77,6 +86,7 @@ set(ci_scenarios
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPbft
+  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/PaxosOverPaxos
   WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/PaxosOverPbft
   WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
 
