@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -169,16 +168,14 @@ TEST_P(StableCheckpointAfterMerge, ReachesTheServerThatTheSiteNeeds) {
   strike<Crash>({{2, 2}});
   ASSERT_TRUE(soon([&] { return status({2, 0}).local_stable() >= 4 * 64; }));
   world_->inject(CutSite{2, true});
-  ASSERT_TRUE(orders(200));
-  const auto installations = [this] {
-    const wire::StatusReply now = status({2, 0});
-    const auto found =
-        std::ranges::find(now.counters(), "machine.wide state: installed", &wire::Counter::name);
-    return found == now.counters().end() ? 0 : found->value();
+  const auto has_counted = [this](ServerId id, const std::string& name) {
+    const wire::StatusReply now = status(id);
+    return std::ranges::find(now.counters(), name, &wire::Counter::name) != now.counters().end();
   };
-  const std::uint64_t before = installations();
+  ASSERT_TRUE(soon([&] { return has_counted({0, 0}, "machine.link: pruned"); }));
+  ASSERT_TRUE(orders(200));
   world_->inject(CutSite{2, false});
-  ASSERT_TRUE(soon([&] { return installations() > before; }, 1ms));
+  ASSERT_TRUE(soon([&] { return has_counted({2, 0}, "machine.wide state: installed"); }, 1ms));
   const Sequence stable = status({2, 0}).local_stable();
   strike<Crash>({{2, 1}});
   world_->run_for(100ms);  // The installed state becomes durable.
