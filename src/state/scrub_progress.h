@@ -1,11 +1,10 @@
 // Where a server's scrub stands. A process keeps it from one epoch to the next, so that frequent
-// changes of the configuration neither cancel a pass nor begin one early.
+// changes of the configuration do not keep a pass from finishing.
 #pragma once
 
 #include <optional>
 #include <set>
 
-#include "common/time.h"
 #include "records/damage.h"
 #include "state/page_set.h"
 
@@ -14,8 +13,6 @@ namespace steward::state {
 struct ScrubProgress {
   PageKey tree = kRecordsPages;  // the page of the tree that is being read
   std::optional<records::Scrub> scrub;
-  // It is set between two passes, to the part of the interval for which no timer has been set yet.
-  std::optional<Duration> pause;
   bool has_passed = false;            // since the process began, or last abandoned a step
   std::set<records::Range> suspects;  // They have been found, and are not repaired yet.
 };

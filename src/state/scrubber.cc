@@ -1,6 +1,5 @@
 #include "state/scrubber.h"
 
-#include <algorithm>
 #include <cmath>
 
 #include "common/check.h"
@@ -14,8 +13,6 @@ constexpr std::int64_t kScrubStepBytes = 128 << 10;
 constexpr std::int64_t kHurriedStepBytes = 16 << 20;
 // With more suspects it waits for the repair to catch up.
 constexpr std::size_t kMostOpenSuspects = 256;
-// The pause between two passes is counted in such parts, since a new epoch cancels all timers.
-constexpr Duration kLongestTimer = 60s;
 constexpr Duration kWaitForState = 1s;
 
 }  // namespace
@@ -31,18 +28,10 @@ void Scrubber::wake_after(Duration delay) {
   box_.set_timer(step::timer_id(step::TimerClass::kScrub), delay);
 }
 
-void Scrubber::go_on_pausing() {
-  const Duration part = std::min(progress_.pause.value(), kLongestTimer);
-  progress_.pause = progress_.pause.value() - part;
-  wake_after(part);
-}
-
 void Scrubber::on_timer(bool hurry) {
   PageKey& key = progress_.tree;
   std::optional<records::Scrub>& scrub = progress_.scrub;
-  if (progress_.pause > Duration(0)) return go_on_pausing();
   if (snapshots_.stores_no_state()) return wake_after(kWaitForState);
-  progress_.pause.reset();
   records::Forest& forest = snapshots_.forest();
   const PageMap& trees = snapshots_.stored().records;
   const auto tree = trees.lower_bound(key);
@@ -50,9 +39,8 @@ void Scrubber::on_timer(bool hurry) {
     ++passes_;
     key = kRecordsPages;
     scrub.reset();
-    progress_.pause = interval_;
     progress_.has_passed = true;
-    return go_on_pausing();
+    return wake_after(interval_);
   }
   if (std::exchange(key, tree->first) != tree->first || !scrub) scrub.emplace();
   const std::int64_t budget = hurry ? kHurriedStepBytes : kScrubStepBytes;
@@ -76,11 +64,12 @@ void Scrubber::add_to(wire::RecordHealth& health) const {
     }
   }
   health.scrubs = passes_;
-  health.scrub_percent = progress_.pause ? 100 : static_cast<std::uint64_t>(100 * read / all);
+  health.scrub_percent =
+      progress_.scrub || !progress_.has_passed ? static_cast<std::uint64_t>(100 * read / all) : 100;
 }
 
 void Scrubber::check_invariants() const {
-  STEWARD_CHECK(progress_.scrub ? progress_.tree >= kRecordsPages && !progress_.pause
+  STEWARD_CHECK(progress_.scrub ? progress_.tree >= kRecordsPages
                                 : progress_.tree == kRecordsPages);
 }
 

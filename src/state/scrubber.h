@@ -1,5 +1,5 @@
-// Reads all records of the stored snapshot from the disk, at a bounded rate: once when the process
-// starts, and then after each interval (docs/protocols/storage.md#scrubbing-and-repair). What it
+// Reads all records of the stored snapshot from the disk, at a bounded rate: once when the server
+// opens, and then after each interval (docs/protocols/storage.md#scrubbing-and-repair). What it
 // finds becomes the forest's suspects. Not thread-safe.
 #pragma once
 
@@ -27,7 +27,6 @@ class Scrubber {
 
  private:
   void wake_after(Duration delay);
-  void go_on_pausing();
 
   Snapshots& snapshots_;
   const Duration interval_;

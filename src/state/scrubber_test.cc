@@ -68,12 +68,12 @@ TEST(Scrubber, CountsNoPassWhileTheServerLacksTheStateOfItsEpoch) {
   EXPECT_EQ(server.timer(step::TimerClass::kScrub), 1s);
 }
 
-TEST(Scrubber, DoesNotPauseInAnEpochWhoseStateTheServerHasToFetch) {
+TEST(Scrubber, BeginsAgainInAnEpochWhoseStateTheServerHasToFetch) {
   ScrubbedServer server({});
-  server.progress.pause = 1000s;
+  server.progress.scrub.emplace();
   server.snapshots.inherit({});
   server.scrubber.start();
-  EXPECT_FALSE(server.progress.pause.has_value());
+  EXPECT_FALSE(server.progress.scrub.has_value());
 }
 
 TEST(Scrubber, FinishesAPassAlthoughEachStepIsInAnotherEpoch) {
@@ -88,17 +88,16 @@ TEST(Scrubber, FinishesAPassAlthoughEachStepIsInAnotherEpoch) {
   EXPECT_EQ(health.scrubs, 1U);
 }
 
-TEST(Scrubber, WaitsOnlyForTheRestOfTheIntervalInANewEpoch) {
-  ScrubbedServer server(testing::StoredTree::disk_with(100));
-  Scrubber first(server.snapshots, 90s, server.progress, server.box);
-  while (!first.has_finished()) first.on_timer(true);
-  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 60s);
-  server.scrubber.start();
-  server.scrubber.on_timer(false);
-  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 30s);
-  EXPECT_EQ(server.health().scrub_percent, 100U);
-  server.scrubber.on_timer(false);
+TEST(Scrubber, BeginsAPassInANewEpochUnlessOneIsUnderWay) {
+  ScrubbedServer server(testing::StoredTree::disk_with(4000));
+  server.finish_pass(true);
+  Scrubber next(server.snapshots, 60s, server.progress, server.box);
+  next.start();
   EXPECT_LT(server.timer(step::TimerClass::kScrub).value(), 1s);
+  next.on_timer(false);
+  wire::RecordHealth health;
+  next.add_to(health);
+  EXPECT_LT(health.scrub_percent, 50U);
 }
 
 }  // namespace
