@@ -166,7 +166,7 @@ TEST_P(StableCheckpointAfterMerge, ReachesTheServerThatTheSiteNeeds) {
   world_->start_clients();
   world_->run_for(500ms);
   strike<Crash>({{2, 2}});
-  ASSERT_TRUE(soon([&] { return status({2, 0}).local_stable() >= 4 * 64; }));
+  ASSERT_TRUE(soon([&] { return status({2, 0}).local_stable() >= Sequence{4} * 64; }));
   world_->inject(CutSite{2, true});
   const auto has_counted = [this](ServerId id, const std::string& name) {
     const wire::StatusReply now = status(id);

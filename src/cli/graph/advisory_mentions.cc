@@ -83,7 +83,9 @@ struct MentionSearch {
   void look_up(std::string_view name, bool needs_version) {
     if (name.empty() || name.size() > kMaxNameBytes || settled.contains(name)) return;
     const std::size_t alike = names.packages().count_alike(name);
-    if (alike == 0 || (work += work_of_lookup(alike)) > kMaxListWork) return;
+    if (alike == 0) return;
+    work += work_of_lookup(alike);
+    if (work > kMaxListWork) return;
     std::vector<ItemIndex> items = names.packages().versions_of(name);
     const std::size_t sure = needs_version ? 0 : items.size();
     for (const auto& near : names.packages().find_near(name)) items.push_back(near.item);
@@ -144,7 +146,9 @@ std::map<ItemIndex, Mention> find_mentions(std::string_view line, const Advisory
       const auto name = stripped(split_version({words[i].begin(), words[j].end()}).name, ".:");
       const bool is_token =
           name == stripped(name) && name.find_first_not_of(kTokenBytes) == kNowhere;
-      if (is_token || (work += names.packages().count_alike(name)) > kMaxListWork) continue;
+      if (is_token) continue;
+      work += names.packages().count_alike(name);
+      if (work > kMaxListWork) continue;
       if (names.packages().has_name(name)) search.look_up(name, false);
     }
   }

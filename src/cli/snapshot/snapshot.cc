@@ -106,7 +106,7 @@ class SnapshotCopy {
   Status run(const std::string& directory) {
     const std::string site = own_.config().sites[options_.site].name;
     while (true) {
-      const Status copied = attempt(epochs::find_site(own_.config(), site).value_or(0));
+      Status copied = attempt(epochs::find_site(own_.config(), site).value_or(0));
       if (copied) return finish(directory);
       const std::uint32_t before = own_.chain.current().number;
       (void)own_.files.extend(own_.chain);  // All members that it knows may have retired.
