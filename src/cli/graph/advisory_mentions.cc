@@ -121,6 +121,22 @@ struct MentionSearch {
   }
 };
 
+// A name may also have spaces, or other bytes that a token lacks.
+void look_up_phrases(std::string_view line, MentionSearch& search) {
+  const std::vector<std::string_view> words = parts_of(line, " \t,;|\"'`()[]*#");
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    for (std::size_t j = i; j < std::min(words.size(), i + kMostWordsOfPhrase); ++j) {
+      const auto name = stripped(split_version({words[i].begin(), words[j].end()}).name, ".:");
+      const bool is_token =
+          name == stripped(name) && name.find_first_not_of(kTokenBytes) == kNowhere;
+      if (is_token) continue;
+      search.work += search.names.packages().count_alike(name);
+      if (search.work > kMaxListWork) continue;
+      if (search.names.packages().has_name(name)) search.look_up(name, false);
+    }
+  }
+}
+
 }  // namespace
 
 std::map<ItemIndex, Mention> find_mentions(std::string_view line, const AdvisoryLine& read,
@@ -139,19 +155,7 @@ std::map<ItemIndex, Mention> find_mentions(std::string_view line, const Advisory
     search.look_up_token(token);
   }
   search.offset = 0;
-  // A name may also have spaces, or other bytes that a token lacks.
-  const std::vector<std::string_view> words = parts_of(line, " \t,;|\"'`()[]*#");
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    for (std::size_t j = i; j < std::min(words.size(), i + kMostWordsOfPhrase); ++j) {
-      const auto name = stripped(split_version({words[i].begin(), words[j].end()}).name, ".:");
-      const bool is_token =
-          name == stripped(name) && name.find_first_not_of(kTokenBytes) == kNowhere;
-      if (is_token) continue;
-      work += names.packages().count_alike(name);
-      if (work > kMaxListWork) continue;
-      if (names.packages().has_name(name)) search.look_up(name, false);
-    }
-  }
+  look_up_phrases(line, search);
   for (const std::string_view package : search.listed) search.look_up(package, false);
   search.look_up(read.continues, true);
   return std::move(search.found);
