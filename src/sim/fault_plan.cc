@@ -257,7 +257,8 @@ class Planner {
     const Duration apart = toss(random_) ? Duration(0) : random_.between(1ms, 500ms);
     for (const ServerId& server : all_) {
       const Duration from = std::min(at + random_.between(Duration(0), apart), duration_);
-      const Duration until = std::min(over + random_.between(Duration(0), apart), duration_);
+      const Duration until =
+          std::clamp(over + random_.between(Duration(0), apart), from, duration_);
       if (kind == 1 || kind == 2) plan_.episodes.push_back({from, until, false, Crash{server}});
       if (kind == 3) plan_.episodes.push_back({from, until, false, Pause{server}});
       if (kind == 4) plan_.episodes.push_back({from, until, false, SlowLinks{server, times}});

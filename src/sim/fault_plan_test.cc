@@ -116,6 +116,15 @@ TEST(FaultPlan, StormsHitAll) {
   EXPECT_GT(all_down, 5U);
 }
 
+// A fault whose end came first would last for the rest of the run, unknown to the checker.
+TEST(FaultPlan, NoFaultEndsBeforeItBegins) {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    for (const Episode& one : make_fault_plan(test_cluster(3, 4), {}, 10s, Random(seed)).episodes) {
+      EXPECT_LE(one.from, one.until) << "seed " << seed << ": " << to_string(one);
+    }
+  }
+}
+
 TEST(FaultPlan, AmbushesAreOneAfterTheOtherAndChangeNoOtherFault) {
   FaultKinds without;
   without.ambushes = false;

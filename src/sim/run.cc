@@ -7,6 +7,7 @@
 #include <ostream>
 #include <set>
 
+#include "common/check.h"
 #include "sim/initial_damage.h"
 #include "sim/liveness.h"
 #include "sim/swarm.h"
@@ -138,6 +139,7 @@ FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options) {
   for (const Episode& episode : drawn.episodes) plan.episodes.push_back(episode);
   for (const Episode& outage : drawn.outages) add_outage(outage, plan);
   std::ranges::stable_sort(plan.episodes, {}, &Episode::from);
+  for (const Episode& episode : plan.episodes) STEWARD_CHECK(episode.from <= episode.until);
   return plan;
 }
 
