@@ -161,8 +161,10 @@ Machine* World::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
   return nullptr;
 }
 
-// As runtime::ServerHost does after each attempt to connect that is refused.
+// As runtime::ServerHost does after each attempt to connect that is refused. A Byzantine executor
+// also sends to other sites, which no host dials, so no host asks them on its behalf.
 void World::on_refused(Machine& sender, const Machine& by) {
+  if (sender.is_corrupt() && !sender.member().is_linked_with(by.member())) return;
   Duration& next = next_dial_[{sender.key(), by.key()}];
   if (!sender.running() || sender.epoch() == 0 || events_.now() < next) return;
   next = events_.now() + kDialPause;
