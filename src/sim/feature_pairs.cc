@@ -43,6 +43,11 @@ bool has_large_values(const RunFacts& run) {
   return run.drawn.world.workload.payload_bytes >= 4 << 10;
 }
 
+// The checker also distrusts the correct servers of a first site that is rebuilt without its chain.
+bool has_attacking_server(const RunFacts& run) {
+  return run.report.has_lying_server && !run.report.byzantine.empty();
+}
+
 struct PairedFeature {
   std::string name;
   FeatureTest is_in;
@@ -67,7 +72,7 @@ std::vector<PairedFeature> paired_features() {
       {"large values", has_large_values},
       {"expired sessions", reached_probe("session expired")},
       {"bad client", [](const RunFacts& run) { return run.drawn.world.bad_clients > 0; }},
-      {"Byzantine server", [](const RunFacts& run) { return run.report.has_lying_server; }},
+      {"Byzantine server", has_attacking_server},
       {"Byzantine first site", [](const RunFacts& run) { return run.report.first_site_lies; }},
       {"cut-off first site", drew_mechanism("the first site is cut off")},
       {"long outage", drew_mechanism("a long outage")},
