@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
 #include "sim/liveness.h"
 
 namespace steward::sim {
@@ -114,6 +115,7 @@ bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bou
   const Duration begun = world.now();
   world.start_clients();
   if (const auto down = lose_voter(world, roles, bound)) {
+    probe<"peer is lost just before its checkpoint vote">();
     const Duration allowed = progress_bound(world.config(), world.now() - begun);
     const Demand demand{kLoadAfterReturn, allowed, allowed, std::nullopt, true};
     if (!demand_progress(world, *down, demand)) return false;
