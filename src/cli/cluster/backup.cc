@@ -256,11 +256,10 @@ class ClusterBackup {
                              *copied)};
   }
 
-  // A server that has executed one of the later attempts is at work, even if no answer has come.
   bool has_stopped() const {
     const auto waited =
         std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun_);
-    const Duration quiet = std::max(waited, kPatienceWithOrdering) - kPatienceWithOrdering / 2;
+    const Duration quiet = quiet_after_attempts(waited, kPatienceWithOrdering);
     const auto own = own_client(flags_.client.connection);
     const Sighting seen = look_at_servers(config_, flags_.client.connection);
     return own && is_seen_stopped((*own)->chain.current(), seen.statuses, seen.refusing, quiet);

@@ -1,5 +1,6 @@
 #include "cli/cluster/stopped_cluster.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace steward::cli {
@@ -20,6 +21,10 @@ bool is_seen_stopped(const epochs::Epoch& epoch, const Statuses& statuses,
     if (!stopped.contains(member.id)) may_work.insert(member.key);
   }
   return !epoch.is_quorum(may_work);
+}
+
+Duration quiet_after_attempts(Duration waited, Duration patience) {
+  return std::max(waited, patience) - patience / 2;
 }
 
 }  // namespace steward::cli

@@ -15,4 +15,9 @@ namespace steward::cli {
 bool is_seen_stopped(const epochs::Epoch& epoch, const Statuses& statuses,
                      const std::set<ServerId>& refusing, Duration quiet);
 
+// The `quiet` for a command that has tried for `waited` to have an update executed, and has given
+// each attempt `patience`. It reaches back to the middle of the first attempt, so a server that has
+// executed a later one is at work, even if no answer has come.
+Duration quiet_after_attempts(Duration waited, Duration patience);
+
 }  // namespace steward::cli

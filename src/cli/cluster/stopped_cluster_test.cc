@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
 #include "epochs/testing/changing_cluster.h"
 
 namespace steward::cli {
@@ -38,6 +40,23 @@ TEST_F(StoppedCluster, ARefusedConnectionCountsUnlessAnotherServerHearsThatServe
   peer.set_connected(true);
   peer.set_hears(true);
   EXPECT_FALSE(is_stopped({{1, 0}, {1, 1}}));
+}
+
+// Three attempts of 20 s each have got no answer.
+TEST_F(StoppedCluster, AnAttemptThatWasExecutedButNotAnsweredShowsThatItWorks) {
+  const auto is_stopped_if_idle_for = [this](Duration idle) {
+    for (const epochs::Member& member : cluster_.now().members()) {
+      statuses_[member.id].set_idle_us(static_cast<std::uint64_t>(idle.count()));
+    }
+    return is_seen_stopped(cluster_.now(), statuses_, {}, quiet_after_attempts(60s, 20s));
+  };
+  EXPECT_FALSE(is_stopped_if_idle_for(19s));  // It has executed the third attempt.
+  EXPECT_FALSE(is_stopped_if_idle_for(39s));  // It has executed the second.
+  EXPECT_TRUE(is_stopped_if_idle_for(59s));   // It stopped as the command began.
+}
+
+TEST_F(StoppedCluster, AttemptsThatFailAtOnceDoNotMakeABusyClusterLookStopped) {
+  EXPECT_EQ(quiet_after_attempts(1s, 20s), 10s);
 }
 
 }  // namespace

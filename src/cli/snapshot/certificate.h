@@ -29,7 +29,8 @@ bool is_signed_by(const ClusterConfig& config, const crypto::KeyDirectory& keys,
 // the verifier's own chain of the same cluster.
 std::optional<std::string> why_outside_epoch(const epochs::Chain& known,
                                              const epochs::Chain& signed_in, Sequence sequence);
-// Whether the signers that are still members in `now` would have been enough in `signed_in`.
+// Whether the signers that are still members in `now` would have been enough in `signed_in`, and
+// include a correct server under the fault bounds of `now`.
 bool rests_on_members(const epochs::Epoch& now, const epochs::Epoch& signed_in,
                       SnapshotCertificate certificate);
 

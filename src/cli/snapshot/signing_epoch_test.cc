@@ -40,5 +40,18 @@ TEST_F(SigningEpoch, RemovedSignersDoNotCountAsMembers) {
   EXPECT_TRUE(rests_on_members(cluster_.now(), first_.current(), certificate));
 }
 
+TEST_F(SigningEpoch, SignersMustBeEnoughForTheFaultsThatAreToleratedNow) {
+  epochs::Draft draft(cluster_.now());
+  for (int i = 0; i < 3; ++i) draft.add_server(0, cluster_.new_key(), cluster_.new_address());
+  draft.config().sites[0].faults = 2;
+  ASSERT_TRUE(cluster_.bring_into_force(draft.finish(epochs::ChangingCluster::site_key).value()));
+  SnapshotCertificate certificate;
+  certificate.signatures[{0, 0}] = certificate.signatures[{0, 1}] = "signature";
+  ASSERT_TRUE(has_enough_signers(first_.current().config, certificate));
+  EXPECT_FALSE(rests_on_members(cluster_.now(), first_.current(), certificate));
+  certificate.signatures[{0, 2}] = "signature";
+  EXPECT_TRUE(rests_on_members(cluster_.now(), first_.current(), certificate));
+}
+
 }  // namespace
 }  // namespace steward::cli
