@@ -13,7 +13,7 @@ add_library(steward_verbs OBJECT
   keys/keys_new.cc keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc
   keys/keys_verify.cc main.cc out_file.cc reconfigure/change.cc reconfigure/change_run.cc
   reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/new_keys.cc
-  reconfigure/show.cc
+  reconfigure/key_backups.cc reconfigure/show.cc
   snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
@@ -56,6 +56,7 @@ steward_test(cli
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
     cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc
+    reconfigure/key_backups.cc reconfigure/key_backups_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)
 if(STEWARD_TESTS)

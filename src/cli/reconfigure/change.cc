@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
+#include "cli/reconfigure/key_backups.h"
 #include "config/settings.h"
 #include "epochs/link_version.h"
 #include "epochs/safety.h"
@@ -37,6 +39,11 @@ class ChangeReport {
   void add_instruction(const std::string& instruction) {
     json_["instructions"].push_back(instruction);
     say(instruction);
+  }
+  void list_updated(const std::vector<std::string>& folders) {
+    if (folders.empty()) return;
+    json_["updated_key_folders"] = folders;
+    say(fmt::format("These key folders now contain the chain:\n  {}", fmt::join(folders, "\n  ")));
   }
   int end(const char* state, const std::string& sentence) {
     json_["state"] = state;
@@ -182,11 +189,43 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   return proposal;
 }
 
+// The chain has the link to the epoch `number` only once the members have ended the one before.
+void update_key_folders(const ChangeFlags& flags, const ChangeRun& run, std::uint32_t number,
+                        ChangeReport& report) {
+  const epochs::Chain& chain = run.chain();
+  if (chain.current().number < number) {
+    if (flags.key_backups.empty()) return;
+    process::remark(
+        "warning: the backups lack this change: give --key-backup to the command that completes "
+        "it, or copy the chain file into them afterwards\n");
+    return;
+  }
+  const process::ChainFiles& own = run.own().files;
+  const bool has_grown = has_grown_from_one_site(chain, number);
+  std::optional<std::string> ceremony;
+  if (has_grown && own.key_folder != flags.connection.keys) ceremony = flags.connection.keys;
+  const UpdatedFolders updated = update_key_backups(flags.key_backups, ceremony, chain);
+  report.list_updated(updated.folders);
+  for (const std::string& error : updated.errors) {
+    report.add_instruction(
+        fmt::format("Copy {} as cluster.chain by hand where this failed: {}", own.path(), error));
+  }
+  if (!has_grown) return;
+  report.add_instruction(fmt::format(
+      "Copy {} as cluster.chain into every {}backup of a key folder of site {}.\n"
+      "  Servers that are rebuilt from key folders without it start as an empty cluster of their\n"
+      "  own, and lose the writes that they accept until another member reaches them.",
+      own.path(), updated.folders.empty() ? "" : "other ",
+      chain.epochs()[number - 1]->config.sites.front().name));
+}
+
 int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, ChangeReport& report) {
   const auto page = run.propose(std::move(change));
   if (!page) return report.fail(page.error());
   const auto proposal = run.chain().read(page->pending());
   if (!proposal) return report.fail(proposal.error());
+  const std::uint32_t number = proposal->next->number;
+  if (!proposal->is_approved || flags.no_wait) update_key_folders(flags, run, number, report);
   if (!proposal->is_approved) {
     return report.end(
         "pending", fmt::format("{} of {} operators have approved the change. The next one runs "
@@ -201,12 +240,10 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
   std::optional<ChangeRun::Clock::time_point> deadline;
   if (flags.timeout_s > 0)
     deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
-  if (Status done = run.bring_into_force(*proposal, deadline); !done)
-    return report.fail(done.error());
-  const auto instruction =
-      instruction_after_growth(run.chain(), proposal->next->number, run.own().files.path());
-  if (instruction) report.add_instruction(*instruction);
-  return report.end("in force", fmt::format("Epoch {} is in force.", proposal->next->number));
+  const Status done = run.bring_into_force(*proposal, deadline);
+  update_key_folders(flags, run, number, report);  // The epoch may have begun despite an error.
+  if (!done) return report.fail(done.error());
+  return report.end("in force", fmt::format("Epoch {} is in force.", number));
 }
 
 void explain_new_keys(const ChangeRun& run, const epochs::Proposal& proposal) {
@@ -318,7 +355,9 @@ template <class Command>
 int with_cluster(const ChangeFlags& flags, const Command& command) {
   ChangeReport report(flags.json);
   const auto run = ChangeRun::open(flags.connection, flags.via);
-  return run ? command(flags, **run, report) : report.fail(run.error());
+  if (!run) return report.fail(run.error());
+  const Status usable = check_key_backups(flags.key_backups, (*run)->chain());
+  return usable ? command(flags, **run, report) : report.fail(usable.error());
 }
 
 }  // namespace
@@ -352,6 +391,10 @@ void add_waiting_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_option("--timeout", flags.timeout_s,
                   "Stop waiting after this many seconds, with exit code 5. By default\n"
                   "the command waits until the change is in force");
+  verb.add_option("--key-backup", flags.key_backups,
+                  "Save the new chain file in all key folders in or below this directory.\n"
+                  "If you keep copies of key folders, give it when a cluster of one site\n"
+                  "grows: without the chain, that site is rebuilt as an empty cluster");
 }
 
 void add_change_options(process::Verb verb, ChangeFlags& flags) {

@@ -59,19 +59,6 @@ Status make_key_folder(const std::string& folder, const std::string& keys) {
                                 crypto::kPublicFileMode);
 }
 
-std::optional<std::string> instruction_after_growth(const epochs::Chain& chain,
-                                                    std::uint32_t number,
-                                                    const std::string& chain_file) {
-  const epochs::Epoch& before = *chain.epochs().at(number - 1);
-  const bool has_grown = chain.epochs().at(number)->members().size() > before.members().size();
-  if (before.config.sites.size() > 1 || !has_grown) return std::nullopt;
-  return fmt::format(
-      "Copy {} as cluster.chain into every backup of a key folder of site {}.\n"
-      "  Servers that are rebuilt from key folders without it start as an empty cluster of their\n"
-      "  own, and lose the writes that they accept until another member reaches them.",
-      chain_file, before.config.sites.front().name);
-}
-
 Result<Bytes> NewKeys::identity() {
   if (!has_unused_keys()) {
     return made_.emplace_back(crypto::Ed25519Signer::generate())->public_key();

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,12 +46,6 @@ class NewKeys {
   std::vector<std::unique_ptr<crypto::Ed25519Signer>> made_;
   std::vector<crypto::SiteKeyDeal> deals_;
 };
-
-// What the operator has to do once a cluster of one site has grown into the epoch `number`. Nullopt
-// after any other change. `chain_file` holds the chain up to that epoch.
-std::optional<std::string> instruction_after_growth(const epochs::Chain& chain,
-                                                    std::uint32_t number,
-                                                    const std::string& chain_file);
 
 // Creates `folder`, with a copy of the cluster.pub in `keys`.
 Status make_key_folder(const std::string& folder, const std::string& keys);
