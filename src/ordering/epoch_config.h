@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "common/time.h"
 #include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 #include "wire/signing.h"
@@ -16,6 +17,8 @@ struct EpochConfig {
   std::shared_ptr<const crypto::KeyDirectory> keys;
   wire::Domain domain;
   std::uint64_t nonce = 0;  // drawn for this incarnation
+  // How much of `refresh_interval` has passed. The process keeps it from one epoch to the next.
+  std::shared_ptr<Duration> since_renewal = std::make_shared<Duration>(0);
 
   const SiteConfig& site() const { return cluster.sites[self.site]; }
   const crypto::SitePublicKeyPtr& site_key() const { return keys->sites[self.site].site; }

@@ -19,6 +19,7 @@
 #include "process/own_server.h"
 #include "process/store_kind.h"
 #include "replica/epoch/start_conditions.h"
+#include "replica/process_memory.h"
 #include "runtime/server_host.h"
 #include "runtime/store_claim.h"
 #include "steward/cluster_config.h"
@@ -351,6 +352,7 @@ class Process {
     role_.equip(*options);
     options->store = std::move(*store);
     options->folder = flags_.data;
+    options->memory = memory_;
     options->measurements = measurements_;
     options->start_conditions = &start_conditions_;
     options->on_fatal = [this](const Error& error) {
@@ -371,6 +373,8 @@ class Process {
   const ServerFlags& flags_;
   const Role& role_;
   const crypto::Unlock unlock_;
+  const std::shared_ptr<replica::ProcessMemory> memory_ =
+      std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
       std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
   replica::StartConditions start_conditions_{flags_.restored};

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "replica/process_memory.h"
 #include "service/audit/audited_service.h"
 #include "service/kv/kv_store.h"
 
@@ -30,9 +29,7 @@ std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
 }
 
 int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
-  const auto memory = std::make_shared<replica::ProcessMemory>();
-  const auto equip = [&wrap, &memory](runtime::ServerHostOptions& options) {
-    options.memory = memory;
+  const auto equip = [&wrap](runtime::ServerHostOptions& options) {
     options.open_server = replica::Server::open;
     options.state_machine = make_service(options.config, *options.directory);
     if (wrap) options.state_machine = wrap(std::move(options.state_machine));

@@ -4,13 +4,20 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
-#include "state/scrub_progress.h"
+#include "common/time.h"
+
+namespace steward::state {
+struct ScrubProgress;
+}
 
 namespace steward::replica {
 
 struct ProcessMemory {
-  state::ScrubProgress scrub;
+  std::shared_ptr<state::ScrubProgress>
+      scrub;                         // A trusted node has no records, and leaves it null.
+  Duration since_renewal{0};         // of the site's key shares (ordering/composed/timeout_votes.h)
   std::uint64_t admin_commands = 0;  // So many of the cluster's are in the process's log.
 };
 

@@ -105,12 +105,18 @@ class WiredServer final : public Server {
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
 };
 
+state::ScrubProgress& scrub_of(ProcessMemory& memory) {
+  if (!memory.scrub) memory.scrub = std::make_shared<state::ScrubProgress>();
+  return *memory.scrub;
+}
+
 WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
     : epoch_(take_epoch(options)),
-      memory_(options.memory ? options.memory : std::make_shared<ProcessMemory>()),
+      memory_(options.memory),
       box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
-      maintenance_(epoch_.cluster, epoch_.nonce, options.records, memory_->scrub, snapshots_, box_),
+      maintenance_(epoch_.cluster, epoch_.nonce, options.records, scrub_of(*memory_), snapshots_,
+                   box_),
       execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
                  initial_digest(chain), state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
       answers_(execution_, box_, chain.current().number),

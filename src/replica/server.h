@@ -11,6 +11,7 @@
 #include "crypto/key_directory.h"
 #include "epochs/chain.h"
 #include "ordering/epoch_config.h"
+#include "replica/process_memory.h"
 #include "site/jobs.h"
 #include "state/client_table.h"
 #include "state/record_options.h"
@@ -21,8 +22,6 @@
 #include "verify/inbound.h"
 
 namespace steward::replica {
-
-struct ProcessMemory;
 
 struct FromServer {
   ServerId from;
@@ -107,11 +106,13 @@ class Server {
   virtual void check_invariants() const = 0;
 };
 
-// Moves the cluster and the keys out of `options`.
+// Moves the cluster and the keys out of `options`, whose memory is not null afterwards.
 inline ordering::EpochConfig take_epoch(Server::Options& options) {
   wire::Domain domain = wire::domain_of(*options.keys, options.config.epoch);
-  return {std::move(options.config), options.self, std::move(options.keys), std::move(domain),
-          options.nonce};
+  if (!options.memory) options.memory = std::make_shared<ProcessMemory>();
+  std::shared_ptr<Duration> since_renewal(options.memory, &options.memory->since_renewal);
+  return {std::move(options.config), options.self,  std::move(options.keys),
+          std::move(domain),         options.nonce, std::move(since_renewal)};
 }
 
 }  // namespace steward::replica

@@ -109,14 +109,14 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.nonce = ++runs_;
   options.table = env_.table;
   start_conditions_->apply_to(options);
+  if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
+  options.memory = memory_;
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
   options.state_machine = env_.new_state_machine();
   // Records are read from the disk at every other server, and are looked after at a small scale.
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;
   options.records.scrub_interval = kScrubInterval;
-  if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
-  options.memory = memory_;
   return replica::Server::open(std::move(options), disk_);
 }
 

@@ -16,7 +16,6 @@ constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kPatienceWithSite = 5s;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
-constexpr std::uint64_t kTicksWithRenewals = 30;    // Each change restarts their schedule.
 constexpr std::uint64_t kTicksBetweenRaises = 40;
 
 void assign_addresses(ClusterConfig& config) {
@@ -58,12 +57,11 @@ void Reconfigurer::tick() {
       !world_.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }
-  const bool renews = world_.chain().current().config.crypto.refresh_interval != Duration(0);
   if (!edits_.empty()) {
     begin(edits_.front());
     edits_.pop_front();
     if (phase_ == Phase::kIdle) world_.checker().violation("operator: a change is not valid");
-  } else if (draws_ && random_.below(renews ? kTicksWithRenewals : kTicksBetweenChanges) == 0) {
+  } else if (draws_ && random_.below(kTicksBetweenChanges) == 0) {
     const DrawnChange drawn = draw_change(world_, random_);
     begin(drawn.edit);
     if (phase_ != Phase::kIdle) world_.tell("OPERATOR proposes to " + drawn.name);

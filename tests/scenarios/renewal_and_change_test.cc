@@ -47,6 +47,16 @@ TEST_F(RenewalAndChange, TheStewardProtocolGetsNewKeysAfterARenewal) {
   EXPECT_TRUE(serves(1));
 }
 
+TEST_F(RenewalAndChange, ScheduledRenewalsGoOnAlthoughChangesComeMoreOften) {
+  start();
+  for (int i = 0; i < 6; ++i) {
+    world_->reconfigurer().change(adding_client("client" + std::to_string(i)));
+    world_->run_for(2s);
+  }
+  EXPECT_GE(world_->chain().current().number, 4U);
+  EXPECT_TRUE(reached("key shares renewed"));
+}
+
 TEST_F(RenewalAndChange, TheStewardProtocolKeepsKeysThatWereNeverRenewed) {
   start();
   ASSERT_TRUE(changes(using_steward()));

@@ -34,16 +34,29 @@ void vote_for_expiry(const wire::TimerExpired& vote, step::Outbox& box) {
 
 void TimeoutVotes::arm(const site::LmTimerArm& arm) {
   std::vector<step::TimerChange>& timers = box_.output().timers;
+  if (arm.timer == site::kRefreshPhaseTimer) *epoch_.since_renewal = Duration(0);
   if (arm.after) {
+    timers.push_back({host_timer(arm.timer), first_wait(arm)});
     generations_[arm.timer] = arm.generation;
-    // The vote on an earlier state must not be repeated for this one.
-    timers.push_back({host_timer(arm.timer), is_of_state(arm.timer) ? std::nullopt : arm.after});
     return;
   }
   if (generation_of(arm.timer) != arm.generation) return;
   generations_.erase(arm.timer);
   votes_.erase(arm.timer);
   timers.push_back({host_timer(arm.timer), std::nullopt});
+}
+
+// The interval between renewals is measured in steps, so that the next epoch can continue it. If
+// the machine arms that timer again, it has put the renewal off, which stays due.
+std::optional<Duration> TimeoutVotes::first_wait(const site::LmTimerArm& arm) const {
+  // The vote on an earlier state must not be repeated for this one.
+  if (is_of_state(arm.timer)) return std::nullopt;
+  const bool is_put_off = generations_.contains(arm.timer) && is_renewal_due();
+  return arm.timer == site::kRefreshIntervalTimer && !is_put_off ? kRepeatVote : arm.after;
+}
+
+bool TimeoutVotes::is_renewal_due() const {
+  return *epoch_.since_renewal >= epoch_.cluster.crypto.refresh_interval;
 }
 
 void TimeoutVotes::disarm_all() {
@@ -64,7 +77,9 @@ void TimeoutVotes::on_timer(site::LmTimerId timer, bool may_vote) {
   wire::TimerExpired vote;
   vote.set_timer(timer);
   vote.set_generation(*generation);
-  if (may_vote) vote_for_expiry(vote, box_);
+  const bool is_interval = timer == site::kRefreshIntervalTimer;
+  if (is_interval) *epoch_.since_renewal += kRepeatVote;
+  if (may_vote && (!is_interval || is_renewal_due())) vote_for_expiry(vote, box_);
   box_.set_timer(host_timer(timer), kRepeatVote);
 }
 

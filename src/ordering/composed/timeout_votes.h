@@ -41,6 +41,9 @@ class TimeoutVotes {
     Bytes proof;
   };
 
+  std::optional<Duration> first_wait(const site::LmTimerArm& arm) const;
+  bool is_renewal_due() const;
+
   const EpochConfig& epoch_;
   const site::LogicalMachine& machine_;
   step::Outbox& box_;
