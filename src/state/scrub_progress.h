@@ -13,6 +13,7 @@ namespace steward::state {
 struct ScrubProgress {
   PageKey tree = kRecordsPages;  // the page of the tree that is being read
   std::optional<records::Scrub> scrub;
+  bool owes_pass = false;             // The pass under way began in another state.
   bool has_passed = false;            // since the process began, or last abandoned a step
   std::set<records::Range> suspects;  // They have been found, and are not repaired yet.
 };

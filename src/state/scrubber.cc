@@ -1,6 +1,7 @@
 #include "state/scrubber.h"
 
 #include <cmath>
+#include <utility>
 
 #include "common/check.h"
 
@@ -18,9 +19,14 @@ constexpr Duration kWaitForState = 1s;
 }  // namespace
 
 // A server that has missed a change fetches only what differs from its older state, and so may
-// keep holes that the scrub had found in that. It reads the whole new state.
+// keep holes that the scrub had found in that. It reads the whole new state, but first finishes its
+// pass, or a server that misses every change would only ever read the beginning.
 void Scrubber::start() {
-  if (snapshots_.stores_no_state()) progress_ = {};
+  if (snapshots_.stores_no_state()) {
+    progress_.owes_pass = progress_.scrub.has_value();
+    progress_.has_passed = false;
+    progress_.suspects.clear();
+  }
   wake_after(kScrubPause);
 }
 
@@ -39,8 +45,8 @@ void Scrubber::on_timer(bool hurry) {
     ++passes_;
     key = kRecordsPages;
     scrub.reset();
-    progress_.has_passed = true;
-    return wake_after(interval_);
+    progress_.has_passed = !std::exchange(progress_.owes_pass, false);
+    return wake_after(progress_.has_passed ? interval_ : kScrubPause);
   }
   if (std::exchange(key, tree->first) != tree->first || !scrub) scrub.emplace();
   const std::int64_t budget = hurry ? kHurriedStepBytes : kScrubStepBytes;

@@ -68,12 +68,20 @@ TEST(Scrubber, CountsNoPassWhileTheServerLacksTheStateOfItsEpoch) {
   EXPECT_EQ(server.timer(step::TimerClass::kScrub), 1s);
 }
 
-TEST(Scrubber, BeginsAgainInAnEpochWhoseStateTheServerHasToFetch) {
-  ScrubbedServer server({});
-  server.progress.scrub.emplace();
-  server.snapshots.inherit({});
-  server.scrubber.start();
-  EXPECT_FALSE(server.progress.scrub.has_value());
+TEST(Scrubber, FinishesItsPassAndBeginsAnotherInAStateThatTheServerHasFetched) {
+  ScrubbedServer server(testing::StoredTree::disk_with(4000));
+  server.scrubber.on_timer(false);
+  const std::uint64_t percent = server.health().scrub_percent;
+  ASSERT_GT(percent, 0U);
+  ScrubbedServer fetching({});
+  fetching.snapshots.inherit({});
+  Scrubber(fetching.snapshots, 60s, server.progress, fetching.box).start();
+  EXPECT_EQ(server.health().scrub_percent, percent);
+  server.finish_pass(true);
+  EXPECT_LT(server.timer(step::TimerClass::kScrub).value(), 1s);
+  EXPECT_FALSE(server.scrubber.has_finished());
+  server.finish_pass(true);
+  EXPECT_EQ(server.timer(step::TimerClass::kScrub), 60s);
 }
 
 TEST(Scrubber, FinishesAPassAlthoughEachStepIsInAnotherEpoch) {
