@@ -24,6 +24,7 @@
 //   y <slot:4>                <sequence:8> <digest:32> of a recent checkpoint (fork_watch.h)
 //   c <epoch:4>               EpochLink that leads on from that epoch (replica/epoch/epoch_store.h)
 //   C                         <epoch:4> of the log and the snapshot, unless that is the first
+//   P <epoch:4>               <digest:32> of the change witnessed in that epoch (epoch_store.h)
 //   h <position:8> <key:4>    pages of a state that passes between epochs (state/stored_states.h)
 //   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
@@ -92,7 +93,7 @@ void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& con
                      storage::WriteBatch& batch);
 void erase_beside(Beside which, storage::WriteBatch& batch);
 void erase_passed(Sequence position, storage::WriteBatch& batch);
-// Erases all that belongs to one epoch, which is everything but c, C, h and the keys of others.
+// Erases all that belongs to one epoch, which is everything but c, C, h, P and the keys of others.
 void erase_epoch(storage::WriteBatch& batch);
 
 struct Differences {
