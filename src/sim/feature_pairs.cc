@@ -56,7 +56,7 @@ struct PairedFeature {
 // A feature needs only a row here. Name a probe if the draw may come to nothing in a run.
 std::vector<PairedFeature> paired_features() {
   return {
-      {"Steward protocol",
+      {"start as Steward protocol",
        [](const RunFacts& run) { return run.drawn.config.wide == WideProtocol::kSteward; }},
       {"trusted nodes", has_trusted_site},
       {"accountability",
@@ -93,9 +93,10 @@ struct ForbiddenPair {
 
 // Only a rule of the product belongs here, and never a limit of the simulator.
 constexpr auto kForbiddenPairs = std::to_array<ForbiddenPair>({
-    {"Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
-    {"Steward protocol", "key renewal", "its key shares are renewed only offline"},
-    {"Steward protocol", "Byzantine first site", "only wide PBFT tolerates a Byzantine site"},
+    {"start as Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
+    {"start as Steward protocol", "key renewal", "its key shares are renewed only offline"},
+    {"start as Steward protocol", "Byzantine first site",
+     "only wide PBFT tolerates a Byzantine site"},
 });
 
 std::optional<std::string_view> why_forbidden(std::string_view one, std::string_view other) {

@@ -29,8 +29,8 @@ TEST(FeaturePairs, CountsOnlyWhatOneRunHasHadTogether) {
   EXPECT_TRUE(has_line(out, "pair drawn in     1 runs: bit rot + lost site"));
   EXPECT_TRUE(has_line(out, "pair drawn in     0 runs: deadlines + bit rot"));
   EXPECT_TRUE(has_line(out,
-                       "pair is forbidden: Steward protocol + trusted nodes: the Steward protocol "
-                       "runs only in PBFT sites"));
+                       "pair is forbidden: start as Steward protocol + trusted nodes: the Steward "
+                       "protocol runs only in PBFT sites"));
 }
 
 TEST(FeaturePairs, AnOperatorWhoHasChangedNothingIsNoChange) {

@@ -67,11 +67,11 @@ void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration
   changes.draw_changes(false);
   changes.resume();
   changes.change(grow_to_three_sites);
-  // The operator withdraws a change for which a member is not ready in time.
-  if (!comes_true(world, bound, [&] { return changes.is_idle(); }) || !world.settle(bound) ||
-      world.chain().current().config.site_faults == 0) {
-    return;
+  if (!comes_true(world, bound, [&] { return changes.is_idle(); })) {
+    return world.checker().violation("progress: the growth to three sites does not end");
   }
+  // The operator withdraws a change for which a member is not ready in time.
+  if (!world.settle(bound) || world.chain().current().config.site_faults == 0) return;
   bound += progress_bound(world.chain().current().config, loss.cut_off);
   const Sequence before = world.checker().agreed();
   SiteClients& clients = world.clients(0);

@@ -109,17 +109,21 @@ std::optional<std::set<ServerId>> lose_voter(World& world, const LostVoter& role
   return down;
 }
 
-// The load may be too light to reach the checkpoint in time, which is no violation.
+// The load may be too light to reach the checkpoint in time. The bare quorum must serve it anyway.
 bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bound) {
   world.run_for(kUntilUsersRest);
   const Duration begun = world.now();
   world.start_clients();
-  if (const auto down = lose_voter(world, roles, bound)) {
+  std::optional<std::set<ServerId>> down = lose_voter(world, roles, bound);
+  if (down) {
     probe<"peer is lost just before its checkpoint vote">();
-    const Duration allowed = progress_bound(world.config(), world.now() - begun);
-    const Demand demand{kLoadAfterReturn, allowed, allowed, std::nullopt, true};
-    if (!demand_progress(world, *down, demand)) return false;
+  } else {
+    down.emplace(roles.lagging.begin(), roles.lagging.end());
+    down->insert(roles.absent.begin(), roles.absent.end());
   }
+  const Duration allowed = progress_bound(world.config(), world.now() - begun);
+  const Demand demand{kLoadAfterReturn, allowed, allowed, std::nullopt, true};
+  if (!demand_progress(world, *down, demand)) return false;
   world.stop_clients();
   world.heal();
   return world.settle(bound);

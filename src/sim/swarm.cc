@@ -236,7 +236,7 @@ class MechanismDraw {
         run_.episodes.push_back({Duration(0), until, false, Crash{{site, i}}});
       }
       run_.episodes.push_back({until / 4, until / 4, false, DeclareGone{site}});
-    } else if (chosen("a whole site is lost", 4)) {
+    } else if (chosen("a whole site is lost", odds(2, 4))) {
       draw_site_loss(static_cast<SiteId>(random_.below(sites)));
     }
   }
@@ -322,6 +322,12 @@ class MechanismDraw {
       run_.episodes.push_back({copied, copied, false, Backup{server}});
       run_.episodes.push_back(
           {stop, start, false, LoseDisk{server, LoseDisk::How::kRolledBack, true}});
+    }
+    // Only a disk that is lost after a change can take a chain file with it.
+    if (options_.reconfigure && options_.faults.lost_disks && chosen("a disk is lost late", 2)) {
+      const Duration stop = options_.duration * 9 / 10;
+      const Duration start = stop + options_.duration / 20;
+      run_.episodes.push_back({stop, start, false, LoseDisk{some_server(), LoseDisk::How::kWiped}});
     }
     if (options_.reconfigure && options_.faults.rot && chosen("a quiet epoch is damaged", 3)) {
       run_.initial_damage = random_;
