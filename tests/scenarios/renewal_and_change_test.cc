@@ -49,12 +49,15 @@ TEST_F(RenewalAndChange, TheStewardProtocolGetsNewKeysAfterARenewal) {
 
 TEST_F(RenewalAndChange, ScheduledRenewalsGoOnAlthoughChangesComeMoreOften) {
   start();
-  for (int i = 0; i < 6; ++i) {
+  for (int i = 0; i < 16; ++i) {
     world_->reconfigurer().change(adding_client("client" + std::to_string(i)));
-    world_->run_for(2s);
+    world_->run_for(1700ms);
   }
-  EXPECT_GE(world_->chain().current().number, 4U);
-  EXPECT_TRUE(reached("key shares renewed"));
+  world_->run_for(1s);
+  EXPECT_GE(world_->chain().current().number, 14U);
+  const std::uint64_t renewals = world_->machine({0, 0}).server().status().share_epoch();
+  EXPECT_GE(renewals, 4U);
+  EXPECT_LE(renewals, 7U);
 }
 
 TEST_F(RenewalAndChange, TheStewardProtocolKeepsKeysThatWereNeverRenewed) {

@@ -47,12 +47,15 @@ void TimeoutVotes::arm(const site::LmTimerArm& arm) {
 }
 
 // The interval between renewals is measured in steps, so that the next epoch can continue it. If
-// the machine arms that timer again, it has put the renewal off, which stays due.
+// the machine arms that timer again after this server's vote, it has put the renewal off. That then
+// stays due, but the server waits a whole interval, or for the next epoch, before it asks again.
 std::optional<Duration> TimeoutVotes::first_wait(const site::LmTimerArm& arm) const {
   // The vote on an earlier state must not be repeated for this one.
   if (is_of_state(arm.timer)) return std::nullopt;
-  const bool is_put_off = generations_.contains(arm.timer) && is_renewal_due();
-  return arm.timer == site::kRefreshIntervalTimer && !is_put_off ? kRepeatVote : arm.after;
+  if (arm.timer != site::kRefreshIntervalTimer) return arm.after;
+  const auto votes = votes_.find(arm.timer);
+  const bool has_asked = votes != votes_.end() && votes->second.contains(epoch_.self.server);
+  return has_asked && is_renewal_due() ? arm.after : kRepeatVote;
 }
 
 bool TimeoutVotes::is_renewal_due() const {
@@ -64,6 +67,7 @@ void TimeoutVotes::disarm_all() {
     box_.output().timers.push_back({host_timer(timer), std::nullopt});
   }
   votes_.clear();
+  *epoch_.since_renewal = Duration(0);  // The snapshot that is being installed may skip a renewal.
 }
 
 void TimeoutVotes::on_timer(site::LmTimerId timer, bool may_vote) {

@@ -48,5 +48,11 @@ TEST_F(TimeoutVotesTest, KeepsNoVoteForATimerThatCannotExist) {
   EXPECT_EQ(box_.counters().value(counters::kUnknownTimer), 1U);
 }
 
+TEST_F(TimeoutVotesTest, TimesTheNextRenewalFromAnInstalledSnapshot) {
+  *epoch_.since_renewal = 60s;
+  votes_.disarm_all();
+  EXPECT_EQ(*epoch_.since_renewal, Duration(0));
+}
+
 }  // namespace
 }  // namespace steward::ordering
