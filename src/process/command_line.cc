@@ -81,6 +81,8 @@ Option Option::excludes(Option other) const { return Option(option_->excludes(ot
 
 Option Option::needs(Option other) const { return Option(option_->needs(other.option_)); }
 
+Option Option::one_value_each() const { return Option(option_->allow_extra_args(false)); }
+
 Option Option::not_empty() const {
   return Option(option_->check(
       [](const std::string& text) { return text.empty() ? "it is empty" : std::string(); }));

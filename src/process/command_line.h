@@ -29,6 +29,8 @@ class Option {
   Option one_of(const std::vector<std::string>& values) const;
   Option delimiter(char between_values) const;
   Option expected(int values) const;
+  // An option that may be repeated then leaves the next word to the positional arguments.
+  Option one_value_each() const;
   Option excludes(Option other) const;
   Option needs(Option other) const;
   // Refuses what a variable that was never set leaves of "$FILE".

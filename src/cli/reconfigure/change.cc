@@ -48,19 +48,23 @@ class ChangeReport {
   int end(const char* state, const std::string& sentence) {
     json_["state"] = state;
     say(sentence);
-    if (is_json_) fmt::print("{}\n", json_.dump(2));
+    print_json();
     return process::kExitOk;
   }
   int fail(const Error& error) {
     json_["state"] = error.code == ErrorCode::kUnhealthy ? "pending" : "failed";
     json_["error"] = error.message;
-    if (is_json_) {
-      fmt::print("{}\n", json_.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
-    }
+    print_json();
     return process::report(error);
   }
 
  private:
+  // The names of folders need not be UTF-8.
+  void print_json() const {
+    if (!is_json_) return;
+    fmt::print("{}\n", json_.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+  }
+
   void say(const std::string& line) const {
     if (is_json_) return;
     fmt::print("{}\n", line);
@@ -394,7 +398,8 @@ void add_waiting_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_option("--key-backup", flags.key_backups,
                   "Save the new chain file in all key folders in or below this directory.\n"
                   "If you keep copies of key folders, give it when a cluster of one site\n"
-                  "grows: without the chain, that site is rebuilt as an empty cluster");
+                  "grows: without the chain, that site is rebuilt as an empty cluster")
+      .one_value_each();
 }
 
 void add_change_options(process::Verb verb, ChangeFlags& flags) {

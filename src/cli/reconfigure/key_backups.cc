@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <set>
@@ -25,9 +26,12 @@ class KeyFolderSearch {
   // Looks at `directory`, and at `depth` levels below it. A symbolic link there may name a key
   // folder, but the search does not go on below it.
   void search(const std::filesystem::path& directory, int depth) {
-    if (is_key_folder(directory.string())) folders_.insert(directory.lexically_normal().string());
-    if (depth == 0) return;
     std::error_code failed;
+    if (is_key_folder(directory.string()) &&
+        seen_.insert(std::filesystem::canonical(directory, failed)).second) {
+      folders_.insert(directory.string());
+    }
+    if (depth == 0) return;
     std::filesystem::directory_iterator entry(directory, failed);
     for (; !failed && entry != std::filesystem::directory_iterator(); entry.increment(failed)) {
       std::error_code ignored;
@@ -56,8 +60,21 @@ class KeyFolderSearch {
 
   const epochs::Chain& chain_;
   std::set<std::string> folders_;
+  std::set<std::filesystem::path> seen_;  // the same folders, by their canonical names
   std::vector<std::string> errors_;
 };
+
+// A file that cannot be read, or that tells of other changes, may be the only copy of its links.
+Status update_folder(const std::string& folder, const epochs::Chain& chain) {
+  epochs::Chain its(chain.epochs().front()->config, chain.epochs().front()->keys);
+  if (Status read = process::extend_from_file(folder + "/cluster.toml", its); !read) return read;
+  const std::uint32_t common = std::min(its.current().number, chain.current().number);
+  if (its.epochs()[common]->link.change().change() !=
+      chain.epochs()[common]->link.change().change()) {
+    return bad_input(folder + " has a chain file with other changes");
+  }
+  return process::save_in_key_folder(folder, chain);
+}
 
 }  // namespace
 
@@ -93,7 +110,7 @@ UpdatedFolders update_key_backups(const std::vector<std::string>& backups,
   if (ceremony) found.search(*ceremony, 1);
   UpdatedFolders updated{{}, found.errors()};
   for (const std::string& folder : found.folders()) {
-    if (const Status saved = process::save_in_key_folder(folder, chain)) {
+    if (const Status saved = update_folder(folder, chain)) {
       updated.folders.push_back(folder);
     } else {
       updated.errors.push_back(saved.error().message);

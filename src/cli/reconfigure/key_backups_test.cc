@@ -54,5 +54,26 @@ TEST_F(KeyBackups, AFailureIsReportedAndStopsNoOtherFolder) {
   EXPECT_EQ(updated.errors.size(), 2U);
 }
 
+TEST_F(KeyBackups, APathThroughASymbolicLinkLeadsToTheFolderThatWasChecked) {
+  epochs::ChangingCluster other(1);
+  const std::string ours = make_folder("volume/keys", cluster_);
+  const std::string theirs = make_folder("keys", other);
+  std::filesystem::create_directory(root_ + "/volume/conf");
+  std::filesystem::create_directory_symlink(root_ + "/volume/conf", root_ + "/conf");
+  const auto updated = update_key_backups({root_ + "/conf/../keys", ours}, {}, cluster_.chain());
+  EXPECT_EQ(updated.folders.size(), 1U);
+  EXPECT_TRUE(std::filesystem::exists(ours + "/cluster.chain"));
+  EXPECT_FALSE(std::filesystem::exists(theirs + "/cluster.chain"));
+}
+
+TEST_F(KeyBackups, AChainFileThatCannotBeVerifiedIsReportedAndKept) {
+  const std::string file = make_folder("a", cluster_) + "/cluster.chain";
+  std::ofstream(file) << "other";
+  const UpdatedFolders updated = update_key_backups({root_}, {}, cluster_.chain());
+  EXPECT_TRUE(updated.folders.empty());
+  EXPECT_EQ(updated.errors.size(), 1U);
+  EXPECT_EQ(std::filesystem::file_size(file), 5U);
+}
+
 }  // namespace
 }  // namespace steward::cli
