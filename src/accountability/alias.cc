@@ -137,11 +137,21 @@ std::string_view bare_name(std::string_view name) {
   return name.substr(name.find_last_of("/:") + 1);
 }
 
-bool is_ecosystem(std::string_view word) {
-  constexpr std::string_view kEcosystems[] = {"npm", "pypi",   "pip",   "maven", "cargo",
-                                              "go",  "golang", "nuget", "gem",   "rubygems",
-                                              "deb", "debian", "rpm",   "apk",   "composer"};
-  return std::ranges::count(kEcosystems, lower(word)) > 0;
+std::string_view ecosystem_called(std::string_view word) {
+  static constexpr std::string_view kEcosystems[] = {"npm", "pypi",   "pip",   "maven", "cargo",
+                                                     "go",  "golang", "nuget", "gem",   "rubygems",
+                                                     "deb", "debian", "rpm",   "apk",   "composer"};
+  const auto* const found = std::ranges::find(kEcosystems, lower(word));
+  if (found == std::end(kEcosystems)) return {};
+  return *found == "pip" ? "pypi" : *found;
+}
+
+bool is_ecosystem(std::string_view word) { return !ecosystem_called(word).empty(); }
+
+std::string ecosystem_named_by(std::string_view text) {
+  if (const auto url = parse_purl(text)) return url->type;
+  const bool has_prefix = split_version(text).name.data() != text.data();
+  return std::string(has_prefix ? ecosystem_called(take_until(text, ':')) : "");
 }
 
 AliasView split_version(std::string_view word) {
@@ -149,7 +159,12 @@ AliasView split_version(std::string_view word) {
   const bool is_purl = parse_purl(word).has_value();
   if (is_purl) word = word.substr(0, word.find_first_of("?#"));
   const std::size_t first_colon = word.find(':');
-  if (first_colon != colon_before_version(word, 0) && is_ecosystem(word.substr(0, first_colon))) {
+  // The names of npm may begin as versions do: npm:v8-compile-cache is no version of npm itself.
+  const std::size_t after_digits = word.find_first_not_of("v0123456789", first_colon + 1);
+  const bool is_npm_name = word.starts_with("npm:") && word.find('-') == after_digits &&
+                           after_digits != std::string_view::npos;
+  if ((is_npm_name || first_colon != colon_before_version(word, 0)) &&
+      is_ecosystem(word.substr(0, first_colon))) {
     word.remove_prefix(first_colon + 1);
   }
   const std::size_t begin = is_purl ? word.rfind('/') + 2 : word.starts_with("src:") ? 5 : 1;

@@ -59,7 +59,12 @@ AliasView take_alias(std::string_view& aliases);
 // The name without its kind, group, vendor or module suffix: "bus" of pkg:golang/x.org/bus/v2.
 std::string_view bare_name(std::string_view name);
 
+// The ecosystem that the word names, such as "pypi" for PyPI or pip. It is empty for other words.
+std::string_view ecosystem_called(std::string_view word);
 bool is_ecosystem(std::string_view word);
+
+// The type of a purl, or the ecosystem of ECOSYSTEM:NAME. It is empty if the text does not say.
+std::string ecosystem_named_by(std::string_view text);
 
 // Splits what people write as [ECOSYSTEM:]NAME, with a version or a range behind '=', '@', ':' or a
 // comparison. The qualifiers of a purl are dropped.

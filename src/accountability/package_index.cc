@@ -62,10 +62,10 @@ bool is_npm_or_pypi(std::string_view ecosystem) {
   return ecosystem == "npm" || ecosystem == "pypi";
 }
 
-// Empty if the text does not say.
-std::string ecosystem_named_by(std::string_view text) {
-  if (const auto url = parse_purl(text)) return url->type;
-  return npm_scope(split_version(text).name).empty() ? "" : "npm";
+// What the text says, or else `otherwise`.
+std::string ecosystem_of(std::string_view text, std::string_view otherwise) {
+  const std::string named = ecosystem_named_by(text);
+  return named.empty() ? std::string(otherwise) : named;
 }
 
 // The packages that a name may be a file, a part or a variant of: log of log-2.1.jar, of log/tls
@@ -210,15 +210,19 @@ void PackageIndex::add_matches(const Wanted& wanted, std::vector<ItemIndex>& to)
   }
 }
 
+// An item may have purls of both registries.
+bool PackageIndex::is_of_other_registry(ItemIndex item, std::string_view ecosystem) const {
+  const Facts& facts = catalogue_.facts[item];
+  return is_npm_or_pypi(ecosystem) && is_npm_or_pypi(facts.ecosystem) &&
+         ecosystem != facts.ecosystem &&
+         facts.aliases.find(fmt::format("pkg:{}/", ecosystem)) == std::string::npos;
+}
+
 bool PackageIndex::has_near_name(const Entry& entry, const Alias& wanted,
                                  std::string_view ecosystem) const {
   const auto [name, version] = alias_of(entry);
   const Facts& facts = catalogue_.facts[entry.item];
-  if (name.starts_with("client:")) return false;
-  if (is_npm_or_pypi(ecosystem) && is_npm_or_pypi(facts.ecosystem) &&
-      ecosystem != facts.ecosystem) {
-    return false;
-  }
+  if (name.starts_with("client:") || is_of_other_registry(entry.item, ecosystem)) return false;
   const bool are_of_npm =
       ecosystem == "npm" && (facts.ecosystem == "npm" || !npm_scope(name).empty());
   if (are_of_npm && !is_same_word(npm_scope(name), npm_scope(wanted.name))) return false;
@@ -279,27 +283,30 @@ std::optional<std::string> PackageIndex::why_near(const Entry& entry, const Alia
   return fmt::format("{} differs only in its group, vendor or module suffix", name);
 }
 
-std::vector<PackageIndex::NearMatch> PackageIndex::find_near(std::string_view text) const {
+std::vector<PackageIndex::NearMatch> PackageIndex::find_near(std::string_view text,
+                                                             std::string_view ecosystem) const {
   if (text.find('=') != std::string_view::npos && !with_suffix(text).empty()) return {};
   const std::vector<ItemIndex> exact = find(text);
   std::set<ItemIndex> done(exact.begin(), exact.end());
   std::vector<NearMatch> out;
   const auto add = [&](const Entry& entry, const std::string& reason) {
+    if (is_of_other_registry(entry.item, ecosystem)) return;
     if (done.insert(entry.item).second) out.push_back({entry.item, clean_name(reason)});
   };
-  const std::string ecosystem = ecosystem_named_by(text);
+  const std::string named =
+      ecosystem_of(text, npm_scope(split_version(text).name).empty() ? "" : "npm");
   for (const Wanted& reading : readings_of(text)) {
     const Alias& wanted = reading.alias;
     // A reading that has left the version in the name would match by a part of that.
     const bool is_cpe = wanted.name.starts_with("cpe:");
     if (is_cpe ? wanted.name == text : !split_version(wanted.name).version.empty()) continue;
     for (const Entry& entry : hashed_like(wanted.name)) {
-      if (const auto reason = why_near(entry, wanted, ecosystem)) add(entry, *reason);
+      if (const auto reason = why_near(entry, wanted, named)) add(entry, *reason);
     }
     if (is_cpe || wanted.name.starts_with("pkg:") || wanted.name.starts_with("src:")) continue;
     for (const Alias& within : packages_within(wanted)) {
       for (const Entry& entry : namesakes({within})) {
-        if (!why_near(entry, within, ecosystem)) continue;
+        if (!why_near(entry, within, named)) continue;
         add(entry, "the bad name begins with " + within.name);
       }
     }
@@ -358,23 +365,28 @@ std::vector<ItemIndex> PackageIndex::with_suffix(std::string_view text) const {
   return items;
 }
 
-std::vector<ItemIndex> PackageIndex::find(std::string_view text) const {
+std::vector<ItemIndex> PackageIndex::find(std::string_view text, std::string_view ecosystem) const {
   std::vector<ItemIndex> items = with_suffix(text);
   // NAME@1 may be a version, too.
   if (!items.empty() && text.find('=') != std::string_view::npos) return newest_first(items);
   for (const Wanted& wanted : readings_of(text)) add_matches(wanted, items);
+  const std::string named = ecosystem_of(text, ecosystem);
+  std::erase_if(items, [&](ItemIndex one) { return is_of_other_registry(one, named); });
   items = newest_first(with_their_like(std::move(items)));
   std::stable_partition(items.begin(), items.end(),
                         [&](ItemIndex one) { return catalogue_.items[one].name == text; });
   return items;
 }
 
-std::vector<ItemIndex> PackageIndex::versions_of(std::string_view text) const {
+std::vector<ItemIndex> PackageIndex::versions_of(std::string_view text,
+                                                 std::string_view ecosystem) const {
   std::vector<ItemIndex> items;
   for (Wanted& wanted : readings_of(text)) {
     wanted.alias.version.clear();
     add_matches(wanted, items);
   }
+  const std::string named = ecosystem_of(text, ecosystem);
+  std::erase_if(items, [&](ItemIndex one) { return is_of_other_registry(one, named); });
   return newest_first(std::move(items));
 }
 

@@ -1,6 +1,7 @@
 // Finds packages by what people and advisories call them: NAME, NAME=VERSION (or with @, ==, or
 // colons), a purl, a CPE, an SPDX id, a checksum, src:NAME; letters in either case. A range of
-// versions counts as all versions.
+// versions counts as all versions. npm and PyPI do not stand in for each other, so a search leaves
+// out the packages of one if the text or the `ecosystem` argument names the other.
 //
 // Thread-safe.
 #pragma once
@@ -21,7 +22,7 @@ class PackageIndex {
 
   // All that may be meant, in all files, and what is the same by its purl or checksum: the one that
   // is called just so, then the newest. With #N or @N at its end an item's name means that alone.
-  std::vector<ItemIndex> find(std::string_view text) const;
+  std::vector<ItemIndex> find(std::string_view text, std::string_view ecosystem = {}) const;
 
   // Whether the whole text is a name or an alias of some item.
   bool has_name(std::string_view text) const {
@@ -35,12 +36,11 @@ class PackageIndex {
   // The items that find() does not return and that may be meant all the same. One of their names
   // has the same bare_name(), apart from a distribution's prefix or Scala's suffix, or begins the
   // text, as in a path or the name of a file. Their version is a build of the wanted one or cannot
-  // be compared with it. Packages of another npm scope are not among them, and npm and PyPI do not
-  // stand in for each other.
-  std::vector<NearMatch> find_near(std::string_view text) const;
+  // be compared with it. Packages of another npm scope are not among them.
+  std::vector<NearMatch> find_near(std::string_view text, std::string_view ecosystem = {}) const;
 
   // As find(), of whichever version.
-  std::vector<ItemIndex> versions_of(std::string_view text) const;
+  std::vector<ItemIndex> versions_of(std::string_view text, std::string_view ecosystem = {}) const;
 
   // The versions between two others that a package and its near matches have.
   std::vector<std::string> versions_between(std::string_view package, std::string_view first,
@@ -71,6 +71,7 @@ class PackageIndex {
   static std::vector<Wanted> readings_of(std::string_view text);
   std::span<const Entry> hashed_like(std::string_view name) const;
   std::vector<ItemIndex> with_suffix(std::string_view text) const;
+  bool is_of_other_registry(ItemIndex item, std::string_view ecosystem) const;
   bool has_near_name(const Entry& entry, const Alias& wanted, std::string_view ecosystem) const;
   std::optional<std::string> why_incomparable(const Entry& entry, std::string_view wanted) const;
   std::optional<std::string> why_near(const Entry& entry, const Alias& wanted,

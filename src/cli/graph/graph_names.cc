@@ -75,10 +75,11 @@ ItemNames::Items ItemNames::items_called(const std::string& name) const {
   return items;
 }
 
-std::vector<std::string> ItemNames::versions_of(const std::string& name) const {
+std::vector<std::string> ItemNames::versions_of(const std::string& name,
+                                                std::string_view ecosystem) const {
   std::vector<std::string> names;
-  for (const ItemIndex item :
-       are_of_packages() ? packages().versions_of(name) : items_called(base_name(name))) {
+  for (const ItemIndex item : are_of_packages() ? packages().versions_of(name, ecosystem)
+                                                : items_called(base_name(name))) {
     names.push_back(catalogue_.items[item].name);
   }
   return names;
@@ -164,12 +165,15 @@ Error ItemNames::no_client(const std::string& text) const {
   return Error{ErrorCode::kNotFound, "no client is called " + clean_name(text) + alike};
 }
 
-ItemNames::Marks ItemNames::marks_if_there(const std::string& text) const {
+ItemNames::Marks ItemNames::marks_if_there(const std::string& text,
+                                           std::string_view ecosystem) const {
   std::string name = text;
   const std::string kind = take_kind(name);
   if (kind == "client:") return marks_of_client(MarkKind::kClientFrom, name);
   if (kind == "restarted:") return marks_of_client(MarkKind::kRestarted, name);
-  if (are_of_packages() && kind != "cleared:") return marks_of_packages(name, !kind.empty());
+  if (are_of_packages() && kind != "cleared:") {
+    return marks_of_packages(name, !kind.empty(), ecosystem);
+  }
   const Items items = items_called(name);
   if (items.empty()) return {};
   const Item& item = catalogue_.items[items[0]];
@@ -177,10 +181,11 @@ ItemNames::Marks ItemNames::marks_if_there(const std::string& text) const {
   return {kind.empty() ? honest_bad(item.own) : corrupt_update(item.own)};
 }
 
-ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with_clients) const {
+ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with_clients,
+                                              std::string_view ecosystem) const {
   Marks marks;
   std::set<std::pair<std::string_view, Timestamp>> clients;
-  for (const ItemIndex item : packages().find(name)) {
+  for (const ItemIndex item : packages().find(name, ecosystem)) {
     const Node node = catalogue_.items[item].own;
     marks.push_back(honest_bad(node));
     if (!with_clients || catalogue_.client_of(item).empty()) continue;
@@ -192,14 +197,17 @@ ItemNames::Marks ItemNames::marks_of_packages(const std::string& name, bool with
     std::ranges::copy(marks_of_party(MarkKind::kClientFrom, std::string(client), from),
                       std::back_inserter(marks));
   }
-  for (const auto& near : packages().find_near(name)) marks.push_back(doubt_about(near.item));
+  for (const auto& near : packages().find_near(name, ecosystem)) {
+    marks.push_back(doubt_about(near.item));
+  }
   return marks;
 }
 
-std::vector<PackageIndex::NearMatch> ItemNames::near_matches(std::string text) const {
+std::vector<PackageIndex::NearMatch> ItemNames::near_matches(std::string text,
+                                                             std::string_view ecosystem) const {
   const std::string kind = take_kind(text);
   if (!are_of_packages() || !(kind.empty() || kind == "corrupt:")) return {};
-  return packages().find_near(text);
+  return packages().find_near(text, ecosystem);
 }
 
 Result<ItemNames::Marks> ItemNames::find_marks(const std::vector<std::string>& texts) const {

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "accountability/package_index.h"
@@ -32,15 +33,18 @@ class ItemNames {
   //   cleared:X               it was looked at and is right; of several the newest
   //   restarted:NAME[@TIME]   from TIME on the client knows nothing of what it saw before
   Result<std::vector<accountability::Mark>> find_marks(const std::vector<std::string>& texts) const;
-  // The same of one, without a word; none if there is no such item or client.
-  std::vector<accountability::Mark> marks_if_there(const std::string& text) const;
+  // The same of one, without a word; none if there is no such item or client. The ecosystem is as
+  // in package_index.h.
+  std::vector<accountability::Mark> marks_if_there(const std::string& text,
+                                                   std::string_view ecosystem = {}) const;
 
   accountability::Mark doubt_about(accountability::ItemIndex item) const {
     return accountability::doubtful(catalogue_.items[item].own);
   }
 
   // The packages that a mark of this text makes doubtful, each with the reason.
-  std::vector<accountability::PackageIndex::NearMatch> near_matches(std::string text) const;
+  std::vector<accountability::PackageIndex::NearMatch> near_matches(
+      std::string text, std::string_view ecosystem = {}) const;
 
   const accountability::Catalogue& catalogue() const { return catalogue_; }
   const accountability::PackageIndex& packages() const;
@@ -48,7 +52,8 @@ class ItemNames {
   bool are_of_packages() const { return catalogue_.origin == accountability::Origin::kPackages; }
 
   // The names of what is there of that package, the newest first.
-  std::vector<std::string> versions_of(const std::string& name) const;
+  std::vector<std::string> versions_of(const std::string& name,
+                                       std::string_view ecosystem = {}) const;
 
   // The item whose own node this is; nullopt for gates, that of a circle as a whole included.
   std::optional<accountability::ItemIndex> item_of(accountability::Node node) const;
@@ -61,7 +66,8 @@ class ItemNames {
   using Marks = std::vector<accountability::Mark>;
 
   const std::map<std::string, Items>& by_name() const;  // full and base names
-  Marks marks_of_packages(const std::string& name, bool with_clients) const;
+  Marks marks_of_packages(const std::string& name, bool with_clients,
+                          std::string_view ecosystem) const;
   Marks marks_of_client(accountability::MarkKind kind, const std::string& text) const;
   Marks marks_of_party(accountability::MarkKind kind, const std::string& name,
                        accountability::Timestamp from) const;
