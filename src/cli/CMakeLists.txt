@@ -18,7 +18,7 @@ add_library(steward_verbs OBJECT
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc
-  cluster/stopped_cluster.cc snapshot/earlier_pieces.cc graph/advisory_mentions.cc)
+  cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

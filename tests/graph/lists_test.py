@@ -79,12 +79,14 @@ class Answers(ListCase):
 
     def test_a_header_that_may_be_prose_hides_nothing(self):
         self.expect(SURE, "Malicious packages (no fix available)\ntint 5.6.1", "Product,Plugin,Version\nShop,tint,5.6.1",
-                    "Bad packages without a patch\ntint steals tokens", "Packages to upgrade\ntint@5.5.0, 5.6.1")
+                    "Bad packages without a patch\ntint steals tokens", "Packages to upgrade\ntint@5.5.0, 5.6.1",
+                    "Product,Plugin,Version\nShop,tint,<6")
         self.expect(CLEAN, "Compromised package versions\nModule,Version,Date\ntint,5.6.0,2025-09-08")
         self.expect(DOUBT, "Module,Fixed,Version\ntint,5.6.1,5.6.0",
                     "x@1\nhttps://example.org/package/tint/v/5.6.1 | see the release notes")
         self.take_package("typescript", "5.6.1")
         self.expect(SURE, "typescript (malicious package, no fix)")
+        self.expect(CLEAN, "tint (malicious package, no fix)")
 
     def test_marks_in_a_list(self):
         self.expect(SURE, "corrupt:tint@5.6.1")
@@ -109,6 +111,20 @@ class Mentions(ListCase):
 
     def test_a_line_that_continues_an_entry(self):
         self.expect(DOUBT, "tint 5.6.0\n  5.6.1", "Type,Package,Version\nnpm,tint,5.5.0\nnpm,,5.6.0\nnpm,,5.6.1")
+
+    def test_a_version_on_a_later_line(self):
+        self.expect(DOUBT, *(f"tint@5.6.0\n{rest}" for rest in (
+            "Also: 5.6.1", "and also 5.6.1", "Affected 5.7.0", "  <= 5.7.0", "< 6", "and later", "through 5.7.0",
+            "# also 5.6.1", "Steals tokens\n\n5.6.1", "version=5.6.1", "Fixed in 5.6.2")))
+        self.expect(DOUBT, "Package,Version\ntint,5.6.0\n,<5.7", "Package,Version\ntint,5.6.0\nAlso: 5.6.1")
+        self.assertEqual(self.answer("tint@5.6.0\nAlso: 5.6.1")["possibly_affected"][0]["reason"],
+                         "line 2 says more than was understood: Also: 5.6.1")
+
+    def test_the_next_entry_does_not_continue_the_previous_one(self):
+        self.expect(CLEAN, *(f"tint@5.6.0\n{rest}" for rest in (
+            "x@5.6.1", "x==5.6.1", "@acme/x 5.6.1", "web 5.6.1", "x 1.0", "x 1.0\n5.6.1", "through@2.3.8",
+            "Steals tokens from all users")))
+        self.expect(CLEAN, "Package,Version,Note\ntint,5.6.0,\nx,5.6.1,fixed in 5.7")
 
     def test_names_with_spaces_and_similar_names(self):
         self.take_package("Acme Tint", "5.6.1")
@@ -138,7 +154,9 @@ class Mentions(ListCase):
 
     def test_the_work_is_bounded(self):
         self.take(cyclonedx(component("shop"), [component(f"g{number}/core") for number in range(20_000)]))
-        self.assertIn("divide the list", self.ask("impact", "--list", self.write("bad", "core\n" * 2000), code=BAD_INPUT))
+        cores = "".join(f"core@2.{number}\n" for number in range(2000))
+        self.assertIn("divide the list", self.ask("impact", "--list", self.write("bad", cores), code=BAD_INPUT))
+        self.ask("impact", "--list", self.write("bad", "core\n" * 2000))
 
 
 class Doubts(ListCase):
@@ -184,6 +202,29 @@ class Noise(ListCase):
         self.expect(CLEAN, "pkg:npm/redis@4.0.0", "pkg:npm/redis", "pkg:npm/redis@4.0.0 steals tokens")
         self.assertEqual(self.answer("pkg:conda/redis@4.0.0")["possibly_affected"][0]["reason"],
                          "it has this name in the ecosystem pypi")
+
+    def test_a_list_may_name_the_ecosystem(self):
+        self.take_package("redis", "4.0.0", purl="pkg:pypi/redis@4.0.0")
+        forms = ("{}:redis@4.0.0", "{}:redis", "{},redis,4.0.0", "{}: redis 4.0.0 steals tokens", "corrupt:{}:redis@4.0.0",
+                 "Ecosystem,Package,Version\n{},redis,4.0.0", "Name,Version,Type,Note\nredis,4.0.0,{},steals tokens",
+                 "Package,Version,purl,Note\nredis,4.0.0,pkg:{}/redis@4.0.0,steals tokens")
+        self.expect(CLEAN, *(form.format("npm") for form in forms))
+        self.expect(SURE, *(form.format("PyPI") for form in forms))
+        self.assertEqual(self.answer("npm,redis,4.0.0")["absent"], [{"name": "redis=4.0.0", "there_is": []}])
+        self.assertIn("no item is called", self.ask("impact", "npm:redis@4.0.0", code=BAD_INPUT))
+        self.expect(SURE, "npm:redis@4.0.0\npypi:redis@4.0.0", "npm:x@1, redis==4.0.0", "npm, PyPI, redis 4.0.0",
+                    "npm worm reaches redis 4.0.0", 'Ecosystem,Package,Version\n"npm, PyPI",redis,4.0.0')
+        self.expect(DOUBT, "npm:redis@4.0.0 # also on PyPI")
+        self.take_package("redis", "4.0.0")
+        self.expect(SURE, "npm:redis@4.0.0", "pypi:redis@4.0.0")
+
+    def test_a_column_whose_title_is_understood_is_used(self):
+        for title, cell in (("Severity", "high"), ("CVSS", "9.8"), ("Published", "2025-09-08 13:16 UTC"),
+                            ("Link", "https://example.org/tint/v/5.6.0"), ("Weekly downloads", "300000"),
+                            ("Maintainer", "Ann Lee"), ("SHA256", "ab12" * 16), ("Type", "malware")):
+            self.expect(CLEAN, f"Package,Version,{title}\ntint,5.6.0,{cell}")
+        self.expect(DOUBT, *(f"Package,Version,{title}\ntint,5.6.0,{cell}" for title, cell in (
+            ("Link", "https://example.org/tint/v/5.6.1"), ("Advisory", "and later"), ("Note", "steals tokens"))))
 
     def test_a_prefix_belongs_to_a_name_in_npm(self):
         self.take_package("node-fetch", "2.6.1", purl="pkg:npm/node-fetch@2.6.1")
@@ -264,6 +305,18 @@ class RandomLists(ListCase):
                 answer = self.answer(text)
                 self.assertIn(verdict(answer), (SURE, DOUBT))
                 self.assertIn(f"{name}={version}", answer["corrupt"] + answer["unknown"])
+
+    def test_none_loses_a_version_on_the_next_line(self):
+        for seed in range(300):
+            draw = random.Random(seed)
+            first = draw.choice(["tint@5.6.0", "- `tint` 5.6.0", "tint", "Package,Version\ntint,5.6.0",
+                                 "| Package | Version |\n|-|-|\n| tint | 5.6.0 |"])
+            # A separator would make the line a row, and NAME@VERSION would make it another entry.
+            words = [word for word in self.prose(draw, 3).split() if word not in ",|" and "@" not in word]
+            words.insert(draw.randint(0, len(words)), draw.choice(self.WRAPS).format("5.6.1"))
+            text = f"{first}\n{draw.choice(self.OPENINGS)}{' '.join(words)}"
+            with self.subTest(seed=seed, text=text):
+                self.assertIn(verdict(self.answer(text)), (SURE, DOUBT))
 
 
 if __name__ == "__main__":

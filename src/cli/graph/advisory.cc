@@ -1,12 +1,12 @@
 #include "cli/graph/advisory.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <span>
 #include <utility>
 
 #include "accountability/alias.h"
+#include "accountability/catalogue.h"
 #include "accountability/plain_text.h"
 #include "accountability/version.h"
 
@@ -17,12 +17,11 @@ using namespace accountability;
 namespace {
 
 using Entries = std::vector<AdvisoryEntry>;
+using enum AdvisoryColumns::Role;
 
 constexpr std::size_t kMostVersions = 4096;  // More versions of one package count as a range.
-constexpr std::size_t kMostVersionBytes = 256;
 constexpr std::size_t kMostWordsOfName = 16;
-constexpr std::size_t kMostNames = 1 << 18;  // in a line; find_mentions() still sees the others
-constexpr std::string_view kDigits = "0123456789";
+constexpr std::size_t kMostNames = 1 << 18;  // in a line; the others count as unused
 constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz";
 constexpr std::string_view kRangeWords[] = {
     "-",       "–",       "to",     "through", "thru",     "until",  "up",
@@ -38,13 +37,13 @@ bool is_advisory_id(std::string_view word) {
 }
 
 bool is_date(std::string_view word) {
-  return word.find_first_not_of(kDigits) == 4 && word[4] == '-' && word.size() >= 10 &&
+  return word.find_first_not_of(kDecimalDigits) == 4 && word[4] == '-' && word.size() >= 10 &&
          word[7] == '-';
 }
 
 // Unlike Debian's 5.6.0-0.2, 5.6.0/5.6.1 and 2.0-beta9-2.14.1 stand for several versions.
 bool is_one_version(std::string_view word) {
-  if (word.size() > kMostVersionBytes || !is_plain_version(word) || is_date(word)) return false;
+  if (word.size() > kMaxNameBytes || !is_plain_version(word) || is_date(word)) return false;
   const std::vector<std::string_view> parts = parts_of(word, "-~");
   const auto ends_span = [&parts](std::string_view last) {
     return is_plain_version(last) && last.find('.') != kNowhere &&
@@ -60,7 +59,7 @@ bool is_one_version(std::string_view word) {
 bool can_be_name(std::string_view name) {
   if (const auto cpe = parse_cpe(name)) return !cpe->name.ends_with('*');
   if (parse_purl(name) || parse_checksum(name)) return true;
-  return Advisory::has_letter(name) && clean_name(name) == name && !name.ends_with('.') &&
+  return has_letter(name) && clean_name(name) == name && !name.ends_with('.') &&
          name.find("://") == kNowhere &&
          !(name[0] == 'v' && is_plain_version(name) && name.find('.') != kNowhere) &&
          name.find_first_of("!$&*<=>?[\\]^{}\xc2\xe2\xef\xf0") == kNowhere;
@@ -76,7 +75,7 @@ bool begins_name(std::string_view word) {
   }
   const bool is_version = name.size() > 1 && name[0] == 'v' && name[1] >= '0' && name[1] <= '9';
   return (word[0] == '@' && word.find('/') != kNowhere) ||
-         (is_small(name[0]) && !is_version && !Advisory::is_range_word(word) && !is_filler(word));
+         (is_small(name[0]) && !is_version && !is_range_word(word) && !is_filler(word));
 }
 
 // Whether the first of these words is neither a name nor about the versions of one.
@@ -91,51 +90,45 @@ bool is_skipped(std::span<const std::string_view> words, bool is_after_name) {
 
 // After a comma, a word such as "through" may describe a range or be the next package.
 bool may_also_be_name(std::string_view word, std::string_view before) {
-  return word.size() > 3 && Advisory::is_range_word(word) && trim(before).ends_with(',');
+  return word.size() > 3 && is_range_word(word) && trim(before).ends_with(',');
 }
 
 // Each word is a name, or says something of the versions of the one before it.
 Entries read_words(std::string_view line) {
   Entries all;
   std::optional<std::size_t> owner;  // the last name outside parentheses
+  std::string heading;               // the ecosystem before the first name
   std::ptrdiff_t depth = 0;
   std::size_t end = 0;  // of the previous word
-  const std::vector<std::string_view> words = Advisory::words_in(line);
+  const std::vector<std::string_view> words = words_in(line);
   for (std::size_t i = 0; i < words.size() && all.size() < kMostNames; ++i) {
     const std::string_view word = words[i];
     const std::string_view gap = line.substr(end, line.find(word, end) - end);
     end = std::min(line.size(), end + gap.size() + word.size());
     depth += std::ranges::count(gap, '(') - std::ranges::count(gap, ')');
-    if (is_skipped(std::span(words).subspan(i), owner.has_value())) continue;
+    if (is_skipped(std::span(words).subspan(i), owner.has_value())) {
+      heading += ecosystem_called(word.substr(0, word.find(':')));
+      continue;
+    }
     const bool is_name = !owner || begins_name(word);
     if (!is_name) all.back().add(word);
-    const bool is_after_note =
-        !is_name && depth <= 0 && *owner + 1 < all.size();  // 1.0 (gone), 1.1
+    const bool is_after_note = !is_name && depth <= 0 && *owner + 1 < all.size();  // 1 (gone), 2
     if (is_after_note && is_one_version(word) && !all[*owner].is_bare()) all[*owner].add(word);
     if (!is_name && !may_also_be_name(word, gap)) continue;
-    if (owner ? depth <= 0 : Advisory::has_letter(word)) owner = all.size();
-    all.emplace_back(word);
+    if (owner ? depth <= 0 : has_letter(word)) owner = all.size();
+    all.emplace_back(word).ecosystem += std::exchange(heading, "");
   }
   return all;
 }
 
-std::string cell_at(const std::vector<std::string>& cells, std::size_t column) {
-  return column < cells.size() ? cells[column] : "";
-}
-
+// A row has more cells than the header if the separator also stands between its versions.
 std::string versions_in(const std::vector<std::string>& cells, const AdvisoryColumns& columns) {
-  std::string versions;
-  std::string others;  // such as "all", or the "yes" under the title "Malicious"
-  for (const std::size_t column : columns.version) {
-    const std::string cell = cell_at(cells, column);
-    (cell.find_first_of(kDigits) == kNowhere ? others : versions) += " " + cell;
-  }
-  if (versions.empty()) versions = others;
-  // A row has more cells than the header if the separator also stands between its versions.
-  const std::size_t width = columns.titles.size();
-  const std::size_t next = columns.version.empty() ? width : columns.version[0] + 1;
+  std::string versions = columns.text_of(cells, kVersion);
+  const std::size_t width = columns.roles.size();
+  const auto rest = std::span(std::ranges::find(columns.roles, kVersion), columns.roles.end());
+  const std::size_t shift = rest.empty() ? 0 : rest.size() - 1;
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    if (i >= width) versions += " " + cells[cells[next + i - width].empty() ? i : next + i - width];
+    if (i >= width) versions += " " + cells[cells[i - shift].empty() ? i : i - shift];
     if (cells[i].find_first_not_of("<=>") == kNowhere) versions += " " + cells[i];
   }
   return versions;
@@ -143,57 +136,63 @@ std::string versions_in(const std::vector<std::string>& cells, const AdvisoryCol
 
 // A cell with several words may be one name or several, so it counts as both.
 Entries read_cell(const std::string& cell, std::string_view scope) {
-  const std::vector<std::string_view> words = Advisory::words_in(cell);
+  const std::vector<std::string_view> words = words_in(cell);
   Entries all = words.size() > 1 ? read_words(cell) : Entries();
   if (words.size() == 1 || can_be_name(cell)) all.emplace_back(words.size() == 1 ? words[0] : cell);
-  const std::vector<std::string_view> groups = Advisory::words_in(scope.substr(0, kMaxNameBytes));
+  const std::vector<std::string_view> groups = words_in(scope.substr(0, kMaxNameBytes));
   const bool has_group = cell.find_first_of("/:") != kNowhere;
   if (groups.empty() || has_group || words.size() > kMostWordsOfName) return all;
   for (AdvisoryEntry& one : all) one.package.insert(0, std::string(groups[0]) + "/");
   return all;
 }
 
-Entries read_row(std::string_view line, const AdvisoryColumns& columns) {
+AdvisoryLine read_row(std::string_view line, const AdvisoryColumns& columns) {
   const auto cells = columns.cells_of(line);
-  if (!cells) return read_words(line);
-  const bool has_purl =
-      !columns.purl.empty() &&
-      (columns.name.empty() || cell_at(*cells, columns.purl[0]).find("pkg:") != kNowhere);
-  const std::string scope = columns.scope.empty() ? "" : cell_at(*cells, columns.scope[0]);
+  if (!cells) return {read_words(line)};
+  const auto text = [&](AdvisoryColumns::Role role) { return columns.text_of(*cells, role); };
+  const bool has_purl = !columns.has(kName) || text(kPurl).find("pkg:") != kNowhere;
   const std::string versions = versions_in(*cells, columns);
-  const std::vector<std::string_view> words = Advisory::words_in(versions);
-  Entries all;
-  for (const std::size_t column : has_purl ? columns.purl : columns.name) {
-    std::ranges::move(read_cell(cell_at(*cells, column), scope), std::back_inserter(all));
-  }
-  const bool has_entry_as_version = std::ranges::any_of(words, [](std::string_view word) {
+  const std::vector<std::string_view> words = words_in(versions);
+  AdvisoryLine out{read_cell(text(has_purl ? kPurl : kName), text(kScope))};
+  const auto is_entry = [](auto word) {
     return begins_name(word) && word.find('@', 1) != kNowhere;
-  });
-  if (all.empty() || all.size() > kMostWordsOfName + 1 || has_entry_as_version) {
-    const bool lacks_name = all.empty() && !words.empty() && !has_entry_as_version;
-    all = read_words(line);
-    for (AdvisoryEntry& one : all) one.is_guess |= lacks_name;
-    return all;
-  }
-  for (AdvisoryEntry& one : all) {
+  };
+  const bool has_name = !out.entries.empty() && out.entries.size() <= kMostWordsOfName + 1;
+  if (!has_name || std::ranges::any_of(words, is_entry)) return {read_words(line)};
+  for (AdvisoryEntry& one : out.entries) {
     for (const std::string_view word : words) one.add(word);
-    one.is_range |= !columns.bound.empty();
+    one.is_range |= columns.has(kBound);
+    if (one.ecosystem.empty()) one.ecosystem = ecosystem_called(text(kEcosystem));
   }
-  return all;
+  out.is_row = columns.separator != ' ' && cells->size() == columns.titles.size();
+  out.details = text(kScope) + " " + text(kName);
+  if (out.is_row) out.details += " " + text(kDetail) + " " + text(kEcosystem);
+  return out;
 }
 
-// The header may have been prose, so the other packages that the row has as words count too.
-void add_guesses(std::string_view line, const AdvisoryColumns& columns, Entries& all) {
+// A header may have been prose, so the other packages that a line has as words count too.
+void add_guesses(std::string_view line, bool has_version_column, AdvisoryLine& out) {
   std::set<std::string> known;
-  for (const AdvisoryEntry& one : all) known.insert(one.package);
-  bool is_first = true;
+  for (const AdvisoryEntry& one : out.entries) known.insert(has_version_column ? one.package : "");
+  bool takes_bare = out.is_header || !has_version_column;  // only the first name
   for (AdvisoryEntry& one : read_words(line)) {
-    const bool is_exact = !one.is_bare() && !one.has_range();
-    const bool counts =
-        columns.version.empty() ? is_exact || is_first : is_exact && !known.contains(one.package);
-    is_first = is_first && !Advisory::has_letter(one.package);
-    if (counts) all.emplace_back(std::move(one)).is_guess = true;
+    const bool counts = (takes_bare || !one.is_bare()) && !known.contains(one.package) &&
+                        !(out.is_header && AdvisoryColumns::is_title(one.package));
+    takes_bare &= !has_letter(one.package);
+    if (counts) out.entries.emplace_back(std::move(one)).is_guess = true;
   }
+}
+
+// "Source:" is a label and no package. Row numbers and the like may come before the first name.
+AdvisoryLine read_entries(std::string_view text, const std::optional<AdvisoryColumns>& table) {
+  AdvisoryLine line = table ? read_row(text, *table) : AdvisoryLine{read_words(text)};
+  Entries& all = line.entries;
+  const auto labels = std::erase_if(all, [](auto& one) { return one.has_colon && one.is_bare(); });
+  const auto named = std::ranges::find_if(all, has_letter, &AdvisoryEntry::package);
+  line.is_understood = labels == 0 && named != all.end() &&
+                       std::ranges::none_of(named, all.end(), &AdvisoryEntry::is_guess);
+  for (AdvisoryEntry& one : all) one.is_guess |= !line.is_understood && one.is_bare();
+  return line;
 }
 
 }  // namespace
@@ -201,6 +200,7 @@ void add_guesses(std::string_view line, const AdvisoryColumns& columns, Entries&
 AdvisoryEntry::AdvisoryEntry(std::string_view word) : has_colon(word.ends_with(':')) {
   const auto [name, version] = split_version(word);
   package = name;
+  ecosystem = ecosystem_named_by(word);
   is_guess = !can_be_name(name);
   add(version);
 }
@@ -227,44 +227,23 @@ void AdvisoryEntry::add(std::string_view word) {
   open_bracket.reset();
 }
 
-// A header may still be a row that begins with a package, so that entry can remain as a guess.
-bool Advisory::take_header(std::string_view line, bool begins_block, Entries& as_row) {
-  auto header = AdvisoryColumns::of(line);
-  if (!header) return false;
-  const bool is_in_table = columns && !begins_block && columns->titles != header->titles &&
-                           (columns->separator != ' ' || header->separator == ' ');
-  if (header->is_weak && is_in_table) return false;
-  const bool may_be_row = (header->is_weak || is_in_table) && !as_row.empty() &&
-                          !AdvisoryColumns::is_title(as_row[0].package);
-  as_row.erase(as_row.begin() + (may_be_row ? 1 : 0), as_row.end());
-  if (may_be_row) as_row[0].is_guess = true;
-  columns = std::move(header);
-  return true;
-}
-
-AdvisoryLine Advisory::read(std::string_view line, bool begins_block) {
+AdvisoryLine read_advisory_line(std::string_view line, bool begins_block,
+                                std::optional<AdvisoryColumns>& table) {
   const bool is_fence =
       line.starts_with("```") && lower(line).find_first_not_of(kLetters, 3) == kNowhere;
-  if (is_fence || (!has_letter(line) && line.find_first_of(kDigits) == kNowhere)) return {};
-  AdvisoryLine out{columns ? read_row(line, *columns) : read_words(line)};
-  Entries& all = out.entries;
-  out.is_header = take_header(line, begins_block, all);
-  if (out.is_header) return out;
-  // "Source:" is a label and no package. Row numbers and the like may come before the first name.
-  const bool has_label =
-      std::erase_if(all, [](auto& one) { return one.has_colon && one.is_bare(); }) > 0;
-  const auto named = std::ranges::find_if(all, has_letter, &AdvisoryEntry::package);
-  out.is_understood = !has_label && named != all.end() &&
-                      std::ranges::none_of(named, all.end(), &AdvisoryEntry::is_guess);
-  out.is_qualified = columns && columns->is_qualified;
-  for (AdvisoryEntry& one : all) one.is_guess |= !out.is_understood && one.is_bare();
-  if (out.is_understood) last_package = all.back().package.substr(0, kMaxNameBytes);
-  if (!out.is_understood) out.continues = last_package;
-  if (columns && columns->is_weak) add_guesses(line, *columns, all);
+  if (is_fence || (!has_letter(line) && line.find_first_of(kDecimalDigits) == kNowhere)) return {};
+  const auto header = AdvisoryColumns::of(line);
+  const bool is_in_table = header && table && !begins_block && table->titles != header->titles &&
+                           (table->separator != ' ' || header->separator == ' ');
+  const bool is_header = header && !(header->is_weak && is_in_table);
+  if (is_header) table = header;
+  AdvisoryLine out = is_header ? AdvisoryLine{.is_header = true} : read_entries(line, table);
+  const bool may_be_prose = table && (table->is_weak || (is_header && is_in_table));
+  if (may_be_prose) add_guesses(line, table->has(kVersion), out);
   return out;
 }
 
-std::vector<std::string_view> Advisory::words_in(std::string_view text) {
+std::vector<std::string_view> words_in(std::string_view text) {
   std::vector<std::string_view> words = parts_of(text, " \t,;|\"'`()");
   for (std::string_view& word : words) {  // Markdown's emphasis
     while (word.size() > 2 && (word[0] == '*' || word[0] == '_') && word.ends_with(word[0])) {
@@ -280,17 +259,17 @@ std::vector<std::string_view> Advisory::words_in(std::string_view text) {
 }
 
 // In UTF-8, the letters of other scripts begin with these bytes.
-bool Advisory::has_letter(std::string_view word) {
+bool has_letter(std::string_view word) {
   return std::ranges::any_of(lower(word), [](unsigned char c) {
     return (c >= 'a' && c <= 'z') || (c >= 0xc3 && c < 0xef && c != 0xe2);
   });
 }
 
-bool Advisory::is_range_word(std::string_view word) {
+bool is_range_word(std::string_view word) {
   return std::ranges::count(kRangeWords, lower(word)) > 0;
 }
 
-bool Advisory::is_neutral(std::string_view word) {
+bool is_neutral(std::string_view word) {
   return (is_filler(word) && word != "+") || is_ecosystem(word) || is_advisory_id(word) ||
          is_date(word);
 }

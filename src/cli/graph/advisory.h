@@ -1,20 +1,20 @@
 // Reads lists of bad packages as advisories have them: names with versions behind them, or a table
 // with a header. What is not plainly a version is a range, and a range counts as all versions. The
-// parser refuses nothing, and find_mentions() catches what it misreads.
+// parser refuses nothing, and graph_bad.cc doubts whatever the entries of a line did not use.
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "cli/graph/graph_names.h"
+#include "common/result.h"
 
 namespace steward::cli {
 
 inline constexpr std::size_t kNowhere = std::string_view::npos;
+inline constexpr std::string_view kDecimalDigits = "0123456789";
 
 // One package, and what a line says of its versions.
 struct AdvisoryEntry {
@@ -23,7 +23,8 @@ struct AdvisoryEntry {
   bool has_range() const { return is_range || open_bracket; }
   bool is_bare() const { return versions.empty() && !has_range(); }
 
-  std::string package;  // as package_index.h takes it
+  std::string package;    // as package_index.h takes it
+  std::string ecosystem;  // empty if the line does not say
   std::vector<std::string> versions;
   std::vector<std::size_t> pairs;  // Each is the index of A in "[A, B]", which may be an interval.
   std::optional<std::size_t> open_bracket;
@@ -33,64 +34,40 @@ struct AdvisoryEntry {
 };
 
 struct AdvisoryLine {
-  std::vector<AdvisoryEntry> entries;
+  std::vector<AdvisoryEntry> entries = {};
+  std::string details = {};  // the cells that, by their titles, say nothing about versions
   bool is_understood = true;
   bool is_header = false;
-  bool is_qualified = false;   // The title of its versions has a word that is not understood.
-  std::string continues = {};  // It may continue the entry of this package.
+  bool is_row = false;  // It has one cell for each title of its table.
 };
 
 // What the header of a table says.
 struct AdvisoryColumns {
-  using Columns = std::vector<std::size_t>;  // all that fit a role equally well
+  // With a column of bounds, each row stands for all versions. kSafe has the versions to move to.
+  enum Role { kNone, kPurl, kScope, kName, kVersion, kBound, kSafe, kEcosystem, kDetail };
 
   static std::optional<AdvisoryColumns> of(std::string_view line);  // nullopt for no header
   static bool is_title(std::string_view word);
   Result<std::vector<std::string>> cells_of(std::string_view row) const;
+  std::string text_of(const std::vector<std::string>& cells, Role role) const;
+  bool has(Role role) const { return std::ranges::count(roles, role) > 0; }
   std::string describe() const;
 
   char separator = ' ';
   std::vector<std::string> titles;
-  Columns purl, scope, name, version;
-  Columns bound;  // It holds one end of a range, so each row stands for all versions.
-  Columns other;  // versions that are not the bad ones
-  bool is_qualified = false;
-  bool is_weak = false;  // It has no plain titles for names and versions, so it may be prose.
+  std::vector<Role> roles;    // one for each title
+  bool is_qualified = false;  // The title of the versions has a word that is not understood.
+  bool is_weak = false;       // It has no plain titles for names and versions, so it may be prose.
 };
 
-struct Advisory {
-  // Takes the next line, without its comment. A block begins after an empty line or a comment.
-  AdvisoryLine read(std::string_view line, bool begins_block = false);
+// Reads a line without its comment. `table` is the current header, which the line may replace. A
+// block begins after an empty line or a comment.
+AdvisoryLine read_advisory_line(std::string_view line, bool begins_block,
+                                std::optional<AdvisoryColumns>& table);
 
-  static std::vector<std::string_view> words_in(std::string_view text);
-  static bool has_letter(std::string_view word);
-  static bool is_range_word(std::string_view word);  // such as "before"
-  static bool is_neutral(std::string_view word);     // such as "and", an ecosystem or a date
-
-  std::optional<AdvisoryColumns> columns;  // of the current table
-  std::string last_package;
-
- private:
-  bool take_header(std::string_view line, bool begins_block, std::vector<AdvisoryEntry>& as_row);
-};
-
-// The most work that a list may cause, in bytes of entries and in names of the graph examined.
-inline constexpr std::uint64_t kMaxListWork = 256 << 20;
-inline std::uint64_t work_of_lookup(std::uint64_t alike) {
-  return alike == 0 ? 0 : 128 + 16 * alike;
-}
-
-struct Mention {
-  std::string name;
-  std::size_t offset = 0;  // in the line
-};
-
-// If a line, comment or not, names a package of the graph and holds anything that the package's
-// entry did not use, then the package is possibly affected. A name that is only similar, or is part
-// of another, counts if the line also holds its version. Adds to `work`, and stops at its limit.
-std::map<accountability::ItemIndex, Mention> find_mentions(std::string_view line,
-                                                           const AdvisoryLine& read,
-                                                           const ItemNames& names,
-                                                           std::uint64_t& work);
+std::vector<std::string_view> words_in(std::string_view text);
+bool has_letter(std::string_view word);
+bool is_range_word(std::string_view word);  // such as "before"
+bool is_neutral(std::string_view word);     // such as "and", an ecosystem or a date
 
 }  // namespace steward::cli

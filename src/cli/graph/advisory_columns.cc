@@ -3,9 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "accountability/alias.h"
+#include "accountability/catalogue.h"
 #include "accountability/plain_text.h"
 #include "accountability/version.h"
 #include "cli/graph/advisory.h"
@@ -16,24 +18,20 @@ using namespace accountability;
 
 namespace {
 
-constexpr std::size_t kMostColumnsOfRole = 4;
+using enum AdvisoryColumns::Role;
+
+constexpr std::size_t kMostTitles = 256;
 // Most words with a hyphen are packages, but these are titles.
 constexpr std::string_view kHyphenatedTitles[] = {
     "package-name", "package-version", "affected-version", "affected-versions", "version-range"};
 constexpr std::string_view kBadStems = "affected vulnerable bad compromised malicious infected";
-constexpr std::string_view kAboutStems =
-    "type packagetype manager packagemanager ecosystem registry url link";
-
-// Of several columns with one role, those with the highest rank are taken.
-struct Fit {
-  AdvisoryColumns::Columns AdvisoryColumns::*role = nullptr;
-  int rank = 0;
-  bool is_qualified = false;
-};
+constexpr std::string_view kDetailStems =
+    "severity cvss score date time published released reported detected modified source "
+    "reference advisory cve ghsa hash sha checksum licen download author maintainer";
 
 // The words of a title in lower case, as of "Package name", package_name or packageName.
 struct Title {
-  explicit Title(std::string_view text, std::size_t ending = kMaxNameBytes) : most_ending(ending) {
+  explicit Title(std::string_view text) {
     std::string spaced;
     for (const char c : text.substr(0, kMaxNameBytes)) {
       const bool is_after_small = !spaced.empty() && spaced.back() >= 'a' && spaced.back() <= 'z';
@@ -46,34 +44,32 @@ struct Title {
 
   // A word may have an ending, as in "fixed" or "versions". With a hyphen it may be a package.
   std::ptrdiff_t count(std::string_view stems) const {
-    return std::ranges::count_if(words, [this, stems](const std::string& word) {
-      for (std::string_view rest = stems; !rest.empty();) {
-        const std::string_view stem = take_until(rest, ' ');
-        if (!word.starts_with(stem) || word.size() > stem.size() + most_ending) continue;
-        return word.find('-') == kNowhere;
-      }
-      return false;
+    return std::ranges::count_if(words, [all = parts_of(stems, " ")](const std::string& word) {
+      const auto begins_word = [&word](std::string_view stem) { return word.starts_with(stem); };
+      return word.find('-') == kNowhere && std::ranges::any_of(all, begins_word);
     });
   }
   bool has(std::string_view stems) const { return count(stems) > 0; }
 
-  std::size_t most_ending;
   std::vector<std::string> words;
 };
 
+// A role and a rank. Of several columns with one role, those with the highest rank are taken.
+using Fit = std::pair<AdvisoryColumns::Role, int>;
+
 // "Package" is a surer title than "Name", and that is surer than "Product" or "Package size".
 Fit fit_as_name(const Title& title) {
-  if (title.has("purl") || (title.has("package") && title.has("url")))
-    return {&AdvisoryColumns::purl};
-  if (title.has("namespace scope group")) return {&AdvisoryColumns::scope};
-  if (title.has(kAboutStems)) return {};
+  if (title.has("purl") || (title.has("package") && title.has("url"))) return {kPurl, 0};
+  if (title.has("namespace scope group")) return {kScope, 0};
+  if (title.has("type packagetype manager packagemanager ecosystem registry"))
+    return {kEcosystem, 0};
+  if (title.has("url link")) return {kDetail, 0};
   const bool is_plain = title.words.size() == 1 || title.has(kBadStems) || title.has("name id") ||
                         std::ranges::any_of(title.words, is_ecosystem);
-  const bool is_sure = title.has("package artifact component library");
-  const bool is_likely =
-      title.has(title.words.size() == 1 ? "module dependency name" : "module dependency");
-  if (!is_sure && !is_likely) return {title.has("product") ? &AdvisoryColumns::name : nullptr};
-  return {&AdvisoryColumns::name, (is_sure ? 2 : 1) * static_cast<int>(is_plain)};
+  if (title.has("package artifact component library")) return {kName, is_plain ? 2 : 0};
+  const bool is_name = title.words.size() == 1 && title.has("name");
+  if (is_name || title.has("module dependency")) return {kName, is_plain ? 1 : 0};
+  return {title.has("product") ? kName : title.has(kDetailStems) ? kDetail : kNone, 0};
 }
 
 // Where spaces separate the titles, "Affected packages" is a heading and not two columns.
@@ -84,19 +80,14 @@ Fit fit_of(const Title& title, char separator) {
   if (title.has("fix patch safe unaffected latest clean recommend resol good upgrade remedi") ||
       (is_bad && words[0] == "not") || (words.size() > 1 && words[0] == "update") ||
       (is_alone && words[0] == "from")) {
-    return {&AdvisoryColumns::other};
+    return {kSafe, 0};
   }
   const bool is_version = title.has("version range release") && !title.has("date time released");
   const bool is_end = title.has("first last min max start end from since until before below") ||
                       std::ranges::count(words, "up") > 0;
-  if (title.has("introduced") || ((is_version || is_bad) && is_end))
-    return {&AdvisoryColumns::bound};
-  if (!is_version)
-    return is_bad && is_alone ? Fit{&AdvisoryColumns::version, 1} : fit_as_name(title);
-  const auto known = title.count(kBadStems) + title.count("version range release package") +
-                     std::ranges::count(words, "s");
-  const int rank = is_bad ? 2 : static_cast<int>(title.has("version range"));
-  return {&AdvisoryColumns::version, rank, known < std::ssize(words)};
+  if (title.has("introduced") || ((is_version || is_bad) && is_end)) return {kBound, 0};
+  if (!is_version) return is_bad && is_alone ? Fit{kVersion, 1} : fit_as_name(title);
+  return {kVersion, is_bad ? 3 : 2 * static_cast<int>(title.has("version range"))};
 }
 
 // A header names no package and no version.
@@ -113,28 +104,38 @@ std::optional<AdvisoryColumns> AdvisoryColumns::of(std::string_view line) {
   auto titles = out.cells_of(line);
   if (!titles || std::ranges::any_of(parts_of(line, " \t,;|:=<>\"'`"), is_data)) return {};
   out.titles = std::move(*titles);
-  if (out.titles.size() == 1 && !is_same_word(line, "purl")) return {};  // It may be a package.
-  std::map<Columns*, int> best;
-  for (std::size_t i = 0; i < out.titles.size(); ++i) {
-    const Fit fit = fit_of(Title(out.titles[i]), out.separator);
-    if (fit.role == nullptr) continue;
-    Columns& tied = out.*fit.role;
-    if (fit.rank > best[&tied]) tied.clear();
-    best[&tied] = std::max(best[&tied], fit.rank);
-    if (fit.rank == best[&tied] && tied.size() < kMostColumnsOfRole) tied.push_back(i);
-    out.is_qualified |= fit.is_qualified;
+  const bool may_be_package = out.titles.size() == 1 && !is_same_word(line, "purl");
+  if (may_be_package || out.titles.size() > kMostTitles) return {};
+  std::vector<Fit> fits;
+  std::map<Role, int> best;
+  for (const std::string& title : out.titles) {
+    const auto [role, rank] = fits.emplace_back(fit_of(Title(title), out.separator));
+    best[role] = std::max(best[role], rank);
   }
-  const bool has_versions = !out.version.empty() || !out.bound.empty() || !out.other.empty();
-  if (out.purl.empty() && (out.name.empty() || !has_versions)) return {};
-  out.is_weak = out.purl.empty() &&
-                (out.version.empty() || !Title(out.titles[out.version[0]]).has("version range") ||
-                 !Title(out.titles[out.name[0]]).has("package artifact component library name"));
+  for (const auto& [role, rank] : fits) out.roles.push_back(rank == best[role] ? role : kNone);
+  const bool has_versions = out.has(kVersion) || out.has(kBound) || out.has(kSafe);
+  if (!out.has(kPurl) && !(out.has(kName) && has_versions)) return {};
+  const Title name(out.text_of(out.titles, kName));
+  const Title version(out.text_of(out.titles, kVersion));
+  const auto known = version.count(kBadStems) + version.count("version range release package");
+  out.is_qualified = known + std::ranges::count(version.words, "s") < std::ssize(version.words);
+  const bool has_plain_name = name.has("package artifact component library name");
+  out.is_weak = !out.has(kPurl) && !(has_plain_name && version.has("version range"));
   return out;
 }
 
+// The ending may have two letters, so "fixed" is a title and "typescript" is not.
 bool AdvisoryColumns::is_title(std::string_view word) {
-  const Title title(word, 2);  // "fixed", but not "typescript"
-  return fit_of(title, ',').role != nullptr || title.has(kAboutStems);
+  const auto has_role = [](auto title) { return fit_of(Title(title), ',').first != kNone; };
+  return has_role(word) && !has_role(word.substr(0, word.size() - 3));
+}
+
+std::string AdvisoryColumns::text_of(const std::vector<std::string>& cells, Role role) const {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(cells.size(), roles.size()); ++i) {
+    if (roles[i] == role && cells[i] != "-") text += " " + cells[i];
+  }
+  return std::string(trim(text));
 }
 
 // Empty cells that only align a row are left out.
@@ -147,14 +148,11 @@ Result<std::vector<std::string>> AdvisoryColumns::cells_of(std::string_view row)
 }
 
 std::string AdvisoryColumns::describe() const {
+  constexpr std::string_view kContents[] = {"", "purls", "groups", "names", "versions", "ranges"};
   std::vector<std::string> parts;
-  const std::pair<std::string, Columns> roles[] = {{"purls", purl},
-                                                   {"groups", scope},
-                                                   {"names", name},
-                                                   {"versions", version},
-                                                   {"ranges", bound}};
-  for (const auto& [what, all] : roles) {
-    for (const std::size_t i : all) parts.push_back(what + " in \"" + clean_name(titles[i]) + "\"");
+  for (const Role role : {kPurl, kScope, kName, kVersion, kBound}) {
+    const std::string title = clean_name(text_of(titles, role));
+    if (has(role)) parts.push_back(fmt::format("{} in \"{}\"", kContents[role], title));
   }
   return fmt::format("a table with {}", fmt::join(parts, ", "));
 }

@@ -9,10 +9,10 @@ namespace {
 
 // The entries that are no guesses. A star follows a range, and "?" is a line not understood.
 std::string bad_in(std::string_view text) {
-  Advisory advisory;
+  std::optional<AdvisoryColumns> table;
   std::string out;
   for (const std::string_view line : accountability::parts_of(text, "\n")) {
-    const AdvisoryLine read = advisory.read(line);
+    const AdvisoryLine read = read_advisory_line(line, false, table);
     if (!read.is_understood) out += " ?";
     for (const AdvisoryEntry& entry : read.entries) {
       if (entry.is_guess) continue;
@@ -55,6 +55,26 @@ TEST(Advisory, ReadsTheUsualWaysToWriteAVersion) {
             "org.x:3d:jar=1.0 src:389-ds is-purl lib=1:2.0");
 }
 
+TEST(Advisory, TakesAnEcosystemOnlyFromWhereItPlainlyStands) {
+  const auto ecosystem_in = [](std::string_view text) {
+    std::optional<AdvisoryColumns> table;
+    AdvisoryLine last;
+    for (const std::string_view line : accountability::parts_of(text, "\n")) {
+      last = read_advisory_line(line, false, table);
+    }
+    return last.entries.at(last.entries.size() - 1).ecosystem;
+  };
+  for (const char* text : {"pip:t==1", "PyPI: t 1", "7,pypi,t,1", "pkg:pypi/t@1",
+                           "Package,Version,Ecosystem\nt,1,PyPI"}) {
+    EXPECT_EQ(ecosystem_in(text), "pypi") << text;
+  }
+  for (const char* text : {"pip 1", "pip:1", "pip:u==1, t==1", "npm worm in t 1",
+                           "Package,Version,Also on\nt,1,PyPI"}) {
+    EXPECT_EQ(ecosystem_in(text), "") << text;
+  }
+  EXPECT_EQ(bad_in("npm:v8-cache@2.0, npm:10.2.0-pre"), "v8-cache=2.0 npm=10.2.0-pre");
+}
+
 TEST(Advisory, DoesNotUnderstandWhatCannotBeAName) {
   for (const char* line : {"5.6.1", "v5.6.1", "These are affected:", "“t@5.6”", "<td>t</td>", "{t}",
                            "https://example.org/t", "[t](https://example.org)", "t\u200b@5.6",
@@ -68,7 +88,7 @@ TEST(Advisory, ChoosesAmongColumnsOrTakesAll) {
   EXPECT_EQ(bad_in("Package,First affected version,Last affected version\nt,5.1,5.7"), "t*");
   EXPECT_EQ(bad_in("Package,Version\n\"t, u\",5"), "t=5 u=5 t, u=5");
   EXPECT_EQ(bad_in("Package,Version,Old version\nt,5,4"), "t=5 t=4");
-  EXPECT_EQ(bad_in("Package,Artifact,Version\nt,u,5"), "t=5 u=5");
+  EXPECT_EQ(bad_in("Package,Artifact,Version\nt,u,5"), "t=5 u=5 t u=5");
 }
 
 TEST(Advisory, TakesNoRowForAHeader) {

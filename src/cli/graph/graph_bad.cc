@@ -18,14 +18,20 @@ using namespace accountability;
 
 namespace {
 
+using WordSet = std::set<std::string_view>;
+
 constexpr std::uint64_t kMaxListBytes = 16 << 20;
+constexpr std::uint64_t kMaxListWork = 256 << 20;  // about 16 for each name that is examined
 constexpr std::size_t kMostUnreadLines = 1000;
 constexpr std::size_t kExcerptBytes = 200;
+constexpr std::size_t kMostWordsOfPhrase = 4;
+constexpr std::string_view kTokenBytes =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/@:+%";
 constexpr std::string_view kSeparators = "\t,;|";
-constexpr std::string_view kDecimalDigits = "0123456789";
 
-void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad) {
-  for (auto& [item, reason] : names.near_matches(name)) {
+void note_near_matches(const ItemNames& names, const std::string& name, Bad& bad,
+                       std::string_view ecosystem = {}) {
+  for (auto& [item, reason] : names.near_matches(name, ecosystem)) {
     bad.near.try_emplace(item, Bad::Near{clean_name(name), std::move(reason)});
   }
 }
@@ -45,34 +51,26 @@ std::string with_plain_spaces(std::string line) {
   return line;
 }
 
-// As in "#,Package" or "#656,tint".
-bool begins_row(std::string_view line) {
-  const std::size_t end = line.find_first_not_of(kDecimalDigits, 1);
-  return end != std::string_view::npos && end == line.find_first_of(kSeparators);
-}
-
-// Whether a row goes on after the # at `at`, as in "| # | Package |" or "Issue #656,tint,5.6.1".
-bool has_more_cells(std::string_view line, std::size_t at) {
+// Whether the # at `at` is part of a row, as in "#656,tint", "Issue #656,tint" or "| # | Package
+// |".
+bool is_in_row(std::string_view line, std::size_t at) {
   const std::string_view rest = line.substr(at + 1);
-  const std::size_t separator = rest.find_first_of(kSeparators);
-  if (separator == std::string_view::npos) return false;
-  if (trim(rest.substr(0, separator)).empty()) return true;
-  const std::string_view gap = rest.substr(separator, 2);
-  const bool is_prose =
-      (gap == ", " || gap == "; ") && rest.find_first_of(kDecimalDigits) == std::string_view::npos;
-  return !is_prose && (!rest.starts_with(' ') || line.find_first_of(kSeparators) < at);
+  const std::size_t end = rest.find_first_of(kSeparators);
+  if (end == kNowhere || (at == 0 && rest.rfind('\t') == 0)) return false;
+  if (at == 0) return end == rest.find_first_not_of(kDecimalDigits);
+  if (trim(rest.substr(0, end)).empty()) return true;
+  const std::string_view gap = rest.substr(end, 2);
+  if ((gap == ", " || gap == "; ") && rest.find_first_of(kDecimalDigits) == kNowhere) return false;
+  return !rest.starts_with(' ') || line.find_first_of(kSeparators) < at;
 }
 
-// In a table, # may also be a title or stand before a number, and the first cells may be empty.
+// A row keeps its leading tabs, because its first cells may be empty.
 std::string_view without_comment(std::string_view whole) {
   std::string_view line = trim(whole);
-  if (line.starts_with("sep=") || (line.starts_with('#') && !begins_row(line))) return {};
-  if (line.starts_with("#\t") && line.find('\t', 2) == std::string_view::npos) return {};
-  if (const std::size_t at = line.find(" #"); at != std::string_view::npos) {
-    if (!has_more_cells(line, at + 1)) line = trim(line.substr(0, at));
-  }
-  return line.find('\t') == std::string_view::npos ? line
-                                                   : std::string_view(whole.begin(), line.end());
+  if (line.starts_with("sep=") || (line.starts_with('#') && !is_in_row(line, 0))) return {};
+  const std::size_t at = line.find(" #");
+  if (at != kNowhere && !is_in_row(line, at + 1)) line = trim(line.substr(0, at));
+  return line.find('\t') == kNowhere ? line : std::string_view(whole.begin(), line.end());
 }
 
 Result<Bytes> list_text(const std::string& path) {
@@ -87,12 +85,61 @@ Result<Bytes> list_text(const std::string& path) {
   return text;
 }
 
-// Returns a short, printable piece of the line around the offset.
-std::string excerpt_of(std::string_view line, std::size_t offset) {
-  const std::size_t begin = offset - std::min(offset, kExcerptBytes / 2);
+// Returns a short, printable piece of the line, around the name if that is in its first 64 KiB.
+std::string excerpt_of(std::string_view line, std::string_view name = {}) {
+  const std::size_t at = line.substr(0, 64 << 10).find(name);
+  const std::size_t begin = at == kNowhere ? 0 : at - std::min(at, kExcerptBytes / 2);
   std::string text(line.substr(begin, kExcerptBytes));
   std::ranges::replace(text, '\t', ' ');
   return (begin > 0 ? "…" : "") + clean_name(text) + (begin + text.size() < line.size() ? "…" : "");
+}
+
+std::string_view stripped(std::string_view word, std::string_view bytes = "._-/:+") {
+  word.remove_prefix(std::min(word.size(), word.find_first_not_of(bytes)));
+  return word.substr(0, word.find_last_not_of(bytes) + 1);
+}
+
+// Takes the next run of these bytes from the text, and returns it without punctuation at its ends.
+std::string_view take_run(std::string_view& text, std::string_view bytes = "0123456789.") {
+  text.remove_prefix(std::min(text.size(), text.find_first_of(bytes)));
+  const std::string_view run = text.substr(0, text.find_first_not_of(bytes));
+  text.remove_prefix(run.size());
+  return stripped(run);
+}
+
+WordSet numbers_in(std::string_view text) {
+  WordSet numbers;
+  while (text.find_first_of(kDecimalDigits) != kNowhere) numbers.insert(take_run(text));
+  return numbers;
+}
+
+bool is_keyword(std::string_view word) { return is_neutral(word) || is_range_word(word); }
+
+bool may_be_version(std::string_view word) {
+  return !has_letter(word.substr(0, 2)) && stripped(word).find_first_of(".<") != kNowhere;
+}
+
+// Bullets, row numbers, neutral words and details count as used. Among several entries only
+// NAME@VERSION does, because any other version may belong to any of them.
+WordSet unused_words(std::string_view line, const AdvisoryLine& read) {
+  const bool is_sole = std::ranges::count(read.entries, false, &AdvisoryEntry::is_guess) == 1;
+  std::set<AliasView> used = {AliasView()};
+  for (const auto word : words_in(read.details)) used.insert({is_range_word(word) ? "" : word, ""});
+  for (const AdvisoryEntry& entry : read.entries) {
+    if (is_sole && !entry.is_guess) used.insert({entry.package, ""});
+    for (const std::string& version : entry.versions)
+      used.insert({{entry.package, version}, {version, ""}});
+  }
+  WordSet unused;
+  bool is_bullet = true;
+  for (const std::string_view word : words_in(line)) {
+    is_bullet &= word == "[x]" || !(has_letter(word) || may_be_version(word));
+    const bool counts = is_sole || word.find('@', 1) != kNowhere || word.find("==") != kNowhere;
+    const bool is_used = used.contains(split_version(word)) || used.contains({word, ""}) ||
+                         used.contains({stripped(word, "@=[].:-"), ""});
+    if (!is_bullet && !is_neutral(word) && !(counts && is_used)) unused.insert(word);
+  }
+  return unused;
 }
 
 // Turns the lines of one list into marks.
@@ -100,23 +147,30 @@ struct ListMarker {
   const ItemNames& names;
   Bad& bad;
   std::uint64_t work = 0;
-  std::set<std::string> done = {};
-  Advisory advisory = {};
+  std::set<std::pair<std::string, std::string>> done = {};
+  std::optional<AdvisoryColumns> table = {};
+  std::vector<AdvisoryEntry> previous = {};  // the entries that the next line may continue
+  std::size_t number = 0;                    // of the current line
+  std::string line = {};                     // with its comment
+  WordSet numbers = {};                      // in it
+  WordSet listed = {};                       // the names that its entries stand for
 
   bool may_look_up(std::string_view name) {
-    work += name.size() + work_of_lookup(names.packages().count_alike(split_version(name).name));
+    const std::uint64_t alike = names.packages().count_alike(split_version(name).name);
+    work += alike == 0 ? 0 : 128 + 16 * alike;
     return work <= kMaxListWork;
   }
 
   // Returns whether it added marks.
-  bool mark(const std::string& name, bool is_guess) {
-    if (!may_look_up(name) || done.contains(name)) return false;
-    const std::vector<Mark> found = names.marks_if_there(name);
+  bool mark(const std::string& name, const std::string& ecosystem, bool is_guess) {
+    work += name.size();
+    if (done.contains({name, ecosystem}) || !may_look_up(name)) return false;
+    const std::vector<Mark> found = names.marks_if_there(name, ecosystem);
     if (found.empty() && is_guess) return false;
     if (bad.listed++ == 0) bad.first_listed = clean_name(name);
-    done.insert(name);
-    if (found.empty()) bad.absent.push_back({clean_name(name), names.versions_of(name)});
-    if (!found.empty()) note_near_matches(names, name, bad);
+    done.emplace(name, ecosystem);
+    if (found.empty()) bad.absent.push_back({clean_name(name), names.versions_of(name, ecosystem)});
+    if (!found.empty()) note_near_matches(names, name, bad, ecosystem);
     bad.marks.insert(bad.marks.end(), found.begin(), found.end());
     return !found.empty();
   }
@@ -124,32 +178,135 @@ struct ListMarker {
   void mark_entry(const AdvisoryEntry& entry) {
     const std::string name = entry.package.substr(0, 2 * kMaxNameBytes);
     if (entry.has_range() || entry.is_bare()) {
-      if (!mark(name, entry.is_guess) || entry.is_bare()) return;
+      if (!mark(name, entry.ecosystem, entry.is_guess) || entry.is_bare()) return;
       return process::remark("{}: a range counts as all its versions\n", clean_name(name));
     }
     const std::string prefix = name + (parse_purl(name) ? "@" : "=");
-    for (const std::string& version : entry.versions) mark(prefix + version, entry.is_guess);
+    for (const std::string& one : entry.versions)
+      mark(prefix + one, entry.ecosystem, entry.is_guess);
     for (const std::size_t i : entry.pairs) {
       if (!may_look_up(name)) return;
       const auto inner =
           names.packages().versions_between(name, entry.versions[i], entry.versions[i + 1]);
-      for (const std::string& version : inner) mark(prefix + version, true);
+      for (const std::string& one : inner) mark(prefix + one, entry.ecosystem, true);
     }
   }
 
+  // Doubts all items of a package, or only those whose version is among `only`. An item with a
+  // similar name always needs its version on the line.
+  void doubt(std::string_view name, const WordSet* only, std::string_view ecosystem = {}) {
+    if (name.empty() || name.size() > kMaxNameBytes || (only != nullptr && only->empty())) return;
+    if (names.packages().count_alike(name) == 0 || !may_look_up(name)) return;
+    const auto add = [&](ItemIndex item, const WordSet* among) {
+      std::string_view version = names.catalogue().version(item);
+      version.remove_prefix(version.find(':') + 1);  // its epoch, if any
+      if (bad.near.contains(item) || (among != nullptr && !among->contains(take_run(version))))
+        return;
+      const auto reason = fmt::format("line {} says more than was understood: ", number);
+      bad.near[item] = {clean_name(name), reason + excerpt_of(line, name)};
+      bad.marks.push_back(names.doubt_about(item));
+    };
+    for (const ItemIndex item : names.packages().versions_of(name, ecosystem)) add(item, only);
+    for (const auto& near : names.packages().find_near(name, ecosystem))
+      add(near.item, only != nullptr ? only : &numbers);
+  }
+
+  void doubt_mention(std::string_view name, bool needs_version) {
+    if (!listed.contains(name)) doubt(name, needs_version ? &numbers : nullptr);
+  }
+
+  // A name may be a piece of an address, a path or a file name, but keeps its npm scope.
+  void doubt_token(std::string_view token, bool is_header) {
+    const std::string_view name = stripped(split_version(token).name);
+    const bool is_grammar = is_keyword(token) && !listed.empty() && !numbers.empty();
+    doubt_mention(name, is_grammar || (is_header && AdvisoryColumns::is_title(name)));
+    if (parse_purl(name) || parse_cpe(name)) return;
+    const std::vector<std::string_view> parts = parts_of(token, "/:");
+    for (std::size_t i = 0; i < parts.size(); ++i) {
+      std::string_view piece = stripped(parts[i], "@");
+      if (parts[i][0] == '@' && i + 1 < parts.size())
+        piece = {parts[i].begin(), parts[i + 1].end()};
+      if (piece.starts_with('@')) ++i;
+      piece = stripped(piece.substr(0, piece.find('@', 1)));
+      if (piece != name) doubt_mention(piece, listed.contains(name));
+      const std::size_t dot = piece.find('.', piece.find_first_of(kDecimalDigits));
+      if (dot == kNowhere) continue;
+      doubt_mention(piece.substr(0, piece.find_last_of("-_.", dot - 1)), true);  // log-2.0.jar
+      doubt_mention(piece.substr(dot + 1), true);                                // 1.log
+    }
+  }
+
+  // A name may also have spaces, or other bytes that a token lacks.
+  void doubt_phrases() {
+    const std::vector<std::string_view> words = parts_of(line, " \t,;|\"'`()[]*#");
+    for (std::size_t i = 0; i < words.size(); ++i) {
+      for (std::size_t j = i; j < std::min(words.size(), i + kMostWordsOfPhrase); ++j) {
+        const auto name = stripped(split_version({words[i].begin(), words[j].end()}).name, ".:");
+        if (name == stripped(name) && name.find_first_not_of(kTokenBytes) == kNowhere) continue;
+        if (may_look_up(name) && names.packages().has_name(name)) doubt_mention(name, false);
+      }
+    }
+  }
+
+  // "and later", "Affected 5.7" and a version that no entry used may widen the previous entries.
+  // "Also 5.6.1" may be the next package, so it counts only for that version.
+  void doubt_previous(const AdvisoryLine& read, const WordSet& unused) {
+    const auto named = std::ranges::find_if(read.entries, has_letter, &AdvisoryEntry::package);
+    const std::string first = named == read.entries.end() ? "" : named->package;
+    const bool has_identifier = first.find('/') != kNowhere || line.find(first + "@") != kNowhere ||
+                                line.find(first + "==") != kNowhere;
+    const bool is_label =
+        is_keyword(first) || (!numbers.empty() && AdvisoryColumns::is_title(first));
+    const bool widens =
+        std::ranges::any_of(unused, may_be_version) || (is_label && !has_identifier);
+    const bool is_entry = unused.empty() && (has_identifier || names.packages().has_name(first));
+    const bool is_plain_row = read.is_row && read.is_understood && read.entries.size() == 1;
+    if (is_plain_row || (!widens && (is_entry || numbers.empty()))) return;
+    work += 16 * previous.size();
+    for (const auto& one : previous) doubt(one.package, widens ? nullptr : &numbers, one.ecosystem);
+    if (widens) previous.clear();
+  }
+
+  // The one rule behind the parser: if a line, comment or not, names a package of the graph and
+  // holds anything that the package's entry did not use, then the package is possibly affected.
+  void doubt_line(const AdvisoryLine& read) {
+    numbers = numbers_in(line);
+    listed.clear();
+    const WordSet unused = unused_words(line, read);
+    const WordSet in_details = numbers_in(read.details);
+    const bool is_used = unused.empty() && !(table && table->is_qualified);
+    const std::string text = lower(line);
+    const bool is_mixed = text.find("npm") != kNowhere && text.find("pypi") != kNowhere;
+    doubt_previous(read, unused);
+    std::vector<AdvisoryEntry> exact;
+    for (const AdvisoryEntry& entry : read.entries) {
+      if (entry.is_guess) continue;
+      listed.insert(entry.package);
+      const bool is_distinct = !entry.ecosystem.empty() || entry.package.starts_with('@');
+      if (is_used || (read.is_row && is_distinct)) listed.insert(bare_name(entry.package));
+      doubt(entry.package, is_used ? &in_details : nullptr, is_mixed ? "" : entry.ecosystem);
+      if (!entry.versions.empty()) exact.push_back(entry);
+    }
+    if (!exact.empty()) previous = std::move(exact);
+    for (std::string_view rest = line; !rest.empty();)
+      doubt_token(take_run(rest, kTokenBytes), read.is_header);
+    doubt_phrases();
+  }
+
   // The names of clients and updates may hold anything, and so may a package's own name.
-  void mark_line(std::size_t number, std::string whole, const std::string& text,
-                 bool begins_block) {
+  void mark_line(std::string_view whole, const std::string& text, bool begins_block) {
+    ++number;
+    line = with_plain_spaces(std::string(whole));
     const bool is_plain = !names.are_of_packages() || text.starts_with("client:");
     AdvisoryLine read;
     if (is_plain || text.starts_with("corrupt:") || text.starts_with("cleared:")) {
-      if (!text.empty()) mark(text, false);
+      if (!text.empty()) mark(text, "", false);
       if (!names.are_of_packages()) return;
       const std::size_t skipped = is_plain ? text.size() : text.find(':') + 1;
-      whole.erase(0, skipped);
+      line.erase(0, skipped);
       read.entries.emplace_back(text.substr(skipped));
     } else {
-      read = advisory.read(with_plain_spaces(text), begins_block);
+      read = read_advisory_line(with_plain_spaces(text), begins_block, table);
       if (!text.empty() && names.packages().has_name(text)) {
         read.entries.emplace_back("name").package = text;
         read.is_understood = true;
@@ -157,12 +314,8 @@ struct ListMarker {
       for (const AdvisoryEntry& entry : read.entries) mark_entry(entry);
     }
     if (!read.is_understood && bad.unread_count++ < kMostUnreadLines)
-      bad.unread.push_back({number, excerpt_of(whole, 0)});
-    for (const auto& [item, mention] : find_mentions(with_plain_spaces(whole), read, names, work)) {
-      const Bad::Near near{mention.name, fmt::format("line {} says more than was understood: {}",
-                                                     number, excerpt_of(whole, mention.offset))};
-      if (bad.near.try_emplace(item, near).second) bad.marks.push_back(names.doubt_about(item));
-    }
+      bad.unread.push_back({number, excerpt_of(whole)});
+    doubt_line(read);
   }
 };
 
@@ -170,20 +323,19 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
   const auto list = list_text(path);
   if (!list) return list.error();
   ListMarker marker{names, bad};
-  std::size_t number = 0;
   bool begins_block = false;
   for (std::string_view rest = *list; !rest.empty() && marker.work <= kMaxListWork;) {
     const std::string_view whole = take_until(rest, '\n');
     const std::string text(without_comment(whole));
-    marker.mark_line(++number, std::string(trim(whole)), text,
-                     std::exchange(begins_block, text.empty()));
+    marker.mark_line(trim(whole), text, std::exchange(begins_block, text.empty()));
   }
   if (marker.work > kMaxListWork)
     return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
-  if (bad.listed + bad.unread_count + bad.near.size() == 0)
+  const bool may_be_prose = marker.table && marker.table->is_weak;
+  if (bad.listed + bad.unread_count + bad.near.size() == 0 && !may_be_prose)
     return bad_input(path + " lists nothing");
-  const auto& columns = marker.advisory.columns;
-  bad.reading = columns ? columns->describe() : "names, each with the versions that follow it";
+  bad.reading =
+      marker.table ? marker.table->describe() : "names, each with the versions that follow it";
   if (!names.are_of_packages()) bad.reading = "one mark a line";
   // Those first of which other versions are there.
   std::ranges::stable_partition(bad.absent, [](const auto& one) { return !one.versions.empty(); });
