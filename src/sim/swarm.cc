@@ -324,10 +324,16 @@ class MechanismDraw {
           {stop, start, false, LoseDisk{server, LoseDisk::How::kRolledBack, true}});
     }
     // Only a disk that is lost after a change can take a chain file with it.
-    if (options_.reconfigure && options_.faults.lost_disks && chosen("a disk is lost late", 2)) {
+    if (options_.reconfigure && options_.faults.lost_disks &&
+        chosen("each site loses a disk late", 2)) {
       const Duration stop = options_.duration * 9 / 10;
       const Duration start = stop + options_.duration / 20;
-      run_.episodes.push_back({stop, start, false, LoseDisk{some_server(), LoseDisk::How::kWiped}});
+      for (SiteId site = 0; site < run_.config.sites.size(); ++site) {
+        const auto server =
+            static_cast<ServerIndex>(random_.below(run_.config.sites[site].members()));
+        run_.episodes.push_back(
+            {stop, start, false, LoseDisk{{site, server}, LoseDisk::How::kWiped}});
+      }
     }
     if (options_.reconfigure && options_.faults.rot && chosen("a quiet epoch is damaged", 3)) {
       run_.initial_damage = random_;
