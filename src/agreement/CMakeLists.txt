@@ -10,6 +10,7 @@ target_link_libraries(steward_agreement_testing PUBLIC steward_agreement GTest::
 steward_headers(steward_agreement_testing wire_test)
 steward_cold(steward_agreement_testing)
 steward_test(agreement SOURCES core_test.cc ordered_log_test.cc paxos_test.cc pbft_test.cc
+    saved_core_test.cc
   DEPS steward_agreement_testing HEADERS wire)
 steward_test(agreement_views
   SOURCES patience_test.cc silence_test.cc views_liars_test.cc views_test.cc
