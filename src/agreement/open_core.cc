@@ -1,18 +1,7 @@
 #include "agreement/core.h"
-#include "agreement/paxos.h"
-#include "agreement/pbft.h"
+#include "agreement/leader_core.h"
 
 namespace steward::agreement {
-namespace {
-
-template <class Protocol>
-Result<std::unique_ptr<Core>> open(const Options& options, std::span<const Record> records) {
-  auto core = std::make_unique<Protocol>(options);
-  if (Status status = core->load(records); !status) return status.error();
-  return std::unique_ptr<Core>(std::move(core));
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Core>> open_core(Protocol protocol, const Options& options,
                                         std::span<const Record> records) {
@@ -26,8 +15,9 @@ Result<std::unique_ptr<Core>> open_core(Protocol protocol, const Options& option
   if (options.window == 0 || options.checkpoint_interval == 0) {
     return bad_input("agreement: window and checkpoint_interval must be at least 1");
   }
-  if (protocol == Protocol::kPbft) return open<Pbft>(options, records);
-  return open<Paxos>(options, records);
+  auto core = std::make_unique<LeaderCore>(options);
+  if (Status status = core->load(records); !status) return status.error();
+  return std::unique_ptr<Core>(std::move(core));
 }
 
 }  // namespace steward::agreement

@@ -225,7 +225,7 @@ void OrderedLog::record_view_change(wire::ViewChangeRecord record, Actions& acti
 
 void OrderedLog::drop_votes() {
   for (auto& [n, slot] : slots_) {
-    slot.echoes.clear();
+    slot.accepts.clear();
     slot.commits.clear();
   }
   // A slot that held nothing but votes is as if nobody had spoken of it.
@@ -269,7 +269,7 @@ void OrderedLog::choose(Sequence n, Chosen chosen, Actions& actions) {
       {certificate_record(kCommittedRecord, n, chosen.view, chosen.batch->digest, chosen.proofs),
        true});
   slot.chosen = std::move(chosen);
-  slot.echoes.clear();
+  slot.accepts.clear();
   slot.commits.clear();
   deliver(actions);
 }
@@ -387,7 +387,7 @@ void OrderedLog::check_invariants() const {
   for (const auto& [n, slot] : slots_) {
     STEWARD_CHECK(n > tail_start() && n <= high());
     STEWARD_CHECK(slot.chosen || n > stable());
-    STEWARD_CHECK(slot.echoes.size() <= options_.quorums.peers);
+    STEWARD_CHECK(slot.accepts.size() <= options_.quorums.peers);
     STEWARD_CHECK(slot.commits.size() <= options_.quorums.peers);
     if (!slot.prepared) continue;
     // Prepared is for what was voted for, and within a view nothing else can be chosen.

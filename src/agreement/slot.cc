@@ -49,7 +49,7 @@ std::vector<Bytes> vote_headers(const Votes& votes, View view, const crypto::Dig
 
 bool is_backed(const Slot& slot, View view, PeerId leader, std::uint32_t quorum) {
   if (!slot.proposal || !slot.proposal->delivered || slot.proposal->view != view) return false;
-  return count_votes(slot.echoes, view, slot.proposal->batch->digest, leader) + 1 >= quorum;
+  return count_votes(slot.accepts, view, slot.proposal->batch->digest, leader) + 1 >= quorum;
 }
 
 void encode_votes(const Votes& votes, Bytes& out) {
@@ -81,7 +81,7 @@ void encode_slot(const Slot& slot, Bytes& out) {
     append_framed(out, slot.proposal->header);
     append_u8(out, slot.proposal->delivered ? 1 : 0);
   }
-  encode_votes(slot.echoes, out);
+  encode_votes(slot.accepts, out);
   append_u8(out, slot.prepared ? 1 : 0);
   if (slot.prepared) {
     append_u64(out, slot.prepared->view);
@@ -112,7 +112,7 @@ bool decode_slot(Reader& in, Slot& slot) {
     proposal.header = in.framed();
     proposal.delivered = in.u8() == 1;
   }
-  if (!decode_votes(in, slot.echoes)) return false;
+  if (!decode_votes(in, slot.accepts)) return false;
   if (in.u8() == 1) {
     Certificate& prepared = slot.prepared.emplace();
     prepared.view = in.u64();

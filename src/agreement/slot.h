@@ -1,6 +1,6 @@
 // One position of the order: what this peer voted for, what its peers voted for, and what was
 // chosen. PBFT and Paxos share the shape, because both open with a leader's proposal that the
-// others echo: PrePrepare and Prepare in PBFT, Proposal and Accept in Paxos.
+// others accept: PrePrepare and Prepare in PBFT, Proposal and Accept in Paxos.
 //
 // Plain values and pure rules; not thread-safe.
 #pragma once
@@ -46,7 +46,7 @@ using Votes = std::map<PeerId, Vote>;  // at most one per peer
 
 struct Slot {
   std::optional<Proposal> proposal;
-  Votes echoes;  // Prepare or Accept
+  Votes accepts;  // Under PBFT these are the Prepares.
   std::optional<Certificate> prepared;
   Votes commits;
   std::optional<Chosen> chosen;
@@ -60,7 +60,7 @@ std::size_t count_votes(const Votes& votes, View view, const crypto::Digest& dig
 std::vector<Bytes> vote_headers(const Votes& votes, View view, const crypto::Digest& digest,
                                 std::size_t count, std::optional<PeerId> except = std::nullopt);
 
-// A quorum stands behind the proposal of `view`: its leader, and quorum - 1 others that echo it.
+// A quorum stands behind the proposal of `view`: its leader, and quorum - 1 others that accept it.
 bool is_backed(const Slot& slot, View view, PeerId leader, std::uint32_t quorum);
 
 // Canonical bytes, for Core::save. The decoders return false for malformed bytes.

@@ -168,4 +168,46 @@ bool from_record(const wire::ViewRecord& record, HeldNewView& new_view) {
   return true;
 }
 
+void encode_view_changes(const std::map<PeerId, HeldViewChangePtr>& view_changes, Bytes& out) {
+  append_u32(out, static_cast<std::uint32_t>(view_changes.size()));
+  for (const auto& [peer, held] : view_changes) {
+    append_u32(out, held->peer);
+    append_framed(out, held->body.SerializeAsString());
+    append_framed(out, held->header);
+  }
+}
+
+std::map<PeerId, HeldViewChangePtr> decode_view_changes(Reader& in) {
+  std::map<PeerId, HeldViewChangePtr> view_changes;
+  for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    const PeerId peer = in.u32();
+    wire::ViewChange body;
+    if (!body.ParseFromString(Bytes(in.framed()))) in.fail();
+    view_changes[peer] = hold(peer, std::move(body), Bytes(in.framed()));
+  }
+  return view_changes;
+}
+
+void encode_new_view(const HeldNewView& new_view, Bytes& out) {
+  append_u64(out, new_view.view);
+  append_u32(out, new_view.from);
+  append_framed(out, new_view.header);
+  append_u32(out, static_cast<std::uint32_t>(new_view.named.size()));
+  for (const auto& [peer, digest] : new_view.named) {
+    append_u32(out, peer);
+    append_framed(out, digest.view());
+  }
+  encode_view_changes(new_view.held, out);
+}
+
+HeldNewView decode_new_view(Reader& in) {
+  HeldNewView new_view{in.u64(), in.u32(), Bytes(in.framed()), {}, {}};
+  for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    const PeerId peer = in.u32();
+    new_view.named[peer] = in.digest();
+  }
+  new_view.held = decode_view_changes(in);
+  return new_view;
+}
+
 }  // namespace steward::agreement

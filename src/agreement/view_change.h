@@ -8,6 +8,7 @@
 #include <span>
 
 #include "agreement/ordered_log.h"
+#include "agreement/reader.h"
 
 namespace steward::agreement {
 
@@ -63,5 +64,11 @@ wire::AgreementMessage evidence(const Bytes& header);
 // For records and saved cores. The readers return false for what they cannot read.
 wire::ViewRecord to_record(const HeldNewView& new_view);
 bool from_record(const wire::ViewRecord& record, HeldNewView& new_view);
+
+// These write and read parts of a saved core. The decoders fail the reader on malformed bytes.
+void encode_view_changes(const std::map<PeerId, HeldViewChangePtr>& view_changes, Bytes& out);
+std::map<PeerId, HeldViewChangePtr> decode_view_changes(Reader& in);
+void encode_new_view(const HeldNewView& new_view, Bytes& out);
+HeldNewView decode_new_view(Reader& in);
 
 }  // namespace steward::agreement
