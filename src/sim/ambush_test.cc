@@ -122,7 +122,7 @@ TEST_F(Ambushed, NothingStrikesAfterItWasLiftedOrAllIsHealed) {
   world_->inject(*ended(ambush));
   world_->run_for(1s);
   world_->inject(ambush);
-  world_->heal_all_but({});
+  world_->faults().heal_all_but({});
   world_->run_for(1s);
   EXPECT_TRUE(told_.empty());
 }
@@ -134,7 +134,7 @@ TEST_F(Ambushed, WhoIsLeftOutWhenAllElseIsHealedStaysDown) {
                         .alone = 2s});
   world_->run_for(1s);
   ASSERT_FALSE(world_->machine({0, 3}).running());
-  world_->heal_all_but({{0, 3}});
+  world_->faults().heal_all_but({{0, 3}});
   world_->run_for(5s);
   EXPECT_FALSE(world_->machine({0, 3}).running());
 }

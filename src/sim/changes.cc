@@ -37,7 +37,7 @@ DrawnChange add_client(const World& world) {
 
 DrawnChange replace_server(const World& world, SiteId site, Random& random) {
   ServerId id{site, static_cast<ServerIndex>(random.below(world.config().sites[site].members()))};
-  for (const ServerId other : world.servers_of(site)) {
+  for (const ServerId other : world.cluster().servers_of(site)) {
     if (world.machines().at(other)->is_corrupt()) id = other;
   }
   return {"replace server " + to_string(id),
@@ -113,18 +113,20 @@ DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
 }  // namespace
 
 DrawnChange draw_change(const World& world, Random& random) {
-  const bool has_bad_client = !world.bad_clients().empty();
+  const bool has_bad_client = !world.client_pool().bad_clients().empty();
   if (has_bad_client && random.below(2) == 0) return restrict_bad_client(world, random);
-  if (!world.has_lying_site() && has_renewed_shares(world) && random.below(3) == 0) {
+  if (!world.corruption().has_byzantine_site() && has_renewed_shares(world) &&
+      random.below(3) == 0) {
     return change_wide_protocol(world, WideProtocol::kSteward);
   }
   const auto site = static_cast<SiteId>(random.below(world.config().sites.size()));
-  const bool may_change_site = !world.lies(site) && !world.is_doomed(site);
+  const bool may_change_site =
+      !world.corruption().is_byzantine(site) && !world.disk_faults().is_doomed(site);
   const std::uint64_t kind = random.below(8);
   if (kind < 2 && may_change_site) return replace_server(world, site, random);
   if (kind == 2 && may_change_site) return resize_site(world, site);
   if (kind == 3 || kind == 4) return add_or_remove_site(world, site);
-  if (kind == 5 && !world.has_lying_site()) {
+  if (kind == 5 && !world.corruption().has_byzantine_site()) {
     return change_wide_protocol(world, static_cast<WideProtocol>(random.below(3)));
   }
   return kind == 6 ? add_client(world) : change_settings(random);

@@ -23,7 +23,7 @@ bool comes_true(World& world, Duration bound, const std::function<bool()>& condi
 bool all_members_vote(World& world) {
   const epochs::Epoch& now = world.chain().current();
   return std::ranges::all_of(now.members(), [&](const epochs::Member& member) {
-    Machine& host = world.host(member.key);
+    Machine& host = world.cluster().host(member.key);
     return host.running() && host.epoch() == now.number && host.server().voting() &&
            host.server().status().site_silence() == wire::SITE_VOTES;
   });
@@ -48,18 +48,19 @@ void rebuild_first_site(World& world, bool key_folders_have_chain) {
   for (const epochs::Member& member : world.chain().current().members()) {
     if (member.id.site != 0) continue;
     if (key_folders_have_chain) {
-      world.host(member.key).back_up_key_folder();
+      world.cluster().host(member.key).back_up_key_folder();
     } else {
       // It may execute updates in epoch 0 again. No client may accept their results.
       world.checker().distrust(member.id);
     }
   }
-  world.rebuild_site(0);
+  world.disk_faults().rebuild_site(0);
 }
 
 void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration bound) {
   const auto has_lied = [&world](ServerId id) { return world.checker().distrusts(id); };
-  if (!world.checker().violations().empty() || std::ranges::any_of(world.servers_of(0), has_lied) ||
+  if (!world.checker().violations().empty() ||
+      std::ranges::any_of(world.cluster().servers_of(0), has_lied) ||
       !world.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }

@@ -32,7 +32,7 @@ void submit_for_each_victim(World& world, const Bytes& name, const Bytes& value)
   Bytes payload = request.SerializeAsString();
   if (world.config().accountability.enabled) payload = audit::Provenance().request(payload, true);
   SiteId site = 0;
-  while (world.lies(site)) ++site;
+  while (world.corruption().is_byzantine(site)) ++site;
   world.clients(site).submit(std::move(payload), [](const Result<Bytes>& /*result*/) {});
 }
 
@@ -41,7 +41,7 @@ std::vector<Machine*> correct_holders(const World& world, SiteId site) {
   const SiteConfig& config = epoch.config.sites[site];
   std::vector<Machine*> holders;
   for (ServerIndex index = config.first_holder(); index < config.members(); ++index) {
-    Machine& host = world.host(epoch.member({site, index}).key);
+    Machine& host = world.cluster().host(epoch.member({site, index}).key);
     if (!host.is_corrupt()) holders.push_back(&host);
   }
   return holders;

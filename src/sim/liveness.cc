@@ -44,7 +44,7 @@ Duration recognition(const ClusterConfig& config) {
 std::vector<SiteId> sites_of_core(const World& world, const std::set<ServerId>& outside) {
   std::vector<SiteId> sites;
   for (const auto& [id, machine] : world.machines()) {
-    if (!outside.contains(id) && !world.deceives_clients(id.site) &&
+    if (!outside.contains(id) && !world.corruption().deceives_clients(id.site) &&
         (sites.empty() || sites.back() != id.site)) {
       sites.push_back(id.site);
     }
@@ -207,7 +207,7 @@ void demand_catching_up(World& world, ServerId server, Duration bound) {
 
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand) {
-  world.heal_all_but(outside);
+  world.faults().heal_all_but(outside);
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);

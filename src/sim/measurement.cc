@@ -25,7 +25,7 @@ struct Reading {
         wide(world.network().wide_traffic()),
         messages(world.network().delivered()) {
     for (const auto& [id, machine] : world.machines()) usage[id] = machine->usage();
-    for (const auto& clients : world.all_clients()) {
+    for (const auto& clients : world.client_pool().all_clients()) {
       updates.push_back(clients->update_latencies().size());
       reads.push_back(clients->read_latencies().size());
       hops.push_back(clients->update_hops().size());
@@ -70,7 +70,7 @@ void add_rates(const World& world, const Reading& begin, Duration pause, Measure
   std::vector<Duration> updates;
   std::vector<Duration> reads;
   for (SiteId site = 0; site < begin.updates.size(); ++site) {
-    const SiteClients& clients = *world.all_clients()[site];
+    const SiteClients& clients = *world.client_pool().all_clients()[site];
     std::vector<Duration> all;
     append_from(clients.update_latencies(), begin.updates[site], updates);
     append_from(clients.update_latencies(), begin.updates[site], all);
@@ -113,7 +113,7 @@ void add_counts(const Reading& begin, const Reading& end, Measurement& out) {
 Rounds count_rounds(const World& world, const Reading& begin) {
   Rounds sum;
   for (SiteId site = 0; site < begin.hops.size(); ++site) {
-    const std::vector<Hops>& all = world.all_clients()[site]->update_hops();
+    const std::vector<Hops>& all = world.client_pool().all_clients()[site]->update_hops();
     for (const Hops& hops : std::span(all).subspan(begin.hops[site])) {
       sum = {sum.updates + 1, sum.wide + hops.wide, sum.local + hops.local,
              sum.relays + hops.relays};

@@ -53,7 +53,7 @@ void Reconfigurer::tick() {
     serial_ = 0;
   }
   // A change would end a restore.
-  if (phase_ != Phase::kIdle || has_stopped_ || world_.is_restoring() ||
+  if (phase_ != Phase::kIdle || has_stopped_ || world_.client_pool().is_restoring() ||
       !world_.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }
@@ -74,7 +74,7 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
   phase_ = Phase::kOrdering;
   const std::uint64_t attempt = ++attempt_;
   const auto done = [this, step, then, attempt](const client::Completion& completion) {
-    if (attempt != attempt_ || world_.deceives_clients(site_)) return;
+    if (attempt != attempt_ || world_.corruption().deceives_clients(site_)) return;
     wire::ChangeResult result;
     if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
     ++attempt_;
@@ -107,7 +107,7 @@ void Reconfigurer::begin(const Edit& edit) {
 void Reconfigurer::survey_shares() {
   std::map<SiteId, epochs::RenewedShares> sites;
   for (const epochs::Member& member : drafted_from_->members()) {
-    Machine& host = world_.host(member.key);
+    Machine& host = world_.cluster().host(member.key);
     if (!host.running() || host.is_corrupt() || host.epoch() != drafted_from_->number) continue;
     const auto said = epochs::RenewedShares::in(host.server().status(),
                                                 *drafted_from_->keys->sites[member.id.site].site);
@@ -141,7 +141,7 @@ void Reconfigurer::propose(epochs::Proposal proposal) {
   *step.mutable_propose() = proposal_->signed_change;
   order(step, [this](const wire::ChangeResult& result, Sequence position) {
     proposed_at_ = world_.now();
-    for (const auto& key : new_keys_) world_.invite(key, *proposal_);
+    for (const auto& key : new_keys_) world_.epoch_driver().invite(key, *proposal_);
     follow(result, position);
   });
 }
@@ -167,7 +167,8 @@ void Reconfigurer::go_on() {
       random_.below(8) == 0) {
     return finish(progress_.ready, true);
   }
-  if (draws_ && random_.below(kTicksBetweenRaises) == 0 && !world_.deceives_clients(site_))
+  if (draws_ && random_.below(kTicksBetweenRaises) == 0 &&
+      !world_.corruption().deceives_clients(site_))
     return try_to_raise();
   const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
   if (has_stopped_ || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
@@ -178,9 +179,9 @@ void Reconfigurer::go_on() {
   request.set_ready_at(mark_);
   request.set_rules(world_.checker().rules().number());
   for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
-    world_.ask_as_client(site_, member.key, request, [this, key = member.key](auto reply) {
-      replies_[key] = std::move(reply);
-    });
+    world_.epoch_driver().ask_as_client(
+        site_, member.key, request,
+        [this, key = member.key](auto reply) { replies_[key] = std::move(reply); });
   }
 }
 
@@ -228,7 +229,7 @@ void Reconfigurer::give_up() {
   order(step, [this](const wire::ChangeResult& result, Sequence /*position*/) {
     if (result.page().has_pending())
       world_.checker().violation("operator: a withdrawal has failed");
-    for (const auto& key : new_keys_) world_.dismiss(key->public_key());
+    for (const auto& key : new_keys_) world_.supervisor().dismiss(key->public_key());
     phase_ = Phase::kIdle;
   });
 }

@@ -100,7 +100,7 @@ Report report_of(const World& world) {
   report.updates = world.checker().updates_executed();
   report.epochs = world.chain().current().number;
   report.sequences = world.checker().agreed();
-  for (const auto& clients : world.all_clients()) {
+  for (const auto& clients : world.client_pool().all_clients()) {
     report.failed += clients->failed();
     report.update_latency.push_back(summarize(clients->update_latencies()));
     report.read_latency.push_back(summarize(clients->read_latencies()));
@@ -114,19 +114,20 @@ Report report_of(const World& world) {
   for (const auto& [id, machine] : world.machines()) {
     report.damaged_refused += machine->damaged_refused();
     report.reloads += machine->reloads();
-    if (world.checker().distrusts(id) && !world.lies(id.site)) report.has_lying_server = true;
+    if (world.checker().distrusts(id) && !world.corruption().is_byzantine(id.site))
+      report.has_lying_server = true;
   }
-  report.first_site_lies = world.lies(0);
+  report.first_site_lies = world.corruption().is_byzantine(0);
   report.messages = world.network().delivered();
   report.events = world.events().executed();
-  report.max_backlog = world.max_backlog();
-  report.lost_disks = world.lost_disks();
-  report.max_queued_events = world.max_queued_events();
+  report.max_backlog = world.cluster().max_backlog();
+  report.lost_disks = world.disk_faults().lost_disks();
+  report.max_queued_events = world.cluster().max_queued_events();
   report.max_link_backlog_bytes = world.network().max_backlog_bytes();
   report.simulated = world.now();
   if (report.passed()) return report;
   for (const epochs::Member& member : world.chain().current().members()) {
-    report.standings.push_back(standing(member.id, world.host(member.key)));
+    report.standings.push_back(standing(member.id, world.cluster().host(member.key)));
   }
   return report;
 }
@@ -154,10 +155,10 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   World& world = **made;
   world.checker().effects().bound_volume();
   std::vector<std::string> byzantine;
-  if (options.byzantine) byzantine = world.corrupt_at_random(drawn.first_site_lies);
-  world.schedule(plan);
+  if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
+  world.faults().schedule(plan);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
-  drawn.restorer ? world.start_with_restore(*drawn.restorer) : world.start_clients();
+  drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
   };
@@ -173,11 +174,11 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       (options.reconfigure ? progress_bound(world.chain().current().config, duration) : 0s));
   // Those who lie are already as many as may be faulty.
   const std::set<ServerId> outside =
-      world.bearable(options.byzantine ? std::set<ServerId>() : plan.outside);
+      world.disk_faults().tolerable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config), world.lost_site(),
-                        outruns_transfers(drawn)};
+    const Demand demand{options.load, bound, fairness_allowance(config),
+                        world.disk_faults().lost_site(), outruns_transfers(drawn)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

@@ -64,6 +64,7 @@ class SiteClients {
   void stop() { stopped_ = true; }  // what is under way goes on
   // From now on what they are told is not held against anybody: their whole site lies.
   void are_deceived() { deceived_ = true; }
+  bool is_deceived() const { return deceived_; }
   // From now on they may not find what they wrote: an operator has it taken out of the state.
   void may_lose_writes() { may_lose_writes_ = true; }
   bool idle() const;

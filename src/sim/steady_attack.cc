@@ -50,7 +50,7 @@ template <class Make>
 bool corrupt_sites(World& world, Make make) {
   if (world.config().wide != WideProtocol::kPbft) return false;
   for (SiteId site = 0; site < world.config().site_faults; ++site) {
-    world.corrupt_site(site, make(site));
+    world.corruption().corrupt_site(site, make(site));
   }
   return world.config().site_faults > 0;
 }
@@ -77,7 +77,8 @@ bool lead_slowly(World& world) {
 bool flood_peers(World& world) { return corrupt_servers(world, flood(kFloodCopies)); }
 
 bool equivocate_as_site(World& world) {
-  return corrupt_sites(world, [&](SiteId site) { return equivocating_site(world.seal_of(site)); });
+  return corrupt_sites(
+      world, [&](SiteId site) { return equivocating_site(world.corruption().seal_of(site)); });
 }
 
 bool lead_slowly_as_site(World& world) {

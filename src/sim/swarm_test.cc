@@ -66,7 +66,7 @@ TEST(DrawRun, TheModelOfAccountabilityAgreesOnLeasesAndReservations) {
   world->stop_clients();
   EXPECT_TRUE(world->settle(60s));
   EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
-  EXPECT_GT(world->lease_users().taken_after_expiry(), 0U);
+  EXPECT_GT(world->client_pool().lease_users().taken_after_expiry(), 0U);
 }
 
 TEST(DrawRun, ARaiseThatMeetsAPendingChangeIsRepeatedInTheNextEpoch) {

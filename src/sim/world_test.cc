@@ -83,7 +83,7 @@ TEST_F(WorldFaults, AServerThatHearsNobodyIsLeftBehind) {
 TEST_F(WorldFaults, HealsAllButThoseOutside) {
   for (ServerIndex server = 0; server < 4; ++server) world_->inject(Crash{{0, server}});
   world_->inject(SetNetwork{{.loss_ppm = 1'000'000}});
-  world_->heal_all_but({{0, 3}});
+  world_->faults().heal_all_but({{0, 3}});
   EXPECT_FALSE(world_->machine({0, 3}).running());
   EXPECT_TRUE(goes_along(1));
   world_->inject(Restart{{0, 3}});
@@ -137,8 +137,8 @@ TEST_F(WorldFaults, NoMoreDisksAreLostThanASiteCanBear) {
   world_->run_for(1s);
   EXPECT_TRUE(world_->machine({0, 2}).server().voting());
   ASSERT_FALSE(world_->machine({0, 3}).server().voting());
-  EXPECT_EQ(world_->bearable({{0, 0}}), std::set<ServerId>{});
-  EXPECT_EQ(world_->bearable({{0, 3}}), (std::set<ServerId>{{0, 3}}));
+  EXPECT_EQ(world_->disk_faults().tolerable({{0, 0}}), std::set<ServerId>{});
+  EXPECT_EQ(world_->disk_faults().tolerable({{0, 3}}), (std::set<ServerId>{{0, 3}}));
 }
 
 TEST_F(WorldFaults, DamagedMessagesAreRefusedAndCounted) {

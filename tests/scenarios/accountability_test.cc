@@ -17,7 +17,7 @@ namespace {
 class Operator {
  public:
   Operator(World& world, SiteId site) : clients_(world.clients(site)) {
-    for (const auto& clients : world.all_clients()) clients->may_lose_writes();
+    for (const auto& clients : world.client_pool().all_clients()) clients->may_lose_writes();
   }
 
   // The next thing, if the last one is done.

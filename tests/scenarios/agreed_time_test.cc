@@ -106,7 +106,7 @@ TEST_P(AgreedTime, GoesOnAfterTheLossOfAnySite) {
   for (SiteId site = 0; site < GetParam().config.sites.size(); site += 2) {
     start();
     lateness("first");
-    for (const ServerId id : world_->servers_of(site)) world_->inject(Crash{id});
+    for (const ServerId id : world_->cluster().servers_of(site)) world_->inject(Crash{id});
     EXPECT_LT(lateness("second"), 20s) << site;
   }
 }
@@ -120,7 +120,7 @@ TEST_P(AgreedTime, LeasesChangeHandsOnlyAfterTheyHaveEnded) {
   world_->stop_clients();
   EXPECT_TRUE(world_->settle(60s));
   EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
-  EXPECT_GT(world_->lease_users().taken_after_expiry(), 0U);
+  EXPECT_GT(world_->client_pool().lease_users().taken_after_expiry(), 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(

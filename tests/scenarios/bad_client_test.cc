@@ -36,7 +36,8 @@ class BadClients : public WorldCase, public testing::WithParamInterface<NamedClu
     make(config, 4, 100ms, bad_clients);
     world_->run_for(10s);
     std::uint64_t served = 0;
-    for (const auto& clients : world_->all_clients()) served += clients->update_latencies().size();
+    for (const auto& clients : world_->client_pool().all_clients())
+      served += clients->update_latencies().size();
     return served;
   }
 };
@@ -47,7 +48,7 @@ TEST_P(BadClients, WithSeveralUpdatesForOneTimestampHarmNobody) {
   const std::uint64_t undisturbed = others_served(0);
   const std::uint64_t served = others_served(2);
   EXPECT_GE(served, undisturbed * 95 / 100);
-  for (const auto& client : world_->bad_clients()) EXPECT_GT(client->answered(), 20U);
+  for (const auto& client : world_->client_pool().bad_clients()) EXPECT_GT(client->answered(), 20U);
   world_->stop_clients();
   EXPECT_TRUE(world_->settle(10s)) << where_they_are();
   EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});

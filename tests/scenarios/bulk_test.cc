@@ -88,7 +88,7 @@ TEST_P(Bulk, SoDoManyOfAnotherSite) { expect_in_proportion({1, 16, 1, 6}); }
 
 TEST_P(Bulk, SmallUpdatesOvertakeThoseThatWait) {
   expect_in_proportion({0, 16, 1, 8});
-  for (const auto& clients : world_->all_clients()) {
+  for (const auto& clients : world_->client_pool().all_clients()) {
     // Behind all eight it would be 3.2 s.
     EXPECT_LE(std::ranges::max(clients->update_latencies()) / 1ms, 1500);
   }

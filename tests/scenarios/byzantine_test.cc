@@ -143,7 +143,7 @@ TEST_P(OneSite, ForgedViewChangesDoNotHinderANewLeader) {
 TEST_P(OneSite, AFloodFromFarAwayHindersNobody) {
   attack(flood(4));
   expect_live(5s, 100);
-  EXPECT_LT(world_->max_backlog(), 5'000U);
+  EXPECT_LT(world_->cluster().max_backlog(), 5'000U);
   finish();
 }
 
@@ -157,7 +157,7 @@ TEST_P(OneSite, MutatedMessagesDoNoHarm) {
 
 TEST_P(OneSite, TwinsDoNotDivide) {
   make(1, GetParam());
-  for (const ServerId server : liars()) world_->make_twins(server, 700ms);
+  for (const ServerId server : liars()) world_->corruption().make_twins(server, 700ms);
   expect_live(kLeadersReplaced, 50);
   finish();
 }

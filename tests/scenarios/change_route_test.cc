@@ -19,7 +19,7 @@ TEST_F(ChangeRoute, TheFirstSiteIsDown) {
 
 TEST_F(ChangeRoute, TheFirstSiteLiesAboutResults) {
   make(test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft));
-  world_->corrupt_site(0, deceive_clients(Deceit::kWrongResults));
+  world_->corruption().corrupt_site(0, deceive_clients(Deceit::kWrongResults));
   start();
   EXPECT_TRUE(changes(adding_client("later")));
   EXPECT_TRUE(reached("operator tries another site"));

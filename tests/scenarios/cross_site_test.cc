@@ -36,7 +36,7 @@ class CrossSiteAnswers : public testing::TestWithParam<NamedCluster> {
   }
   void expect_right_answers_despite(Deceit deceit, Duration duration = 3s) {
     make(true);
-    world_->corrupt_site(kByzantineSite, deceive_clients(deceit));
+    world_->corruption().corrupt_site(kByzantineSite, deceive_clients(deceit));
     expect_right_answers(duration);
   }
 
@@ -65,7 +65,8 @@ TEST_P(CrossSiteAnswers, ComeQuicklyOnceTheClientAvoidsASiteThatDropsItsUpdates)
 TEST_P(CrossSiteAnswers, ComeWhileAllServersOfTheOwnSiteAreDown) {
   make(true);
   world_->run_for(500ms);
-  for (const ServerId server : world_->servers_of(kByzantineSite)) world_->inject(Crash{server});
+  for (const ServerId server : world_->cluster().servers_of(kByzantineSite))
+    world_->inject(Crash{server});
   expect_right_answers(3s);
 }
 
@@ -84,7 +85,7 @@ TEST_P(CrossSiteAnswers, AreNotGivenToAClientThatIsCutOffWithItsSite) {
 
 TEST_P(CrossSiteAnswers, AreNeededBecauseAClientOtherwiseBelievesItsByzantineSite) {
   make(false);
-  world_->corrupt_site(kByzantineSite, deceive_clients(Deceit::kWrongResults));
+  world_->corruption().corrupt_site(kByzantineSite, deceive_clients(Deceit::kWrongResults));
   Bytes told;
   victims().query("any read", [&told](const Result<Bytes>& result) { told = result.value(); });
   world_->run_for(2s);

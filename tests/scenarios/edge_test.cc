@@ -262,8 +262,8 @@ TEST_F(StateOfALiar, IsNotInstalledBecauseItSaysSoUnderAnotherKind) {
   world_->run_for(1s);
   const Sequence interval = config_.ordering.checkpoint_interval;
   const Sequence ahead = (status({0, 0}).local_committed() / interval + 3) * interval;
-  world_->corrupt({{0, 0}},
-                  std::make_unique<ClaimState>(forge_state(config_, world_->seal_of(0), ahead)));
+  world_->corrupt({{0, 0}}, std::make_unique<ClaimState>(
+                                forge_state(config_, world_->corruption().seal_of(0), ahead)));
   expect_live(12s, 500);
   for (const ServerIndex server : {1U, 2U, 3U}) EXPECT_GT(status({0, server}).keys(), 0U);
   world_->stop_clients();

@@ -63,7 +63,7 @@ TEST_F(BoundedEffects, ALeaderSiteThatPadsItsMessagesStopsNobody) {
   config.ordering.wide_checkpoint_interval = 4;
   make(config, 1, 100ms);
   world_->run_for(2s);
-  world_->corrupt_site(0, padding_site(world_->seal_of(0), 1));
+  world_->corruption().corrupt_site(0, padding_site(world_->corruption().seal_of(0), 1));
   expect_live(20s, 15);
 }
 

@@ -15,11 +15,11 @@ namespace {
 class EvidenceAcrossEpochs : public Reconfiguration {
  protected:
   std::vector<wire::Evidence> held_by(const Bytes& key) {
-    const wire::StatusReply status = world_->host(key).server().status();
+    const wire::StatusReply status = world_->cluster().host(key).server().status();
     return {status.evidence().begin(), status.evidence().end()};
   }
   bool changes_at(const Bytes& key, const Edit& edit) {
-    const Machine& host = world_->host(key);
+    const Machine& host = world_->cluster().host(key);
     return changes(edit) && within(30s, [&] { return host.running() && host.epoch() == epoch(); });
   }
 };

@@ -102,7 +102,7 @@ TEST(Forwarding, AFaultyClientDoesNotSteerOthersToACrashedServer) {
   const auto world = *World::make(test_cluster(3, 4), options);
   world->inject(Crash{{0, 2}});
   world->clients(1).start();
-  for (const auto& client : world->bad_clients()) client->start();
+  for (const auto& client : world->client_pool().bad_clients()) client->start();
   world->run_for(25s);
   const std::vector<Duration>& latencies = world->clients(1).update_latencies();
   EXPECT_GT(latencies.size(), 100U);

@@ -40,7 +40,7 @@ class RaisedFromVersion7 : public Reconfiguration {
         step.SerializeAsString(),
         [this](const client::Completion& done) { mark_ = done.sequence; });
     ASSERT_TRUE(within(30s, [this] { return mark_ > 0; }));
-    world_->invite(key, chain.read(step.propose()).value());
+    world_->epoch_driver().invite(key, chain.read(step.propose()).value());
     world_->run_for(3s);
   }
   wire::Readiness readiness_of(const Bytes& member) {
@@ -48,8 +48,8 @@ class RaisedFromVersion7 : public Reconfiguration {
     request.set_ready_at(mark_);
     request.set_rules(kNewestRules);
     const auto said = std::make_shared<wire::Readiness>();
-    world_->ask_as_client(0, member, request,
-                          [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
+    world_->epoch_driver().ask_as_client(
+        0, member, request, [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
     world_->run_for(100ms);
     return *said;
   }
@@ -83,7 +83,7 @@ TEST_F(RaisedFromVersion7, NobodyIsReadyForAChangeThatOverlooksTheRaise) {
     EXPECT_TRUE(readiness.obstacle().starts_with("refuses a change for cluster version 7"))
         << readiness.obstacle();
   }
-  world_->dismiss(joining->public_key());
+  world_->supervisor().dismiss(joining->public_key());
 }
 
 }  // namespace

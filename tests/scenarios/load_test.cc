@@ -63,12 +63,12 @@ TEST(Load, MemoryStaysBounded) {
     return bytes;
   };
   const std::size_t early = held();
-  const std::size_t early_backlog = world->max_backlog();
+  const std::size_t early_backlog = world->cluster().max_backlog();
   world->run_for(full ? 590s : 20s);
   // Logs are cut at checkpoints: twice what it was after ten seconds, not thrice after thirty.
   EXPECT_LE(held(), 2 * early);
-  EXPECT_LE(world->max_backlog(), 4 * early_backlog + 1000);
-  EXPECT_LE(world->max_queued_events(), 3U * 300U);
+  EXPECT_LE(world->cluster().max_backlog(), 4 * early_backlog + 1000);
+  EXPECT_LE(world->cluster().max_queued_events(), 3U * 300U);
   world->stop_clients();
   EXPECT_TRUE(world->settle(30s));
   EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});

@@ -24,7 +24,7 @@ class LostChain : public Reconfiguration {
   wire::StatusReply status(ServerId server) { return world_->machine(server).server().status(); }
   bool first_site_enters(std::uint32_t number) {
     return within(30s, [&] {
-      return std::ranges::all_of(world_->servers_of(0), [&](ServerId id) {
+      return std::ranges::all_of(world_->cluster().servers_of(0), [&](ServerId id) {
         return world_->machine(id).running() && world_->machine(id).epoch() == number;
       });
     });

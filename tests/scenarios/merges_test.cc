@@ -179,7 +179,7 @@ TEST_F(Merges, InSpiteOfLyingSources) {
 // All of the leader site lies to it, so that a whole site's word on a state is worth nothing.
 TEST_F(Merges, InSpiteOfALyingSite) {
   make_and_miss(test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft));
-  world_->corrupt_site(0, lie_in_transfer());
+  world_->corruption().corrupt_site(0, lie_in_transfer());
   world_->inject(CutSite{kAwaySite, false});
   EXPECT_TRUE(wait(60s, [this] { return counted(kAwaySite, "machine.wide state: installed") > 0; }))
       << where_they_are();

@@ -77,8 +77,8 @@ class Overload : public WorldCase {
     update.set_payload(write.payload);
     update.set_origin(write.origin);
     wire::ClientMessage message;
-    *message.mutable_update() =
-        client::sign_update(world_->seal_of(0).domain, key, update.SerializeAsString());
+    *message.mutable_update() = client::sign_update(world_->corruption().seal_of(0).domain, key,
+                                                    update.SerializeAsString());
     world_->machine(to).receive_from_client(
         999 + write.key, key.public_key(),
         std::make_shared<const Bytes>(message.SerializeAsString()));
@@ -94,10 +94,11 @@ class Overload : public WorldCase {
     make(test_cluster(3, 3, LocalProtocol::kPaxos, WideProtocol::kPaxos), 1, 200ms);
     world_->run_for(3s);
     for (int i = 0; i < 2 * pauses; ++i) {
-      for (const ServerId id : world_->servers_of(2)) world_->machine(id).pause(i % 2 == 0);
+      for (const ServerId id : world_->cluster().servers_of(2))
+        world_->machine(id).pause(i % 2 == 0);
       world_->run_for(i % 2 == 0 ? 2900ms : 30ms);
     }
-    for (const ServerId id : world_->servers_of(2)) world_->inject(Crash{id});
+    for (const ServerId id : world_->cluster().servers_of(2)) world_->inject(Crash{id});
     world_->run_for(earlier);
     world_->inject(Crash{{0, 0}});
     const Duration start = world_->now();
@@ -155,7 +156,7 @@ TEST_F(Overload, UpdatesThatSkipATimestampCostNoRepresentativeItsOffice) {
   send({1, 0}, {});
   world_->run_for(2s);
   for (std::uint64_t timestamp = 3; world_->now() < 13s; ++timestamp) {
-    for (const ServerId to : world_->servers_of(1)) send(to, {.timestamp = timestamp});
+    for (const ServerId to : world_->cluster().servers_of(1)) send(to, {.timestamp = timestamp});
     world_->run_for(50ms);
   }
   EXPECT_EQ(updates(), 1U);

@@ -83,7 +83,7 @@ TEST_F(Partitions, LinksThatCarryNextToNothingHoldLittleAndRecover) {
     world_->run_for(16s);
     EXPECT_GT(updates(), before) << "slow is not dead";
     EXPECT_LE(world_->network().max_backlog_bytes(), 4U << 20);
-    EXPECT_LE(world_->max_queued_events(), 1000U);
+    EXPECT_LE(world_->cluster().max_queued_events(), 1000U);
     for (const ServerId server : servers_of({0, 1, 2})) world_->inject(SlowLinks{server, 1});
     expect_live(5s, 300);
     finish();

@@ -73,7 +73,7 @@ class Reconfiguration : public ::testing::Test {
   }
   template <class Fault>
   void strike(SiteId site) {
-    for (const ServerId id : world_->servers_of(site)) world_->inject(Fault{id});
+    for (const ServerId id : world_->cluster().servers_of(site)) world_->inject(Fault{id});
   }
   void TearDown() override {
     world_->heal();

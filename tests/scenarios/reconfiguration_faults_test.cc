@@ -166,7 +166,7 @@ TEST_F(ChangeMeetsFault, ASiteThatFetchesACheckpointBeyondTheFinalBatchVotesForT
   world_->reconfigurer().set_patience(900ms);
   Bytes joining;
   ASSERT_TRUE(gets_ready(replacing_by({1, 0}, joining)));
-  world_->host(joining).pause(true);
+  world_->cluster().host(joining).pause(true);
   ASSERT_TRUE(ends());
   world_->run_for(2s);
   ASSERT_EQ(epoch(), 0U);
@@ -180,7 +180,7 @@ TEST_F(ChangeMeetsFault, ASiteThatFetchesACheckpointBeyondTheFinalBatchVotesForT
   ASSERT_TRUE(enters({2, 0}, 1));
   EXPECT_FALSE(reached("epoch ends"));  // It has not executed the final batch.
   EXPECT_EQ(world_->chain().current().initial_state().position(), last);
-  world_->host(joining).pause(false);
+  world_->cluster().host(joining).pause(false);
   EXPECT_TRUE(serves(2));
 }
 

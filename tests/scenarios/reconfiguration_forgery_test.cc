@@ -90,9 +90,9 @@ class ChangeMeetsForgery : public Reconfiguration {
     world_->run_for(500ms);
     replies_.clear();
     for (const epochs::Member& member : awaited_members(chain, proposal)) {
-      world_->ask_as_client(0, member.key, request, [this, key = member.key](auto reply) {
-        replies_[key] = std::move(reply);
-      });
+      world_->epoch_driver().ask_as_client(
+          0, member.key, request,
+          [this, key = member.key](auto reply) { replies_[key] = std::move(reply); });
     }
     world_->run_for(500ms);
     return progress_of(chain, proposal, mark_, replies_);
@@ -132,11 +132,12 @@ class ChangeMeetsForgery : public Reconfiguration {
     reply.set_epoch(static_cast<std::uint32_t>(links.size()));
     for (const wire::EpochLink& link : links) *reply.add_links() = link;
     const Bytes from = world_->keys().servers.at({0, 0})->public_key();
-    for (const ServerId id : world_->servers_of(2)) world_->machine(id).hear(from, reply);
+    for (const ServerId id : world_->cluster().servers_of(2)) world_->machine(id).hear(from, reply);
     world_->clients(2).hear(reply);
     world_->run_for(2s);
     std::set<std::uint32_t> numbers = {world_->clients(2).epoch()};
-    for (const ServerId id : world_->servers_of(2)) numbers.insert(world_->machine(id).epoch());
+    for (const ServerId id : world_->cluster().servers_of(2))
+      numbers.insert(world_->machine(id).epoch());
     return numbers;
   }
   static std::set<std::uint32_t> all_in(std::uint32_t number) { return {number}; }
@@ -154,7 +155,7 @@ class ChangeMeetsForgery : public Reconfiguration {
     const wire::AllReady& ready = world_->reconfigurer().progress().ready;
     EXPECT_TRUE(within(
         30s, [&ready] { return ready.signatures_size() == 4; }, 100us));
-    for (const Bytes& key : joining) world_->host(key).pause(true);
+    for (const Bytes& key : joining) world_->cluster().host(key).pause(true);
     EXPECT_TRUE(ends());
     kv::Request request;
     kv::Command& command = *request.add_commands();
@@ -163,7 +164,7 @@ class ChangeMeetsForgery : public Reconfiguration {
                               [this](const Result<Bytes>& result) { answer_ = result.value(); });
     EXPECT_TRUE(within(10s, [&] { return seen.payload() == request.SerializeAsString(); }));
     EXPECT_EQ(epoch(), 0U);
-    for (const Bytes& key : joining) world_->host(key).pause(false);
+    for (const Bytes& key : joining) world_->cluster().host(key).pause(false);
     return seen;
   }
   void acknowledge(ServerId first_holder, const wire::Update& update) {
@@ -295,8 +296,8 @@ TEST_F(ChangeMeetsForgery, AJoiningServerThatFloodsADonorAndFeignsReadinessIsOne
   EXPECT_GT(donor.parts_given, kPartsASecond / 2);
   EXPECT_LT(donor.parts_given, kPartsASecond * 11 / 10);
 
-  world_->invite(newest_key_, world_->chain().read(change).value());
-  world_->dismiss(joining);
+  world_->epoch_driver().invite(newest_key_, world_->chain().read(change).value());
+  world_->supervisor().dismiss(joining);
   wire::AllReady ready = progress(change).ready;
   wire::KeySignature& feigned = *ready.add_signatures();
   feigned.set_key(joining);

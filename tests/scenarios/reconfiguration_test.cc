@@ -51,7 +51,7 @@ TEST_P(ChangeOf, ReplacesAServerWhileUpdatesWait) {
   EXPECT_TRUE(serves(last_site()));
   EXPECT_TRUE(within(30s, [&old] { return !old.running(); }));
   EXPECT_TRUE(world_->machine(last_server()).server().voting());
-  for (const auto& clients : world_->all_clients()) EXPECT_EQ(clients->failed(), 0U);
+  for (const auto& clients : world_->client_pool().all_clients()) EXPECT_EQ(clients->failed(), 0U);
 }
 
 TEST_P(ChangeOf, GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges) {
@@ -153,7 +153,7 @@ TEST_F(Reconfiguration, ASiteThatIsRestoredAcrossAChangeLearnsBeforeItVotes) {
   strike<Backup>(1);
   ASSERT_TRUE(changes(adding_client("later")));
   ASSERT_TRUE(serves(1));
-  world_->lose_site(1, World::Disks::kBackups);
+  world_->disk_faults().lose_site(1, DiskFaults::Disks::kBackups);
   const auto is = [this](wire::SiteSilence silence) {
     Machine& machine = world_->machine({1, 3});
     return machine.running() && machine.epoch() == 1 &&
@@ -222,8 +222,8 @@ TEST_F(Reconfiguration, AChangeThatCannotCompleteIsWithdrawnAndAnotherFollows) {
     draft.replace_server({0, 3}, joining, {});
   });
   ASSERT_TRUE(within(
-      5s, [&] { return world_->has_host(joining); }, 1ms));
-  world_->dismiss(joining);
+      5s, [&] { return world_->cluster().has_host(joining); }, 1ms));
+  world_->supervisor().dismiss(joining);
   EXPECT_TRUE(serves(0));
   EXPECT_TRUE(within(30s, [this] { return world_->reconfigurer().is_idle(); }));
   EXPECT_EQ(epoch(), 0U);
@@ -255,13 +255,13 @@ TEST_F(Reconfiguration, AJoiningServerIsNotReadyForAClusterVersionThatItDoesNotK
     draft.replace_server({0, 0}, joining, {});
   });
   ASSERT_TRUE(within(
-      5s, [&] { return world_->has_host(joining); }, 1ms));
+      5s, [&] { return world_->cluster().has_host(joining); }, 1ms));
   wire::EpochRequest request;
   request.set_ready_at(1);
   request.set_rules(kNewestRules + 1);
   const auto said = std::make_shared<wire::Readiness>();
-  world_->ask_as_client(0, joining, request,
-                        [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
+  world_->epoch_driver().ask_as_client(
+      0, joining, request, [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
   world_->run_for(10ms);
   EXPECT_TRUE(said->obstacle().starts_with("runs a release that does not know"));
 }

@@ -91,7 +91,7 @@ TEST_F(RepairSources, OneThatGivesLittleAndLateDoesNotHoldUpANewerCheckpoint) {
   const Sequence then = old.sequence();
   make_it_wait(victim);
   ASSERT_EQ(stored(victim).sequence(), then);
-  for (const auto& clients : world_->all_clients()) clients->may_lose_writes();
+  for (const auto& clients : world_->client_pool().all_clients()) clients->may_lose_writes();
   submit({"FLUSHALL"});  // so that no correct source has any of the old ranges
   world_->run_for(15s);
   world_->stop_clients();

@@ -150,7 +150,7 @@ TEST(DrawnRot, DamagesRecordsAndMakesServersAbandonSteps) {
 class IdleSpace : public Repair {};
 
 TEST_P(IdleSpace, OfDeletedKeysReturnsAfterABoundedNumberOfEmptyBatches) {
-  for (const auto& clients : world_->all_clients()) clients->may_lose_writes();
+  for (const auto& clients : world_->client_pool().all_clients()) clients->may_lose_writes();
   rest();
   ASSERT_GT(counter({1, 0}, "bytes.records_on_disk"), 500'000U);
   submit({"FLUSHALL"});
@@ -168,7 +168,7 @@ TEST_P(IdleSpace, OfDeletedKeysReturnsAfterABoundedNumberOfEmptyBatches) {
 }
 
 TEST_P(IdleSpace, ReturnsAtAllSitesThoughTheLeaderSiteHasRestarted) {
-  for (const auto& clients : world_->all_clients()) clients->may_lose_writes();
+  for (const auto& clients : world_->client_pool().all_clients()) clients->may_lose_writes();
   while (server({0, 0}).executed() < Sequence{12} * kInterval) world_->run_for(1s);
   rest();
   while (server({0, 0}).executed() % kInterval != 1) submit({"SET", "filler", "1"});

@@ -11,7 +11,7 @@
 namespace steward::sim {
 namespace {
 
-using Disks = World::Disks;
+using Disks = DiskFaults::Disks;
 
 class DeafToFirstSite final : public Strategy {
  public:
@@ -84,7 +84,7 @@ class LostSite : public testing::Test {
     return within(120s, [&] { return answers.size() >= before + 5; });
   }
   void forget_and_learn(SiteId site, Disks disks) {
-    world_->lose_site(site, disks);
+    world_->disk_faults().lose_site(site, disks);
     ASSERT_TRUE(comes_to(site, wire::SITE_LEARNS));
     ASSERT_TRUE(comes_to(site, wire::SITE_VOTES));
   }
@@ -108,7 +108,7 @@ class LostSite : public testing::Test {
     world_->run_for(500ms);
     all_of<Backup>(1);
     ASSERT_TRUE(serves(0));
-    world_->lose_site(1, disks);
+    world_->disk_faults().lose_site(1, disks);
     world_->run_for(overlap);
     all_of<Crash>(0);
     all_of<Restart>(2);
@@ -143,7 +143,7 @@ class LostSite : public testing::Test {
     const Sequence before = status(1).sequence();
     world_->run_for(2s);
     ASSERT_EQ(status(1).sequence(), before + 3);
-    world_->lose_site(0, Disks::kDeclaredBackups);
+    world_->disk_faults().lose_site(0, Disks::kDeclaredBackups);
     // The old leader is still the forwarder, but has no say in the next view.
     world_->network().lose([forwarder_lags](ServerId from, ServerId to, const Bytes& frame) {
       wire::Envelope envelope;
@@ -189,7 +189,7 @@ TEST_F(LostSite, CountsAgainIfAServerFailsJustAfterTheStartEvent) {
   for (const ServerIndex server : {0U, 1U}) {
     make(test_cluster(3, 3, LocalProtocol::kPaxos));
     all_of<Backup>(1);
-    world_->lose_site(1, Disks::kDeclaredBackups);
+    world_->disk_faults().lose_site(1, Disks::kDeclaredBackups);
     world_->run_for(200ms);
     world_->inject(Crash{{1, server}});
     world_->run_for(15s);
@@ -207,7 +207,7 @@ TEST_F(LostSite, AndOneThatIsFarBehindTakeTheStateOfOneThatHasRestarted) {
   // No log leads through the last wide checkpoint any more.
   ASSERT_TRUE(
       within(120s, [&] { return status(0).sequence() > 100 && status(0).sequence() % 8 == 4; }));
-  world_->lose_site(1, Disks::kEmpty);
+  world_->disk_faults().lose_site(1, Disks::kEmpty);
   all_of<Crash>(0);
   world_->heal();
   ASSERT_TRUE(comes_to(1, wire::SITE_LEARNS));
@@ -248,7 +248,7 @@ TEST_F(LostSite, WaitsForTheSiteThatKnowsBetterHoweverOftenItIsStarted) {
   all_of<Backup>(1);
   ASSERT_TRUE(serves(0));
   world_->inject(CutSite{0, true});
-  world_->lose_site(1, Disks::kBackups);
+  world_->disk_faults().lose_site(1, Disks::kBackups);
   for (int starts = 0; starts < 5; ++starts) {
     world_->run_for(10s);
     all_of<Crash>(1);
@@ -269,7 +269,7 @@ TEST_F(LostSite, IsNotTalkedIntoVotingByALeaderThatLeavesAnAnswerOut) {
   all_of<Backup>(1);
   ASSERT_TRUE(serves(0));
   world_->corrupt({{1, 0}}, std::make_unique<DeafToFirstSite>());
-  world_->lose_site(1, Disks::kBackups);
+  world_->disk_faults().lose_site(1, Disks::kBackups);
   all_of<Restart>(2);
   ASSERT_TRUE(within(60s, [&] { return status(1).site_silence() != wire::SITE_ASKS; }));
   EXPECT_EQ(status(1).site_silence(), wire::SITE_LEARNS);
@@ -277,7 +277,7 @@ TEST_F(LostSite, IsNotTalkedIntoVotingByALeaderThatLeavesAnAnswerOut) {
 
 TEST_F(LostSite, DoesNotSayThatWhatItForgotNeverWas) {
   make(test_cluster(3, 1, LocalProtocol::kSingle));
-  world_->lose_site(1, Disks::kEmpty);
+  world_->disk_faults().lose_site(1, Disks::kEmpty);
   ASSERT_TRUE(comes_to(1, wire::SITE_LEARNS));
   kv::Request request;
   request.add_commands()->add_args("DBSIZE");
@@ -327,7 +327,7 @@ TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByThoseThatExpectThem) {
   update.set_raise_rules(2);
   wire::ClientMessage message;
   *message.mutable_update() =
-      client::sign_update(world_->seal_of(0).domain, *key, update.SerializeAsString());
+      client::sign_update(world_->corruption().seal_of(0).domain, *key, update.SerializeAsString());
   world_->inject(Block{{{0, 0}}, {{3, 0}}});
   world_->machine({0, 0}).receive_from_client(
       999, key->public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
@@ -411,7 +411,7 @@ TEST_P(SiteAmnesiaSeeds, EachSiteInTurnUnderFaults) {
     all_of<Backup>(site);
     ASSERT_TRUE(serves(site));
     disturb(random);
-    world_->lose_site(site, random.below(2) == 0 ? Disks::kEmpty : Disks::kBackups);
+    world_->disk_faults().lose_site(site, random.below(2) == 0 ? Disks::kEmpty : Disks::kBackups);
     ASSERT_TRUE(comes_to(site, wire::SITE_LEARNS)) << losses;
     world_->run_for(random.between(10ms, 3s));
     disturb(random);

@@ -74,7 +74,7 @@ TEST_P(StableCheckpointOf, OutlivesTheRestartOfAllWhoHoldIt) {
 // Site 2 orders without executors, so it votes for no checkpoint and the window fills up.
 TEST_F(StableCheckpoint, ExecutorsStoreItTwoIntervalsBehindTheirNewest) {
   begin(test_cluster(4, 1, LocalProtocol::kTrusted, WideProtocol::kPbft));
-  strike<Crash>(world_->servers_of(3));
+  strike<Crash>(world_->cluster().servers_of(3));
   ASSERT_TRUE(orders(5 * kBetween));
   ASSERT_TRUE(soon([&] { return world_->checker().agreed() % kBetween == kBetween / 2; }, 1ms));
   const Sequence window_end = (world_->checker().agreed() / kBetween + 2) * kBetween;
@@ -82,8 +82,8 @@ TEST_F(StableCheckpoint, ExecutorsStoreItTwoIntervalsBehindTheirNewest) {
   ASSERT_TRUE(soon([&] { return server({1, 1}).executed() == window_end; }));
   world_->run_for(1s);
   strike<Crash>({{2, 0}});
-  for (const SiteId site : {0U, 1U}) restart(world_->servers_of(site));
-  strike<Restart>(world_->servers_of(3));
+  for (const SiteId site : {0U, 1U}) restart(world_->cluster().servers_of(site));
+  strike<Restart>(world_->cluster().servers_of(3));
   EXPECT_TRUE(orders(kBetween));
 }
 
@@ -101,7 +101,7 @@ TEST_F(StableCheckpoint, ExecutorsKeepItAlthoughMostOfItsKeysAreDeleted) {
     world_->run_for(500ms);
   };
   begin(test_cluster(4, 1, LocalProtocol::kTrusted, WideProtocol::kPbft));
-  strike<Crash>(world_->servers_of(3));
+  strike<Crash>(world_->cluster().servers_of(3));
   submit("MSET", Bytes(240, 'x'));
   ASSERT_TRUE(orders(5 * kBetween));
   ASSERT_TRUE(soon([&] { return world_->checker().agreed() % kBetween == kBetween / 2; }, 1ms));
@@ -111,7 +111,7 @@ TEST_F(StableCheckpoint, ExecutorsKeepItAlthoughMostOfItsKeysAreDeleted) {
   ASSERT_TRUE(soon([&] { return server({1, 1}).executed() == window_end; }));
   world_->run_for(12s);
   strike<Crash>({{2, 0}});
-  strike<Restart>(world_->servers_of(3));
+  strike<Restart>(world_->cluster().servers_of(3));
   EXPECT_TRUE(orders(kBetween));
 }
 

@@ -15,7 +15,7 @@ ClusterConfig steward_sites() {
 
 class RecoveryCase : public testing::TestWithParam<NamedCluster> {
  protected:
-  using Disks = World::Disks;
+  using Disks = DiskFaults::Disks;
 
   void make(ClusterConfig config, WorldOptions options = {}) {
     config.ordering.wide_checkpoint_interval = 8;
@@ -27,7 +27,7 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
     world_->start_clients();
   }
 
-  std::vector<ServerId> servers_of(SiteId site) const { return world_->servers_of(site); }
+  std::vector<ServerId> servers_of(SiteId site) const { return world_->cluster().servers_of(site); }
   template <class Fault>
   void inject_at(SiteId site) {
     for (const ServerId id : servers_of(site)) world_->inject(Fault{id});
@@ -77,7 +77,7 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
     world_->run_for(500ms);
     world_->inject(BackUpSite{lost});
     write_without_site_2(knowing);
-    world_->lose_site(lost, disks);
+    world_->disk_faults().lose_site(lost, disks);
     world_->inject(CutSite{2, false});
   }
 
@@ -141,7 +141,7 @@ TEST_P(StartWait, AnEmptyLeaderSiteOfAnIdleClusterRecovers) {
   ASSERT_TRUE(serves(2));
   world_->stop_clients();
   ASSERT_TRUE(world_->settle(30s));
-  world_->lose_site(0, Disks::kEmpty);
+  world_->disk_faults().lose_site(0, Disks::kEmpty);
   ASSERT_TRUE(within(30s, [&] { return status(0).site_silence() == wire::SITE_LEARNS; }));
   EXPECT_TRUE(within(120s, [&] { return status(0).site_silence() == wire::SITE_VOTES; }));
   expect_one_history();
@@ -204,7 +204,7 @@ class ComposedStartWait : public RecoveryCase {
     write_without_site_2(0);
     inject_at<Crash>(1);
     for (const ServerId id : servers_of(1)) world_->machine(id).expect_rules(Rules::oldest());
-    world_->lose_site(1, disks);
+    world_->disk_faults().lose_site(1, disks);
     inject_at<Restart>(1);
     world_->run_for(1s);
     world_->inject(CutSite{2, false});
@@ -285,7 +285,7 @@ TEST_F(PaxosServerWait, OneThatHasLostItsStateDoesNotTellAnEmptySiteThatTheClust
   world_->inject(Crash{wiped});
   world_->inject(Restart{wiped});
 
-  world_->lose_site(1, Disks::kEmpty);
+  world_->disk_faults().lose_site(1, Disks::kEmpty);
   separate(1, 2, false);
   world_->inject(Block{{{2, 0}, {2, 1}}, servers_of(1), true});
   world_->inject(CutSite{2, false});
@@ -360,7 +360,7 @@ TEST_F(StewardWait, ALiarInTheLostSiteDoesNotKeepLateServersWaiting) {
   world_->stop_clients();
   ASSERT_TRUE(world_->settle(30s));
   for (const ServerIndex late : {1U, 2U}) world_->inject(Crash{{1, late}});
-  world_->lose_site(1, Disks::kEmpty);
+  world_->disk_faults().lose_site(1, Disks::kEmpty);
   world_->corrupt({{1, 3}}, std::make_unique<InflatesItsStartAnswers>());
   world_->run_for(30s);
   for (const ServerIndex late : {1U, 2U}) world_->inject(Restart{{1, late}});
@@ -430,7 +430,7 @@ TEST_P(Fork, ASiteThatDiffersFromAQuorumStopsUntilItIsEmptiedAndTheOthersRaiseAn
   EXPECT_FALSE(serves(0, 10s));
   EXPECT_EQ(status(0).sequence(), executed);
 
-  world_->lose_site(0, Disks::kEmpty);
+  world_->disk_faults().lose_site(0, Disks::kEmpty);
   EXPECT_TRUE(serves(0));
   EXPECT_TRUE(within(60s, [&] { return !status(1).has_fork(); }));
 }
@@ -511,7 +511,7 @@ TEST_F(ForkedHistory, AConfirmationFromBeforeTheForkDoesNotCount) {
     world_->run_for(4s);  // Site 1 confirms the newest checkpoint of site 0.
     world_->inject(CutSite{0, true});
     const Sequence before = status(0).sequence();
-    world_->lose_site(1, Disks::kBackups);
+    world_->disk_faults().lose_site(1, Disks::kBackups);
     world_->inject(CutSite{2, false});
     world_->start_clients();
     ASSERT_TRUE(within(120s, [&] { return status(2).sequence() > before + 80; }));

@@ -153,7 +153,7 @@ TEST_F(StewardLiveness, StateThatNobodyHasHoldsNobodyUp) {
   wire::hierarchy::SiteMessage checkpoint;
   checkpoint.mutable_site_checkpoint()->set_sequence(status({1, 1}).sequence() / 16 * 16 + 64);
   checkpoint.mutable_site_checkpoint()->set_digest(crypto::sha256("a lost state").str());
-  const Bytes word = word_of(0, world_->seal_of(0), checkpoint);
+  const Bytes word = word_of(0, world_->corruption().seal_of(0), checkpoint);
   for (const ServerId lost : servers_of(0)) world_->inject(Crash{lost});
   for (const ServerId liar : {ServerId{1, 0}, ServerId{2, 0}}) world_->inject(Crash{liar});
   const std::uint64_t before = updates();
@@ -318,9 +318,9 @@ TEST_F(StewardLiveness, WhatHasExpiredUnderOlderRulesIsWaitedForByNobody) {
   config_ = steward_cluster();
   world_ = *World::make(config_, options);
   world_->start_clients();
-  world_->bad_clients()[0]->stop();
+  world_->client_pool().bad_clients()[0]->stop();
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 1)->bad_clients[0];
-  const wire::Domain domain = world_->seal_of(0).domain;
+  const wire::Domain domain = world_->corruption().seal_of(0).domain;
   const auto ask = [&](ServerId to, std::uint64_t session, std::uint64_t timestamp,
                        const std::vector<Bytes>& words, int times) {
     kv::Request request;

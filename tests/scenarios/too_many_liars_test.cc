@@ -91,7 +91,7 @@ TEST_F(TooManyLiars, WhichAreAllOfASiteLeaveProofsAgainstIt) {
   for (const std::size_t servers : {4U, 1U}) {
     make(test_cluster(3, servers, servers == 1 ? LocalProtocol::kSingle : LocalProtocol::kPbft));
     world_->run_for(500ms);
-    world_->corrupt_site(0, equivocating_site(world_->seal_of(0)));
+    world_->corruption().corrupt_site(0, equivocating_site(world_->corruption().seal_of(0)));
     world_->run_for(3s);
     EXPECT_TRUE(disagree());
     expect_proof_against_site(0);
@@ -108,7 +108,8 @@ TEST_F(TooManyLiars, WhichAreTwoOfFourSitesLeaveProofsAgainstTheOneThatLed) {
     world_->run_for(500ms);
     const auto faces = std::make_shared<Faces>();
     for (const SiteId site : {0U, 1U}) {
-      world_->corrupt_site(site, equivocating_site(world_->seal_of(site), faces));
+      world_->corruption().corrupt_site(
+          site, equivocating_site(world_->corruption().seal_of(site), faces));
     }
     world_->run_for(3s);
     EXPECT_TRUE(disagree());
@@ -123,8 +124,8 @@ TEST_F(TooManyLiars, WhichAreTwoOfFourSitesLeaveProofsAgainstTheOneThatLed) {
 TEST_F(TooManyLiars, WhoAreTwoEachDoNoOtherHarm) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     make(test_cluster(3, 4), seed);
-    world_->make_twins({0, 0}, 3600s);
-    world_->make_twins({0, 1}, 3600s);
+    world_->corruption().make_twins({0, 0}, 3600s);
+    world_->corruption().make_twins({0, 1}, 3600s);
     world_->run_for(6s);
     restart();
     expect_only_disagreement();
@@ -137,7 +138,7 @@ TEST_F(TooManyLiars, DoNoOtherHarmWhateverTheyDo) {
     make(test_cluster(wide_pbft ? 4 : 3, 4, LocalProtocol::kPbft,
                       wide_pbft ? WideProtocol::kPbft : WideProtocol::kPaxos),
          seed);
-    SCOPED_TRACE(testing::PrintToString(world_->corrupt_at_random()));
+    SCOPED_TRACE(testing::PrintToString(world_->corruption().corrupt_at_random()));
     world_->run_for(5s);
     restart();
     expect_only_disagreement();

@@ -24,7 +24,9 @@ class TrustedReconfiguration : public Reconfiguration {
     make(test_cluster(sites, 3, LocalProtocol::kTrusted));
     start();
   }
-  Machine& member(ServerId id) { return world_->host(world_->chain().current().member(id).key); }
+  Machine& member(ServerId id) {
+    return world_->cluster().host(world_->chain().current().member(id).key);
+  }
   bool has_caught_up(ServerId id) {
     const Sequence agreed = world_->checker().agreed();
     return within(30s,
@@ -126,13 +128,13 @@ TEST_F(TrustedReconfiguration, NoLinkFormsWhileALeavingExecutorMayHoldTheOnlyCor
     return world_->reconfigurer().progress().ready.signatures_size() == 6;
   };
   ASSERT_TRUE(within(30s, all_are_ready, 100us));
-  world_->host(joining).pause(true);
+  world_->cluster().host(joining).pause(true);
   world_->inject(Crash{{0, kFirstExecutor + 2}});
   ASSERT_TRUE(ends());
   world_->run_for(10s);
   EXPECT_EQ(epoch(), 0U);
 
-  world_->host(joining).pause(false);
+  world_->cluster().host(joining).pause(false);
   ASSERT_TRUE(within(30s, [this] { return epoch() == 1; }));
   world_->inject(Crash{{0, kFirstExecutor + 1}});
   world_->inject(Restart{{0, kFirstExecutor + 2}});

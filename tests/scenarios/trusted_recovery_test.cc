@@ -75,7 +75,7 @@ class TrustedRecovery : public TrustedCase {
     wire::ClientMessage message;
     ASSERT_TRUE(message.mutable_update()->ParseFromString(update));
     const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
-    for (const ServerId id : world_->servers_of(site)) {
+    for (const ServerId id : world_->cluster().servers_of(site)) {
       world_->machine(id).receive_from_client(999, site::update_key(update)->client, frame);
     }
   }
@@ -171,17 +171,19 @@ TEST_F(TrustedRecovery, ANodeReturnsFromAnEmptyDiskAndFromAnOldOne) {
   finish();
 }
 
-class AllNodesLost : public TrustedRecovery, public ::testing::WithParamInterface<World::Disks> {
+class AllNodesLost : public TrustedRecovery,
+                     public ::testing::WithParamInterface<DiskFaults::Disks> {
  protected:
   void lose_nodes(SiteId site) {
     order_more(2 * kWideInterval);
     world_->inject(BackUpSite{site});
     order_more(6 * kWideInterval + 3);
-    world_->lose_site(site, GetParam(), false);
+    world_->disk_faults().lose_site(site, GetParam(), false);
   }
 };
 INSTANTIATE_TEST_SUITE_P(Disks, AllNodesLost,
-                         ::testing::Values(World::Disks::kEmpty, World::Disks::kDeclaredBackups));
+                         ::testing::Values(DiskFaults::Disks::kEmpty,
+                                           DiskFaults::Disks::kDeclaredBackups));
 
 TEST_P(AllNodesLost, TheSiteRecoversFromTheOthers) {
   make(trusted(3), 2);

@@ -235,7 +235,7 @@ TEST_F(TrustedSite, AFloodOfSlowUpdatesQueuesOnlyAFewBatchesAtTheExecutors) {
 
 TEST_F(TrustedSite, CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft) {
   make(trusted(4, WideProtocol::kPbft), 2);
-  world_->corrupt_site(0, equivocating_site(world_->seal_of(0)));
+  world_->corruption().corrupt_site(0, equivocating_site(world_->corruption().seal_of(0)));
   for (SiteId site = 1; site < 4; ++site) expect_answers(site, 60s);
   EXPECT_NE(status({1, 0}).leader_site(), 0U);
   finish();
@@ -245,7 +245,7 @@ TEST_F(TrustedSite, CompromisedTrustedNodesBreakAgreementUnderWidePaxos) {
   WorldOptions options;
   options.beyond_tolerance = true;
   make_with(trusted(3), options);
-  world_->corrupt_site(0, equivocating_site(world_->seal_of(0)));
+  world_->corruption().corrupt_site(0, equivocating_site(world_->corruption().seal_of(0)));
   const auto disagree = [this] {
     const auto is_about_agreement = [](const std::string& one) {
       return one.starts_with("agreement");

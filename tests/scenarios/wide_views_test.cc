@@ -253,7 +253,7 @@ class LyingSite : public WideViews, public testing::WithParamInterface<NamedClus
   // A pause in which it is found out, then progress.
   void attack(StrategyPtr strategy, Duration found_out) {
     world_->run_for(2s);
-    world_->corrupt_site(0, std::move(strategy));
+    world_->corruption().corrupt_site(0, std::move(strategy));
     world_->run_for(found_out);
     expect_progress(50, "site 0 lies");
     for (SiteId site = 1; site < 4; ++site) EXPECT_GE(status(site).wide_view(), 1U);
@@ -270,18 +270,18 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST_P(LyingSite, ThatProposesNothingIsReplaced) {
   make(GetParam().config);
-  attack(silent_leader_site(world_->seal_of(0)), replaced_within(config()));
+  attack(silent_leader_site(world_->corruption().seal_of(0)), replaced_within(config()));
 }
 
 TEST_P(LyingSite, ThatEquivocatesDoesNotDivideAndIsReplaced) {
   make(GetParam().config);
-  attack(equivocating_site(world_->seal_of(0)), replaced_within(config()));
+  attack(equivocating_site(world_->corruption().seal_of(0)), replaced_within(config()));
 }
 
 TEST_P(LyingSite, ThatStarvesAnotherIsReplaced) {
   make(GetParam().config);
   world_->run_for(2s);
-  world_->corrupt_site(0, starve_site(2));
+  world_->corruption().corrupt_site(0, starve_site(2));
   world_->run_for(config().timeouts.fair + 2 * replaced_within(config()));
   const std::uint64_t before = answered(2);
   world_->run_for(5s);

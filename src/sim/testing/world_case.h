@@ -35,8 +35,8 @@ class WorldCase : public testing::Test {
     update.set_session((1ULL << 50) + session);
     update.set_timestamp(1);
     wire::ClientMessage message;
-    *message.mutable_update() =
-        client::sign_update(world_->seal_of(0).domain, key, update.SerializeAsString());
+    *message.mutable_update() = client::sign_update(world_->corruption().seal_of(0).domain, key,
+                                                    update.SerializeAsString());
     world_->machine(to).receive_from_client(
         999, key.public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
   }

@@ -163,7 +163,7 @@ TEST_F(RedTeam, SixthEverythingAtOnceAndBadClients) {
   expect_served(16s);
   finish();
   EXPECT_EQ(answered, 3 * 40);
-  for (const auto& client : world_->bad_clients()) EXPECT_GT(client->answered(), 20U);
+  for (const auto& client : world_->client_pool().bad_clients()) EXPECT_GT(client->answered(), 20U);
 }
 
 }  // namespace

@@ -1,0 +1,42 @@
+// These options and a cluster configuration determine a simulated run (sim/world.h).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "sim/machine.h"
+#include "sim/site_clients.h"
+
+namespace steward::sim {
+
+struct WorldOptions {
+  std::uint64_t seed = 1;
+  Crypto crypto = Crypto::kIdeal;
+  std::uint32_t rules = kNewestRules;  // The cluster begins with this cluster version.
+  NewStateMachine service = {};        // If it is set, it replaces the key-value store.
+  Workload workload;
+  std::uint32_t bad_clients = 0;  // sim/bad_client.h describes them.
+  Costs costs;
+  DiskModel disk;
+  // More servers or sites may be Byzantine than the cluster tolerates. Agreement may then break,
+  // and the checker reports it.
+  bool beyond_tolerance = false;
+  Duration bad_client_pause = 20ms;  // A bad client waits this long between its turns.
+  state::ClientTable::Limits table = {};
+  bool skips_spare_votes = false;
+  std::optional<replica::Admission::Limits> admission = {};
+  bool throttles = false;
+  std::size_t bad_client_bytes = 0;
+  std::optional<Testbed> testbed = {};  // It replaces the links of the cluster file.
+  std::uint32_t cores = 0;              // All servers share them. With 0, each has its own.
+  std::uint32_t lease_users = 0;        // Each site has this many (sim/lease_users.h).
+  bool has_burst_of_deadlines = false;
+  WallClocks clocks = {};
+  // This function receives a readable line for each thing that happens, as it happens.
+  std::function<void(Duration at, const std::string& what)> tell;
+};
+
+}  // namespace steward::sim
