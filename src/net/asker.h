@@ -4,12 +4,15 @@
 // does.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
 
 #include "common/bytes.h"
+#include "common/result.h"
 #include "steward/cluster_config.h"
+#include "wire/limits.h"
 
 namespace boost::asio {
 class io_context;
@@ -24,7 +27,10 @@ class Asker {
     // The key is a server's. It then gets at most one frame for each question.
     bool is_guest = false;
     std::function<void(const Bytes& server, Bytes frame)> on_frame;
-    std::function<void(const Bytes& server)> on_failure = {};  // optional
+    // These two are optional, and `on_up` reports only connections that are kept.
+    std::function<void(const Bytes& server, const std::string& reason)> on_failure = {};
+    std::function<void(const Bytes& server)> on_up = {};
+    std::size_t max_queue_bytes = limits::kMaxFrameBytes;  // It applies to each connection.
   };
 
   Asker(boost::asio::io_context& context, Options options);
@@ -34,6 +40,9 @@ class Asker {
 
   // `server` is the only public key that is accepted at that address.
   void ask(const Bytes& server, const ServerConfig& address, Bytes frame);
+  // The connection to this server is opened now, stays open while idle, and is restored after each
+  // failure with a growing pause. Questions are dropped while it is down.
+  Status keep(const Bytes& server, const ServerConfig& address);
 
  private:
   class Impl;

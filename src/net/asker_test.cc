@@ -47,7 +47,7 @@ class AskerTest : public ::testing::Test {
   Asker asker_{context_,
                {TestCluster::seed(kRemoved), true,
                 [this](const Bytes&, Bytes frame) { answers_.push_back(std::move(frame)); },
-                [this](const Bytes&) { ++failures_; }}};
+                [this](const Bytes&, const std::string&) { ++failures_; }}};
 };
 
 TEST_F(AskerTest, AKeyIsRefusedUntilItIsAdmittedAsAGuest) {

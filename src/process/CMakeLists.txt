@@ -1,10 +1,10 @@
 # A trusted node uses this part, and must not link a service.
 steward_library(process_without_service
   SOURCES chain_file.cc cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc
-    member_poll.cc monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc
+    monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc
     unlock.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
-    steward_monitor
+    steward_monitor steward_connect
   HEADERS wire JOINED COLD)
 target_compile_definitions(steward_process_without_service PUBLIC
   STEWARD_VERSION="${PROJECT_VERSION}")

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/connect/server_poll.h"
 #include "crypto/key_files.h"
-#include "process/member_poll.h"
 #include "process/options.h"
 
 namespace steward::process {
@@ -49,7 +49,7 @@ Result<OwnClient> load_client(const std::string& cluster_file, const std::string
 }
 
 void follow_cluster(OwnClient& client) {
-  MemberPoll(*client.signer, /*is_server=*/false).follow(client.chain);
+  connect::ServerPoll(*client.signer).follow(client.chain);
   (void)client.files.save(client.chain);
 }
 

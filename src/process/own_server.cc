@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "client/connect/server_poll.h"
 #include "crypto/ed25519_multi.h"
 #include "process/chain_file.h"
-#include "process/member_poll.h"
 
 namespace steward::process {
 namespace {
@@ -61,7 +61,7 @@ std::string invitation_path(const std::string& folder) { return folder + "/invit
 
 // The members refuse its key until the change is approved.
 void ask_for_invitation(OwnServer& server) {
-  MemberPoll poll(*server.identity.signer, /*is_server=*/true);
+  connect::ServerPoll poll(*server.identity.signer, {.is_guest = true});
   for (bool has_grown = true; std::exchange(has_grown, false);) {
     wire::EpochRequest request = server.chain.request();
     request.set_wants_page(true);

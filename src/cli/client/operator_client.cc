@@ -1,10 +1,9 @@
 #include "cli/client/operator_client.h"
 
-#include <boost/asio/io_context.hpp>
 #include <memory>
 
 #include "cli/client/presentable.h"
-#include "net/client_channel.h"
+#include "client/connect/server_poll.h"
 #include "process/chain_file.h"
 #include "process/options.h"
 
@@ -69,44 +68,28 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
                           const std::function<bool(const wire::ClientMessage&)>& is_answer) {
   const auto own = own_client(options);
   if (!own) return own.error();
-  const crypto::SecretBytes seed = (*own)->signer->copy_secret_seed();
-
-  boost::asio::io_context context;
+  std::vector<epochs::Member> members;
+  members.reserve(servers.size());
+  for (const ServerId id : servers)
+    members.push_back(epochs::member_of(config, (*own)->keys(), id));
+  connect::ServerPoll poll(*(*own)->signer, {.max_answer_bytes = limits::kMaxFrameBytes});
+  if (Status opened = poll.keep_connected(members); !opened) return opened.error();
+  poll.send(members, request, [&](const epochs::Member& from, wire::ClientMessage& message) {
+    if (!is_answer(message)) return false;
+    if (message.has_status_reply())
+      make_presentable(config, from.id, *message.mutable_status_reply());
+    return true;
+  });
+  poll.wait(connect::ServerPoll::Clock::now() + options.timeout,
+            [&poll] { return poll.has_heard_all(); });
   Heard heard;
-  const auto stop_when_all_are_heard = [&] {
-    if (heard.answers.size() + heard.failures.size() == servers.size()) context.stop();
-  };
-  std::map<ServerId, std::unique_ptr<net::ClientChannel>> channels;
-  const auto frame = std::make_shared<const Bytes>(request.SerializeAsString());
-  for (const ServerId id : servers) {
-    const ServerConfig& address = config.sites[id.site].member(id.server);
-    net::ClientChannelOptions channel_options;
-    channel_options.host = address.host;
-    channel_options.port = address.port;
-    channel_options.server_key = (*own)->keys().sites[id.site].member(id.server);
-    channel_options.seed = Bytes(seed.view());
-    net::ClientChannelCallbacks callbacks;
-    callbacks.on_up = [&, id] { (void)channels.at(id)->send(frame); };
-    callbacks.on_frame = [&, id](const Bytes& bytes) {
-      wire::ClientMessage message;
-      if (!message.ParseFromString(bytes) || !is_answer(message)) return;
-      if (message.has_status_reply()) make_presentable(config, id, *message.mutable_status_reply());
-      heard.failures.erase(id);
-      heard.answers.emplace(id, std::move(message));
-      stop_when_all_are_heard();
-    };
-    callbacks.on_down = [&, id](const std::string& reason) {
-      if (!heard.answers.contains(id)) heard.failures.emplace(id, presentable(reason));
-      stop_when_all_are_heard();
-    };
-    auto channel = net::ClientChannel::open(context, channel_options, std::move(callbacks));
-    if (!channel) return channel.error();
-    channels[id] = std::move(*channel);
-  }
-  context.run_for(options.timeout);
-  channels.clear();
-  for (const ServerId id : servers) {
-    if (!heard.answers.contains(id)) heard.failures.emplace(id, "it says nothing");
+  for (const epochs::Member& member : members) {
+    const connect::ServerPoll::Peer& peer = poll.peer(member);
+    if (peer.answer) {
+      heard.answers[member.id] = *peer.answer;
+    } else {
+      heard.failures[member.id] = presentable(peer.first_failure.value_or("it says nothing"));
+    }
   }
   return heard;
 }

@@ -42,7 +42,7 @@ struct Heard {
 };
 
 // Sends `request` to each server of `servers` and takes the first answer of each that `is_answer`
-// accepts. A server that cannot be reached is not tried again; the others have the time-out.
+// accepts. A server that cannot be reached is tried again only while others are awaited.
 // Statuses come presentable (presentable.h).
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
                           const std::vector<ServerId>& servers, const wire::ClientMessage& request,

@@ -7,11 +7,14 @@
 #include <memory>
 #include <optional>
 #include <thread>
+#include <vector>
 
+#include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "cli/commands.h"
 #include "cli/dashboard/page.h"
 #include "cli/dashboard/state_json.h"
+#include "client/connect/server_poll.h"
 #include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
@@ -19,10 +22,13 @@
 namespace steward::cli::dashboard {
 namespace {
 
-using Clock = StatusPoller::Clock;
+using Clock = connect::ServerPoll::Clock;
 
 constexpr Duration kPollInterval = 1s;
 constexpr Duration kQuestionDeadline = 5s;
+// The limit is several times the status of a correct server in the largest cluster.
+constexpr connect::PollOptions kStatusPollOptions{
+    .max_answer_bytes = 1 << 20, .max_queue_bytes = 4096, .keeps_last_answer = true};
 
 struct Flags {
   SiteClientOptions client;
@@ -73,33 +79,61 @@ class Recorder {
 
 // Watches the members of one epoch.
 struct Watch {
-  std::unique_ptr<StatusPoller> poller;
+  epochs::EpochPtr epoch;
+  std::unique_ptr<connect::ServerPoll> servers;
   std::unique_ptr<Recorder> recorder;
 };
 
-Result<Watch> watch_members(const process::OwnClient& own, SiteId site, Duration timeout) {
+Result<Watch> watch_members(const process::OwnClient& own, SiteId site) {
   auto client = process::backend_of(own, site < own.config().sites.size() ? site : 0);
   client.deadline = kQuestionDeadline;
-  auto poller = StatusPoller::open(client, timeout);
-  if (!poller) return poller.error();
-  return Watch{std::move(*poller), std::make_unique<Recorder>(client)};
+  auto servers = std::make_unique<connect::ServerPoll>(*own.signer, kStatusPollOptions);
+  const epochs::EpochPtr epoch = own.chain.epochs().back();
+  if (Status opened = servers->keep_connected(epoch->members()); !opened) return opened.error();
+  return Watch{epoch, std::move(servers), std::make_unique<Recorder>(client)};
+}
+
+// It returns when every server that can be reached has answered, or at the deadline. A slower
+// server is represented by its previous answer for `timeout`, so it cannot hold up the page.
+Poll poll_statuses(const Watch& watch, Clock::time_point deadline, Duration timeout) {
+  const std::vector<epochs::Member> members = watch.epoch->members();
+  wire::ClientMessage request;
+  request.mutable_status_request()->set_id(1);
+  const auto is_status = [epoch = watch.epoch](const epochs::Member& from,
+                                               wire::ClientMessage& message) {
+    if (!message.has_status_reply()) return false;
+    make_presentable(epoch->config, from.id, *message.mutable_status_reply());
+    return true;
+  };
+  watch.servers->send(members, request, is_status);
+  watch.servers->wait(deadline, [&watch] { return watch.servers->has_heard_reachable(); });
+  Poll poll;
+  for (const epochs::Member& member : members) {
+    const connect::ServerPoll::Peer& peer = watch.servers->peer(member);
+    if (peer.answer && Clock::now() - peer.answered_at <= timeout) {
+      poll.statuses[member.id] = peer.answer->status_reply();
+    } else {
+      poll.failures[member.id] = presentable(peer.failure.value_or("it says nothing"));
+    }
+  }
+  return poll;
 }
 
 // The page begins anew with each epoch.
 void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Page& page,
                   const std::stop_token& stop) {
   for (auto next = Clock::now() + kPollInterval; !stop.stop_requested();) {
-    watch.poller->wait_until(next);
+    watch.servers->wait(next, [] { return false; });
     const auto asked_at = Clock::now();
     next = asked_at + kPollInterval;
-    const Poll poll = watch.poller->poll(next);
+    const Poll poll = poll_statuses(watch, next, flags.client.connection.timeout);
     page.publish(watch.recorder->record(poll, asked_at));
     const std::uint32_t epoch = own.chain.current().number;
     const auto is_ahead = [epoch](const auto& entry) { return entry.second.epoch() > epoch; };
     if (std::ranges::none_of(poll.statuses, is_ahead)) continue;
     process::follow_cluster(own);
     if (own.chain.current().number == epoch) continue;
-    auto newer = watch_members(own, flags.client.site, flags.client.connection.timeout);
+    auto newer = watch_members(own, flags.client.site);
     if (newer) watch = std::move(*newer);
   }
 }
@@ -109,7 +143,7 @@ int serve(const Flags& flags) {
   const process::OwnClient& own = *flags.client.connection.loaded;
   process::block_stop_signals();
   const Duration timeout = flags.client.connection.timeout;
-  auto watch = watch_members(own, flags.client.site, timeout);
+  auto watch = watch_members(own, flags.client.site);
   if (!watch) return process::report(watch.error());
 
   Page page;
@@ -122,7 +156,7 @@ int serve(const Flags& flags) {
 
   // The first poll also has to connect, so it gets the whole timeout.
   const auto start = Clock::now();
-  page.publish(watch->recorder->record(watch->poller->poll(start + timeout), start));
+  page.publish(watch->recorder->record(poll_statuses(*watch, start + timeout, timeout), start));
   fmt::print("The dashboard of {} is at http://127.0.0.1:{}/\n", own.config().name,
              (*server)->port());
   std::fflush(stdout);

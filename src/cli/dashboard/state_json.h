@@ -3,16 +3,23 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
+#include "cli/client/witnesses.h"
 #include "cli/dashboard/cluster_view.h"
 #include "cli/dashboard/event_log.h"
 #include "cli/dashboard/rates.h"
-#include "cli/dashboard/status_poller.h"
 #include "cli/dashboard/taint_watcher.h"
 
 namespace steward::cli::dashboard {
+
+// Each server is in one of the two maps.
+struct Poll {
+  Statuses statuses;                         // They are presentable (presentable.h).
+  std::map<ServerId, std::string> failures;  // They say why there is no status.
+};
 
 struct State {
   std::int64_t unix_ms = 0;

@@ -13,10 +13,10 @@
 
 #include "cli/client/site_client.h"
 #include "cli/client/witnesses.h"
+#include "client/connect/server_poll.h"
 #include "common/features.h"
 #include "epochs/kept_key.h"
 #include "epochs/progress.h"
-#include "process/member_poll.h"
 
 namespace steward::cli {
 
@@ -56,7 +56,7 @@ class ChangeRun {
                           std::optional<Clock::time_point> deadline);
 
  private:
-  explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer, false) {}
+  explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer) {}
 
   Status survey();
   Result<Bytes> submit(const Bytes& step);
@@ -72,7 +72,7 @@ class ChangeRun {
   void show(const epochs::Progress& progress);
 
   process::OwnClient own_;
-  process::MemberPoll poll_;
+  connect::ServerPoll poll_;
   std::string via_;
   std::deque<std::string> sites_;       // by name, in the order in which they are tried
   std::unique_ptr<SiteClient> client_;  // of the first of them, or null

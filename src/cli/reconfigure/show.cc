@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/reconfigure/difference.h"
+#include "client/connect/server_poll.h"
 #include "common/features.h"
 #include "epochs/progress.h"
 #include "process/exit_code.h"
-#include "process/member_poll.h"
 
 namespace steward::cli {
 namespace {
@@ -44,7 +44,7 @@ struct Survey {
 };
 
 // The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
-Survey survey_members(const epochs::Chain& chain, process::MemberPoll& poll) {
+Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
   const epochs::Epoch& now = chain.current();
   wire::ClientMessage question;
   question.mutable_status_request()->set_id(1);
@@ -80,7 +80,7 @@ Survey survey_members(const epochs::Chain& chain, process::MemberPoll& poll) {
 }
 
 nlohmann::json pending_json(const epochs::Chain& chain, const Survey& survey,
-                            process::MemberPoll& poll) {
+                            connect::ServerPoll& poll) {
   const epochs::Proposal& proposal = *survey.pending;
   std::vector<std::string> waiting;
   wire::EpochRequest request = chain.request();
@@ -158,7 +158,7 @@ int show_cluster(const OperatorOptions& options, bool as_json) {
   if (!own) return fail(own.error(), as_json);
   const epochs::Chain& chain = (*own)->chain;
   const epochs::Epoch& now = chain.current();
-  process::MemberPoll poll(*(*own)->signer, /*is_server=*/false);
+  connect::ServerPoll poll(*(*own)->signer);
   const Survey survey = survey_members(chain, poll);
   std::set<Bytes> silent;
   for (const epochs::Member& member : now.members()) {

@@ -131,7 +131,7 @@ class SnapshotCopy {
     if (!client) return client.error();
     Status ordered = order_nothing(**client);
     if (!ordered && never_stale_) return ordered;
-    const auto servers = SnapshotServers::open(backend);
+    const auto servers = SnapshotServers::open(own_, site);
     if (!servers) return servers.error();
     const auto certificate = ordered ? certify_recent(config, **client, **servers, has_epoch_ended)
                                      : certify_present(config, **servers);

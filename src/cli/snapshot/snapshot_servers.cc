@@ -9,114 +9,82 @@ namespace {
 constexpr Duration kPatienceWithSource = 20s;
 constexpr Duration kPatienceWithConnection = 3s;
 constexpr std::uint32_t kMostSourceFailures = 3;
-constexpr int kMostReadyHandlers = 1024;
 constexpr int kWeightOfFarTime = 16;
+
+auto deadline_after(Duration timeout) { return connect::ServerPoll::Clock::now() + timeout; }
 
 }  // namespace
 
-Result<std::unique_ptr<SnapshotServers>> SnapshotServers::open(
-    const gateway::ClusterBackendOptions& client) {
-  std::unique_ptr<SnapshotServers> servers(new SnapshotServers(client));
-  const ClusterConfig& config = client.config;
-  for (SiteId id = 0; id < config.sites.size(); ++id) {
-    if (id != client.site && !needs_several_sites(config)) continue;
-    for (ServerIndex i = config.sites[id].first_holder(); i < config.sites[id].members(); ++i) {
-      if (Status opened = servers->connect({id, i}, client.seed); !opened) return opened.error();
-    }
+Result<std::unique_ptr<SnapshotServers>> SnapshotServers::open(const process::OwnClient& own,
+                                                               SiteId site) {
+  std::unique_ptr<SnapshotServers> servers(new SnapshotServers(own, site));
+  for (const epochs::Member& member : own.chain.current().members()) {
+    if (member.id.site != site && !needs_several_sites(own.config())) continue;
+    if (member.id.server < own.config().sites[member.id.site].first_holder()) continue;
+    servers->members_.push_back(member);
+    servers->sources_[member.id].member = member;
   }
-  const auto is_settled = [](const auto& entry) {
-    return entry.second.is_down || entry.second.channel->connected();
+  connect::ServerPoll& poll = servers->poll_;
+  if (Status opened = poll.keep_connected(servers->members_); !opened) return opened.error();
+  const auto is_settled = [&poll](const epochs::Member& member) {
+    return poll.peer(member).is_connected || poll.peer(member).failure;
   };
-  servers->run_until([&] { return std::ranges::all_of(servers->sources_, is_settled); },
-                     kPatienceWithConnection);
+  poll.wait(deadline_after(kPatienceWithConnection),
+            [&] { return std::ranges::all_of(servers->members_, is_settled); });
   return servers;
 }
 
-Status SnapshotServers::connect(ServerId id, const Bytes& seed) {
-  net::ClientChannelOptions options;
-  options.host = config_.sites[id.site].member(id.server).host;
-  options.port = config_.sites[id.site].member(id.server).port;
-  options.server_key = keys_.sites[id.site].member(id.server);
-  options.seed = seed;
-  Source& source = sources_[id];
-  net::ClientChannelCallbacks callbacks;
-  callbacks.on_up = [this, &source] {
-    source.is_down = false;
-    if (hold_ && !source.reply) (void)source.channel->send(hold_);
-  };
-  callbacks.on_down = [&source](const std::string&) { source.is_down = true; };
-  callbacks.on_frame = [this, &source](const Bytes& frame) {
-    wire::ClientMessage message;
-    if (source.reply || !message.ParseFromString(frame) || !message.has_snapshot_reply()) return;
-    if (message.snapshot_reply().id() != request_) return;
-    source.reply = std::move(*message.mutable_snapshot_reply());
-  };
-  auto channel = net::ClientChannel::open(context_, std::move(options), std::move(callbacks));
-  if (!channel) return channel.error();
-  source.channel = *std::move(channel);
-  return {};
-}
-
-std::shared_ptr<const Bytes> SnapshotServers::new_request(Sequence sequence,
-                                                          const wire::StateRequest* part) {
-  for (auto& [id, source] : sources_) source.reply.reset();
+// A request without a part asks the servers to hold the state and to sign it.
+void SnapshotServers::send(const std::vector<epochs::Member>& members, Sequence sequence,
+                           const wire::StateRequest* part) {
   wire::ClientMessage message;
   wire::SnapshotRequest& request = *message.mutable_snapshot_request();
   request.set_id(++request_);
   request.set_sequence(sequence);
   if (part != nullptr) *request.mutable_part() = *part;
-  return std::make_shared<const Bytes>(message.SerializeAsString());
-}
-
-void SnapshotServers::run_until(const std::function<bool()>& is_done, Duration patience) {
-  const auto end = std::chrono::steady_clock::now() + patience;
-  context_.restart();
-  // A server that floods the connection always has something ready.
-  for (int i = 0; i < kMostReadyHandlers && context_.poll_one() > 0; ++i) {
-  }
-  while (!is_done() && context_.run_one_until(end) > 0) {
-  }
+  const bool is_hold = part == nullptr;
+  poll_.send(members, message,
+             [this, is_hold](const epochs::Member& from, const wire::ClientMessage& answer) {
+               if (!answer.has_snapshot_reply() || answer.snapshot_reply().id() != request_)
+                 return false;
+               if (is_hold) take_signature(from.id, answer.snapshot_reply());
+               return true;
+             });
 }
 
 // --- certifying
 
 void SnapshotServers::hold(Sequence sequence) {
-  hold_ = new_request(sequence, nullptr);
   signed_.clear();
-  for (auto& [id, source] : sources_) (void)source.channel->send(hold_);
-  run_until([] { return true; }, Duration(0));
-}
-
-bool SnapshotServers::have_all_answered() const {
-  return std::ranges::all_of(
-      sources_, [](const auto& entry) { return entry.second.reply || entry.second.is_down; });
+  send(members_, sequence, nullptr);
+  poll_.wait(deadline_after(0s), [] { return true; });
 }
 
 std::optional<SnapshotCertificate> SnapshotServers::certificate(Duration patience) {
-  run_until([this] { return best_certificate() || have_all_answered(); }, patience);
+  poll_.wait(deadline_after(patience),
+             [this] { return best_certificate() || poll_.has_heard_reachable(); });
   return best_certificate();
 }
 
 std::optional<SnapshotCertificate> SnapshotServers::newest_certificate(Duration patience) {
-  run_until([this] { return have_all_answered(); }, patience);
+  poll_.wait(deadline_after(patience), [this] { return poll_.has_heard_reachable(); });
   return best_certificate();
 }
 
-// Each signature is checked once, and then taken out of its reply.
-std::optional<SnapshotCertificate> SnapshotServers::best_certificate() {
-  for (auto& [id, source] : sources_) {
-    if (!source.reply || source.reply->signature().empty()) continue;
-    const Bytes signature = std::exchange(*source.reply->mutable_signature(), {});
-    const auto digest = crypto::Digest::from(source.reply->digest());
-    if (!digest) continue;
-    const SnapshotCertificate claim{source.reply->sequence(), *digest, {}};
-    if (!is_signed_by(config_, keys_, claim, id, signature)) continue;
-    signed_.try_emplace({claim.sequence, claim.digest}, claim).first->second.signatures[id] =
-        signature;
-  }
+// Each signature is checked once, when its reply arrives.
+void SnapshotServers::take_signature(ServerId from, const wire::SnapshotReply& reply) {
+  const auto digest = crypto::Digest::from(reply.digest());
+  if (!digest || reply.signature().empty()) return;
+  const SnapshotCertificate claim{reply.sequence(), *digest, {}};
+  if (!is_signed_by(epoch_->config, *epoch_->keys, claim, from, reply.signature())) return;
+  signed_.try_emplace({claim.sequence, claim.digest}, claim).first->second.signatures[from] =
+      reply.signature();
+}
+
+std::optional<SnapshotCertificate> SnapshotServers::best_certificate() const {
   std::optional<SnapshotCertificate> newest;
   for (const auto& [state, certificate] : signed_) {
-    if (has_enough_signers(config_, certificate)) newest = certificate;
+    if (has_enough_signers(epoch_->config, certificate)) newest = certificate;
   }
   return newest;
 }
@@ -138,17 +106,20 @@ SnapshotServers::Source* SnapshotServers::next_source() {
 }
 
 Status SnapshotServers::advance(Sequence sequence, state::SnapshotWalk& walk) {
-  hold_.reset();
   const wire::StateRequest part = walk.request();
   while (Source* source = next_source()) {
     const auto begun = std::chrono::steady_clock::now();
-    run_until([&] { return source->channel->connected(); }, kPatienceWithConnection);
-    if (source->channel->send(new_request(sequence, &part))) {
-      run_until([&] { return source->reply || source->is_down; }, kPatienceWithSource);
+    const connect::ServerPoll::Peer& peer = poll_.peer(source->member);
+    poll_.close_question();
+    poll_.wait(deadline_after(kPatienceWithConnection), [&peer] { return peer.is_connected; });
+    send({source->member}, sequence, &part);
+    if (peer.is_connected) {
+      poll_.wait(deadline_after(kPatienceWithSource),
+                 [this] { return poll_.has_heard_reachable(); });
     }
     const auto took =
         std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun);
-    const bool has_given = source->reply && walk.take(source->reply->part());
+    const bool has_given = peer.answer && walk.take(peer.answer->snapshot_reply().part());
     source->spent += has_given ? took : std::max<Duration>(took, 1s);
     source->failures = has_given ? 0 : source->failures + 1;
     if (has_given) return {};

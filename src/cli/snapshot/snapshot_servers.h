@@ -2,15 +2,14 @@
 // lie or stay silent. It does nothing between calls. Not thread-safe.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "cli/snapshot/certificate.h"
-#include "gateway/cluster_backend.h"
-#include "net/client_channel.h"
+#include "client/connect/server_poll.h"
+#include "process/own_client.h"
 #include "state/snapshot_walk.h"
 #include "wire/client.pb.h"
 
@@ -18,10 +17,9 @@ namespace steward::cli {
 
 class SnapshotServers {
  public:
-  // Connects to the servers of the client's site, and to all others if one site's word is not
-  // enough. `client` outlives the result.
-  static Result<std::unique_ptr<SnapshotServers>> open(
-      const gateway::ClusterBackendOptions& client);
+  // It connects to the servers of `site`, and to all others if one site's certificate is not
+  // enough.
+  static Result<std::unique_ptr<SnapshotServers>> open(const process::OwnClient& own, SiteId site);
 
   // Asks them to hold the state at this sequence number, or their present one if that is later.
   void hold(Sequence sequence);
@@ -34,30 +32,28 @@ class SnapshotServers {
 
  private:
   struct Source {
-    std::unique_ptr<net::ClientChannel> channel;
-    bool is_down = false;
-    std::optional<wire::SnapshotReply> reply;  // to the last request
-    Duration spent{0};                         // waiting for it
-    std::uint32_t failures = 0;                // in a row
+    epochs::Member member;
+    Duration spent{0};           // waiting for it
+    std::uint32_t failures = 0;  // in a row
   };
 
-  explicit SnapshotServers(const gateway::ClusterBackendOptions& client)
-      : config_(client.config), site_(client.site), keys_(*client.directory) {}
+  SnapshotServers(const process::OwnClient& own, SiteId site)
+      : epoch_(own.chain.epochs().back()),
+        site_(site),
+        poll_(*own.signer, {.max_answer_bytes = limits::kMaxFrameBytes}) {}
 
-  Status connect(ServerId id, const Bytes& seed);
-  std::shared_ptr<const Bytes> new_request(Sequence sequence, const wire::StateRequest* part);
-  void run_until(const std::function<bool()>& is_done, Duration patience);
-  bool have_all_answered() const;
-  std::optional<SnapshotCertificate> best_certificate();
+  void send(const std::vector<epochs::Member>& members, Sequence sequence,
+            const wire::StateRequest* part);
+  void take_signature(ServerId from, const wire::SnapshotReply& reply);
+  std::optional<SnapshotCertificate> best_certificate() const;
   Source* next_source();
 
-  const ClusterConfig& config_;
+  const epochs::EpochPtr epoch_;
   const SiteId site_;
-  const crypto::KeyDirectory& keys_;
-  boost::asio::io_context context_;
+  connect::ServerPoll poll_;
+  std::vector<epochs::Member> members_;
   std::map<ServerId, Source> sources_;
   std::uint64_t request_ = 0;
-  std::shared_ptr<const Bytes> hold_;  // the last request, if it is one to hold a state
   std::map<std::pair<Sequence, crypto::Digest>, SnapshotCertificate> signed_;
 };
 
