@@ -54,7 +54,7 @@ void Common::settle() {
 }
 
 void Common::send(std::uint64_t number, Connection::Request request) {
-  auto done = [weak = weak_from_this(), number](Result<Answer> answer) {
+  auto done = [weak = weak_from_this(), number](Result<connect::Answer> answer) {
     const auto self = weak.lock();
     if (self && !self->closed) self->answered(number, std::move(answer));
   };
@@ -66,7 +66,7 @@ void Common::send(std::uint64_t number, Connection::Request request) {
               std::move(request.payload), std::move(done));
 }
 
-void Common::answered(std::uint64_t number, Result<Answer> answer) {
+void Common::answered(std::uint64_t number, Result<connect::Answer> answer) {
   const auto tell = [this](std::uint64_t whom, const Result<Bytes>& result) {
     if (const auto found = clients.find(whom); found != clients.end()) {
       found->second->answered(result);

@@ -10,7 +10,7 @@
 #include <memory>
 #include <optional>
 
-#include "gateway/backend.h"
+#include "client/connect/backend.h"
 #include "gateway/buffers.h"
 #include "gateway/connection.h"
 #include "gateway/packer.h"
@@ -24,7 +24,7 @@ class Client;
 
 // What the clients of one gateway have in common. Made with make_shared.
 struct Common : std::enable_shared_from_this<Common> {
-  Common(boost::asio::io_context& io, Backend& service)
+  Common(boost::asio::io_context& io, connect::Backend& service)
       : context(io),
         backend(service),
         handshakes(std::make_shared<Turns>(io)),
@@ -36,10 +36,10 @@ struct Common : std::enable_shared_from_this<Common> {
   // may be ended by it.
   void settle();
   void send(std::uint64_t number, Connection::Request request);
-  void answered(std::uint64_t number, Result<Answer> answer);
+  void answered(std::uint64_t number, Result<connect::Answer> answer);
 
   boost::asio::io_context& context;
-  Backend& backend;
+  connect::Backend& backend;
   Shared shared;
   // The newest state that any client has been told of: no client reads an older one, so that an
   // application may use several connections as if they were one.

@@ -35,24 +35,6 @@ inline constexpr metrics::Gauge kBuffered{{
 inline constexpr metrics::Gauge kCertificateExpiry{{
     "gateway_certificate_expiry_time", kSeconds, "",
     "When the TLS certificate in use expires, in Unix time. It is absent without TLS."}};
-inline constexpr metrics::Histogram kRequestDuration{{
-    "gateway_request_duration", kMicroseconds, "",
-    "The time from sending a request to the cluster until its answer is accepted."}};
-inline constexpr metrics::Counter kFailedRequests{{
-    "gateway_failed_requests", kEvents, "",
-    "A request to the cluster has ended without an accepted answer."}};
-inline constexpr metrics::Gauge kServerUp{{
-    "gateway_server_up", kBoolean, "",
-    "Whether the gateway is connected to the server."}};
-inline constexpr metrics::Counter kWrongAnswers{{
-    "gateway_wrong_answers", kMessages, "",
-    "An answer of the server differed from the accepted one."}};
-inline constexpr metrics::Counter kMalformedFrames{{
-    "gateway_malformed_frames", kMessages, "",
-    "A message from a server could not be parsed."}};
-inline constexpr metrics::Gauge kSessions{{
-    "gateway_sessions", kObjects, "",
-    "The gateway's sessions with the cluster."}};
 // clang-format on
 
 }  // namespace steward::gateway::counters

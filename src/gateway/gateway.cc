@@ -50,7 +50,7 @@ struct Door {
 
 class Gateway::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(asio::io_context& context, const GatewayOptions& options, Backend& backend)
+  Impl(asio::io_context& context, const GatewayOptions& options, connect::Backend& backend)
       : common_(std::make_shared<Common>(context, backend)), refresh_(context), stop_(context) {
     common_->shared.linearizable_reads = options.linearizable_reads;
     common_->shared.users.unnamed_apart = options.unnamed_apart;
@@ -242,7 +242,8 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
 };
 
 Result<std::unique_ptr<Gateway>> Gateway::listen(asio::io_context& context,
-                                                 const GatewayOptions& options, Backend& backend) {
+                                                 const GatewayOptions& options,
+                                                 connect::Backend& backend) {
   auto impl = std::make_shared<Impl>(context, options, backend);
   if (Status opened = impl->open(options); !opened.ok()) return opened.error();
   impl->refresh();

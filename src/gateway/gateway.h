@@ -7,11 +7,11 @@
 #include <memory>
 #include <string>
 
+#include "client/connect/backend.h"
 #include "common/result.h"
 #include "common/samples.h"
 #include "common/time.h"
 #include "gateway/access.h"
-#include "gateway/backend.h"
 
 namespace boost::asio {
 class io_context;
@@ -38,7 +38,8 @@ class Gateway {
   // it may not be open, is kBadInput. `context` and `backend` outlive the gateway; calls of the
   // backend that are under way when the gateway ends may still complete, to no effect.
   static Result<std::unique_ptr<Gateway>> listen(boost::asio::io_context& context,
-                                                 const GatewayOptions& options, Backend& backend);
+                                                 const GatewayOptions& options,
+                                                 connect::Backend& backend);
   ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
 
   std::uint16_t port() const;

@@ -20,14 +20,14 @@ constexpr Manner kWideUpdates{15 << 10, 2, 2ms, 0ms};
 // Not bulk yet. A leader lets small batches wait for the one before, so they may as well wait here.
 constexpr Manner kLocalUpdates{60 << 10, 1, 20ms, 2ms};
 
-const Manner& manner_of(Packer::Kind kind, const Backend& backend) {
+const Manner& manner_of(Packer::Kind kind, const connect::Backend& backend) {
   if (!kind.update) return kReads;
   return backend.is_wide() ? kWideUpdates : kLocalUpdates;
 }
 
 }  // namespace
 
-void Packer::add(Kind kind, Bytes payload, Backend::Callback done) {
+void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
   if (!backend_.takes_packs()) return send_alone(kind.update, std::move(payload), std::move(done));
   Line& line = lines_.try_emplace(kind, context_).first->second;
   const std::size_t bytes = sizeof(std::uint32_t) + payload.size();
@@ -43,7 +43,7 @@ void Packer::add(Kind kind, Bytes payload, Backend::Callback done) {
   }
 }
 
-void Packer::send_alone(bool update, Bytes payload, Backend::Callback done) {
+void Packer::send_alone(bool update, Bytes payload, connect::Backend::Callback done) {
   send(update, std::move(payload), false, std::move(done));
 }
 
@@ -69,7 +69,7 @@ void Packer::flush(Kind kind) {
   const bool packed = payloads.size() > 1;
   Bytes payload = packed ? wire::pack_of(payloads) : std::move(line.parts.front().payload);
   auto done = [weak = weak_from_this(), kind,
-               parts = std::exchange(line.parts, {})](Result<Answer> answer) mutable {
+               parts = std::exchange(line.parts, {})](Result<connect::Answer> answer) mutable {
     const auto self = weak.lock();
     if (!self) return;
     self->unpack(kind.update, parts, std::move(answer));
@@ -88,20 +88,20 @@ void Packer::landed(Kind kind, std::size_t parts) {
   flush_after(manner.returning, kind);
 }
 
-void Packer::send(bool update, Bytes payload, bool packed, Backend::Callback done) {
+void Packer::send(bool update, Bytes payload, bool packed, connect::Backend::Callback done) {
   if (update) return backend_.submit(std::move(payload), packed, std::move(done));
   backend_.query(std::move(payload), packed, seen_, std::move(done));
 }
 
 // Parts without a result were not executed.
-void Packer::unpack(bool update, std::vector<Part>& parts, Result<Answer> answer) {
+void Packer::unpack(bool update, std::vector<Part>& parts, Result<connect::Answer> answer) {
   if (parts.size() == 1) return parts.front().done(std::move(answer));
   const auto results = wire::parts_of(answer ? BytesView(answer->result) : BytesView());
   for (std::size_t i = 0; i < parts.size(); ++i) {
     if (!answer) {
       parts[i].done(answer.error());
     } else if (i < results.size()) {
-      parts[i].done(Answer{answer->sequence, Bytes(results[i])});
+      parts[i].done(connect::Answer{answer->sequence, Bytes(results[i])});
     } else {
       send_alone(update, std::move(parts[i].payload), std::move(parts[i].done));
     }

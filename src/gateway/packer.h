@@ -12,8 +12,8 @@
 #include <memory>
 #include <vector>
 
+#include "client/connect/backend.h"
 #include "common/time.h"
-#include "gateway/backend.h"
 
 namespace steward::gateway {
 
@@ -29,17 +29,17 @@ class Packer : public std::enable_shared_from_this<Packer> {
   };
 
   // `seen`: reads are answered from no older state.
-  Packer(boost::asio::io_context& context, Backend& backend, const Sequence& seen)
+  Packer(boost::asio::io_context& context, connect::Backend& backend, const Sequence& seen)
       : context_(context), backend_(backend), seen_(seen) {}
 
   // `done` is called as the backend would.
-  void add(Kind kind, Bytes payload, Backend::Callback done);
-  void send_alone(bool update, Bytes payload, Backend::Callback done);
+  void add(Kind kind, Bytes payload, connect::Backend::Callback done);
+  void send_alone(bool update, Bytes payload, connect::Backend::Callback done);
 
  private:
   struct Part {
     Bytes payload;
-    Backend::Callback done;
+    connect::Backend::Callback done;
   };
   struct Line {
     explicit Line(boost::asio::io_context& context) : timer(context) {}
@@ -53,11 +53,11 @@ class Packer : public std::enable_shared_from_this<Packer> {
   void flush_after(Duration pause, Kind kind);
   void landed(Kind kind, std::size_t parts);
   void flush(Kind kind);
-  void send(bool update, Bytes payload, bool packed, Backend::Callback done);
-  void unpack(bool update, std::vector<Part>& parts, Result<Answer> answer);
+  void send(bool update, Bytes payload, bool packed, connect::Backend::Callback done);
+  void unpack(bool update, std::vector<Part>& parts, Result<connect::Answer> answer);
 
   boost::asio::io_context& context_;
-  Backend& backend_;
+  connect::Backend& backend_;
   const Sequence& seen_;
   std::map<Kind, Line> lines_;
 };

@@ -9,7 +9,7 @@
 namespace steward::gateway {
 namespace {
 
-class PackerTest : public testing::Test, public Backend {
+class PackerTest : public testing::Test, public connect::Backend {
  protected:
   struct Sent {
     Bytes payload;
@@ -30,7 +30,7 @@ class PackerTest : public testing::Test, public Backend {
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 
   void add(const Bytes& payload, Packer::Kind kind = {.update = true}) {
-    packer_->add(kind, payload, [this, payload](Result<Answer> answer) {
+    packer_->add(kind, payload, [this, payload](Result<connect::Answer> answer) {
       told_[payload] += answer ? answer->result : answer.error().message;
     });
   }
@@ -49,11 +49,11 @@ TEST_F(PackerTest, EachGetsItsOwnAnswerAndWhatWasLeftGoesAgain) {
   ASSERT_EQ(sent_.size(), 1U);
   EXPECT_TRUE(sent_[0].packed);
   EXPECT_EQ(sent_[0].payload, wire::pack_of({"a", "b", "c"}));
-  sent_[0].done(Answer{7, wire::pack_of({"A", "B"})});
+  sent_[0].done(connect::Answer{7, wire::pack_of({"A", "B"})});
   ASSERT_EQ(sent_.size(), 2U);
   EXPECT_FALSE(sent_[1].packed);
   EXPECT_EQ(sent_[1].payload, "c");
-  sent_[1].done(Answer{8, "C"});
+  sent_[1].done(connect::Answer{8, "C"});
   EXPECT_EQ(told_, (Told{{"a", "A"}, {"b", "B"}, {"c", "C"}}));
 }
 

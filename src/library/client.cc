@@ -51,9 +51,9 @@ crypto::Unlock unlock_with(const std::string& file) {
 // All but post() and wait_for() on its own thread.
 class Client::Impl {
  public:
-  Status start(gateway::ClusterBackendOptions options) {
+  Status start(connect::ClusterBackendOptions options) {
     accountability_ = options.config.accountability.enabled;
-    auto backend = gateway::ClusterBackend::open(context_, std::move(options));
+    auto backend = connect::ClusterBackend::open(context_, std::move(options));
     if (!backend) return backend.error();
     backend_ = std::move(*backend);
     packer_ = std::make_shared<gateway::Packer>(context_, *backend_, seen_);
@@ -95,7 +95,7 @@ class Client::Impl {
       return done(Error{ErrorCode::kTooLarge, "a request has at most 1,984 KiB"});
     }
     ++open_;
-    auto answered = [this, done = std::move(done)](Result<gateway::Answer> answer) {
+    auto answered = [this, done = std::move(done)](Result<connect::Answer> answer) {
       if (answer) seen_ = std::max(seen_, answer->sequence);
       done(answer ? Result<Bytes>(std::move(answer->result)) : answer.error());
       --open_;
@@ -124,7 +124,7 @@ class Client::Impl {
 
  private:
   boost::asio::io_context context_{1};
-  std::unique_ptr<gateway::ClusterBackend> backend_;
+  std::unique_ptr<connect::ClusterBackend> backend_;
   Sequence seen_ = 0;
   std::shared_ptr<gateway::Packer> packer_;
   bool accountability_ = false;

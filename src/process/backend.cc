@@ -9,8 +9,8 @@
 
 namespace steward::process {
 
-gateway::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site) {
-  gateway::ClusterBackendOptions out;
+connect::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site) {
+  connect::ClusterBackendOptions out;
   out.config = own.config();
   out.site = site;
   out.seed = Bytes(own.signer->copy_secret_seed().view());

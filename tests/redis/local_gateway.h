@@ -7,7 +7,7 @@
 #include <memory>
 #include <optional>
 
-#include "gateway/backend.h"
+#include "client/connect/backend.h"
 #include "gateway/connection.h"
 #include "service/kv/kv_store.h"
 #include "service/testing/new_store.h"
@@ -60,7 +60,7 @@ class LocalConnection {
   bool answered_ = false;
 };
 
-class LocalBackend final : public gateway::Backend {
+class LocalBackend final : public connect::Backend {
  public:
   explicit LocalBackend(boost::asio::io_context& context) : context_(context) {}
 
@@ -77,7 +77,7 @@ class LocalBackend final : public gateway::Backend {
   }
 
  private:
-  void answer(gateway::Answer answer, Callback done) {
+  void answer(connect::Answer answer, Callback done) {
     boost::asio::post(context_, [answer = std::move(answer), done = std::move(done)]() mutable {
       done(std::move(answer));
     });

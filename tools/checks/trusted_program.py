@@ -18,6 +18,7 @@ FORBIDDEN = {
     "the execution of updates": r"steward::state::Execution\b",
     "the rest of a server's state": r"steward::state::(Snapshots|ClientAnswers|StateTransfer)\b",
     "the gateway": r"steward::gateway::",
+    "the client of the service": r"steward::connect::ClusterBackend\b",
 }
 
 

@@ -14,7 +14,7 @@ void add_site_client_options(process::Verb verb, SiteClientOptions& options) {
       .show_default();
 }
 
-Result<gateway::ClusterBackendOptions> backend_of(const SiteClientOptions& options) {
+Result<connect::ClusterBackendOptions> backend_of(const SiteClientOptions& options) {
   const auto own = own_client(options.connection);
   if (!own) return own.error();
   if (Status site = process::check_site((*own)->config(), options.site); !site) return site.error();
@@ -28,9 +28,9 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(const SiteClientOptions& op
   return open(std::move(*prepared));
 }
 
-Result<std::unique_ptr<SiteClient>> SiteClient::open(gateway::ClusterBackendOptions options) {
+Result<std::unique_ptr<SiteClient>> SiteClient::open(connect::ClusterBackendOptions options) {
   auto client = std::unique_ptr<SiteClient>(new SiteClient());
-  auto backend = gateway::ClusterBackend::open(client->context_, std::move(options));
+  auto backend = connect::ClusterBackend::open(client->context_, std::move(options));
   if (!backend) return backend.error();
   client->backend_ = std::move(*backend);
   return client;
@@ -67,7 +67,7 @@ Result<Bytes> SiteClient::query(Bytes query) {
 Result<Bytes> SiteClient::wait() {
   context_.restart();
   while (!answer_) context_.run_one();
-  Result<gateway::Answer> answer = std::move(*std::exchange(answer_, std::nullopt));
+  Result<connect::Answer> answer = std::move(*std::exchange(answer_, std::nullopt));
   if (!answer) return answer.error();
   seen_ = std::max(seen_, answer->sequence);
   return std::move(answer->result);

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "cli/client/operator_client.h"
-#include "gateway/cluster_backend.h"
+#include "client/connect/cluster_backend.h"
 #include "process/command_line.h"
 
 namespace steward::cli {
@@ -23,12 +23,12 @@ struct SiteClientOptions {
 void add_site_client_options(process::Verb verb, SiteClientOptions& options);
 
 // With the keys of the client that the options name.
-Result<gateway::ClusterBackendOptions> backend_of(const SiteClientOptions& options);
+Result<connect::ClusterBackendOptions> backend_of(const SiteClientOptions& options);
 
 class SiteClient {
  public:
   static Result<std::unique_ptr<SiteClient>> open(const SiteClientOptions& options);
-  static Result<std::unique_ptr<SiteClient>> open(gateway::ClusterBackendOptions options);
+  static Result<std::unique_ptr<SiteClient>> open(connect::ClusterBackendOptions options);
 
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
@@ -45,8 +45,8 @@ class SiteClient {
   Result<Bytes> wait();
 
   boost::asio::io_context context_;
-  std::unique_ptr<gateway::ClusterBackend> backend_;
-  std::optional<Result<gateway::Answer>> answer_;
+  std::unique_ptr<connect::ClusterBackend> backend_;
+  std::optional<Result<connect::Answer>> answer_;
   Sequence seen_ = 0;
 };
 

@@ -14,8 +14,8 @@
 #include "cli/cluster/gateway_monitor.h"
 #include "cli/commands.h"
 #include "client/cluster_options.h"
+#include "client/connect/cluster_backend.h"
 #include "common/log.h"
-#include "gateway/cluster_backend.h"
 #include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
@@ -70,7 +70,7 @@ int run(const GatewayFlags& flags) {
   if (!logging) return process::report(logging.error());
   boost::asio::io_context context;
   boost::asio::signal_set signals(context, SIGINT, SIGTERM);
-  auto backend = gateway::ClusterBackend::open(context, process::backend_of(*own, found->id));
+  auto backend = connect::ClusterBackend::open(context, process::backend_of(*own, found->id));
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
   listen.servers = client::servers_for(*config, found->id).size();

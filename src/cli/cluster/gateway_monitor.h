@@ -6,7 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
 
-#include "gateway/cluster_backend.h"
+#include "client/connect/cluster_backend.h"
 #include "gateway/gateway.h"
 #include "monitor/endpoint.h"
 
@@ -16,7 +16,7 @@ class GatewayMonitor {
  public:
   // `gateway` and `backend` must exist for as long as the context runs, and so must this object.
   GatewayMonitor(boost::asio::io_context& context, const gateway::Gateway& gateway,
-                 const gateway::ClusterBackend& backend)
+                 const connect::ClusterBackend& backend)
       : gateway_(gateway), backend_(backend), timer_(context) {}
 
   // Does nothing if `address` is empty.
@@ -29,7 +29,7 @@ class GatewayMonitor {
   void publish();
 
   const gateway::Gateway& gateway_;
-  const gateway::ClusterBackend& backend_;
+  const connect::ClusterBackend& backend_;
   boost::asio::steady_timer timer_;
   std::unique_ptr<monitor::Endpoint> endpoint_;
   bool is_stopping_ = false;

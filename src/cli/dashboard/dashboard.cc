@@ -38,7 +38,7 @@ struct Flags {
 // Remembers what the page shows of the past.
 class Recorder {
  public:
-  explicit Recorder(const gateway::ClusterBackendOptions& client) : config_(client.config) {
+  explicit Recorder(const connect::ClusterBackendOptions& client) : config_(client.config) {
     if (config_.accountability.enabled) taint_.emplace(client);
   }
 

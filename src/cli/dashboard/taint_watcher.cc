@@ -73,7 +73,7 @@ std::string version_of_list(const audit::Overview& overview) {
 
 }  // namespace
 
-TaintWatcher::TaintWatcher(gateway::ClusterBackendOptions client)
+TaintWatcher::TaintWatcher(connect::ClusterBackendOptions client)
     : client_(std::move(client)), thread_([this] { run(); }) {}
 
 TaintWatcher::~TaintWatcher() {

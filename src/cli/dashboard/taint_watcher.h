@@ -45,7 +45,7 @@ struct TaintReport {
 
 class TaintWatcher {
  public:
-  explicit TaintWatcher(gateway::ClusterBackendOptions client);
+  explicit TaintWatcher(connect::ClusterBackendOptions client);
   ~TaintWatcher();  // waits for a running question, at most until the client's deadline
   TaintWatcher(const TaintWatcher&) = delete;
   TaintWatcher& operator=(const TaintWatcher&) = delete;
@@ -60,7 +60,7 @@ class TaintWatcher {
   Result<Taint> ask();
 
   // Of the watcher's thread.
-  gateway::ClusterBackendOptions client_;
+  connect::ClusterBackendOptions client_;
   std::unique_ptr<LiveGraph> graph_;
   std::string listed_for_;  // the marks and counts at the time of `listed_`
   std::vector<TaintedUpdate> listed_;

@@ -69,7 +69,7 @@ Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
   return open(*backend);
 }
 
-Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const gateway::ClusterBackendOptions& options) {
+Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const connect::ClusterBackendOptions& options) {
   auto client = SiteClient::open(options);
   if (!client) return client.error();
   crypto::ClusterKeys keys{options.config.name, *options.directory};

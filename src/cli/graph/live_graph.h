@@ -21,7 +21,7 @@ class LiveGraph {
  public:
   static Result<std::unique_ptr<LiveGraph>> open(const LiveOptions& options);
   // With keys that are already loaded.
-  static Result<std::unique_ptr<LiveGraph>> open(const gateway::ClusterBackendOptions& options);
+  static Result<std::unique_ptr<LiveGraph>> open(const connect::ClusterBackendOptions& options);
   ~LiveGraph();
 
   // Each waits for the answer; the error is the cluster's, or says that not enough servers agreed.

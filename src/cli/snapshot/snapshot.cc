@@ -122,7 +122,7 @@ class SnapshotCopy {
  private:
   Status attempt(SiteId site) {
     bool has_epoch_ended = false;
-    gateway::ClusterBackendOptions backend = process::backend_of(own_, site);
+    connect::ClusterBackendOptions backend = process::backend_of(own_, site);
     const ClusterConfig& config = backend.config;
     backend.deadline = options_.deadline;
     backend.needs_several_sites = needs_several_sites(config);

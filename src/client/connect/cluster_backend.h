@@ -8,19 +8,19 @@
 #include <optional>
 #include <string>
 
+#include "client/connect/backend.h"
 #include "common/samples.h"
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
 #include "epochs/chain.h"
-#include "gateway/backend.h"
 #include "steward/cluster_config.h"
 
 namespace boost::asio {
 class io_context;
 }
 
-namespace steward::gateway {
+namespace steward::connect {
 
 struct ClusterBackendOptions {
   ClusterConfig config;
@@ -61,4 +61,4 @@ class ClusterBackend : public Backend {
   std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace steward::gateway
+}  // namespace steward::connect

@@ -11,7 +11,7 @@
 #include "common/ids.h"
 #include "common/result.h"
 
-namespace steward::gateway {
+namespace steward::connect {
 
 // The agreed result and the sequence of the state that it came from.
 struct Answer {
@@ -42,4 +42,4 @@ class Backend {
   virtual std::vector<std::pair<std::string, std::string>> facts() const = 0;
 };
 
-}  // namespace steward::gateway
+}  // namespace steward::connect

@@ -1,4 +1,4 @@
-#include "gateway/cluster_backend.h"
+#include "client/connect/cluster_backend.h"
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
@@ -9,17 +9,17 @@
 #include <set>
 
 #include "client/cluster_options.h"
+#include "client/connect/counters.h"
 #include "client/epoch_watch.h"
 #include "common/log.h"
 #include "crypto/secret.h"
-#include "gateway/counters.h"
 #include "net/asker.h"
 #include "net/client_channel.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
 #include "wire/sessions.h"
 
-namespace steward::gateway {
+namespace steward::connect {
 namespace {
 
 constexpr std::size_t kMostHeldBytes = 4 << 20;  // of one server's answers
@@ -430,4 +430,4 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
 void ClusterBackend::measure(metrics::Samples& samples) const { impl_->measure(samples); }
 bool ClusterBackend::has_enough_servers() const { return impl_->has_enough_servers(); }
 
-}  // namespace steward::gateway
+}  // namespace steward::connect

@@ -1,0 +1,31 @@
+// A gateway exports these metrics of its ClusterBackend with --http. They have no key in a status.
+#pragma once
+
+#include "common/metrics.h"
+
+namespace steward::connect::counters {
+
+using enum metrics::Unit;
+
+// clang-format off
+inline constexpr metrics::Histogram kRequestDuration{{
+    "gateway_request_duration", kMicroseconds, "",
+    "The time from sending a request to the cluster until its answer is accepted."}};
+inline constexpr metrics::Counter kFailedRequests{{
+    "gateway_failed_requests", kEvents, "",
+    "A request to the cluster has ended without an accepted answer."}};
+inline constexpr metrics::Gauge kServerUp{{
+    "gateway_server_up", kBoolean, "",
+    "Whether the gateway is connected to the server."}};
+inline constexpr metrics::Counter kWrongAnswers{{
+    "gateway_wrong_answers", kMessages, "",
+    "An answer of the server differed from the accepted one."}};
+inline constexpr metrics::Counter kMalformedFrames{{
+    "gateway_malformed_frames", kMessages, "",
+    "A message from a server could not be parsed."}};
+inline constexpr metrics::Gauge kSessions{{
+    "gateway_sessions", kObjects, "",
+    "The gateway's sessions with the cluster."}};
+// clang-format on
+
+}  // namespace steward::connect::counters
