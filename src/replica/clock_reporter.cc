@@ -29,7 +29,8 @@ ClockReporter::ClockReporter(const ordering::EpochConfig& epoch,
 // A reading far ahead of agreed time may be that of a wrong clock, which may be corrected any time.
 bool ClockReporter::may_have_work() const {
   const state::AgreedClock& agreed = execution_.clock();
-  return execution_.deadlines() != nullptr || agreed.reading_of(key_) > agreed.now() + kFarAheadMs;
+  return execution_.service().deadlines() != nullptr ||
+         agreed.reading_of(key_) > agreed.now() + kFarAheadMs;
 }
 
 void ClockReporter::finish_step() {
@@ -57,8 +58,8 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
     probe<"reading of a corrected clock replaced">();
     return clock;
   }
-  if (execution_.deadlines() == nullptr) return std::nullopt;
-  const Timed& deadlines = *execution_.deadlines();
+  if (execution_.service().deadlines() == nullptr) return std::nullopt;
+  const Timed& deadlines = *execution_.service().deadlines();
   // Each batch removes only some of the expired keys, and a report causes the next batch.
   const bool has_backlog = deadlines.next_expiry(0) <= agreed;
   if (has_backlog && (is_relied_on || since_batch_ >= kPatience)) {
@@ -75,9 +76,9 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
 // takes its place if it was lost.
 std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
   const std::uint64_t sessions =
-      std::min(wire::kClockSessions, execution_.table().limits().sessions);
+      std::min(wire::kClockSessions, execution_.sessions().table().limits().sessions);
   const std::uint64_t session = 1 + reports_ % sessions;
-  const auto* known = execution_.table().find(key_, session);
+  const auto* known = execution_.sessions().table().find(key_, session);
   const std::uint64_t timestamp = known == nullptr ? 1 : known->timestamp + 1;
   const bool is_repeat = std::exchange(timestamps_.at(session - 1), timestamp) == timestamp;
   if (is_repeat && since_report_ < kPatience) return std::nullopt;

@@ -127,13 +127,13 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       reporter_(epoch_, options.signer, execution_, box_),
       exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_) {
-  execution_.continue_orders_from(memory_->admin_commands);
+  execution_.admin_log().continue_from(memory_->admin_commands);
 }
 
 // --- opening and starting
 
 Status WiredServer::open(ordering::Ordering::Options options, const storage::Store& store) try {
-  if (!epoch_.keys->readers.empty() && !execution_.serves_readers()) {
+  if (!epoch_.keys->readers.empty() && !execution_.service().serves_readers()) {
     return bad_input(
         "the cluster has read-only clients, so its service has to implement ReadOnlyClients");
   }
@@ -151,7 +151,8 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
     if (failure.error.code != ErrorCode::kCorrupt) throw;
     maintenance_.note_failure(failure.range, box_.output().write);
   }
-  (void)execution_.take_orders();  // An earlier run has logged those of the stored snapshot.
+  // An earlier run has logged the commands in the stored snapshot.
+  (void)execution_.admin_log().take_lines();
   maintenance_.open();
   forks_.open(stored->fork, stored->digests);
   return {};
@@ -176,7 +177,8 @@ Status WiredServer::open_ordering(ordering::Ordering::Options options,
 }
 
 bool WiredServer::load_snapshot() {
-  if (!is_loaded_) is_loaded_ = ordering_->load(transfer_.ordering_pages()) && execution_.load();
+  if (is_loaded_) return true;
+  is_loaded_ = ordering_->load(transfer_.ordering_pages()) && execution_.pages().load();
   return is_loaded_;
 }
 
@@ -184,7 +186,7 @@ bool WiredServer::load_snapshot() {
 // such events, so its ordering does not start without a state.
 bool WiredServer::lacks_initial_state() const {
   return epoch_.cluster.wide == WideProtocol::kSteward && snapshots_.stored().sequence == 0 &&
-         !execution_.has_state() && !execution_.holds(0);
+         !execution_.has_state() && !execution_.pages().holds(0);
 }
 
 void WiredServer::replay() {
@@ -198,7 +200,7 @@ void WiredServer::replay() {
 Status WiredServer::replay_only() try {
   if (!load_snapshot()) return snapshot_mismatch();
   if (!lacks_initial_state()) replay();
-  if (!execution_.has_state() && execution_.holds(0)) execution_.install(0);
+  if (!execution_.has_state() && execution_.pages().holds(0)) execution_.install(0);
   if (!execution_.has_state()) return bad_input("this server has yet to fetch the state");
   (void)execution_.take_executed();
   box_.output() = {};
@@ -224,10 +226,10 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
   STEWARD_CHECK(loaded);
   has_started_ = true;
   // An earlier run has logged the commands in the server's own snapshot.
-  if (!installed) (void)execution_.take_orders();
+  if (!installed) (void)execution_.admin_log().take_lines();
   replay();
   std::vector<std::string>& lines = box_.output().orders;
-  for (std::string& line : execution_.take_orders()) lines.push_back(std::move(line));
+  for (std::string& line : execution_.admin_log().take_lines()) lines.push_back(std::move(line));
   for (std::string& line : lines) line += " (replayed at the start)";
   if (!installed && transfer_.is_fetching()) transfer_.discard();
   ordering_->start(installed);
@@ -434,7 +436,9 @@ step::Output WiredServer::finish_step() {
   ordering_->finish_step();
   snapshots_.store_older(ordering_->oldest_needed_checkpoint());
   snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
-  for (std::string& line : execution_.take_orders()) out.orders.push_back(std::move(line));
+  for (std::string& line : execution_.admin_log().take_lines()) {
+    out.orders.push_back(std::move(line));
+  }
   out.executed = execution_.take_executed();
   holder_.finish_step();
   reporter_.finish_step();
@@ -453,7 +457,8 @@ step::Output WiredServer::finish_step() {
 
   // 5. Sealing counts the step as durable if anything above has asked for a sync.
   ordering_->seal_output();
-  memory_->admin_commands = execution_.logged_orders();  // The step can no longer be abandoned.
+  // The step can no longer be abandoned.
+  memory_->admin_commands = execution_.admin_log().logged();
   return std::exchange(out, {});
 }
 
@@ -477,7 +482,7 @@ wire::StatusReply WiredServer::status() {
   reply.set_server(epoch_.self.server);
   if (is_loaded_) {
     execution_.add_status(reply);
-    reply.set_unmoved_bytes(execution_.unmoved_bytes());
+    reply.set_unmoved_bytes(execution_.service().unmoved_bytes());
   }
   wire::add_counters(reply, "server.", box_.counters());
   ordering_->add_status(reply);

@@ -45,7 +45,7 @@ std::deque<wire::RestoreStep> steps_after(const std::vector<wire::Update>& histo
     outer.set_update(update.SerializeAsString());
     execution.execute(execution.executed() + 1, wire::make_batch({outer.SerializeAsString()}));
   }
-  const state::Pages snapshot = execution.shared_pages();
+  const state::Pages snapshot = execution.pages().shared();
   state::RestoreSteps steps(execution.digest(), Bytes(kOldHashKey), kSmallStepBytes);
   state::SnapshotWalk walk(execution.digest(), steps.visitor());
   while (!walk.is_complete()) {

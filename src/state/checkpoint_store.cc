@@ -33,7 +33,7 @@ void CheckpointStore::start() {
 
 crypto::Digest CheckpointStore::collect_pages(const PageChanges& changed) {
   snapshots_.pages().apply(changed, 0);
-  execution_.flush();
+  execution_.pages().flush();
   return snapshots_.pages().root();
 }
 
@@ -55,10 +55,10 @@ void CheckpointStore::store_installed(Sequence sequence, const PageChanges& chan
 
 void CheckpointStore::keep_wide() {
   const bool is_given = config_.sites.size() > 1 || config_.sites[0].has_executors();
-  if (auto taken = execution_.take_checkpoint(); taken && is_given) {
+  if (auto taken = execution_.pages().take_checkpoint(); taken && is_given) {
     snapshots_.keep_wide(taken->first, std::move(taken->second));
   }
-  for (const auto& [sequence, digest] : execution_.take_digests()) {
+  for (const auto& [sequence, digest] : execution_.pages().take_digests()) {
     forks_.on_checkpoint(sequence, digest);
   }
 }

@@ -25,7 +25,7 @@ std::size_t room_of(const wire::Query& query) {
 
 bool ClientAnswers::answer_executed(step::ConnectionId connection, const site::UpdateKey& key,
                                     BytesView origin) {
-  auto reply = execution_.reply(key, origin);
+  auto reply = execution_.sessions().reply(key, origin);
   if (!reply) return false;
   step::ToClient answer{connection, key.client, {}};
   *answer.message.mutable_reply() = std::move(*reply);
@@ -137,11 +137,11 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
   reply->set_id(query.id());
   reply->set_sequence(execution_.position());
   if (wire::is_probe(query)) {
-    reply->set_next_session(execution_.table().next_session(query.client()));
+    reply->set_next_session(execution_.sessions().table().next_session(query.client()));
     reply->set_epoch(epoch_);
     reply->set_rules(execution_.rules().number());
   } else {
-    Bytes result = execution_.query(query.client(), query.payload(), query.packed());
+    Bytes result = execution_.service().read(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));
     reply->set_in_brief(query.in_brief());
     if (receipt_ != nullptr) reply->set_receipt(*receipt_);

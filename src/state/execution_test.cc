@@ -33,7 +33,7 @@ class ExecutionTest : public ::testing::Test {
 TEST_F(ExecutionTest, ExecutesAndAnswersEachUpdateOnce) {
   const Bytes first = update(1, 1, "x1");
   execute({first, first, update(1, 2, "x2")});
-  EXPECT_EQ(execution_.query("", "x"), "x1x2");
+  EXPECT_EQ(execution_.service().read("", "x"), "x1x2");
   EXPECT_EQ(execution_.updates(), 2U);
   const auto replies = execution_.take_replies();
   ASSERT_EQ(replies.size(), 2U);
@@ -42,7 +42,7 @@ TEST_F(ExecutionTest, ExecutesAndAnswersEachUpdateOnce) {
   EXPECT_EQ(replies[1].sequence(), 1U);
   execute({first, update(1, 2, "x2")});
   EXPECT_TRUE(execution_.take_replies().empty());
-  EXPECT_EQ(execution_.query("", "x"), "x1x2");
+  EXPECT_EQ(execution_.service().read("", "x"), "x1x2");
   EXPECT_EQ(execution_.take_executed().size(), 2U);
   EXPECT_TRUE(execution_.take_executed().empty());
 }
@@ -51,7 +51,8 @@ TEST_F(ExecutionTest, AReplayMakesNoRepliesButKeepsTheResults) {
   execution_.make_replies(false);
   execute({update(1, 1, "x1")});
   EXPECT_TRUE(execution_.take_replies().empty());
-  EXPECT_EQ(execution_.reply({keys_.client->public_key(), 1, 1}, {}).value().result(), "x1");
+  EXPECT_EQ(execution_.sessions().reply({keys_.client->public_key(), 1, 1}, {}).value().result(),
+            "x1");
 }
 
 TEST_F(ExecutionTest, TakesTheStateOfAnotherSiteAndKeepsWhatIsOfItsOwn) {
@@ -61,18 +62,18 @@ TEST_F(ExecutionTest, TakesTheStateOfAnotherSiteAndKeepsWhatIsOfItsOwn) {
   other.execute(1, wire::make_batch({update(1, 1, "x1")}));
   other.execute(2, wire::make_batch({update(1, 2, "y2")}));
   const crypto::Digest digest = other.checkpoint();
-  const auto taken = other.take_checkpoint();
+  const auto taken = other.pages().take_checkpoint();
   ASSERT_TRUE(taken && taken->first == 2);
   EXPECT_EQ(pages_root(taken->second), digest);
 
   pages_.apply({{1, "own"}}, 0);
   execute({update(1, 1, "x1")});
-  execution_.hold(2, taken->second);
-  ASSERT_TRUE(execution_.holds(2));
+  execution_.pages().hold(2, taken->second);
+  ASSERT_TRUE(execution_.pages().holds(2));
   execution_.install(2);
-  EXPECT_FALSE(execution_.holds(2));
+  EXPECT_FALSE(execution_.pages().holds(2));
   EXPECT_EQ(execution_.executed(), 2U);
-  EXPECT_EQ(execution_.query("", "y"), "y2");
+  EXPECT_EQ(execution_.service().read("", "y"), "y2");
   EXPECT_EQ(execution_.digest(), digest);
   EXPECT_EQ(pages_.range(0, kExecutionPage), (std::map<PageKey, Bytes>{{1, "own"}}));
 }
@@ -98,7 +99,7 @@ TEST_F(ExecutionTest, AnUpdateOfAnExpiredSessionIsToldSo) {
   EXPECT_EQ(replies[0].executed_by(), 0U);
   execute({update(replies[0].next_session(), 1, "new")});
   EXPECT_EQ(execution_.take_replies().at(0).outcome(), wire::OUTCOME_EXECUTED);
-  EXPECT_EQ(execution_.query("", "o"), "");
+  EXPECT_EQ(execution_.service().read("", "o"), "");
 }
 
 // --- rules
@@ -134,10 +135,10 @@ TEST_F(RaisedRules, ApplyFromAnOperatorsOrderOnAndStandInTheState) {
   execution.execute(2, wire::make_batch({order(*keys_.client, 1)}));
   EXPECT_EQ(execution.rules().number(), kNewestRules);
   EXPECT_EQ(execution.take_replies().back().result(), std::to_string(kNewestRules));
-  execution.flush();
+  execution.pages().flush();
   Execution other(std::make_unique<testing::Notebook>(), pages, directory_);
   EXPECT_EQ(other.rules().number(), 0U);
-  ASSERT_TRUE(other.load());
+  ASSERT_TRUE(other.pages().load());
   EXPECT_EQ(other.rules().number(), kNewestRules);
   EXPECT_EQ(other.digest(), execution.digest());
 }
@@ -160,7 +161,10 @@ class Origins : public RaisedRules {
     return own_.take_replies();
   }
   wire::Outcome told(const Bytes& origin, std::uint64_t session, std::uint64_t timestamp) {
-    return own_.reply({keys_.client->public_key(), session, timestamp}, origin).value().outcome();
+    return own_.sessions()
+        .reply({keys_.client->public_key(), session, timestamp}, origin)
+        .value()
+        .outcome();
   }
 
   const Bytes a_ = Bytes(wire::kOriginBytes, 'a');
@@ -178,7 +182,7 @@ TEST_F(Origins, OwnTheirSessionsFromRules3On) {
   EXPECT_EQ(run(a_, 5, 2).at(0).origin(), a_);
   EXPECT_TRUE(run(b_, 5, 3).empty());
   EXPECT_TRUE(run("", 5, 3).empty());
-  EXPECT_EQ(own_.query("", "x"), "xx");
+  EXPECT_EQ(own_.service().read("", "x"), "xx");
   EXPECT_EQ(told(b_, 5, 1), wire::OUTCOME_SESSION_TAKEN);
   EXPECT_EQ(told(a_, 5, 2), wire::OUTCOME_EXECUTED);
   EXPECT_EQ(run(Bytes(1000, 'o'), 6, 1).at(0).origin(), wire::owner_of(""));
@@ -256,12 +260,12 @@ TEST_F(ExecutionTest, TheCheckpointIsAFunctionOfTheHistoryAndPagesCarryIt) {
         wire::make_batch({update(i % 3, (i + 2) / 3, Bytes(1, static_cast<char>(i)))});
     execution_.execute(i, batch);
     other.execute(i, batch);
-    if (i % 4 == 0) execution_.flush();  // how often makes no difference
+    if (i % 4 == 0) execution_.pages().flush();  // how often makes no difference
     ASSERT_EQ(execution_.checkpoint(), other.checkpoint()) << i;
     if (i != 10) continue;
     Pages copy = pages_.pages();
     pages.replace(std::move(copy));
-    ASSERT_TRUE(other.load());
+    ASSERT_TRUE(other.pages().load());
     EXPECT_EQ(other.executed(), 10U);
     EXPECT_EQ(other.updates(), execution_.updates());
   }
@@ -275,7 +279,7 @@ TEST_F(ExecutionTest, PagesOfOthersAreNotPartOfTheCheckpoint) {
   EXPECT_EQ(execution_.checkpoint(), before);
   PageSet empty;
   Execution other(std::make_unique<testing::Notebook>(), empty);
-  EXPECT_FALSE(other.load());
+  EXPECT_FALSE(other.pages().load());
 }
 
 }  // namespace

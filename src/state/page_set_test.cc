@@ -72,7 +72,7 @@ TEST(PageSet, TheRootDoesNotDependOnTheHistory) {
   EXPECT_EQ(crooked.root(0x80000000), straight.root());
 }
 
-// The parts of a server's state are apart at these keys (execution.h).
+// The parts of a server's state are apart at these keys (page_keys.h).
 TEST(PageSet, PartsBeginWithinAGroupToo) {
   PageSet all;
   all.apply({{0, "a"}, {0x3ffffffe, "b"}, {0x3fffffff, "c"}, {0x40000000, "d"}}, 0);

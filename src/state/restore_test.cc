@@ -35,8 +35,8 @@ class RestoreTest : public ::testing::TestWithParam<bool> {
   // As a restart or a state transfer does it. The copy shares the forest of the original.
   static void copy_state(KvState& from, Execution& to, PageSet& pages) {
     const Pages before = pages.pages();
-    pages.replace(from.execution.shared_pages());
-    ASSERT_TRUE(to.load(&before));
+    pages.replace(from.execution.pages().shared());
+    ASSERT_TRUE(to.pages().load(&before));
   }
 
   KvState old_{1, GetParam()};
@@ -49,13 +49,13 @@ INSTANTIATE_TEST_SUITE_P(Accountability, RestoreTest, ::testing::Bool());
 TEST_P(RestoreTest, TheDataAppearsAtTheLastStepAndKeepsItsHashKey) {
   ASSERT_GT(steps_.size(), 10U);
   for (const wire::RestoreStep& step : steps_) {
-    EXPECT_EQ(new_.execution.records(), 0U);
+    EXPECT_EQ(new_.execution.service().records(), 0U);
     EXPECT_EQ(new_.restore(step).error(), "");
     EXPECT_EQ(new_.execution.is_restoring(), !step.has_end());
   }
   expect_all_values(new_);
   new_.set("0", "changed");
-  EXPECT_EQ(new_.execution.records(), kKeys);
+  EXPECT_EQ(new_.execution.service().records(), kKeys);
 }
 
 TEST_P(RestoreTest, ARestoredClusterPassesTheFirstHashKeyOn) {
@@ -68,7 +68,7 @@ TEST_P(RestoreTest, ARestoredClusterPassesTheFirstHashKeyOn) {
 TEST_P(RestoreTest, AServerCanTakeTheStateAfterEachStep) {
   PageSet pages(new_.pages.forest());
   Execution other(new_.make_service(), pages, KvState::make_keys());
-  other.flush();
+  other.pages().flush();
   for (const wire::RestoreStep& step : steps_) {
     new_.restore(step);
     copy_state(new_, other, pages);
@@ -76,7 +76,8 @@ TEST_P(RestoreTest, AServerCanTakeTheStateAfterEachStep) {
     EXPECT_EQ(other.is_restoring(), new_.execution.is_restoring());
   }
   const Bytes get = new_.request({"GET", "7"}, false);
-  EXPECT_EQ(other.query(KvState::kOperator, get), new_.execution.query(KvState::kOperator, get));
+  EXPECT_EQ(other.service().read(KvState::kOperator, get),
+            new_.execution.service().read(KvState::kOperator, get));
 }
 
 TEST_P(RestoreTest, RepeatedStepsAndThoseOutOfTurnChangeNothing) {
@@ -97,9 +98,9 @@ TEST_P(RestoreTest, AnotherUpdateEndsItAndLeavesNothingBehind) {
   new_.set("own", "write");
   EXPECT_EQ(new_.restore(steps_.back()).phase(), RestoreProgress::USED);
   EXPECT_EQ(new_.get("own"), "write");
-  EXPECT_EQ(new_.execution.records(), 1U);
+  EXPECT_EQ(new_.execution.service().records(), 1U);
   std::uint64_t bytes = 0;
-  for (const auto& [key, page] : records_pages(new_.execution.shared_pages())) {
+  for (const auto& [key, page] : records_pages(new_.execution.pages().shared())) {
     bytes += page.records->root.bytes;
   }
   EXPECT_LT(bytes, 1000U);
@@ -108,7 +109,7 @@ TEST_P(RestoreTest, AnotherUpdateEndsItAndLeavesNothingBehind) {
 TEST_P(RestoreTest, CannotReplaceWhatAClusterHolds) {
   new_.set("own", "write");
   EXPECT_EQ(restore_all(new_, steps_).phase(), RestoreProgress::USED);
-  EXPECT_EQ(new_.execution.records(), 1U);
+  EXPECT_EQ(new_.execution.service().records(), 1U);
 
   KvState restored(3, GetParam());
   restore_all(restored, steps_);
@@ -120,7 +121,7 @@ TEST_P(RestoreTest, CannotReplaceWhatAClusterHolds) {
 TEST_P(RestoreTest, IsOnlyForOperators) {
   for (const wire::RestoreStep& step : steps_)
     new_.order(step.SerializeAsString(), true, Bytes(32, 'u'));
-  EXPECT_EQ(new_.execution.records(), 0U);
+  EXPECT_EQ(new_.execution.service().records(), 0U);
 }
 
 TEST_P(RestoreTest, RefusesChangedContentAndCanThenBeginAgain) {
@@ -137,7 +138,7 @@ TEST_P(RestoreTest, RefusesTheStateOfAnotherServiceAndKeepsItsOwn) {
   EXPECT_THAT(restore_all(other, steps_).error(), ::testing::HasSubstr("service"));
   other.set("own", "write");
   EXPECT_EQ(other.get("own"), "write");
-  EXPECT_EQ(other.execution.records(), 1U);
+  EXPECT_EQ(other.execution.service().records(), 1U);
 }
 
 TEST_P(RestoreTest, RefusesARecordBeyondTheLimit) {
@@ -168,9 +169,9 @@ TEST(RestoreOfOwnService, ItsFirstStateIsNotLoadedDuringARestore) {
   KvState restoring(2);
   restoring.restore(source.steps().front());
   PageSet pages(restoring.pages.forest());
-  pages.replace(restoring.execution.shared_pages());
+  pages.replace(restoring.execution.pages().shared());
   Execution restarted(std::make_unique<Register>(), pages, KvState::make_keys());
-  EXPECT_TRUE(restarted.load());
+  EXPECT_TRUE(restarted.pages().load());
   EXPECT_TRUE(restarted.is_restoring());
 }
 

@@ -31,12 +31,12 @@ void SnapshotHolder::give(step::ConnectionId connection, const wire::SnapshotReq
 // state. That is of use if the cluster is idle.
 void SnapshotHolder::finish_step() {
   if (waiting_.empty()) return;
-  const std::map<Sequence, Pages> passed = execution_.take_wanted_states();
+  const std::map<Sequence, Pages> passed = execution_.pages().take_wanted_states();
   for (const Waiting& request : std::exchange(waiting_, {})) {
     if (const auto exact = passed.find(request.sequence); exact != passed.end()) {
       hold(request, exact->first, exact->second);
     } else if (request.sequence <= execution_.position()) {
-      hold(request, execution_.position(), execution_.shared_pages());
+      hold(request, execution_.position(), execution_.pages().shared());
     } else {
       waiting_.push_back(request);
     }
@@ -73,7 +73,7 @@ void SnapshotHolder::on_timer() {
 void SnapshotHolder::follow_changes() {
   std::set<Sequence> wanted;
   for (const Waiting& request : waiting_) wanted.insert(request.sequence);
-  execution_.want_states(std::move(wanted));
+  execution_.pages().want_states(std::move(wanted));
   if (is_ticking_ || (held_.empty() && waiting_.empty())) return;
   is_ticking_ = true;
   box_.set_timer(step::timer_id(step::TimerClass::kHold), kTick);

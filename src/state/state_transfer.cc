@@ -53,16 +53,17 @@ step::Fetched StateTransfer::take(Snapshots::Outcome outcome) {
 
 void StateTransfer::hold(Sequence sequence, Pages pages) {
   snapshots_.keep_wide(sequence, pages);
-  execution_.hold(sequence, std::move(pages));
+  execution_.pages().hold(sequence, std::move(pages));
 }
 
 // The initial state of an epoch is stored when it arrives.
 void StateTransfer::store_held() {
-  if (const auto& held = execution_.held()) snapshots_.reported().put(held->first, held->second);
+  if (const auto& held = execution_.pages().held())
+    snapshots_.reported().put(held->first, held->second);
 }
 
 void StateTransfer::drop_wide() {
-  execution_.forget_held();
+  execution_.pages().forget_held();
   snapshots_.reported().erase();
 }
 
@@ -70,10 +71,10 @@ void StateTransfer::drop_wide() {
 step::OrderingPages StateTransfer::install(const PageChanges& changed) {
   StateFetch::Snapshot snapshot = std::exchange(fetched_, std::nullopt).value();
   snapshots_.pages().apply(changed, 0);
-  execution_.flush();
+  execution_.pages().flush();
   replaced_ = snapshots_.replace(std::move(snapshot.pages));
   // A correct server has vouched for it, so a failure to load it is this server's own bug.
-  const bool loaded = execution_.load(&replaced_);
+  const bool loaded = execution_.pages().load(&replaced_);
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
   STEWARD_CHECK(loaded && digest.has_value());
   snapshots_.installed(snapshot.certificate.sequence(), *digest);
@@ -98,15 +99,15 @@ step::OrderingPages StateTransfer::ordering_pages() const {
 step::OrderingPages StateTransfer::sessions_at(Sequence checkpoint) const {
   const auto kept = snapshots_.kept(true).find(checkpoint);
   const bool is_kept = kept != snapshots_.kept(true).end();
-  if (checkpoint == 0 ? !execution_.initial() : !is_kept) return {};
+  if (checkpoint == 0 ? !execution_.pages().initial() : !is_kept) return {};
   PageSet state;
-  state.replace(checkpoint == 0 ? *execution_.initial() : kept->second);
+  state.replace(checkpoint == 0 ? *execution_.pages().initial() : kept->second);
   step::OrderingPages pages;
   for (const PageKey key : {kExecutionPage, kChangePage}) {
     if (const StoredPage* page = find_page(state.pages(), key)) pages[key] = *page->content;
   }
   wire::ExecutionPage execution;
-  ClientTable table(execution_.table().limits());
+  ClientTable table(execution_.sessions().table().limits());
   const bool loaded =
       execution.ParseFromString(pages.at(kExecutionPage)) &&
       table.load(state.range(kTablePages, kRecordsPages), execution.base() + execution.sequence());

@@ -27,7 +27,7 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   void discard() override;
   void fetch_wide(const wire::StableCheckpoint& certificate, ServerId first_source) override;
   void stop_wide() override { snapshots_.stop_wide(); }
-  bool holds_wide(Sequence sequence) const override { return execution_.holds(sequence); }
+  bool holds_wide(Sequence sequence) const override { return execution_.pages().holds(sequence); }
   void store_held() override;
   void drop_wide() override;
   bool is_disputed() const override { return forks_.is_disputed(); }

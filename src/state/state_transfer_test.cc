@@ -54,7 +54,7 @@ TEST_F(StateTransferTest, ChangesTheStateOnlyWhenTheOrderingInstallsIt) {
   ASSERT_EQ(fetch_own().certificate.value().sequence(), 128U);
   EXPECT_EQ(lagging_.execution.executed(), 0U);
   EXPECT_EQ(lagging_.transfer.install({{2, "old"}}), (step::OrderingPages{{1, "new"}}));
-  EXPECT_EQ(lagging_.execution.query("", "x"), "xxx");
+  EXPECT_EQ(lagging_.execution.service().read("", "x"), "xxx");
   EXPECT_EQ(lagging_.on_disk().snapshot, 128U);
   lagging_.transfer.release_replaced();
   lagging_.transfer.check_invariants();

@@ -10,8 +10,8 @@
 
 #include "crypto/key_directory.h"
 #include "delivery/page_image.h"
-#include "state/change_state.h"
-#include "state/client_table.h"
+#include "state/execution_progress.h"
+#include "state/sessions.h"
 #include "step/outbox.h"
 #include "step/replicated_state.h"
 
@@ -26,25 +26,28 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   void execute(Sequence sequence, const wire::BatchPtr& batch) override;
   crypto::Digest checkpoint() override { return pages().digest(); }
   void install(Sequence sequence) override;
-  bool settled(const site::UpdateKey& key) const override;
-  bool due(const site::UpdateKey& key) const override;
+  bool settled(const site::UpdateKey& key) const override { return sessions_.settled(key); }
+  bool due(const site::UpdateKey& key) const override { return sessions_.due(key); }
   bool has_reply(const site::UpdateKey& key, BytesView origin) const override;
-  std::optional<crypto::Digest> initial_state() const override { return initial_; }
+  std::optional<crypto::Digest> initial_state() const override { return progress_.initial_state(); }
   bool is_changing() const override { return change().has_pending(); }
-  Rules rules() const override { return rules_; }
-  Sequence executed() const override { return executed_; }
-  std::uint64_t updates() const override { return updates_; }
+  Rules rules() const override { return progress_.rules(); }
+  Sequence executed() const override { return progress_.executed(); }
+  // A client-side batch counts as one update, except in a state of other sites.
+  std::uint64_t updates() const override { return progress_.updates(); }
   // The executors send the replies. The host learns that these updates are no longer open.
   std::vector<site::UpdateKey> send_replies() override;
 
   // Says that the session has expired or is another's, which makes the client ask the executors.
-  std::optional<wire::Reply> refusal(const site::UpdateKey& key, BytesView origin) const;
-  const state::ClientTable& table() const { return table_; }
+  std::optional<wire::Reply> refusal(const site::UpdateKey& key, BytesView origin) const {
+    return sessions_.refusal(key, origin);
+  }
+  const state::ClientTable& table() const { return sessions_.table(); }
 
-  // These three are as in state::Execution.
-  const wire::ChangePage& change() const { return change_.page(); }
-  bool has_ended() const { return change().ended_at() > 0; }
-  Sequence position() const { return base_ + (has_ended() ? change().ended_at() : executed_); }
+  // These three are as in state::ExecutionProgress.
+  const wire::ChangePage& change() const { return progress_.change(); }
+  bool has_ended() const { return progress_.has_ended(); }
+  Sequence position() const { return progress_.position(); }
 
   // Its pages have the keys from state::kExecutionPage on.
   const delivery::PageImage& pages();
@@ -58,19 +61,14 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   void forget_held() { held_.reset(); }
 
  private:
-  void execute_update(BytesView signed_update);
+  void execute_update(BytesView item);
   void follow_operator(const wire::Update& update);
   void set_rules(Rules rules);
 
   const crypto::KeyDirectory& keys_;
   step::Outbox& box_;
-  state::ClientTable table_;
-  state::ChangeState change_;
-  const std::optional<crypto::Digest> initial_;
-  Rules rules_ = Rules::oldest();
-  Sequence base_ = 0;
-  Sequence executed_ = 0;
-  std::uint64_t updates_ = 0;  // A pack counts as one, except in a state of other sites.
+  state::ExecutionProgress progress_;
+  state::Sessions sessions_;
   delivery::PageImage pages_;
   std::optional<std::pair<Sequence, delivery::PageImage>> held_;
   std::vector<site::UpdateKey> finished_;

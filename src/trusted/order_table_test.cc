@@ -56,7 +56,7 @@ TEST_F(OrderTableTest, DecidesAsAnExecutorDoes) {
     table_.execute(sequence, batch);
     execution.execute(sequence, batch);
     for (std::uint64_t one = 1; one <= 25; ++one) {
-      ASSERT_EQ(table_.table().judge(key(one, 2)), execution.table().judge(key(one, 2)));
+      ASSERT_EQ(table_.table().judge(key(one, 2)), execution.sessions().table().judge(key(one, 2)));
     }
     ASSERT_EQ(table_.updates(), execution.updates());
   }

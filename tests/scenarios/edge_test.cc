@@ -205,7 +205,7 @@ Forged forge_state(const ClusterConfig& config, const SiteSeal& seal, Sequence s
   PageChanges changes;
   machine.collect(changes);
   pages.apply(changes, 0);
-  execution.flush();
+  execution.pages().flush();
   return {sequence, pages.pages(), pages.root()};
 }
 

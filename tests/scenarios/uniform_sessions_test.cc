@@ -37,7 +37,7 @@ TEST_F(UniformSessions, LargeResultsOfUpdatesWithoutAnOriginExpireNoSession) {
   for (std::uint64_t session = 1; session <= kSessions; ++session) {
     EXPECT_TRUE(node.due(key(session, 2)));
     ASSERT_TRUE(execution.due(key(session, 2)));
-    kept_bytes += execution.table().find(key(session).client, session)->result.size();
+    kept_bytes += execution.sessions().table().find(key(session).client, session)->result.size();
   }
   EXPECT_GT(kept_bytes, limits::kMaxClientResultBytes / 2);
   EXPECT_LE(kept_bytes, limits::kMaxClientResultBytes);

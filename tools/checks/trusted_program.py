@@ -15,7 +15,7 @@ FORBIDDEN = {
     "the archive of the graph": r"steward::archive::",
     "the record store": r"steward::records::",
     "the services' interface to records": r"steward::Records\b",
-    "the execution of updates": r"steward::state::Execution\b",
+    "the execution of updates": r"steward::state::(Execution|ServiceRunner|StatePages)\b",
     "the rest of a server's state": r"steward::state::(Snapshots|ClientAnswers|StateTransfer)\b",
     "the gateway": r"steward::gateway::",
     "the client of the service": r"steward::connect::ClusterBackend\b",

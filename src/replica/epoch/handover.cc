@@ -19,7 +19,7 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
       stored_(snapshots.pages().forest(), box),
       offers_(epoch.cluster, exchange.routes(), box),
       pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {
-  if (!execution.serves_readers()) exchange.refuse_readers();
+  if (!execution.service().serves_readers()) exchange.refuse_readers();
 }
 
 // A damaged state stays, because no other server may have its intact ranges. The initial state is
@@ -35,7 +35,7 @@ void Handover::take_inherited() {
   const auto later = states.upper_bound(initial().position());
   inherited_ = later == states.begin() ? state::Pages() : std::prev(later)->second;
   if (inherited_.empty() || state::pages_root(inherited_).view() != initial().digest()) return;
-  execution_.hold_initial(inherited_);
+  execution_.pages().hold_initial(inherited_);
   snapshots_.inherit(inherited_);
   offers_.keep_initial(initial().position(), inherited_);
 }
@@ -104,7 +104,7 @@ void Handover::finish_step(Sequence stable) {
   if (execution_.rules().has(Feature::kReconfiguration)) exchange_.begin_asking();
   follow_initial_state(stable);
   exchange_.follow(execution_.change());
-  for (auto& [position, pages] : execution_.take_marked_states()) {
+  for (auto& [position, pages] : execution_.pages().take_marked_states()) {
     offers_.keep(position, std::move(pages));
   }
   if (!execution_.is_changing()) offers_.forget();
@@ -120,7 +120,7 @@ void Handover::finish_step_before_start() {
 
 // Two fetches must not share the forest's drafts, and that of a checkpoint goes first.
 void Handover::follow_initial_state(Sequence stable) {
-  if (execution_.has_state() || execution_.holds(0) || snapshots_.transferring()) {
+  if (execution_.has_state() || execution_.pages().holds(0) || snapshots_.transferring()) {
     if (pull_.is_active()) pull_.stop();
   } else {
     pull_.fetch(initial());
@@ -131,14 +131,14 @@ void Handover::follow_initial_state(Sequence stable) {
   if (!state_since_) state_since_ = std::max<Sequence>(snapshots_.stored().sequence, 1);
   if (std::min(stable, snapshots_.stored().sequence) < *state_since_) return;
   inherited_.clear();
-  execution_.hold_initial(std::nullopt);
+  execution_.pages().hold_initial(std::nullopt);
   snapshots_.inherit({});
   offers_.forget_initial();
   stored_.erase_up_to(initial().position());
 }
 
 void Handover::store_final_state() {
-  state::Pages pages = execution_.final_pages();
+  state::Pages pages = execution_.pages().final_state();
   wire::EpochEnd& end = end_.emplace();
   end.set_epoch_id(exchange_.chain().current().id());
   end.set_change_digest(crypto::sha256(execution_.change().pending().change()).str());

@@ -41,7 +41,7 @@ struct KvState {
 
   void set(BytesView key, BytesView value) { order(request({"SET", key, value}, true)); }
   Bytes get(BytesView key) const {
-    Bytes result = execution.query(kOperator, request({"GET", key}, false));
+    Bytes result = execution.service().read(kOperator, request({"GET", key}, false));
     if (is_audited) result = audit::Provenance().result(result).value();
     kv::Response response;
     response.ParseFromString(result);
@@ -50,7 +50,7 @@ struct KvState {
 
   // Walks through its present state, as a server gives it.
   void walk(SnapshotWalk::Visitor visitor, std::size_t answer_bytes = 4 << 10) {
-    const Pages held = execution.shared_pages();
+    const Pages held = execution.pages().shared();
     SnapshotWalk walk(execution.digest(), std::move(visitor));
     while (!walk.is_complete()) {
       const bool has_advanced = walk.take(answer_request(walk.request(), held, answer_bytes));
