@@ -1,6 +1,5 @@
 #include "gateway/watched_keys.h"
 
-#include "service/kv/later_commands.h"
 #include "service/kv/reply.h"
 #include "service/kv/watch.h"
 

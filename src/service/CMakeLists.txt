@@ -3,15 +3,16 @@ steward_library(service
     audit/order_words.cc audit/reserve.cc audit/touched.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
-    kv/footprint.cc kv/glob.cc kv/handlers.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
+    kv/footprint.cc kv/glob.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
     kv/request_runner.cc kv/key_hash.cc audit/legacy/writer_buckets.cc
-    audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/float_command.cc
-    kv/key_commands.cc kv/later_commands.cc kv/script_commands.cc kv/script_store.cc
+    audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/number_commands.cc
+    kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
     kv/set_options.cc kv/unsupported.cc
+    kv/search_commands.cc kv/string_commands.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.
-set_source_files_properties(kv/float_command.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(kv/number_commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 steward_proto(steward_service audit/audit.proto kv/kv.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
     audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc

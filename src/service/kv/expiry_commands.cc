@@ -1,12 +1,14 @@
-// The commands that set and read deadlines.
+// These commands set and read deadlines.
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
+#include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
-#include "service/kv/later_commands.h"
 #include "service/kv/set_options.h"
 #include "service/kv/storing.h"
 
@@ -15,6 +17,7 @@ namespace {
 
 constexpr std::size_t kLongestQuotedOption = 64;
 
+// The command's name gives the unit: "p…" is milliseconds, and "…at" or "…time" counts from 1970.
 TimeUnit unit_of_command(const Call& call) {
   const std::string name = lower_case(call.command.args(0));
   return {name.starts_with('p') ? 1 : 1000, !name.ends_with("at") && !name.ends_with("time")};
@@ -52,8 +55,6 @@ std::optional<ExpireConditions> parse_conditions(const Command& command, Value& 
   }
   return reply.has_error() ? std::nullopt : std::optional(only);
 }
-
-}  // namespace
 
 void run_expire(Keyspace& map, const Call& call, Value& reply) {
   const auto conditions = parse_conditions(call.command, reply);
@@ -111,5 +112,155 @@ void run_time(const Keyspace& map, const Call& call, Value& reply) {
   reply.mutable_array()->add_values()->set_bulk(std::to_string(now / 1000));
   reply.mutable_array()->add_values()->set_bulk(std::to_string(now % 1000 * 1000));
 }
+
+constexpr auto kExpiryCommands = std::to_array<CommandSpec>({
+    one_key({.name = "expire",
+             .arity = -3,
+             .flags = "write fast",
+             .categories = "keyspace write fast",
+             .key_access = "RW update",
+             .group = "generic",
+             .since = "1.0.0",
+             .summary = "Sets a key's time to live in seconds",
+             .complexity = "O(log N)",
+             .write = run_expire,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "expireat",
+             .arity = -3,
+             .flags = "write fast",
+             .categories = "keyspace write fast",
+             .key_access = "RW update",
+             .group = "generic",
+             .since = "1.2.0",
+             .summary = "Sets a key's deadline in Unix seconds",
+             .complexity = "O(log N)",
+             .write = run_expire,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "expiretime",
+             .arity = 2,
+             .flags = "readonly fast",
+             .categories = "keyspace read fast",
+             .key_access = "RO access",
+             .group = "generic",
+             .since = "7.0.0",
+             .summary = "Returns a key's deadline in Unix seconds",
+             .complexity = "O(log N)",
+             .read = run_ttl,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "getex",
+             .arity = -2,
+             .flags = "write fast",
+             .categories = "write string fast",
+             .key_access = "RW access update",
+             .group = "string",
+             .since = "6.2.0",
+             .summary = "Returns a value, and sets or removes its deadline",
+             .complexity = "O(log N)",
+             .write = run_getex,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "persist",
+             .arity = 2,
+             .flags = "write fast",
+             .categories = "keyspace write fast",
+             .key_access = "RW update",
+             .group = "generic",
+             .since = "2.2.0",
+             .summary = "Removes a key's deadline",
+             .complexity = "O(log N)",
+             .write = run_persist,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "pexpire",
+             .arity = -3,
+             .flags = "write fast",
+             .categories = "keyspace write fast",
+             .key_access = "RW update",
+             .group = "generic",
+             .since = "2.6.0",
+             .summary = "Sets a key's time to live in milliseconds",
+             .complexity = "O(log N)",
+             .write = run_expire,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "pexpireat",
+             .arity = -3,
+             .flags = "write fast",
+             .categories = "keyspace write fast",
+             .key_access = "RW update",
+             .group = "generic",
+             .since = "2.6.0",
+             .summary = "Sets a key's deadline in Unix milliseconds",
+             .complexity = "O(log N)",
+             .write = run_expire,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "pexpiretime",
+             .arity = 2,
+             .flags = "readonly fast",
+             .categories = "keyspace read fast",
+             .key_access = "RO access",
+             .group = "generic",
+             .since = "7.0.0",
+             .summary = "Returns a key's deadline in Unix milliseconds",
+             .complexity = "O(log N)",
+             .read = run_ttl,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "psetex",
+             .arity = 4,
+             .flags = "write denyoom",
+             .categories = "write string slow",
+             .key_access = "OW update",
+             .group = "string",
+             .since = "2.6.0",
+             .summary = "Sets a value with a time to live in milliseconds",
+             .complexity = "O(log N)",
+             .write = run_setex,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "pttl",
+             .arity = 2,
+             .flags = "readonly fast",
+             .categories = "keyspace read fast",
+             .key_access = "RO access",
+             .group = "generic",
+             .since = "2.6.0",
+             .summary = "Returns a key's time to live in milliseconds",
+             .complexity = "O(log N)",
+             .read = run_ttl,
+             .feature = Feature::kExpiry}),
+    one_key({.name = "setex",
+             .arity = 4,
+             .flags = "write denyoom",
+             .categories = "write string slow",
+             .key_access = "OW update",
+             .group = "string",
+             .since = "2.0.0",
+             .summary = "Sets a value with a time to live in seconds",
+             .complexity = "O(log N)",
+             .write = run_setex,
+             .feature = Feature::kExpiry}),
+    {.name = "time",
+     .arity = 1,
+     .flags = "loading stale fast",
+     .categories = "fast",
+     .group = "server",
+     .since = "2.6.0",
+     .summary = "Returns the time from which deadlines count",
+     .complexity = "O(1)",
+     .read = run_time,
+     .feature = Feature::kExpiry,
+     .has_no_data = true},
+    one_key({.name = "ttl",
+             .arity = 2,
+             .flags = "readonly fast",
+             .categories = "keyspace read fast",
+             .key_access = "RO access",
+             .group = "generic",
+             .since = "1.0.0",
+             .summary = "Returns a key's time to live in seconds",
+             .complexity = "O(log N)",
+             .read = run_ttl,
+             .feature = Feature::kExpiry}),
+});
+
+}  // namespace
+
+std::span<const CommandSpec> expiry_commands() { return kExpiryCommands; }
 
 }  // namespace steward::kv

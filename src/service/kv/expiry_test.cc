@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "crypto/sha1.h"
+#include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
-#include "service/kv/later_commands.h"
 #include "service/kv/reply.h"
 #include "service/testing/new_store.h"
 
@@ -116,7 +116,8 @@ TEST_F(TimedStore, OlderRulesKnowNoneOfIt) {
   store_ = new_store(Rules::first_with(Feature::kExposure));
   EXPECT_EQ(say({"set", "a", "", "ex", "10"}), "ERR syntax error");
   EXPECT_EQ(say({"set", "a", "", "ifeq", ""}), "ERR syntax error");
-  for (const CommandSpec& spec : later_commands()) {
+  for (const CommandSpec& spec : commands()) {
+    if (!spec.feature) continue;
     EXPECT_TRUE(say({Bytes(spec.name), "1", "1"}).starts_with("ERR unknown command")) << spec.name;
   }
   EXPECT_FALSE(allow("all").has_scripts());
@@ -209,8 +210,8 @@ TEST_F(TimedStore, AScriptNeverSeesAPartOfAReply) {
 // The runner relies on it, and a server aborts on a result that is too large.
 TEST_F(TimedStore, NoWriteRepliesWithMoreThanOneValue) {
   allow("all");
-  for (const CommandSpec& spec : later_commands()) {
-    if (spec.write == nullptr) continue;
+  for (const CommandSpec& spec : commands()) {
+    if (!spec.feature || spec.write == nullptr) continue;
     for (const char* first : {"exists", "load"}) {
       Words words(200'000);
       words[0] = spec.name;

@@ -1,14 +1,15 @@
-// The commands that watch, compare, move and copy keys, and those on parts of values.
+// These commands count, watch, move, copy and delete keys, whatever their values are.
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 
+#include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
-#include "service/kv/handlers.h"
-#include "service/kv/later_commands.h"
 #include "service/kv/storing.h"
-#include "wire/limits.h"
+#include "service/kv/watch.h"
 
 namespace steward::kv {
 namespace {
@@ -53,7 +54,21 @@ bool parse_copy_options(const Command& command, Value& reply) {
   return replaces;
 }
 
-}  // namespace
+void run_exists(const Keyspace& map, const Call& call, Value& reply) {
+  std::int64_t found = 0;
+  for (int i = 1; i < call.command.args_size(); ++i) {
+    if (map.length(call.command.args(i))) ++found;
+  }
+  set_integer(reply, found);
+}
+
+void run_type(const Keyspace& map, const Call& call, Value& reply) {
+  reply.set_simple(map.length(key_of(call)) ? "string" : "none");
+}
+
+void run_dbsize(const Keyspace& map, const Call& /*call*/, Value& reply) {
+  set_integer(reply, static_cast<std::int64_t>(map.size()));
+}
 
 void run_watch(Keyspace& map, const Call& call, Value& reply) {
   if (call.command.args_size() - 1 > kMaxWatchedByClient) return set_error(reply, kTooManyWatched);
@@ -61,11 +76,6 @@ void run_watch(Keyspace& map, const Call& call, Value& reply) {
   for (int i = 1; i < call.command.args_size(); ++i) {
     append_u64(versions, map.watch(call.command.args(i)));
   }
-}
-
-void run_delifeq(Keyspace& map, const Call& call, Value& reply) {
-  const bool is_equal = has_value(map, key_of(call), call.command.args(2));
-  set_integer(reply, is_equal && map.erase(key_of(call)) ? 1 : 0);
 }
 
 void run_rename(Keyspace& map, const Call& call, Value& reply) {
@@ -93,49 +103,160 @@ void run_copy(Keyspace& map, const Call& call, Value& reply) {
   if (copy_key(map, call, reply)) set_integer(reply, 1);
 }
 
-void run_msetnx(Keyspace& map, const Call& call, Value& reply) {
-  if (call.command.args_size() % 2 == 0) {
-    return set_error(reply, "ERR wrong number of arguments for 'msetnx' command");
+void run_del(Keyspace& map, const Call& call, Value& reply) {
+  std::int64_t erased = 0;
+  for (int i = 1; i < call.command.args_size(); ++i) {
+    if (map.erase(call.command.args(i))) ++erased;
   }
-  for (int i = 1; i < call.command.args_size(); i += 2) {
-    if (map.length(call.command.args(i))) return set_integer(reply, 0);
-  }
-  run_mset(map, call, reply);
-  if (!reply.has_error()) set_integer(reply, 1);
+  set_integer(reply, erased);
 }
 
-// Negative places count from the end, and both ends are included.
-void run_getrange(const Keyspace& map, const Call& call, Value& reply) {
-  const auto start = parse_integer(call.command.args(2));
-  const auto end = parse_integer(call.command.args(3));
-  if (!start || !end) return set_error(reply, kNotAnInteger);
-  const Bytes value = map.get(key_of(call)).value_or("");
-  charge_for_value(call, value.size());
-  const auto place = [&value](std::int64_t given) {
-    return static_cast<std::size_t>(
-        std::max<std::int64_t>(given + (given < 0 ? std::ssize(value) : 0), 0));
-  };
-  const std::size_t first = place(*start);
-  const std::size_t last = place(*end);
-  const bool is_empty = (*start < 0 && *end < *start) || first > last || first >= value.size();
-  reply.set_bulk(is_empty ? Bytes() : value.substr(first, last - first + 1));
+void run_flushall(Keyspace& map, const Call& call, Value& reply) {
+  const Command& command = call.command;
+  const std::string mode = command.args_size() == 2 ? lower_case(command.args(1)) : "";
+  if (command.args_size() > 2 || (command.args_size() == 2 && mode != "sync" && mode != "async")) {
+    return set_error(reply, kSyntaxError);
+  }
+  map.clear();
+  set_ok(reply);
 }
 
-void run_setrange(Keyspace& map, const Call& call, Value& reply) {
-  const auto offset = parse_integer(call.command.args(2));
-  const Bytes& part = call.command.args(3);
-  if (!offset) return set_error(reply, kNotAnInteger);
-  if (*offset < 0) return set_error(reply, "ERR offset is out of range");
-  if (part.empty()) {
-    return set_integer(reply, static_cast<std::int64_t>(map.length(key_of(call)).value_or(0)));
-  }
-  const auto first = static_cast<std::size_t>(*offset);
-  if (first + part.size() > limits::kMaxValueBytes) return set_error(reply, kValueTooLarge);
-  Bytes value = map.get(key_of(call)).value_or("");
-  value.resize(std::max(value.size(), first + part.size()));
-  value.replace(first, part.size(), part);
-  charge_for_value(call, value.size());
-  if (store(map, key_of(call), value, reply)) set_integer(reply, std::ssize(value));
-}
+constexpr auto kKeyCommands = std::to_array<CommandSpec>({
+    {.name = "copy",
+     .arity = -3,
+     .flags = "write denyoom",
+     .categories = "keyspace write slow",
+     .first_key = 1,
+     .last_key = 2,
+     .key_step = 1,
+     .key_access = "RW access update",
+     .group = "generic",
+     .since = "6.2.0",
+     .summary = "Copies a value and its deadline to another key",
+     .complexity = "O(N) in the length of the value",
+     .write = run_copy,
+     .feature = Feature::kMoreKeyCommands,
+     .is_metered = true},
+    {.name = "dbsize",
+     .arity = 1,
+     .flags = "readonly fast",
+     .categories = "keyspace read fast",
+     .group = "server",
+     .since = "1.0.0",
+     .summary = "Counts the keys",
+     .complexity = "O(1)",
+     .read = run_dbsize},
+    many_keys({.name = "del",
+               .arity = -2,
+               .flags = "write",
+               .categories = "keyspace write slow",
+               .key_access = "RM delete",
+               .group = "generic",
+               .since = "1.0.0",
+               .summary = "Deletes keys",
+               .complexity = "O(M log N) for M keys",
+               .write = run_del},
+              1),
+    many_keys({.name = "exists",
+               .arity = -2,
+               .flags = "readonly fast",
+               .categories = "keyspace read fast",
+               .key_access = "RO",
+               .group = "generic",
+               .since = "1.0.0",
+               .summary = "Counts how many of the given keys exist",
+               .complexity = "O(M log N) for M keys",
+               .read = run_exists},
+              1),
+    {.name = "flushall",
+     .arity = -1,
+     .flags = "write",
+     .categories = "keyspace write slow dangerous",
+     .group = "server",
+     .since = "1.0.0",
+     .summary = "Deletes every key",
+     .complexity = "O(N) in the number of keys",
+     .write = run_flushall},
+    {.name = "flushdb",
+     .arity = -1,
+     .flags = "write",
+     .categories = "keyspace write slow dangerous",
+     .group = "server",
+     .since = "1.0.0",
+     .summary = "Deletes every key",
+     .complexity = "O(N) in the number of keys",
+     .write = run_flushall,
+     .feature = Feature::kMoreKeyCommands},
+    {.name = "rename",
+     .arity = 3,
+     .flags = "write",
+     .categories = "keyspace write slow",
+     .first_key = 1,
+     .last_key = 2,
+     .key_step = 1,
+     .key_access = "RW access update",
+     .group = "generic",
+     .since = "1.0.0",
+     .summary = "Renames a key",
+     .complexity = "O(N) in the length of the value",
+     .write = run_rename,
+     .feature = Feature::kMoreKeyCommands,
+     .is_metered = true},
+    {.name = "renamenx",
+     .arity = 3,
+     .flags = "write fast",
+     .categories = "keyspace write fast",
+     .first_key = 1,
+     .last_key = 2,
+     .key_step = 1,
+     .key_access = "RW access update",
+     .group = "generic",
+     .since = "1.0.0",
+     .summary = "Renames a key if the new name is unused",
+     .complexity = "O(N) in the length of the value",
+     .write = run_rename,
+     .feature = Feature::kMoreKeyCommands,
+     .is_metered = true},
+    one_key({.name = "type",
+             .arity = 2,
+             .flags = "readonly fast",
+             .categories = "keyspace read fast",
+             .key_access = "RO",
+             .group = "generic",
+             .since = "1.0.0",
+             .summary = "Returns the type of a value: string, or none",
+             .complexity = "O(log N)",
+             .read = run_type}),
+    many_keys({.name = "unlink",
+               .arity = -2,
+               .flags = "write fast",
+               .categories = "keyspace write fast",
+               .key_access = "RM delete",
+               .group = "generic",
+               .since = "4.0.0",
+               .summary = "Deletes keys",
+               .complexity = "O(M log N) for M keys",
+               .write = run_del,
+               .feature = Feature::kMoreKeyCommands},
+              1),
+    many_keys({.name = "watch",
+               .arity = -2,
+               .flags = "noscript loading stale fast allow_busy",
+               .categories = "fast transaction",
+               .key_access = "RO",
+               .group = "transactions",
+               .since = "2.2.0",
+               .summary = "Makes the next EXEC depend on these keys",
+               .complexity = "O(M log N) for M keys",
+               .write = run_watch,
+               .feature = Feature::kConditionalWrites,
+               .has_no_data = true,
+               .reply_bytes_per_argument = 8},
+              1),
+});
+
+}  // namespace
+
+std::span<const CommandSpec> key_commands() { return kKeyCommands; }
 
 }  // namespace steward::kv

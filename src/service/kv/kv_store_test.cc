@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 
 #include "service/kv/command_table.h"
@@ -318,6 +319,16 @@ TEST(CommandTable, RowsAreConsistent) {
   }
   EXPECT_EQ(find_command("GeT"), find_command("get"));
   EXPECT_EQ(find_command("hset"), nullptr);
+}
+
+// Clients see this order in the reply to COMMAND.
+TEST(CommandTable, CommandsWithoutAFeatureComeFirstAndEachSetIsSortedByName) {
+  const auto rows = commands();
+  const auto has_no_feature = [](const CommandSpec& spec) { return !spec.feature; };
+  ASSERT_TRUE(std::ranges::is_partitioned(rows, has_no_feature));
+  const auto later = std::ranges::partition_point(rows, has_no_feature);
+  EXPECT_TRUE(std::ranges::is_sorted(rows.begin(), later, {}, &CommandSpec::name));
+  EXPECT_TRUE(std::ranges::is_sorted(later, rows.end(), {}, &CommandSpec::name));
 }
 
 class KvMoveFromOlderRules : public KvBoundsTest {

@@ -23,6 +23,7 @@ std::optional<std::int64_t> parse_integer(std::string_view text);
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kKeyTooLarge = "ERR key exceeds 1024 bytes";
+inline constexpr std::string_view kPatternTooLarge = "ERR pattern exceeds 1024 bytes";
 inline constexpr std::string_view kValueTooLarge = "ERR value exceeds 524288 bytes";
 inline constexpr std::string_view kPageFull =
     "ERR the bucket that this key falls into is full (7340032 bytes)";

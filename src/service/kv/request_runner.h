@@ -12,7 +12,7 @@
 
 namespace steward::kv {
 
-// Work is counted in units of about a nanosecond; handlers.cc has the prices.
+// Work is counted in units of about a nanosecond; the handlers have the prices.
 // No further search or metered command begins in a pipeline that has cost so much.
 inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 // The same for a transaction, and for all updates of one client key in one batch. It is also the

@@ -11,9 +11,8 @@
 
 #include "common/probe.h"
 #include "crypto/sha1.h"
+#include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
-#include "service/kv/handlers.h"
-#include "service/kv/later_commands.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
@@ -195,8 +194,7 @@ void flush_scripts(const Call& call, Value& reply) {
   set_ok(reply);
 }
 
-}  // namespace
-
+// If the reply of a script exceeds the call's budget, the script is undone.
 void run_eval(Keyspace& map, const Call& call, Value& reply) {
   constexpr BytesView kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
   const Bytes& given = call.command.args(1);
@@ -236,5 +234,47 @@ void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
                          "': Steward supports SCRIPT LOAD, EXISTS, FLUSH and KILL");
   }
 }
+
+constexpr auto kScriptCommands = std::to_array<CommandSpec>({
+    {.name = "eval",
+     .arity = -3,
+     .flags = "noscript stale skip_monitor no_mandatory_keys movablekeys",
+     .categories = "slow scripting",
+     .group = "scripting",
+     .since = "2.6.0",
+     .summary = "Runs a Lua script",
+     .complexity = "Depends on the script",
+     .write = run_eval,
+     .feature = Feature::kScripts,
+     .is_metered = true},
+    {.name = "evalsha",
+     .arity = -3,
+     .flags = "noscript stale skip_monitor no_mandatory_keys movablekeys",
+     .categories = "slow scripting",
+     .group = "scripting",
+     .since = "2.6.0",
+     .summary = "Runs a Lua script that is named by its digest",
+     .complexity = "Depends on the script",
+     .write = run_eval,
+     .feature = Feature::kScripts,
+     .is_metered = true},
+    {.name = "script",
+     .arity = -2,
+     .flags = "noscript",
+     .categories = "slow scripting",
+     .group = "scripting",
+     .since = "2.6.0",
+     .summary = "Loads scripts, looks for them, or forgets them",
+     .complexity = "Depends on the script",
+     .write = run_script,
+     .feature = Feature::kScripts,
+     .is_metered = true,
+     .has_no_data = true,
+     .reply_bytes_per_argument = 384},
+});
+
+}  // namespace
+
+std::span<const CommandSpec> script_commands() { return kScriptCommands; }
 
 }  // namespace steward::kv

@@ -7,6 +7,8 @@
 
 namespace steward::kv {
 
+inline constexpr int kMaxWatchedByClient = 1024;
+
 struct Watch {
   BytesView key;
   std::uint64_t version = 0;  // No key has the version 0.

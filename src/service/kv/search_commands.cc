@@ -1,0 +1,205 @@
+// SCAN and KEYS search for the keys that match a pattern.
+
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <cstdlib>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "service/kv/command_groups.h"
+#include "service/kv/command_table.h"
+#include "service/kv/glob.h"
+#include "service/kv/keyspace.h"
+#include "service/kv/reply.h"
+#include "service/kv/request_runner.h"
+#include "wire/limits.h"
+
+namespace steward::kv {
+namespace {
+
+// One call of SCAN returns no more keys than this many bytes hold, or one bucket.
+constexpr std::size_t kScanBytes = 256 << 10;
+
+// Matches keys and counts the work, in units of about a nanosecond. Results of updates depend on
+// these prices, so they follow from sizes alone, whatever the matcher makes of them.
+class Search {
+ public:
+  Search(const Keyspace& map, BytesView pattern, std::uint64_t& work)
+      : map_(map),
+        glob_(pattern),
+        per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
+        per_byte_(2 + pattern.size() / 64),
+        work_(work) {
+    work_ += kPerPatternByte * pattern.size();
+  }
+
+  std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
+
+  bool finds(BytesView key) {
+    work_ += per_key_ + per_byte_ * key.size();
+    if (!glob_.matches(key)) return false;
+    if (map_.has_deadlines()) work_ += kPerKeyOnDisk;
+    return !map_.has_expired(key);
+  }
+
+ private:
+  static constexpr std::uint64_t kPerPatternByte = 256;
+  static constexpr std::uint64_t kPerKey = 64;
+  static constexpr std::uint64_t kPerKeyOnDisk = 1024;
+  static constexpr std::uint64_t kLikelyCached = 1 << 16;  // keys
+
+  const Keyspace& map_;
+  Glob glob_;
+  std::uint64_t per_key_;
+  std::uint64_t per_byte_;
+  std::uint64_t& work_;
+};
+
+struct ScanOptions {
+  std::string_view pattern = "*";
+  std::string type = "string";
+  std::int64_t count = 10;
+};
+
+// False with the error in `reply`.
+bool parse_scan_options(const Command& command, ScanOptions& options, Value& reply) {
+  for (int i = 2; i < command.args_size(); i += 2) {
+    const std::string word = lower_case(command.args(i));
+    const bool has_operand = i + 1 < command.args_size();
+    if (word == "count" && has_operand) {
+      const auto count = parse_integer(command.args(i + 1));
+      if (!count) return set_error(reply, kNotAnInteger), false;
+      if (*count < 1) return set_error(reply, kSyntaxError), false;
+      options.count = *count;
+    } else if (word == "match" && has_operand) {
+      options.pattern = command.args(i + 1);
+      if (options.pattern.size() > limits::kMaxKeyBytes) {
+        return set_error(reply, kPatternTooLarge), false;
+      }
+    } else if (word == "type" && has_operand) {
+      options.type = lower_case(command.args(i + 1));
+    } else {
+      return set_error(reply, kSyntaxError), false;
+    }
+  }
+  return true;
+}
+
+// Unsigned decimal in the way of strtoul as Redis uses it for cursors.
+std::optional<std::uint64_t> parse_cursor(const std::string& text) {
+  const bool blank =
+      !text.empty() && std::string_view(" \t\n\v\f\r").find(text[0]) != std::string_view::npos;
+  if (blank) return std::nullopt;
+  char* end = nullptr;
+  errno = 0;
+  const std::uint64_t cursor = std::strtoull(text.c_str(), &end, 10);
+  if (*end != '\0' || errno == ERANGE) return std::nullopt;
+  return cursor;
+}
+
+// A cursor is the number of a bucket; or, counted from behind these, the upper part of a position:
+// few enough bits for clients that hold it in a double.
+constexpr unsigned kCursorShift = 16;
+
+std::uint64_t cursor_at(std::uint64_t position) {
+  return Keyspace::kBuckets + (position >> kCursorShift);
+}
+
+std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t cursor) {
+  if (cursor < Keyspace::kBuckets) return cursor << Keyspace::kBucketShift;
+  if (!map.uses_records() || cursor > cursor_at(~0ULL)) return std::nullopt;
+  return (cursor - Keyspace::kBuckets) << kCursorShift;
+}
+
+// Keys never change their position, and those of one cursor are returned together, so a full
+// iteration sees every key that stays.
+void run_scan(const Keyspace& map, const Call& call, Value& reply) {
+  const auto cursor = parse_cursor(call.command.args(1));
+  if (!cursor) return set_error(reply, "ERR invalid cursor");
+  ScanOptions options;
+  if (!parse_scan_options(call.command, options, reply)) return;
+  Values& parts = *reply.mutable_array();
+  Value& next = *parts.add_values();
+  Values& keys = *parts.add_values()->mutable_array();
+  std::int64_t seen = 0;
+  std::size_t bytes = 0;
+  const auto enough = [&] {
+    const bool tired = map.uses_records() && seen > 0 && call.work >= kMaxRequestWork;
+    return tired || seen >= options.count || bytes >= kScanBytes;
+  };
+  std::uint64_t last = 0;
+  std::uint64_t goes_on_at = 0;
+  Search search(map, options.pattern, call.work);
+  const auto visit = [&](RecordKey key) {
+    if (enough() && cursor_at(key.position) != cursor_at(last)) {
+      goes_on_at = cursor_at(key.position);
+      return false;
+    }
+    last = key.position;
+    ++seen;
+    if (!search.finds(key.name) || options.type != "string") return true;
+    keys.add_values()->set_bulk(Bytes(key.name));
+    bytes += key.name.size();
+    return true;
+  };
+  if (const auto from = position_of(map, *cursor)) map.scan(*from, visit);
+  if (!map.uses_records() && enough())
+    goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
+  next.set_bulk(std::to_string(goes_on_at));
+}
+
+void run_keys(const Keyspace& map, const Call& call, Value& reply) {
+  if (call.command.args(1).size() > limits::kMaxKeyBytes) {
+    return set_error(reply, kPatternTooLarge);
+  }
+  Values& keys = *reply.mutable_array();
+  std::size_t bytes = 0;
+  Search search(map, call.command.args(1), call.work);
+  if (search.least_work(map.size()) > call.search_budget) return set_error(reply, kSearchTooLong);
+  const std::uint64_t work_before = call.work;
+  const auto is_too_long = [&] { return call.work - work_before > call.search_budget; };
+  std::uint64_t last = 0;
+  map.scan(0, [&](RecordKey key) {
+    if (is_too_long()) return false;
+    if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
+      return false;
+    if (!search.finds(key.name)) return true;
+    keys.add_values()->set_bulk(Bytes(key.name));
+    bytes += key.name.size();
+    return true;
+  });
+  if (is_too_long()) set_error(reply, kSearchTooLong);
+}
+
+constexpr auto kSearchCommands = std::to_array<CommandSpec>({
+    {.name = "keys",
+     .arity = 2,
+     .flags = "readonly",
+     .categories = "keyspace read slow dangerous",
+     .group = "generic",
+     .since = "1.0.0",
+     .summary = "Returns every key that matches a pattern",
+     .complexity = "O(N) in the number of keys",
+     .searches = true,
+     .read = run_keys},
+    {.name = "scan",
+     .arity = -2,
+     .flags = "readonly",
+     .categories = "keyspace read slow",
+     .group = "generic",
+     .since = "2.8.0",
+     .summary = "Returns the keys, a part with each call",
+     .complexity = "O(N) for a whole iteration",
+     .searches = true,
+     .read = run_scan},
+});
+
+}  // namespace
+
+std::span<const CommandSpec> search_commands() { return kSearchCommands; }
+
+}  // namespace steward::kv
