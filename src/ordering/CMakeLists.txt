@@ -11,6 +11,7 @@ steward_library(ordering
     integrated/batch_executor.cc integrated/integrated_ordering.cc integrated/late_notices.cc
     integrated/promise_guard.cc integrated/site_messages.cc integrated/update_pool.cc
     last_leaders.cc
+    shared_parts.cc
   DEPS steward_verify HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc births_test.cc empty_batches_test.cc evidence_keeper_test.cc
@@ -26,4 +27,5 @@ steward_test(ordering
     composed/update_forwarder_test.cc composed/update_router_test.cc
     integrated/batch_executor_test.cc integrated/late_notices_test.cc
     integrated/promise_guard_test.cc integrated/site_messages_test.cc integrated/update_pool_test.cc
+    shared_parts_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

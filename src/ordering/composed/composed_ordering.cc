@@ -55,17 +55,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
     : epoch_(epoch),
       state_(state),
       box_(box),
-      transit_(epoch.cluster, box),
-      signing_(make_threshold_sign(epoch)),
-      evidence_(signing_, epoch.keys, epoch.domain, box),
-      signer_(epoch, signing_, evidence_, box),
-      start_wait_(epoch.cluster, epoch.nonce, box),
-      gate_(epoch, stored, options.restored, start_wait_, box),
-      window_(make_update_window(epoch.cluster)),
-      flow_(epoch.cluster, window_),
-      empty_batches_(local_empty_batches(epoch.cluster), box),
-      term_(epoch.cluster, box),
-      last_leaders_(epoch, stored.leaders, box),
+      shared_(epoch, stored, options.restored, local_empty_batches(epoch.cluster), box),
       machine_(epoch.cluster, epoch.domain, epoch.self.site, epoch.site_key(), state.application),
       queue_(make_event_queue(epoch)),
       agreement_(epoch, transit_, box),
@@ -437,10 +427,7 @@ void ComposedOrdering::add_core_counters(wire::StatusReply& reply) const {
 }
 
 void ComposedOrdering::check_invariants() const {
-  signer_.check_invariants();
-  gate_.check_invariants();
-  flow_.check_invariants();
-  empty_batches_.check_invariants();
+  shared_.check_invariants();
   machine_.check_invariants();
   agreement_.check_invariants();
   votes_.check_invariants();

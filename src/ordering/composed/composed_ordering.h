@@ -12,10 +12,8 @@
 #include "ordering/composed/proposal_watch.h"
 #include "ordering/composed/proposer.h"
 #include "ordering/composed/update_router.h"
-#include "ordering/empty_batches.h"
-#include "ordering/last_leaders.h"
-#include "ordering/leader_term.h"
 #include "ordering/ordering.h"
+#include "ordering/shared_parts.h"
 
 namespace steward::ordering {
 
@@ -78,17 +76,18 @@ class ComposedOrdering final : public Ordering {
   step::Outbox& box_;
 
   // The parts that both architectures have.
-  Transit transit_;
-  site::ThresholdSign signing_;
-  EvidenceKeeper evidence_;
-  SiteSigner signer_;
-  StartWait start_wait_;
-  VotingGate gate_;
-  site::UpdateWindow window_;
-  FlowControl flow_;
-  EmptyBatches empty_batches_;
-  LeaderTerm term_;
-  LastLeaders last_leaders_;
+  SharedParts shared_;
+  Transit& transit_ = shared_.transit;
+  site::ThresholdSign& signing_ = shared_.signing;
+  EvidenceKeeper& evidence_ = shared_.evidence;
+  SiteSigner& signer_ = shared_.signer;
+  StartWait& start_wait_ = shared_.start_wait;
+  VotingGate& gate_ = shared_.gate;
+  site::UpdateWindow& window_ = shared_.window;
+  FlowControl& flow_ = shared_.flow;
+  EmptyBatches& empty_batches_ = shared_.empty_batches;
+  LeaderTerm& term_ = shared_.term;
+  LastLeaders& last_leaders_ = shared_.last_leaders;
 
   // The site as one machine.
   site::LogicalMachine machine_;

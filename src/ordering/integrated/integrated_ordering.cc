@@ -32,17 +32,7 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       state_(state),
       box_(box),
       share_(std::move(options.share)),
-      transit_(epoch.cluster, box),
-      signing_(make_threshold_sign(epoch)),
-      evidence_(signing_, epoch.keys, epoch.domain, box),
-      signer_(epoch, signing_, evidence_, box),
-      start_wait_(epoch.cluster, epoch.nonce, box),
-      gate_(epoch, stored, options.restored, start_wait_, box),
-      window_(make_update_window(epoch.cluster)),
-      flow_(epoch.cluster, window_),
-      empty_batches_(global_empty_batches(epoch.cluster), box),
-      term_(epoch.cluster, box),
-      last_leaders_(epoch, stored.leaders, box),
+      shared_(epoch, stored, options.restored, global_empty_batches(epoch.cluster), box),
       guard_(epoch, state.order, gate_, start_wait_, box),
       messages_(epoch, signing_, signer_, box),
       pool_(epoch, state.order, window_, transit_, box),
@@ -353,10 +343,7 @@ void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {
 }
 
 void IntegratedOrdering::check_invariants() const {
-  signer_.check_invariants();
-  gate_.check_invariants();
-  flow_.check_invariants();
-  empty_batches_.check_invariants();
+  shared_.check_invariants();
   guard_.check_invariants();
   messages_.check_invariants();
   pool_.check_invariants();

@@ -5,11 +5,9 @@
 // declared above it, so control flows one way. Not thread-safe.
 #pragma once
 
-#include "ordering/empty_batches.h"
 #include "ordering/integrated/batch_executor.h"
-#include "ordering/last_leaders.h"
-#include "ordering/leader_term.h"
 #include "ordering/ordering.h"
+#include "ordering/shared_parts.h"
 
 namespace steward::ordering {
 
@@ -68,17 +66,18 @@ class IntegratedOrdering final : public Ordering {
   const crypto::SiteKeySharePtr share_;
 
   // The parts that both architectures have.
-  Transit transit_;
-  site::ThresholdSign signing_;
-  EvidenceKeeper evidence_;
-  SiteSigner signer_;
-  StartWait start_wait_;
-  VotingGate gate_;
-  site::UpdateWindow window_;
-  FlowControl flow_;
-  EmptyBatches empty_batches_;
-  LeaderTerm term_;
-  LastLeaders last_leaders_;
+  SharedParts shared_;
+  Transit& transit_ = shared_.transit;
+  site::ThresholdSign& signing_ = shared_.signing;
+  EvidenceKeeper& evidence_ = shared_.evidence;
+  SiteSigner& signer_ = shared_.signer;
+  StartWait& start_wait_ = shared_.start_wait;
+  VotingGate& gate_ = shared_.gate;
+  site::UpdateWindow& window_ = shared_.window;
+  FlowControl& flow_ = shared_.flow;
+  EmptyBatches& empty_batches_ = shared_.empty_batches;
+  LeaderTerm& term_ = shared_.term;
+  LastLeaders& last_leaders_ = shared_.last_leaders;
 
   PromiseGuard guard_;
   SiteMessages messages_;

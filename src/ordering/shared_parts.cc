@@ -1,0 +1,27 @@
+#include "ordering/shared_parts.h"
+
+namespace steward::ordering {
+
+SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored,
+                         bool restored, const EmptyBatches::Options& empty_batch_options,
+                         step::Outbox& box)
+    : transit(epoch.cluster, box),
+      signing(make_threshold_sign(epoch)),
+      evidence(signing, epoch.keys, epoch.domain, box),
+      signer(epoch, signing, evidence, box),
+      start_wait(epoch.cluster, epoch.nonce, box),
+      gate(epoch, stored, restored, start_wait, box),
+      window(make_update_window(epoch.cluster)),
+      flow(epoch.cluster, window),
+      empty_batches(empty_batch_options, box),
+      term(epoch.cluster, box),
+      last_leaders(epoch, stored.leaders, box) {}
+
+void SharedParts::check_invariants() const {
+  signer.check_invariants();
+  gate.check_invariants();
+  flow.check_invariants();
+  empty_batches.check_invariants();
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,46 @@
+// The parts that the orderings of both architectures have. A part is given only parts that are
+// declared above it. Constructors may write to the outbox, so the order of the members is also the
+// order of those writes. Not thread-safe.
+#pragma once
+
+#include "ordering/empty_batches.h"
+#include "ordering/epoch_config.h"
+#include "ordering/evidence_keeper.h"
+#include "ordering/flow_control.h"
+#include "ordering/last_leaders.h"
+#include "ordering/leader_term.h"
+#include "ordering/site_signer.h"
+#include "ordering/start_wait.h"
+#include "ordering/transit.h"
+#include "ordering/voting_gate.h"
+#include "site/threshold_sign.h"
+#include "site/update_window.h"
+#include "step/outbox.h"
+#include "step/store_layout.h"
+
+namespace steward::ordering {
+
+struct SharedParts {
+  // `epoch` and `box` outlive this object. `restored` is true if the store is a backup.
+  SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored, bool restored,
+              const EmptyBatches::Options& empty_batch_options, step::Outbox& box);
+  // The parts refer to each other, so they cannot be copied or moved.
+  SharedParts(const SharedParts&) = delete;
+  SharedParts& operator=(const SharedParts&) = delete;
+
+  void check_invariants() const;
+
+  Transit transit;
+  site::ThresholdSign signing;
+  EvidenceKeeper evidence;
+  SiteSigner signer;
+  StartWait start_wait;
+  VotingGate gate;
+  site::UpdateWindow window;
+  FlowControl flow;
+  EmptyBatches empty_batches;
+  LeaderTerm term;
+  LastLeaders last_leaders;
+};
+
+}  // namespace steward::ordering
