@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "step/timer_owners.h"
 
 namespace steward::delivery {
 namespace {
@@ -129,9 +130,14 @@ void ExecutorOrdering::on_position(ServerId from, const wire::NodePosition& in) 
 }
 
 void ExecutorOrdering::on_timer(step::TimerName timer) {
-  if (timer.timer_class == step::TimerClass::kSupply) return supplier_.on_timer();
-  STEWARD_CHECK(timer.timer_class == step::TimerClass::kPosition);
-  on_tick();
+  const auto own = step::timer_of<step::ExecutorTimer>(timer.timer_class);
+  STEWARD_CHECK(own.has_value());
+  switch (*own) {
+    case step::ExecutorTimer::kSupply:
+      return supplier_.on_timer();
+    case step::ExecutorTimer::kPosition:
+      return on_tick();
+  }
 }
 
 void ExecutorOrdering::on_tick() {

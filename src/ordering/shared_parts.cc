@@ -1,5 +1,8 @@
 #include "ordering/shared_parts.h"
 
+#include "common/check.h"
+#include "step/timer_owners.h"
+
 namespace steward::ordering {
 
 SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored,
@@ -16,6 +19,24 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       empty_batches(empty_batch_options, box),
       term(epoch.cluster, box),
       last_leaders(epoch, stored.leaders, box) {}
+
+void SharedParts::on_timer(step::TimerClass timer_class) {
+  using Own = step::SharedTimer;
+  const auto own = step::timer_of<Own>(timer_class);
+  STEWARD_CHECK(own.has_value());
+  switch (*own) {
+    case Own::kSigning:
+      return signer.on_timer();
+    case Own::kEvidence:
+      return evidence.on_timer();
+    case Own::kTransit:
+      return transit.on_timer();
+    case Own::kStartWait:
+      return start_wait.on_timer();
+    case Own::kTerm:
+      return term.on_timer();
+  }
+}
 
 void SharedParts::check_invariants() const {
   signer.check_invariants();

@@ -28,6 +28,8 @@ struct SharedParts {
   SharedParts(const SharedParts&) = delete;
   SharedParts& operator=(const SharedParts&) = delete;
 
+  // The class must be one of step::SharedTimer.
+  void on_timer(step::TimerClass timer_class);
   void check_invariants() const;
 
   Transit transit;

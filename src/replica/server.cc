@@ -22,6 +22,7 @@
 #include "state/record_maintenance.h"
 #include "state/snapshot_holder.h"
 #include "state/state_transfer.h"
+#include "step/timer_owners.h"
 #include "wire/sessions.h"
 #include "wire/status_counters.h"
 
@@ -369,27 +370,36 @@ void WiredServer::on_status_request(step::ConnectionId connection,
 }
 
 void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
-  using Class = step::TimerClass;
+  using Own = step::ServerTimer;
   const auto [type, number] = timer;
-  if (type == Class::kFetch) return on_fetched(transfer_.on_timer(number != 0));
-  if (type == Class::kDonor) return snapshots_.on_donor_timer(number != 0);
-  if (type == Class::kMovePages) return snapshots_.on_move_timer();
-  if (type == Class::kReads) return answers_.on_timer(number);
-  if (type == Class::kHold) return holder_.on_timer();
-  if (type == Class::kClock) return report_clock(clock);
-  if (type == Class::kEpochPoll || type == Class::kHandover || type == Class::kPrefetch ||
-      type == Class::kFinalStateStored) {
-    return on_initial_state(handover_.on_timer(type));
+  if (const auto of_handover = step::timer_of<step::HandoverTimer>(type)) {
+    return on_initial_state(handover_.on_timer(*of_handover));
   }
-  if (type == Class::kForkWatch) return forks_.on_timer();
-  if (type == Class::kScrub) return maintenance_.on_scrub_timer(has_started_);
-  if (type == Class::kRepair && number == 0) return maintenance_.on_repair_timer();
-  if (type == Class::kRepair) return ask_for_newer_snapshot();
-  if (type == Class::kSpace) {
-    const auto [own, wide] = ordering_->stable();
-    return checkpoints_.on_timer(number, {own, wide}, maintenance_.repaired_bytes());
+  const auto own = step::timer_of<Own>(type);
+  if (!own) return ordering_->on_timer(timer);
+  switch (*own) {
+    case Own::kFetch:
+      return on_fetched(transfer_.on_timer(number != 0));
+    case Own::kDonor:
+      return snapshots_.on_donor_timer(number != 0);
+    case Own::kMovePages:
+      return snapshots_.on_move_timer();
+    case Own::kReads:
+      return answers_.on_timer(number);
+    case Own::kHold:
+      return holder_.on_timer();
+    case Own::kClock:
+      return report_clock(clock);
+    case Own::kForkWatch:
+      return forks_.on_timer();
+    case Own::kScrub:
+      return maintenance_.on_scrub_timer(has_started_);
+    case Own::kRepair:
+      return number == 0 ? maintenance_.on_repair_timer() : ask_for_newer_snapshot();
+    case Own::kSpace:
+      const auto [local, wide] = ordering_->stable();
+      return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
   }
-  ordering_->on_timer(timer);
 }
 
 void WiredServer::report_clock(UnixMs clock) {

@@ -3,4 +3,5 @@ steward_library(step
   DEPS steward_site HEADERS wire JOINED)
 steward_test(step
   SOURCES route_test.cc store_layout_test.cc
+    timer_owners_test.cc
   DEPS steward_step HEADERS wire JOINED)

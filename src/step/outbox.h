@@ -10,7 +10,7 @@
 
 namespace steward::step {
 
-// Timers of a server: class in the top byte.
+// A timer's id has its class in the top byte. timer_owners.h says who handles each class.
 enum class TimerClass : std::uint64_t {
   kCore = 1,
   kLogicalMachine,

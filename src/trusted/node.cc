@@ -9,6 +9,7 @@
 #include "replica/epoch/epoch_exchange.h"
 #include "replica/epoch/outsider.h"
 #include "site/machine_timers.h"
+#include "step/timer_owners.h"
 #include "trusted/counters.h"
 #include "trusted/feed.h"
 #include "trusted/log_check.h"
@@ -250,19 +251,31 @@ void Node::on_answer(const replica::Answered& in) {
 }
 
 void Node::on_timer(step::TimerName timer) {
-  using Class = step::TimerClass;
+  using Own = step::NodeTimer;
   const auto [type, number] = timer;
-  if (type == Class::kFetch) return ordering_.on_fetched(transfers_.on_timer(number != 0));
-  if (type == Class::kForkWatch) return forks_.on_timer();
-  if (type == Class::kSupply) return feed_.on_supply_timer();
-  if (type == Class::kRelay) return relay_.on_timer();
-  if (type == Class::kPace) return pace_.on_timer();
-  if (type == Class::kLogCheck) return log_check_.on_timer(ordered());
-  if (type == Class::kEpochPoll || type == Class::kEpochRelay) return exchange_.on_timer(type);
-  if (type != Class::kPosition) return ordering_.on_timer(timer);
-  feed_.on_position_timer();
-  voted_for_ = 0;  // The last votes may have been lost.
-  snapshots_.allow_repeat();
+  const auto own = step::timer_of<Own>(type);
+  if (!own) return ordering_.on_timer(timer);
+  switch (*own) {
+    case Own::kFetch:
+      return ordering_.on_fetched(transfers_.on_timer(number != 0));
+    case Own::kForkWatch:
+      return forks_.on_timer();
+    case Own::kSupply:
+      return feed_.on_supply_timer();
+    case Own::kRelay:
+      return relay_.on_timer();
+    case Own::kPace:
+      return pace_.on_timer();
+    case Own::kLogCheck:
+      return log_check_.on_timer(ordered());
+    case Own::kEpochPoll:
+    case Own::kEpochRelay:
+      return exchange_.on_timer(type);
+    case Own::kPosition:
+      feed_.on_position_timer();
+      voted_for_ = 0;  // The last votes may have been lost.
+      return snapshots_.allow_repeat();
+  }
 }
 
 // --- the end of a step

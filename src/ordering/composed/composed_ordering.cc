@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "agreement/progress_watch.h"
-#include "common/check.h"
 #include "common/overloaded.h"
 #include "ordering/composed/timeout_extension.h"
 #include "ordering/counters.h"
 #include "ordering/updates.h"
 #include "site/leaf_header.h"
 #include "site/machine_timers.h"
+#include "step/timer_owners.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -204,31 +204,37 @@ void ComposedOrdering::on_introduction(ServerId from, const verify::Introduced& 
 }
 
 void ComposedOrdering::on_timer(step::TimerName timer) {
-  using Class = step::TimerClass;
+  using Own = step::ComposedTimer;
   const Duration extension = extension_of(timer, epoch_.cluster, transit_, sender_, votes_);
   if (transit_.draws_out(timer.id(), extension)) return;
   const agreement::Progress now = agreement_.progress();
   const auto [type, number] = timer;
-  if (type == Class::kCore) {
-    return executor_.step(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
+  const auto own = step::timer_of<Own>(type);
+  if (!own) return shared_.on_timer(type);
+  switch (*own) {
+    case Own::kCore:
+      return executor_.step(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
+    case Own::kLogicalMachine:
+      return votes_.on_timer(number, may_vote_for(number, recovery_, sender_));
+    case Own::kRetransmit:
+    case Own::kAckRepeat:
+      return sender_.on_timer(timer);
+    case Own::kDoubt:
+    case Own::kGreeting:
+      return recovery_.on_timer(type);
+    case Own::kRefresh:
+      return renewal_.on_timer();
+    case Own::kForward:
+      return router_.on_gather_timer(now.leader);
+    case Own::kLate:
+      return router_.on_late_timer(now.leader, sender_.extra_delay());
+    case Own::kWatch:
+      return on_watch_timer();
+    case Own::kIdle:
+      return empty_batches_.on_timer(position_of(now, epoch_, voting()));
+    case Own::kIntroduce:
+      return follow_gate(gate_.on_timer());
   }
-  if (type == Class::kLogicalMachine) {
-    return votes_.on_timer(number, may_vote_for(number, recovery_, sender_));
-  }
-  if (type == Class::kRetransmit || type == Class::kAckRepeat) return sender_.on_timer(timer);
-  if (type == Class::kDoubt || type == Class::kGreeting) return recovery_.on_timer(type);
-  if (type == Class::kRefresh) return renewal_.on_timer();
-  if (type == Class::kForward) return router_.on_gather_timer(now.leader);
-  if (type == Class::kLate) return router_.on_late_timer(now.leader, sender_.extra_delay());
-  if (type == Class::kWatch) return on_watch_timer();
-  if (type == Class::kIdle) return empty_batches_.on_timer(position_of(now, epoch_, voting()));
-  if (type == Class::kIntroduce) return follow_gate(gate_.on_timer());
-  if (type == Class::kSigning) return signer_.on_timer();
-  if (type == Class::kEvidence) return evidence_.on_timer();
-  if (type == Class::kTransit) return transit_.on_timer();
-  if (type == Class::kStartWait) return start_wait_.on_timer();
-  STEWARD_CHECK(type == Class::kTerm);
-  term_.on_timer();
 }
 
 // The queue is cleaned first, so that the leader is not blamed for what need not be ordered.

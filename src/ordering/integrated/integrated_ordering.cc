@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/check.h"
 #include "common/overloaded.h"
 #include "hierarchy/time_outs.h"
 #include "ordering/counters.h"
 #include "ordering/updates.h"
+#include "step/timer_owners.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -146,31 +146,33 @@ void IntegratedOrdering::on_introduction(ServerId from, const verify::Introduced
 }
 
 void IntegratedOrdering::on_timer(step::TimerName timer) {
-  using Class = step::TimerClass;
-  const auto [type, number] = timer;
-  if (type == Class::kCore) {
-    const bool judges_leader = number != hierarchy::TimeOuts::kTick;
-    const std::size_t in_flight = judges_leader ? transit_.expected_bytes() : 0;
-    if (transit_.draws_out(timer.id(), transit_.times().across(in_flight))) return;
-    if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
-      last_leaders_.stop_skipping();
-      expect_work();
-    }
-    return executor_.step(hierarchy::TimerFired{static_cast<hierarchy::TimerId>(number)});
+  using Own = step::IntegratedTimer;
+  const auto own = step::timer_of<Own>(timer.timer_class);
+  if (!own) return shared_.on_timer(timer.timer_class);
+  switch (*own) {
+    case Own::kCore:
+      return on_core_timer(timer);
+    case Own::kLate:
+      if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
+      return;
+    case Own::kForward:
+      return pool_.on_gather_timer(progress().leader);
+    case Own::kIdle:
+      return empty_batches_.on_timer(position());
+    case Own::kIntroduce:
+      return follow_gate(gate_.on_timer());
   }
-  if (type == Class::kLate) {
-    if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
-    return;
+}
+
+void IntegratedOrdering::on_core_timer(step::TimerName timer) {
+  const bool judges_leader = timer.number != hierarchy::TimeOuts::kTick;
+  const std::size_t in_flight = judges_leader ? transit_.expected_bytes() : 0;
+  if (transit_.draws_out(timer.id(), transit_.times().across(in_flight))) return;
+  if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
+    last_leaders_.stop_skipping();
+    expect_work();
   }
-  if (type == Class::kForward) return pool_.on_gather_timer(progress().leader);
-  if (type == Class::kIdle) return empty_batches_.on_timer(position());
-  if (type == Class::kIntroduce) return follow_gate(gate_.on_timer());
-  if (type == Class::kSigning) return signer_.on_timer();
-  if (type == Class::kEvidence) return evidence_.on_timer();
-  if (type == Class::kTransit) return transit_.on_timer();
-  if (type == Class::kStartWait) return start_wait_.on_timer();
-  STEWARD_CHECK(type == Class::kTerm);
-  term_.on_timer();
+  executor_.step(hierarchy::TimerFired{static_cast<hierarchy::TimerId>(timer.number)});
 }
 
 void IntegratedOrdering::on_signing_result(const site::SigningResult& result) {

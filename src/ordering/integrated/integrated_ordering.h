@@ -51,6 +51,7 @@ class IntegratedOrdering final : public Ordering {
   void on_server_message(ServerId from, const verify::HierarchyMessage& in);
   void on_site_message(ServerId from, const verify::SiteWordReceived& in);
   void on_introduction(ServerId from, const verify::Introduced& in);
+  void on_core_timer(step::TimerName timer);
   bool is_current(ServerId from, const std::optional<wire::Life>& life);
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();

@@ -79,11 +79,20 @@ step::Fetched Handover::on_reply(const Bytes& from, const wire::EpochReply& repl
   return {};
 }
 
-step::Fetched Handover::on_timer(step::TimerClass timer) {
-  if (timer == step::TimerClass::kPrefetch) return follow(pull_.on_timer());
-  if (timer == step::TimerClass::kHandover) offers_.on_timer();
-  if (timer == step::TimerClass::kEpochPoll) exchange_.on_timer(timer);
-  if (timer == step::TimerClass::kFinalStateStored) exchange_.vote(end_.value());
+step::Fetched Handover::on_timer(step::HandoverTimer timer) {
+  switch (timer) {
+    case step::HandoverTimer::kPrefetch:
+      return follow(pull_.on_timer());
+    case step::HandoverTimer::kHandover:
+      offers_.on_timer();
+      break;
+    case step::HandoverTimer::kEpochPoll:
+      exchange_.on_timer(step::TimerClass::kEpochPoll);
+      break;
+    case step::HandoverTimer::kFinalStateStored:
+      exchange_.vote(end_.value());
+      break;
+  }
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "state/execution.h"
 #include "state/snapshots.h"
 #include "state/stored_states.h"
+#include "step/timer_owners.h"
 #include "verify/inbound.h"
 
 namespace steward::replica {
@@ -31,7 +32,7 @@ class Handover {
                   const std::function<wire::StatusReply()>& status);
   // These two return what has become of the fetch of the initial state.
   [[nodiscard]] step::Fetched on_reply(const Bytes& from, const wire::EpochReply& reply);
-  [[nodiscard]] step::Fetched on_timer(step::TimerClass timer);
+  [[nodiscard]] step::Fetched on_timer(step::HandoverTimer timer);
 
   // Members that lag can fetch the checkpoint `stable`, unless it is 0.
   void finish_step(Sequence stable);
