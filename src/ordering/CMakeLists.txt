@@ -4,7 +4,8 @@ steward_library(ordering
     peer_records.cc promises.cc readmission.cc site_signer.cc start_wait.cc transit.cc updates.cc
     voting_gate.cc composed/checkpoint_votes.cc
     composed/composed_ordering.cc composed/early_votes.cc composed/event_executor.cc
-    composed/key_renewal.cc composed/leader_monitor.cc composed/proposal_watch.cc
+    composed/renewal_driver.cc
+    composed/leader_monitor.cc composed/proposal_watch.cc
     composed/proposer.cc composed/site_agreement.cc composed/site_catch_up.cc
     composed/site_recovery.cc composed/site_sender.cc composed/timeout_extension.cc
     composed/timeout_votes.cc composed/update_forwarder.cc composed/update_router.cc
@@ -19,7 +20,8 @@ steward_test(ordering
     readmission_backup_test.cc readmission_reach_test.cc readmission_swarm_test.cc
     readmission_test.cc site_signer_test.cc start_wait_test.cc transit_test.cc updates_test.cc
     voting_gate_test.cc composed/checkpoint_votes_test.cc
-    composed/early_votes_test.cc composed/event_executor_test.cc composed/key_renewal_test.cc
+    composed/early_votes_test.cc composed/event_executor_test.cc
+    composed/renewal_driver_test.cc
     composed/leader_monitor_test.cc composed/proposal_watch_test.cc composed/proposer_test.cc
     composed/site_agreement_test.cc
     composed/site_catch_up_test.cc composed/site_recovery_test.cc composed/site_sender_test.cc

@@ -95,7 +95,7 @@ class ComposedOrdering final : public Ordering {
   SiteAgreement agreement_;
   TimeoutVotes votes_;
   SiteSender sender_;
-  KeyRenewal renewal_;
+  RenewalDriver renewal_;
   SiteRecovery recovery_;
   SiteCatchUp catch_up_;
   EventExecutor executor_;

@@ -5,7 +5,7 @@
 
 #include <deque>
 
-#include "ordering/composed/key_renewal.h"
+#include "ordering/composed/renewal_driver.h"
 #include "ordering/composed/site_agreement.h"
 #include "ordering/composed/site_catch_up.h"
 #include "ordering/composed/site_recovery.h"
@@ -24,7 +24,7 @@ class EventExecutor {
     FlowControl& flow;
     TimeoutVotes& votes;
     SiteSender& sender;
-    KeyRenewal& renewal;
+    RenewalDriver& renewal;
     SiteRecovery& recovery;
     SiteCatchUp& catch_up;
   };

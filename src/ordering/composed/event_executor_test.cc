@@ -35,7 +35,7 @@ class EventExecutorTest : public ComposedPartTest {
   }
 
   SiteAgreement agreement_{epoch_, transit_, box_};
-  KeyRenewal renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
+  RenewalDriver renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
   SiteRecovery recovery_{epoch_, machine_, state_, queue_, start_wait_, sender_, box_};
   SiteCatchUp catch_up_{epoch_, machine_, state_, votes_, box_};
   EventExecutor executor_{epoch_,

@@ -1,4 +1,4 @@
-#include "ordering/composed/key_renewal.h"
+#include "ordering/composed/renewal_driver.h"
 
 #include "ordering/counters.h"
 #include "ordering/testing/composed_part_test.h"
@@ -19,7 +19,7 @@ class KeyRenewalTest : public ComposedPartTest {
     return {event.SerializeAsString()};
   }
 
-  KeyRenewal renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
+  RenewalDriver renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
 };
 
 TEST_F(KeyRenewalTest, GivesTheSignerItsKeys) {
@@ -32,13 +32,13 @@ TEST_F(KeyRenewalTest, GivesTheSignerItsKeys) {
 
 TEST_F(KeyRenewalTest, ChecksFewUselessDealsOfOnePeerInEachPeriod) {
   for (int i = 0; i < 10; ++i) renewal_.on_message({0, 2}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain);
   renewal_.on_message({0, 3}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain + 1);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain + 1);
   ASSERT_TRUE(timer(step::TimerClass::kRefresh).has_value());
   renewal_.on_timer();
   renewal_.on_message({0, 2}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), KeyRenewal::kMaxChecksInVain + 2);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain + 2);
   EXPECT_TRUE(queue_.empty());
 }
 
@@ -48,7 +48,7 @@ class RenewalOfOneServer : public ComposedPartTest {
       : ComposedPartTest(
             {0, 0}, site::testing::cluster(3, 1, LocalProtocol::kPbft, WideProtocol::kPaxos)) {}
 
-  KeyRenewal renewal_{share_of(0), machine_, state_, queue_, signer_, evidence_, box_};
+  RenewalDriver renewal_{share_of(0), machine_, state_, queue_, signer_, evidence_, box_};
 };
 
 TEST_F(RenewalOfOneServer, SendsItsOfferToItself) {

@@ -13,15 +13,15 @@
 
 namespace steward::ordering {
 
-class KeyRenewal {
+class RenewalDriver {
  public:
   // So many costly messages of one peer are checked in vain in each period of the timer.
   static constexpr std::uint32_t kMaxChecksInVain = 4;
 
   // All references outlive this object.
-  KeyRenewal(crypto::SiteKeySharePtr share, const site::LogicalMachine& machine,
-             const step::OrderState& order, site::EventQueue& queue, SiteSigner& signer,
-             EvidenceKeeper& evidence, step::Outbox& box);
+  RenewalDriver(crypto::SiteKeySharePtr share, const site::LogicalMachine& machine,
+                const step::OrderState& order, site::EventQueue& queue, SiteSigner& signer,
+                EvidenceKeeper& evidence, step::Outbox& box);
 
   // The machine's state may have changed. The first call gives the signer its keys.
   void follow_machine();

@@ -1,4 +1,4 @@
-#include "ordering/composed/key_renewal.h"
+#include "ordering/composed/renewal_driver.h"
 
 #include <utility>
 
@@ -32,9 +32,9 @@ const char* name_of(site::KeyRefresh::Phase phase) {
 
 }  // namespace
 
-KeyRenewal::KeyRenewal(crypto::SiteKeySharePtr share, const site::LogicalMachine& machine,
-                       const step::OrderState& order, site::EventQueue& queue, SiteSigner& signer,
-                       EvidenceKeeper& evidence, step::Outbox& box)
+RenewalDriver::RenewalDriver(crypto::SiteKeySharePtr share, const site::LogicalMachine& machine,
+                             const step::OrderState& order, site::EventQueue& queue,
+                             SiteSigner& signer, EvidenceKeeper& evidence, step::Outbox& box)
     : machine_(machine),
       order_(order),
       queue_(queue),
@@ -44,7 +44,7 @@ KeyRenewal::KeyRenewal(crypto::SiteKeySharePtr share, const site::LogicalMachine
       keeper_(box.self().server, std::move(share), order.rules()),
       timer_(step::TimerClass::kRefresh, box) {}
 
-void KeyRenewal::follow_machine() {
+void RenewalDriver::follow_machine() {
   forget_useless();
   site::KeeperActions actions;
   keeper_.set_rules(machine_.refresh_rules());
@@ -55,14 +55,14 @@ void KeyRenewal::follow_machine() {
   perform(std::move(actions));
 }
 
-void KeyRenewal::forget_useless() {
+void RenewalDriver::forget_useless() {
   queue_.forget_renewals_unless(
       [this](const Bytes& event) { return machine_.renewal_slot(event).has_value(); });
 }
 
 // The limit is on the peer that brings a message and not on its signer, or a faulty peer could use
 // up the checks of a correct one by replaying its old deals.
-void KeyRenewal::on_message(ServerId from, const verify::RefreshReceived& in) {
+void RenewalDriver::on_message(ServerId from, const verify::RefreshReceived& in) {
   const bool costly = site::is_costly_to_judge(in.event);
   if (costly && checks_in_vain_[from.server] >= kMaxChecksInVain) {
     return box_.count(counters::kExcessRenewals);
@@ -72,13 +72,13 @@ void KeyRenewal::on_message(ServerId from, const verify::RefreshReceived& in) {
   timer_.start(kRepeatRenewal);
 }
 
-void KeyRenewal::on_command(const Bytes& event) {
+void RenewalDriver::on_command(const Bytes& event) {
   if (!machine_.key_refresh().possible()) return box_.count(counters::kNotRenewable);
   enqueue(event);
 }
 
 // A message that comes too early is dropped too, because its sender repeats it.
-bool KeyRenewal::enqueue(const Bytes& event) {
+bool RenewalDriver::enqueue(const Bytes& event) {
   const auto slot = machine_.renewal_slot(event);
   if (!slot) {
     box_.count(counters::kUselessRenewal);
@@ -88,13 +88,13 @@ bool KeyRenewal::enqueue(const Bytes& event) {
   return true;
 }
 
-void KeyRenewal::on_result(const site::SigningResult& result) {
+void RenewalDriver::on_result(const site::SigningResult& result) {
   site::KeeperActions actions;
   keeper_.on_result(machine_.key_refresh(), result, actions);
   perform(std::move(actions));
 }
 
-void KeyRenewal::on_timer() {
+void RenewalDriver::on_timer() {
   timer_.on_fired();
   checks_in_vain_.clear();
   site::KeeperActions actions;
@@ -102,7 +102,7 @@ void KeyRenewal::on_timer() {
   perform(std::move(actions));
 }
 
-void KeyRenewal::perform(site::KeeperActions actions) {
+void RenewalDriver::perform(site::KeeperActions actions) {
   step::Output& out = box_.output();
   for (site::SigningJob& job : actions.jobs) out.jobs.push_back(std::move(job));
   for (const wire::RefreshMessage& message : actions.messages) {
@@ -118,7 +118,7 @@ void KeyRenewal::perform(site::KeeperActions actions) {
   if (keeper_.needs_tick()) timer_.start(kRepeatRenewal);
 }
 
-void KeyRenewal::add_status(wire::StatusReply& reply) const {
+void RenewalDriver::add_status(wire::StatusReply& reply) const {
   const site::KeyRefresh& refresh = machine_.key_refresh();
   reply.set_site_key_scheme(refresh.key()->scheme());
   reply.set_share_epoch(refresh.key()->epoch());
@@ -129,7 +129,7 @@ void KeyRenewal::add_status(wire::StatusReply& reply) const {
   reply.set_refresh_phase(refresh.paused() ? "paused" : name_of(refresh.phase()));
 }
 
-void KeyRenewal::check_invariants() const {
+void RenewalDriver::check_invariants() const {
   STEWARD_CHECK(!keeper_.needs_tick() || timer_.is_running());
 }
 
