@@ -288,7 +288,7 @@ void LogicalMachine::on_refresh_order(const Bytes& encoded, LmOutputs& out) {
 void LogicalMachine::follow_refresh(Refusal rejected, LmOutputs& out) {
   if (rejected != nullptr) reject(*rejected);
   if (!refresh_.take_timer_change()) return;
-  const bool idle = refresh_.phase() == KeyRefresh::Phase::kIdle;
+  const bool idle = refresh_.phase() == KeyRenewal::Phase::kIdle;
   disarm(idle ? kRefreshPhaseTimer : kRefreshIntervalTimer, out);
   if (!idle) {
     arm(kRefreshPhaseTimer, config_.timeouts.link, out);

@@ -32,7 +32,7 @@
 #include "site/blink/link.h"
 #include "site/counters.h"
 #include "site/jobs.h"
-#include "site/key_refresh.h"
+#include "site/key_renewal.h"
 #include "site/pending_updates.h"
 #include "site/renewal_slot.h"
 #include "site/site_memory.h"
@@ -88,7 +88,7 @@ class LogicalMachine {
   const std::optional<blink::OutMessage>& latest_ack() const { return latest_ack_; }
   agreement::Progress wide() const { return wide_->progress(); }
   const agreement::Core& wide_core() const { return *wide_; }
-  const KeyRefresh& key_refresh() const { return refresh_; }
+  const KeyRenewal& key_refresh() const { return refresh_; }
   Rules refresh_rules() const;  // by which that takes the next batch
   // The slot that this event of a renewal would fill now, or nullopt if it would have no effect.
   std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const {
@@ -218,7 +218,7 @@ class LogicalMachine {
   Application& application_;
 
   std::unique_ptr<agreement::Core> wide_;
-  KeyRefresh refresh_;
+  KeyRenewal refresh_;
   SiteMemory memory_;
   std::map<SiteId, blink::Link> links_;
   std::map<LmTimerId, ArmedTimer> timers_;

@@ -1,6 +1,6 @@
 #include "site/renewal_slot.h"
 
-#include "site/key_refresh.h"
+#include "site/key_renewal.h"
 #include "wire/agreement.pb.h"
 #include "wire/client.pb.h"
 #include "wire/site.pb.h"
@@ -13,17 +13,18 @@ constexpr std::uint32_t kMaxNotesOfServer = 8;
 
 RenewalSlot recovery_slot(ServerIndex from, const Bytes& encoded) {
   wire::RecoveryMessage message;
-  (void)message.ParseFromString(encoded);  // KeyRefresh has accepted it
+  (void)message.ParseFromString(encoded);  // KeyRenewal has accepted it
   const auto step = static_cast<std::uint32_t>(message.step_case());
   return {
       RenewalSlot::Kind::kRecovery, from, 0, message.complaint().dealer(), message.asker(), step};
 }
 
-std::optional<RenewalSlot> order_slot(const Bytes& encoded, const KeyRefresh& refresh) {
+std::optional<RenewalSlot> order_slot(const Bytes& encoded, const KeyRenewal& refresh) {
   wire::RefreshOrder order;
   if (!order.ParseFromString(encoded)) return std::nullopt;
   // The operator may have seen another server end this renewal, and does not ask again.
-  const bool is_next = refresh.next_key() && order.share_epoch() == refresh.next_key()->epoch();
+  const crypto::SitePublicKeyPtr& next = refresh.deals().next_key();
+  const bool is_next = next && order.share_epoch() == next->epoch();
   const bool fits = is_next || refresh.refuse_order(order.share_epoch()) == nullptr;
   return fits ? std::optional(RenewalSlot{RenewalSlot::Kind::kOrder}) : std::nullopt;
 }
@@ -42,7 +43,7 @@ bool is_costly_to_judge(const Bytes& encoded_event) {
                     recovery.has_request());
 }
 
-std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
+std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRenewal& refresh,
                                           Rules rules, bool site_asks) {
   using enum RenewalSlot::Kind;
   wire::LmEvent event;
@@ -61,8 +62,10 @@ std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyR
     return RenewalSlot{kComplaint, from, complaint.share_epoch(), complaint.dealer()};
   }
   if (message.has_done()) {
-    if (refresh.awaits_confirmation(from, message.done())) return RenewalSlot{kConfirmation, from};
-    return refresh.is_done(from) ? std::nullopt : std::optional(RenewalSlot{kDone, from});
+    if (refresh.epochs().awaits_confirmation(from, message.done()))
+      return RenewalSlot{kConfirmation, from};
+    return refresh.deals().done().contains(from) ? std::nullopt
+                                                 : std::optional(RenewalSlot{kDone, from});
   }
   if (message.has_offer()) return RenewalSlot{kOffer, from};
   if (!message.has_note()) {
@@ -70,8 +73,8 @@ std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyR
     return recovery_slot(from, message.recovery());
   }
   // A faulty server could claim ever later epochs.
-  const bool is_due =
-      !refresh.has_note_of(from) || (site_asks && refresh.notes_by(from) < kMaxNotesOfServer);
+  const bool is_due = !refresh.notes().has_note_of(from) ||
+                      (site_asks && refresh.notes().count_of(from) < kMaxNotesOfServer);
   const bool counts = rules.has(Feature::kShareEpochRecovery);
   return is_due && counts ? std::optional(RenewalSlot{kNote, from}) : std::nullopt;
 }

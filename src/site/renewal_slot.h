@@ -36,11 +36,11 @@ struct RenewalSlot {
   auto operator<=>(const RenewalSlot&) const = default;
 };
 
-class KeyRefresh;
+class KeyRenewal;
 
 // The slot that this LmEvent would fill now, or nullopt if it would have no effect. `site_asks`
 // says that the site has restarted and is not yet answered.
-std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRefresh& refresh,
+std::optional<RenewalSlot> slot_filled_by(const Bytes& encoded_event, const KeyRenewal& refresh,
                                           Rules rules, bool site_asks);
 
 // Does judging this LmEvent take arithmetic on curves?

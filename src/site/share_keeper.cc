@@ -8,11 +8,11 @@
 namespace steward::site {
 namespace {
 
-wire::RefreshMessage request_message(const KeyRefresh& refresh, ServerIndex asker,
+wire::RefreshMessage request_message(const KeyRenewal& refresh, ServerIndex asker,
                                      const Bytes& key) {
   wire::RecoveryMessage request;
   request.set_asker(asker);
-  request.set_basis(refresh.recovery().request_basis());
+  request.set_basis(refresh.epochs().recovery().request_basis());
   request.set_request(key);
   wire::RefreshMessage message;
   message.set_recovery(request.SerializeAsString());
@@ -25,7 +25,7 @@ void ShareKeeper::set_rules(Rules rules) {
   if (!std::exchange(rules_, rules).is(rules)) trimmed_ = 0;
 }
 
-void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::follow(const KeyRenewal& refresh, KeeperActions& actions) {
   std::erase_if(unsettled_, [&](const auto& message) { return settled(refresh, message); });
   const crypto::SitePublicKeyPtr& key = refresh.key();
   if (share_->epoch() < key->epoch()) {
@@ -44,22 +44,22 @@ void ShareKeeper::follow(const KeyRefresh& refresh, KeeperActions& actions) {
   trim(refresh, actions);
   repeat_request(refresh, actions);
   confirm(refresh, actions);
-  recovery_tasks_.help(refresh.recovery(), *keys_, actions.jobs);
+  recovery_tasks_.help(refresh.epochs().recovery(), *keys_, actions.jobs);
   take_part(refresh, actions);
 }
 
-void ShareKeeper::recover(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::recover(const KeyRenewal& refresh, KeeperActions& actions) {
   const bool catches_up = share_->epoch() < refresh.key()->epoch() && deals_may_do_;
   if (!rules_.has(Feature::kShareRecovery) || catches_up) return;
-  const Bytes& basis = refresh.recovery().request_basis();
-  if (refresh.recovery().requests().contains(self_)) {
-    recovery_tasks_.combine(refresh.recovery(), refresh.key(), share_, actions.jobs);
+  const Bytes& basis = refresh.epochs().recovery().request_basis();
+  if (refresh.epochs().recovery().requests().contains(self_)) {
+    recovery_tasks_.combine(refresh.epochs().recovery(), refresh.key(), share_, actions.jobs);
   } else if (std::exchange(requesting_, basis) != basis) {
     actions.jobs.push_back(OfferJob{refresh.key(), share_, refresh.request_round()});
   }
 }
 
-void ShareKeeper::on_request_made(const KeyRefresh& refresh, const OfferMade& made,
+void ShareKeeper::on_request_made(const KeyRenewal& refresh, const OfferMade& made,
                                   KeeperActions& actions) {
   wire::RefreshMessage message = request_message(refresh, self_, made.offered.offer.key);
   if (signs() || settled(refresh, message)) return;
@@ -68,7 +68,7 @@ void ShareKeeper::on_request_made(const KeyRefresh& refresh, const OfferMade& ma
   say(std::move(message), actions);
 }
 
-void ShareKeeper::on_recovered(const KeyRefresh& refresh, const Recovered& recovered,
+void ShareKeeper::on_recovered(const KeyRenewal& refresh, const Recovered& recovered,
                                KeeperActions& actions) {
   if (!recovered.share || signs() || recovered.key->encoded() != refresh.key()->encoded()) return;
   probe<"key share recovered">();
@@ -82,23 +82,24 @@ void ShareKeeper::on_recovered(const KeyRefresh& refresh, const Recovered& recov
 
 // A site that was restored, or that adopted this epoch from notes, has forgotten the request and
 // would encrypt deals to the spare key that the request replaced.
-void ShareKeeper::repeat_request(const KeyRefresh& refresh, KeeperActions& actions) {
-  const Bytes& basis = refresh.recovery().request_basis();
+void ShareKeeper::repeat_request(const KeyRenewal& refresh, KeeperActions& actions) {
+  const Bytes& basis = refresh.epochs().recovery().request_basis();
   if (!rules_.has(Feature::kShareRecovery) || std::exchange(requesting_, basis) == basis) return;
   const auto& site_key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
   const Bytes key = site_key.offered_key(*share_, refresh.request_round());
-  if (key.empty() || refresh.recovery().requests().contains(self_)) return;
+  if (key.empty() || refresh.epochs().recovery().requests().contains(self_)) return;
   say(request_message(refresh, self_, key), actions);
 }
 
-void ShareKeeper::confirm(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::confirm(const KeyRenewal& refresh, KeeperActions& actions) {
   const auto is_confirmation = [&](const wire::RefreshMessage& message) {
-    return refresh.awaits_confirmation(self_, message.done());
+    return refresh.epochs().awaits_confirmation(self_, message.done());
   };
-  if (!refresh.is_lagging(self_) || std::ranges::any_of(unsettled_, is_confirmation)) return;
+  if (!refresh.epochs().lagging().contains(self_)) return;
+  if (std::ranges::any_of(unsettled_, is_confirmation)) return;
   wire::RefreshMessage message;
   message.mutable_done()->set_share_epoch(refresh.key()->epoch());
-  message.mutable_done()->set_key_digest(refresh.recovery().confirmation_basis(self_));
+  message.mutable_done()->set_key_digest(refresh.epochs().recovery().confirmation_basis(self_));
   say(std::move(message), actions);
 }
 
@@ -107,17 +108,17 @@ void ShareKeeper::keep(crypto::SiteKeySharePtr share, KeeperActions& actions) {
   actions.new_share = share_->encoded();
 }
 
-void ShareKeeper::trim(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::trim(const KeyRenewal& refresh, KeeperActions& actions) {
   if (std::exchange(trimmed_, refresh.round()) == refresh.round()) return;
   const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*refresh.key());
   crypto::Needed needed = refresh.needed_by(self_);
-  if (rules_.has(Feature::kShareEpochRecovery)) needed.note = refresh.note();
+  if (rules_.has(Feature::kShareEpochRecovery)) needed.note = refresh.epochs().note();
   crypto::SiteKeySharePtr less = key.trimmed(share_, needed);
   if (less != share_) keep(std::move(less), actions);
 }
 
 // It cannot tell whether all of the site has forgotten, or it is behind alone.
-void ShareKeeper::remind(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::remind(const KeyRenewal& refresh, KeeperActions& actions) {
   if (!rules_.has(Feature::kShareEpochRecovery) || !refresh.possible() ||
       std::exchange(reminded_, true))
     return;
@@ -126,7 +127,7 @@ void ShareKeeper::remind(const KeyRefresh& refresh, KeeperActions& actions) {
   if (!message.note().empty() && !settled(refresh, message)) say(std::move(message), actions);
 }
 
-void ShareKeeper::hand_out(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::hand_out(const KeyRenewal& refresh, KeeperActions& actions) {
   const crypto::SitePublicKeyPtr& key = refresh.key();
   // The key of the epoch that a loaded share is of is known only now.
   if (share_->epoch() == key->epoch() && !checked_) {
@@ -142,37 +143,38 @@ void ShareKeeper::hand_out(const KeyRefresh& refresh, KeeperActions& actions) {
   actions.keys = keys_;
 }
 
-void ShareKeeper::take_part(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::take_part(const KeyRenewal& refresh, KeeperActions& actions) {
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
   const std::uint64_t round = refresh.round();
-  if (refresh.phase() == KeyRefresh::Phase::kOffering) {
-    if (refresh.has_offered(self_) || std::exchange(offering_, round) == round) return;
+  if (refresh.phase() == KeyRenewal::Phase::kOffering) {
+    if (refresh.deals().has_offered(self_) || std::exchange(offering_, round) == round) return;
     actions.jobs.push_back(OfferJob{refresh.key(), share_, round});
   }
-  if (refresh.phase() == KeyRefresh::Phase::kDealing) {
-    if (refresh.has_dealt(self_) || std::exchange(dealing_, round) == round) return;
-    actions.jobs.push_back(DealJob{keys_, next, refresh.blank_deal(self_)});
+  if (refresh.phase() == KeyRenewal::Phase::kDealing) {
+    if (refresh.deals().has_dealt(self_) || std::exchange(dealing_, round) == round) return;
+    actions.jobs.push_back(DealJob{keys_, next, refresh.deals().blank_deal(self_)});
   }
-  if (refresh.phase() == KeyRefresh::Phase::kChecking) {
-    open_deals(refresh, refresh.next_key(), actions);
+  if (refresh.phase() == KeyRenewal::Phase::kChecking) {
+    open_deals(refresh, refresh.deals().next_key(), actions);
   }
 }
 
-void ShareKeeper::open_deals(const KeyRefresh& refresh, const crypto::SitePublicKeyPtr& next,
+void ShareKeeper::open_deals(const KeyRenewal& refresh, const crypto::SitePublicKeyPtr& next,
                              KeeperActions& actions) {
   if (opening_ == next) return;
-  auto steps = refresh.steps(share_->epoch(), next != refresh.key());
+  auto steps = next == refresh.key() ? refresh.epochs().steps_since(share_->epoch())
+                                     : refresh.deals().steps_since(share_->epoch());
   deals_may_do_ = steps.has_value();
   if (!steps) return;  // the site has forgotten some of the deals
   opening_ = next;
   opened_ = std::move(*steps);
   candidate_ = nullptr;
   RenewJob job{next, share_, {}};
-  for (const KeyRefresh::Step& step : opened_) job.deals.push_back(step.deal);
+  for (const ShareEpochs::Step& step : opened_) job.deals.push_back(step.deal);
   actions.jobs.push_back(std::move(job));
 }
 
-void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& result,
+void ShareKeeper::on_result(const KeyRenewal& refresh, const SigningResult& result,
                             KeeperActions& actions) {
   if (const auto* made = std::get_if<OfferMade>(&result)) on_offer_made(refresh, *made, actions);
   if (const auto* made = std::get_if<Recovered>(&result)) on_recovered(refresh, *made, actions);
@@ -200,7 +202,7 @@ void ShareKeeper::on_result(const KeyRefresh& refresh, const SigningResult& resu
   if (const auto* renewed = std::get_if<Renewed>(&result)) on_renewed(refresh, *renewed, actions);
 }
 
-void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made,
+void ShareKeeper::on_offer_made(const KeyRenewal& refresh, const OfferMade& made,
                                 KeeperActions& actions) {
   if (made.round == refresh.request_round()) return on_request_made(refresh, made, actions);
   wire::RefreshOffer offer;
@@ -214,17 +216,17 @@ void ShareKeeper::on_offer_made(const KeyRefresh& refresh, const OfferMade& made
   say(std::move(message), actions);
 }
 
-void ShareKeeper::on_renewed(const KeyRefresh& refresh, const Renewed& renewed,
+void ShareKeeper::on_renewed(const KeyRenewal& refresh, const Renewed& renewed,
                              KeeperActions& actions) {
   if (renewed.next != opening_) return;  // the set of deals has changed since
   deals_may_do_ = renewed.share != nullptr;
   for (const std::size_t place : renewed.wrong) {
-    const KeyRefresh::Step& step = opened_.at(place);
+    const ShareEpochs::Step& step = opened_.at(place);
     // A share that was recovered contains the right subshare, and no complaint can supply that.
     if (step.deal.retracted) continue;
     // The retraction of this deal would void a recovered share, so the server waits for it.
-    deals_may_do_ = deals_may_do_ || refresh.can_retract(step.epoch);
-    if (refresh.judged(step.epoch, step.deal.dealer, self_)) continue;
+    deals_may_do_ = deals_may_do_ || refresh.epochs().can_retract(step.epoch);
+    if (refresh.deals().judged(step.epoch, step.deal.dealer, self_)) continue;
     actions.jobs.push_back(ComplainJob{renewed.next, share_, step.epoch, step.deal});
   }
   if (!deals_may_do_) return follow(refresh, actions);
@@ -242,41 +244,41 @@ void ShareKeeper::say(wire::RefreshMessage message, KeeperActions& actions) {
   unsettled_.push_back(std::move(message));
 }
 
-void ShareKeeper::tick(const KeyRefresh& refresh, KeeperActions& actions) {
+void ShareKeeper::tick(const KeyRenewal& refresh, KeeperActions& actions) {
   std::erase_if(unsettled_, [&](const auto& message) { return settled(refresh, message); });
   actions.messages.insert(actions.messages.end(), unsettled_.begin(), unsettled_.end());
 }
 
 // Does the log show it, or has it become pointless?
-bool ShareKeeper::settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const {
-  using Phase = KeyRefresh::Phase;
+bool ShareKeeper::settled(const KeyRenewal& refresh, const wire::RefreshMessage& message) const {
+  using Phase = KeyRenewal::Phase;
   const crypto::ShareEpoch next = refresh.key()->epoch() + 1;
-  if (message.has_note()) return refresh.has_noted(self_, share_->epoch());
+  if (message.has_note()) return refresh.notes().has_noted(self_, share_->epoch());
   if (message.has_recovery()) {
     wire::RecoveryMessage step;
     (void)step.ParseFromString(message.recovery());
-    return !refresh.recovery().awaits(self_, step);
+    return !refresh.epochs().recovery().awaits(self_, step);
   }
   if (message.has_offer()) {
     wire::RefreshOffer offer;
     (void)offer.ParseFromString(message.offer());
     return refresh.phase() != Phase::kOffering || offer.round() != refresh.round() ||
-           refresh.has_offered(self_);
+           refresh.deals().has_offered(self_);
   }
   if (message.has_deal()) {
     return refresh.phase() != Phase::kDealing || message.deal().share_epoch() != next ||
-           refresh.has_dealt(self_);
+           refresh.deals().has_dealt(self_);
   }
   if (message.has_done()) {
-    if (refresh.awaits_confirmation(self_, message.done())) return false;
-    return refresh.phase() != Phase::kChecking || refresh.is_done(self_) ||
-           message.done().key_digest() != crypto::sha256(refresh.next_key()->encoded()).view();
+    if (refresh.epochs().awaits_confirmation(self_, message.done())) return false;
+    return refresh.phase() != Phase::kChecking || refresh.deals().done().contains(self_) ||
+           message.done().key_digest() != refresh.deals().next_digest();
   }
   const wire::RefreshComplaint& complaint = message.complaint();
   const bool idle = refresh.phase() == Phase::kIdle;
-  return refresh.judged(complaint.share_epoch(), complaint.dealer(), self_) ||
-         !refresh.can_retract(complaint.share_epoch()) ||
-         complaint.share_epoch() + KeyRefresh::kKeptEpochs < next ||
+  return refresh.deals().judged(complaint.share_epoch(), complaint.dealer(), self_) ||
+         !refresh.epochs().can_retract(complaint.share_epoch()) ||
+         complaint.share_epoch() + ShareEpochs::kKeptEpochs < next ||
          (complaint.share_epoch() == next && idle);
 }
 

@@ -1,7 +1,7 @@
-// One server's share of its site's key through the epochs: the private side of key_refresh.h.
+// One server's share of its site's key through the epochs: the private side of key_renewal.h.
 //
 // State: the share and its epoch; while a refresh is under way the own deal, the share that the
-// deals would lead to, complaints. Looks at KeyRefresh after each executed batch and at each tick,
+// deals would lead to, complaints. Looks at KeyRenewal after each executed batch and at each tick,
 // and asks for what is due: an offer; a deal while the servers deal; opening the deals, then "done"
 // or complaints, while they check; the new share once the epoch has changed. Messages:
 // RefreshOffer, RefreshDeal, RefreshComplaint, RefreshDone, repeated at each tick until the log
@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "site/jobs.h"
-#include "site/key_refresh.h"
+#include "site/key_renewal.h"
 #include "site/recovery_tasks.h"
 
 namespace steward::site {
@@ -47,10 +47,10 @@ class ShareKeeper {
   // Before `follow`: by which the site's next events count (common/features.h).
   void set_rules(Rules rules);
   // The site's state has changed or may have. Call it first once the state has been rebuilt.
-  void follow(const KeyRefresh& refresh, KeeperActions& actions);
-  void on_result(const KeyRefresh& refresh, const SigningResult& result, KeeperActions& actions);
+  void follow(const KeyRenewal& refresh, KeeperActions& actions);
+  void on_result(const KeyRenewal& refresh, const SigningResult& result, KeeperActions& actions);
   // Repeats what the log does not show yet. Called by timer while needs_tick().
-  void tick(const KeyRefresh& refresh, KeeperActions& actions);
+  void tick(const KeyRenewal& refresh, KeeperActions& actions);
   bool needs_tick() const { return !unsettled_.empty(); }
 
   crypto::ShareEpoch epoch() const { return share_->epoch(); }
@@ -58,21 +58,21 @@ class ShareKeeper {
 
  private:
   void keep(crypto::SiteKeySharePtr share, KeeperActions& actions);
-  void trim(const KeyRefresh& refresh, KeeperActions& actions);
-  void on_offer_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
-  void remind(const KeyRefresh& refresh, KeeperActions& actions);
-  void hand_out(const KeyRefresh& refresh, KeeperActions& actions);
-  void take_part(const KeyRefresh& refresh, KeeperActions& actions);
-  void open_deals(const KeyRefresh& refresh, const crypto::SitePublicKeyPtr& next,
+  void trim(const KeyRenewal& refresh, KeeperActions& actions);
+  void on_offer_made(const KeyRenewal& refresh, const OfferMade& made, KeeperActions& actions);
+  void remind(const KeyRenewal& refresh, KeeperActions& actions);
+  void hand_out(const KeyRenewal& refresh, KeeperActions& actions);
+  void take_part(const KeyRenewal& refresh, KeeperActions& actions);
+  void open_deals(const KeyRenewal& refresh, const crypto::SitePublicKeyPtr& next,
                   KeeperActions& actions);
-  void on_renewed(const KeyRefresh& refresh, const Renewed& renewed, KeeperActions& actions);
-  void recover(const KeyRefresh& refresh, KeeperActions& actions);
-  void on_request_made(const KeyRefresh& refresh, const OfferMade& made, KeeperActions& actions);
-  void on_recovered(const KeyRefresh& refresh, const Recovered& recovered, KeeperActions& actions);
-  void repeat_request(const KeyRefresh& refresh, KeeperActions& actions);
-  void confirm(const KeyRefresh& refresh, KeeperActions& actions);
+  void on_renewed(const KeyRenewal& refresh, const Renewed& renewed, KeeperActions& actions);
+  void recover(const KeyRenewal& refresh, KeeperActions& actions);
+  void on_request_made(const KeyRenewal& refresh, const OfferMade& made, KeeperActions& actions);
+  void on_recovered(const KeyRenewal& refresh, const Recovered& recovered, KeeperActions& actions);
+  void repeat_request(const KeyRenewal& refresh, KeeperActions& actions);
+  void confirm(const KeyRenewal& refresh, KeeperActions& actions);
   void say(wire::RefreshMessage message, KeeperActions& actions);
-  bool settled(const KeyRefresh& refresh, const wire::RefreshMessage& message) const;
+  bool settled(const KeyRenewal& refresh, const wire::RefreshMessage& message) const;
 
   const ServerIndex self_;
   crypto::SiteKeySharePtr share_;
@@ -83,12 +83,12 @@ class ShareKeeper {
   bool reminded_ = false;
   std::uint64_t trimmed_ = 0;  // last in this round
 
-  std::uint64_t offering_ = 0;            // an offer for this round was asked for
-  std::uint64_t dealing_ = 0;             // and a deal for this one
-  crypto::SitePublicKeyPtr opening_;      // the key that deals were last opened towards,
-  std::vector<KeyRefresh::Step> opened_;  // those deals,
-  crypto::SiteKeySharePtr candidate_;     // and the share they led to, once it is there
-  bool deals_may_do_ = false;             // or a retraction of some, so that it need not ask
+  std::uint64_t offering_ = 0;             // an offer for this round was asked for
+  std::uint64_t dealing_ = 0;              // and a deal for this one
+  crypto::SitePublicKeyPtr opening_;       // the key that deals were last opened towards,
+  std::vector<ShareEpochs::Step> opened_;  // those deals,
+  crypto::SiteKeySharePtr candidate_;      // and the share they led to, once it is there
+  bool deals_may_do_ = false;              // or a retraction of some, so that it need not ask
 
   RecoveryTasks recovery_tasks_;
   Bytes requesting_;  // the basis for which it last asked, or found no need to ask

@@ -9,9 +9,9 @@ namespace {
 // Does the file, with all deals between them, give the share under this earlier or later key?
 bool leads_to(const Site& site, const crypto::SiteKeySharePtr& file,
               const crypto::SitePublicKeyPtr& key) {
-  const auto steps = site.refresh().steps(std::min(file->epoch(), key->epoch()), false);
+  const auto steps = site.refresh().epochs().steps_since(std::min(file->epoch(), key->epoch()));
   std::vector<crypto::Deal> deals;
-  for (KeyRefresh::Step step : steps.value()) {
+  for (ShareEpochs::Step step : steps.value()) {
     step.deal.retracted = key->epoch() < file->epoch();
     if (step.epoch <= std::max(file->epoch(), key->epoch())) deals.push_back(step.deal);
   }
@@ -62,10 +62,10 @@ TEST(ShareKeeper, WhoWasAwayIsHealedByTheFirstRenewalThatItTakesPartIn) {
   site.run();
   EXPECT_TRUE(site.sign({1, 2, 3}));
   EXPECT_TRUE(leads_to(site, stolen, site.refresh().key()));
-  EXPECT_EQ(site.refresh().renewed_epoch(3), 1U);
+  EXPECT_EQ(site.refresh().epochs().renewed_epoch(3), 1U);
   site.renew();
   EXPECT_FALSE(leads_to(site, stolen, site.refresh().key()));
-  EXPECT_EQ(site.refresh().renewed_epoch(3), 4U);
+  EXPECT_EQ(site.refresh().epochs().renewed_epoch(3), 4U);
   const crypto::BlsShareSecrets left = secrets_in(site.stored(0));
   EXPECT_TRUE(left.offered.size() == 1 && left.subshares.empty() &&
               left.decryption == crypto::Scalar());
@@ -110,7 +110,7 @@ TEST(ShareKeeper, OffersAndDealsOfAnEarlierRoundCountForNothing) {
   };
   site.renew();
   EXPECT_EQ(site.epoch(1), 1U);
-  EXPECT_TRUE(site.refresh().cheats().empty());
+  EXPECT_TRUE(site.refresh().deals().faulty_dealers().empty());
 }
 
 TEST(ShareKeeper, AReplayedOfferDoesNotTakeThePlaceOfANewOne) {
@@ -123,7 +123,7 @@ TEST(ShareKeeper, AReplayedOfferDoesNotTakeThePlaceOfANewOne) {
   site.say(1, *offer);
   site.run();
   EXPECT_EQ(site.refresh().phase(), Phase::kOffering);
-  EXPECT_FALSE(site.refresh().has_offered(1));
+  EXPECT_FALSE(site.refresh().deals().has_offered(1));
 }
 
 TEST(ShareKeeper, TheSecretsOfAnOfferAreInTheFileBeforeItIsSent) {
@@ -150,7 +150,7 @@ TEST(ShareKeeper, ALogThatIsExecutedAgainCostsNoSecret) {
   site.replay(3, site.stored(3));
   site.away.clear();
   site.run();
-  EXPECT_EQ(site.refresh().renewed_epoch(3), 2U);
+  EXPECT_EQ(site.refresh().epochs().renewed_epoch(3), 2U);
   EXPECT_TRUE(site.sign({1, 2, 3}));
 }
 
@@ -168,7 +168,7 @@ TEST(ShareKeeper, RulesRiseInMidRenewalAndItsDealsCanStillBeTakenBack) {
   for (ServerIndex self = 0; self < 4; ++self) site.restart(self);
   site.away.clear();
   site.run();
-  EXPECT_EQ(site.refresh().cheats().size(), 2U);
+  EXPECT_EQ(site.refresh().deals().faulty_dealers().size(), 2U);
   EXPECT_TRUE(site.sign({0, 2, 3}));
 }
 
@@ -182,7 +182,7 @@ TEST(ShareKeeper, NothingIsTakenBackAfterAllWereDone) {
     complaint = message;
     message.mutable_done()->set_share_epoch(1);
     message.mutable_done()->set_key_digest(
-        crypto::sha256(site.refresh(6).next_key()->encoded()).str());
+        crypto::sha256(site.refresh(6).deals().next_key()->encoded()).str());
     return std::optional(message);
   };
   site.renew();
@@ -221,7 +221,7 @@ TEST(ShareKeeper, WhoseDealWasLeftOutKeepsTheWayBackUntilAllAreDone) {
 
 wire::RefreshMessage note_of(const Site& site) {
   wire::RefreshMessage message;
-  message.set_note(site.refresh().note());
+  message.set_note(site.refresh().epochs().note());
   return message;
 }
 
@@ -260,7 +260,7 @@ TEST(ShareKeeper, CopiesFromMidRenewalCatchUpDespiteOldNotesAndRestarts) {
     site.restart(0);
   }
   EXPECT_TRUE(site.sign({0, 1, 3}));
-  EXPECT_EQ(site.refresh(0).renewed_epoch(), site.refresh(1).renewed_epoch());
+  EXPECT_EQ(site.refresh(0).epochs().renewed_epoch(), site.refresh(1).epochs().renewed_epoch());
   site.tamper = nullptr;
   site.renew();
   EXPECT_EQ(site.epoch(0), 4U);
@@ -287,7 +287,7 @@ TEST(ShareKeeper, FilesThatAreMerelyAheadOfTheLogCostNoDeals) {
   site.renew();
   site.forget(site.events());
   site.run();
-  EXPECT_TRUE(site.refresh().steps(0, false));
+  EXPECT_TRUE(site.refresh().epochs().steps_since(0));
 }
 
 TEST(ShareKeeper, AFileThatIsCutShortIsRefused) {

@@ -38,8 +38,8 @@ TEST(ShareRecovery, AnyServerWithAnOldFileSignsAgain) {
     site.run();
     EXPECT_TRUE(site.sign({asker, (asker + 1) % 4, (asker + 2) % 4})) << asker;
     EXPECT_EQ(site.stored(asker)->epoch(), 1U);
-    EXPECT_TRUE(site.refresh().cheats().empty());
-    EXPECT_TRUE(site.refresh().recovery().requests().at(asker).ended);
+    EXPECT_TRUE(site.refresh().deals().faulty_dealers().empty());
+    EXPECT_TRUE(site.refresh().epochs().recovery().requests().at(asker).ended);
   }
 }
 
@@ -56,9 +56,9 @@ TEST(ShareRecovery, SurvivesRestartsAtAnyStep) {
 TEST(ShareRecovery, TheKeyOfTheRequestOpensTheDealsOfRenewalsThatTheServerMisses) {
   Site site(4, 1);
   restore_old_file(site, 3);
-  const Bytes note = site.refresh().note();
+  const Bytes note = site.refresh().epochs().note();
   site.run();
-  EXPECT_EQ(site.refresh().note(), note);
+  EXPECT_EQ(site.refresh().epochs().note(), note);
   site.replay(3, site.stored(3));
   site.run();
   site.away = {3};
@@ -100,7 +100,7 @@ TEST(ShareRecovery, EndsDespiteAFaultyHelper) {
     site.tamper = [&](ServerIndex from, const wire::RefreshMessage& message) -> Sent {
       wire::RecoveryMessage step = step_in(message);
       if (from != 4 || !message.has_recovery()) return message;
-      const ShareRecovery::Request& request = site.refresh(4).recovery().requests().at(3);
+      const ShareRecovery::Request& request = site.refresh(4).epochs().recovery().requests().at(3);
       if (fault == "deal" && step.has_deal()) {
         const crypto::Deal blank = ShareRecovery::blank_deal(request, 4);
         step.set_deal(crypto::testing::lying_deal(site.key(), blank, 1).deal);
@@ -118,7 +118,8 @@ TEST(ShareRecovery, EndsDespiteAFaultyHelper) {
     restore_old_file(site, 3);
     site.run();
     EXPECT_TRUE(site.sign({0, 1, 2, 3, 5})) << fault;
-    const std::set<ServerIndex>& faulty = site.refresh().recovery().requests().at(3).faulty;
+    const std::set<ServerIndex>& faulty =
+        site.refresh().epochs().recovery().requests().at(3).faulty;
     EXPECT_EQ(faulty, fault == "part" ? std::set<ServerIndex>() : std::set<ServerIndex>{4})
         << fault;
   }
@@ -132,7 +133,7 @@ TEST(ShareRecovery, ThePartsGiveNoOtherShare) {
     return message.has_done() ? Sent() : Sent(message);
   };
   site.run();
-  const ShareRecovery::Request& request = site.refresh().recovery().requests().at(3);
+  const ShareRecovery::Request& request = site.refresh().epochs().recovery().requests().at(3);
   const auto& key = dynamic_cast<const crypto::BlsPublicKey&>(*site.refresh().key());
   const auto secrets = dynamic_cast<const crypto::BlsKeyShare&>(*site.stored(3)).secrets();
   for (ServerIndex server = 0; server < 4; ++server) {
@@ -150,13 +151,13 @@ TEST(ShareRecovery, NoPartIsMadeUntilACorrectServerMustHaveDealt) {
     return step_in(message).has_deal() && from != 0 ? Sent() : Sent(message);
   };
   site.run();
-  EXPECT_EQ(site.refresh().recovery().requests().at(3).recovery.deals.size(), 1U);
+  EXPECT_EQ(site.refresh().epochs().recovery().requests().at(3).recovery.deals.size(), 1U);
 }
 
 wire::RefreshMessage request_for(const Site& site, ServerIndex asker, char entropy) {
   wire::RecoveryMessage step;
   step.set_asker(asker);
-  step.set_basis(site.refresh().recovery().request_basis());
+  step.set_basis(site.refresh().epochs().recovery().request_basis());
   step.set_request(site.key().make_offer(site.stored(0), 1, Bytes(32, entropy)).offer.key);
   return wrapped(step);
 }
@@ -189,7 +190,8 @@ TEST(ShareRecovery, NoPartIsMadeFromOldDealsInAnotherOrderAfterARestore) {
       return message;
     }
     Bytes before;
-    for (const crypto::Deal& deal : site.refresh(from).recovery().requests().at(3).recovery.deals) {
+    for (const crypto::Deal& deal :
+         site.refresh(from).epochs().recovery().requests().at(3).recovery.deals) {
       EXPECT_TRUE(predecessors.try_emplace(deal.deal, before).first->second == before);
       before += deal.deal;
     }
@@ -256,7 +258,7 @@ TEST(ShareRecovery, AReplayedDoneOfTheRenewalDoesNotEndARequest) {
   restore_old_file(site, 3);
   site.run();
   EXPECT_TRUE(site.sign({1, 2, 3}));
-  EXPECT_FALSE(site.refresh().is_lagging(3));
+  EXPECT_FALSE(site.refresh().epochs().lagging().contains(3));
 }
 
 // Server 4 wrongs the absent server 6 and then server 5, whose complaint is ordered only after
@@ -320,11 +322,11 @@ Site waiting_for_parts() {
 
 TEST(ShareRecovery, ARestartedRequestTakesNoEarlierDeal) {
   Site site = waiting_for_parts();
-  const ShareRecovery::Request before = site.refresh().recovery().requests().at(3);
+  const ShareRecovery::Request before = site.refresh().epochs().recovery().requests().at(3);
   site.away = {1, 2, 3};
   site.say(2, request_for(site, 2, 'a'));
   site.run();
-  const ShareRecovery::Request& after = site.refresh().recovery().requests().at(3);
+  const ShareRecovery::Request& after = site.refresh().epochs().recovery().requests().at(3);
   EXPECT_NE(ShareRecovery::help_basis(after), ShareRecovery::help_basis(before));
   ASSERT_EQ(after.recovery.deals.size(), 1U);
   const crypto::Deal& old = before.recovery.deals.back();
@@ -339,13 +341,13 @@ TEST(ShareRecovery, ARestartedRequestTakesNoEarlierDeal) {
 // The helpers would not deal a second time for the same keys.
 TEST(ShareRecovery, ARequestThatKeepsItsSpareKeyRestartsNoOther) {
   Site site = waiting_for_parts();
-  const ShareRecovery::Request before = site.refresh().recovery().requests().at(3);
+  const ShareRecovery::Request before = site.refresh().epochs().recovery().requests().at(3);
   wire::RecoveryMessage step = step_in(request_for(site, 2, 'a'));
   step.set_request(before.recipients[2]);
   site.say(2, wrapped(step));
   site.run();
-  ASSERT_TRUE(site.refresh().recovery().requests().contains(2));
-  EXPECT_EQ(ShareRecovery::help_basis(site.refresh().recovery().requests().at(3)),
+  ASSERT_TRUE(site.refresh().epochs().recovery().requests().contains(2));
+  EXPECT_EQ(ShareRecovery::help_basis(site.refresh().epochs().recovery().requests().at(3)),
             ShareRecovery::help_basis(before));
 }
 
@@ -360,7 +362,7 @@ TEST(ShareRecovery, ARecoveredServerHelpsAfterTheSiteHasForgottenItsRequest) {
     site.run();
     site.forget(from_notes ? 0 : before_request);
     site.run();
-    EXPECT_FALSE(site.refresh().is_lagging(3)) << from_notes;
+    EXPECT_FALSE(site.refresh().epochs().lagging().contains(3)) << from_notes;
     site.replay(2, backups[0]);
     site.run();
     EXPECT_TRUE(site.sign({1, 2, 3})) << from_notes;

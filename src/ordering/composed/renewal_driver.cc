@@ -16,15 +16,15 @@ bool is_request(const wire::RefreshMessage& message) {
   return recovery.ParseFromString(message.recovery()) && recovery.has_request();
 }
 
-const char* name_of(site::KeyRefresh::Phase phase) {
+const char* name_of(site::KeyRenewal::Phase phase) {
   switch (phase) {
-    case site::KeyRefresh::Phase::kIdle:
+    case site::KeyRenewal::Phase::kIdle:
       return "idle";
-    case site::KeyRefresh::Phase::kOffering:
+    case site::KeyRenewal::Phase::kOffering:
       return "offering";
-    case site::KeyRefresh::Phase::kDealing:
+    case site::KeyRenewal::Phase::kDealing:
       return "dealing";
-    case site::KeyRefresh::Phase::kChecking:
+    case site::KeyRenewal::Phase::kChecking:
       return "checking";
   }
   return "";
@@ -49,7 +49,7 @@ void RenewalDriver::follow_machine() {
   site::KeeperActions actions;
   keeper_.set_rules(machine_.refresh_rules());
   keeper_.follow(machine_.key_refresh(), actions);
-  for (const auto& [epoch, dealer] : machine_.key_refresh().cheats()) {
+  for (const auto& [epoch, dealer] : machine_.key_refresh().deals().faulty_dealers()) {
     evidence_.keep(dealer, wire::OFFENCE_WRONG_DEAL, {});
   }
   perform(std::move(actions));
@@ -119,13 +119,14 @@ void RenewalDriver::perform(site::KeeperActions actions) {
 }
 
 void RenewalDriver::add_status(wire::StatusReply& reply) const {
-  const site::KeyRefresh& refresh = machine_.key_refresh();
+  const site::KeyRenewal& refresh = machine_.key_refresh();
   reply.set_site_key_scheme(refresh.key()->scheme());
   reply.set_share_epoch(refresh.key()->epoch());
   reply.set_own_share_epoch(keeper_.epoch());
   reply.set_share_dealing(crypto::dealing_of(*refresh.key()));
-  reply.set_renewed_epoch(refresh.renewed_epoch());
-  reply.set_own_renewed_epoch(keeper_.signs() ? refresh.renewed_epoch(box_.self().server) : 0);
+  reply.set_renewed_epoch(refresh.epochs().renewed_epoch());
+  reply.set_own_renewed_epoch(keeper_.signs() ? refresh.epochs().renewed_epoch(box_.self().server)
+                                              : 0);
   reply.set_refresh_phase(refresh.paused() ? "paused" : name_of(refresh.phase()));
 }
 

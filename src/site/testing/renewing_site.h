@@ -11,7 +11,7 @@
 
 namespace steward::site::renewing {
 
-using Phase = KeyRefresh::Phase;
+using Phase = KeyRenewal::Phase;
 
 // One site. Messages of servers are ordered as they come; each server executes the log when told.
 class Site {
@@ -26,10 +26,10 @@ class Site {
   }
 
   void order(std::uint64_t epoch) {
-    log_.emplace_back([epoch](KeyRefresh& refresh) { return refresh.on_order(epoch); });
+    log_.emplace_back([epoch](KeyRenewal& refresh) { return refresh.on_order(epoch); });
   }
   void set_rules(std::uint32_t rules) {
-    log_.emplace_back([rules](KeyRefresh& refresh) -> Refusal {
+    log_.emplace_back([rules](KeyRenewal& refresh) -> Refusal {
       refresh.set_rules(Rules(rules));
       return nullptr;
     });
@@ -39,14 +39,14 @@ class Site {
     settle();
   }
   void renew_on_schedule() {
-    log_.emplace_back([](KeyRefresh& refresh) { return refresh.on_interval(); });
+    log_.emplace_back([](KeyRenewal& refresh) { return refresh.on_interval(); });
     settle();
   }
   void phase_timer() {
-    log_.emplace_back([](KeyRefresh& refresh) { return refresh.on_phase_timer(); });
+    log_.emplace_back([](KeyRenewal& refresh) { return refresh.on_phase_timer(); });
   }
   void say(ServerIndex from, wire::RefreshMessage message) {
-    log_.emplace_back([from, message = std::move(message)](KeyRefresh& refresh) {
+    log_.emplace_back([from, message = std::move(message)](KeyRenewal& refresh) {
       return refresh.on_message(from, message);
     });
   }
@@ -89,7 +89,7 @@ class Site {
   }
 
   const crypto::BlsPublicKey& key() const { return *deal_.key; }
-  const KeyRefresh& refresh(ServerIndex self = 0) const { return servers_[self]->refresh; }
+  const KeyRenewal& refresh(ServerIndex self = 0) const { return servers_[self]->refresh; }
   crypto::ShareEpoch epoch(ServerIndex self) const { return servers_[self]->keeper.epoch(); }
 
   // From its share file and its state, saved and loaded.
@@ -158,7 +158,13 @@ class Site {
 
  private:
   struct Server {
-    KeyRefresh refresh;
+    Server(const Site& site, ServerIndex self, crypto::SiteKeySharePtr share,
+           crypto::SecretBytes stored)
+        : refresh(site.deal_.key, site.quorums_, site.domain_, 0, Rules::newest()),
+          keeper(self, std::move(share), Rules::newest()),
+          file(std::move(stored)) {}
+
+    KeyRenewal refresh;
     ShareKeeper keeper;
     crypto::SecretBytes file;
     SigningKeysPtr keys;
@@ -168,9 +174,7 @@ class Site {
 
   std::unique_ptr<Server> fresh_server(ServerIndex self, crypto::SiteKeySharePtr share,
                                        crypto::SecretBytes file) {
-    return std::make_unique<Server>(
-        Server{KeyRefresh(deal_.key, quorums_, domain_, 0, Rules::newest()),
-               ShareKeeper(self, std::move(share), Rules::newest()), std::move(file), nullptr});
+    return std::make_unique<Server>(*this, self, std::move(share), std::move(file));
   }
 
   void apply(ServerIndex self, KeeperActions actions) {
@@ -195,7 +199,7 @@ class Site {
   const wire::Domain domain_{"cluster", 0};
   const crypto::BlsKeyDeal deal_;
   std::vector<std::unique_ptr<Server>> servers_;
-  std::vector<std::function<Refusal(KeyRefresh&)>> log_;
+  std::vector<std::function<Refusal(KeyRenewal&)>> log_;
   std::uint64_t jobs_ = 0;
   std::size_t executions_ = 0;
 };
@@ -204,7 +208,7 @@ class Site {
 inline auto cheat(const Site& site, ServerIndex dealer, ServerIndex holder) {
   return [=, &site](ServerIndex from, wire::RefreshMessage message) {
     if (from == dealer && message.has_deal()) {
-      const crypto::Deal blank = site.refresh(dealer).blank_deal(dealer);
+      const crypto::Deal blank = site.refresh(dealer).deals().blank_deal(dealer);
       message.mutable_deal()->set_deal(crypto::testing::lying_deal(site.key(), blank, holder).deal);
     }
     return std::optional(std::move(message));

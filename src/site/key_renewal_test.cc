@@ -1,5 +1,5 @@
 // Servers that see the same log, some of them lying, late or away.
-#include "site/key_refresh.h"
+#include "site/key_renewal.h"
 
 #include "crypto/site_scheme.h"
 #include "site/testing/renewing_site.h"
@@ -22,7 +22,7 @@ TEST(KeyRefresh, AllSharesAreRenewedAndTheKeyStays) {
     EXPECT_TRUE(site.sign({3, 1, 0}));
   }
   EXPECT_EQ(site.refresh().completed(), 3u);
-  EXPECT_TRUE(site.refresh().cheats().empty());
+  EXPECT_TRUE(site.refresh().deals().faulty_dealers().empty());
 }
 
 TEST(KeyRefresh, OldSharesAreOfNoUse) {
@@ -111,7 +111,7 @@ TEST(KeyRefresh, WhoCheatsItselfBurnsNoEpochs) {
   site.tamper = [&](ServerIndex from, wire::RefreshMessage message) {
     if (from != 3 || !message.has_complaint()) return cheat(site, 3, 3)(from, std::move(message));
     complaint = message;
-    const crypto::SitePublicKeyPtr& next = site.refresh(3).next_key();
+    const crypto::SitePublicKeyPtr& next = site.refresh(3).deals().next_key();
     if (!next) return std::optional<wire::RefreshMessage>();
     message.mutable_done()->set_share_epoch(next->epoch());
     message.mutable_done()->set_key_digest(crypto::sha256(next->encoded()).str());
@@ -187,7 +187,7 @@ TEST(KeyRefresh, ADealThatCheatsOneServerDoesNotCountAndItsDealerIsNamed) {
   site.run();
   EXPECT_EQ(site.refresh().key()->epoch(), 1u);
   using Cheat = std::pair<crypto::ShareEpoch, ServerIndex>;
-  EXPECT_EQ(site.refresh().cheats(), (std::vector<Cheat>{{1, 1}}));
+  EXPECT_EQ(site.refresh().deals().faulty_dealers(), (std::vector<Cheat>{{1, 1}}));
   EXPECT_TRUE(site.sign({0, 2, 3}));
   EXPECT_TRUE(site.sign({1, 2, 3}));
 }
@@ -207,7 +207,7 @@ TEST(KeyRefresh, AFalseComplaintHarmsNobody) {
   site.order(0);
   site.settle();
   EXPECT_EQ(site.refresh().key()->epoch(), 1u);
-  EXPECT_TRUE(site.refresh().cheats().empty());
+  EXPECT_TRUE(site.refresh().deals().faulty_dealers().empty());
   EXPECT_TRUE(site.sign({0, 1, 2}));
 }
 
@@ -239,10 +239,10 @@ TEST(KeyRefresh, ALateComplaintTakesTheDealBackOut) {
   site.run();
   EXPECT_EQ(site.refresh().key()->epoch(), 2u);
   for (const ServerIndex self : {0U, 2U, 3U}) EXPECT_EQ(site.stored(self)->epoch(), 2u) << self;
-  EXPECT_EQ(site.refresh().renewed_epoch(), 1U);
+  EXPECT_EQ(site.refresh().epochs().renewed_epoch(), 1U);
   EXPECT_TRUE(site.sign({0, 2, 3}));
   using Cheat = std::pair<crypto::ShareEpoch, ServerIndex>;
-  EXPECT_EQ(site.refresh().cheats(), (std::vector<Cheat>{{1, 1}}));
+  EXPECT_EQ(site.refresh().deals().faulty_dealers(), (std::vector<Cheat>{{1, 1}}));
 }
 
 TEST(KeyRefresh, RestartsAtAnyMomentLoseNothing) {
@@ -269,14 +269,14 @@ TEST(KeyRefresh, SixteenServersWithFiveLiars) {
   site.order(0);
   site.settle();
   EXPECT_EQ(site.refresh().key()->epoch(), 1u);
-  EXPECT_EQ(site.refresh().cheats().size(), 3u);
+  EXPECT_EQ(site.refresh().deals().faulty_dealers().size(), 3u);
   EXPECT_TRUE(site.sign({0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10}));
 }
 
 TEST(KeyRefresh, AKeyThatCannotBeRenewedSaysSo) {
   const crypto::SiteKeySpec spec{"ed25519-multi", 4, 3, 0};
   const auto deal = crypto::deal_site_key(spec).value();
-  KeyRefresh refresh(deal.key, {4, 1, true}, {"cluster", 0}, 0, Rules::newest());
+  KeyRenewal refresh(deal.key, {4, 1, true}, {"cluster", 0}, 0, Rules::newest());
   EXPECT_FALSE(refresh.possible());
   EXPECT_NE(refresh.on_order(0), nullptr);
   PageChanges changes;
