@@ -71,7 +71,7 @@ void load_machine(fuzz::Input& in, bool lying_sites) {
   site::LogicalMachine again(config(lying_sites), domain, 1, key, application);
   STEWARD_CHECK(again.load(pages));
   STEWARD_CHECK(again.executed() == machine.executed());
-  STEWARD_CHECK(again.wide_core().save() == machine.wide_core().save());
+  STEWARD_CHECK(again.wide_agreement().core().save() == machine.wide_agreement().core().save());
 }
 
 void load_clients(fuzz::Input& in) {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "sim/steward_words.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "wire/agreement.pb.h"
 #include "wire/site.pb.h"
 
@@ -74,7 +74,8 @@ bool leads_to(Deed deed, const SiteConfig& site, const Bytes& frame) {
 
 bool installs_state(const Bytes& item) {
   wire::LmEvent event;
-  return event.ParseFromString(item) && event.timeout().timer() == site::kStateTimer;
+  return event.ParseFromString(item) &&
+         event.timeout().timer() == site::timer_of(site::SiteVote::kStateHeld);
 }
 
 std::vector<ServerId> servers_of(const ClusterConfig& config, std::optional<SiteId> only) {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sim/attacks.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "wire/limits.h"
 #include "wire/receipt.h"
 #include "wire/trusted.pb.h"
@@ -148,7 +148,7 @@ class SpeakAsNode final : public Strategy {
     const std::uint64_t choice = scene.random.below(4);
     if (choice == 0) {
       wire::TimerExpired vote;
-      vote.set_timer(site::kDigestTimer);
+      vote.set_timer(site::timer_of(site::SiteVote::kDigest));
       vote.set_generation(executed);
       vote.set_digest(wrong_digest());
       return parcel_of(to, wire::KIND_TIMER_EXPIRED, vote, true);

@@ -1,41 +1,40 @@
-// A site as one machine (SPEC 2, SRDS'07 section 4): it executes the events its servers have
-// ordered among themselves, and so goes through the same states on every correct one of them. The
-// wide-area protocol runs inside, unaware that it is replicated; its messages leave as outputs
-// that the site signs as one.
+// A LogicalMachine makes a site act as one participant (docs/protocols/sites.md). It executes the
+// events that the site's servers have ordered, and so passes through the same states on every
+// correct server. It passes each event to the part that it concerns. The outputs of one batch of
+// events form one signing batch, which is a Merkle tree whose root the site signs once.
 //
-// State (all of it replicated, all of it in snapshots): the wide core, the links to the other
-// sites, armed timers, updates that are not executed yet (pending_updates.h), the acknowledgement
-// vector, the renewal of the site's key shares, which state of other sites is to be taken,
-// whether the site has forgotten what it promised (site_memory.h).
-// Events: ClientUpdate, SiteData (messages and acknowledgements of another site), LmTimeout,
-// messages and orders of a renewal (key_refresh.h).
-// Events that do not fit the state (an old link sequence, a timer not armed any more) are
-// no-ops, the same ones everywhere. Event certificates were checked before the event was ordered.
-// Durable: nothing of its own; the local protocol's log is its log. An output is a function of
-// committed events, so it leaves only after a quorum of the site holds them durably.
-// Outputs of one executed local batch form one signing batch: a Merkle tree whose root is signed
-// once (SPEC 2.3), always ending with the acknowledgement vector when that has changed.
+// An event is a client's update, data of another site, a timeout, a vote of the site (site_vote.h),
+// or a message or command of a key renewal. Its certificates were checked before it was ordered. An
+// event that does not fit the state, such as an old link sequence, is ignored by all servers.
 //
-// Not thread-safe.
+// The state of the parts is replicated, and is in snapshots. The machine writes nothing itself,
+// because the local protocol's log is its log. An output is a function of committed events, so it
+// leaves only after a quorum of the site holds them durably.
+//
+// The class is not thread-safe.
 #pragma once
 
-#include <deque>
+#include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
-#include <set>
-#include <string>
 #include <vector>
 
 #include "agreement/core.h"
+#include "common/metrics.h"
 #include "site/application.h"
 #include "site/blink/link.h"
 #include "site/counters.h"
-#include "site/jobs.h"
 #include "site/key_renewal.h"
+#include "site/machine_outputs.h"
+#include "site/machine_timers.h"
 #include "site/pending_updates.h"
 #include "site/renewal_slot.h"
+#include "site/site_incarnation.h"
+#include "site/site_links.h"
 #include "site/site_memory.h"
+#include "site/site_vote.h"
+#include "site/wanted_state.h"
+#include "site/wide_agreement.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
 #include "wire/signing.h"
@@ -43,204 +42,84 @@
 
 namespace steward::site {
 
-using LmTimerId = std::uint64_t;
-
-struct LmTimerArm {
-  LmTimerId timer = 0;
-  std::uint64_t generation = 0;
-  std::optional<Duration> after;  // nullopt: disarmed
-};
-
-// What executing one local batch asks of the server.
-struct LmOutputs {
-  struct Signing {
-    BatchNumber batch = 0;
-    std::uint32_t leaf_count = 0;
-    crypto::Digest root;
-  };
-  std::optional<Signing> signing;
-  std::vector<LmTimerArm> timers;
-  std::set<SiteId> changed_links;   // something new to send, acknowledged or re-routed
-  std::vector<UpdateKey> updates;   // client updates among the events
-  std::vector<UpdateKey> repeated;  // the same, where the site knew or had executed them before
-  std::vector<std::pair<LmTimerId, std::uint64_t>> timeouts;  // timeouts among the events
-  std::set<SiteId> heard_from;                          // sites whose data was among the events
-  std::vector<std::pair<SiteId, std::uint64_t>> taken;  // messages of theirs, by link sequence
-  std::vector<RenewalSlot> filled;                      // by events of a key renewal
-  bool renews = false;         // a message or an order of a key renewal was among the events
-  std::set<SiteId> not_taken;  // their messages came while the site did not listen
-  std::set<std::pair<ServerIndex, std::uint64_t>> started;  // servers, with their nonces
-  std::vector<std::pair<Bytes, std::uint64_t>> renewals;    // orders taken: whose, of which epoch
-  bool installed = false;                                   // a state of other sites
-};
-
 class LogicalMachine {
  public:
-  // `application` outlives the machine. `key`: the site's own, as its servers were started with.
+  // `config` and `application` outlive the machine. `key` is the site's key as its servers were
+  // started with it.
   LogicalMachine(const ClusterConfig& config, wire::Domain domain, SiteId self,
                  crypto::SitePublicKeyPtr key, Application& application);
+  // The parts refer to each other, so a machine can be neither copied nor moved.
+  LogicalMachine(const LogicalMachine&) = delete;
 
   // Executes the next local batch.
   void execute(Sequence local, const wire::Batch& batch, LmOutputs& out);
-
   Sequence executed() const { return executed_; }
-  const std::map<SiteId, blink::Link>& links() const { return links_; }
-  const std::optional<blink::OutMessage>& latest_ack() const { return latest_ack_; }
-  agreement::Progress wide() const { return wide_->progress(); }
-  const agreement::Core& wide_core() const { return *wide_; }
-  const KeyRenewal& key_refresh() const { return refresh_; }
-  Rules refresh_rules() const;  // by which that takes the next batch
-  // The slot that this event of a renewal would fill now, or nullopt if it would have no effect.
-  std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const {
-    return slot_filled_by(encoded_event, refresh_, refresh_rules(), memory_.asks());
-  }
-  const SiteMemory& memory() const { return memory_; }
-  // Does it take the messages of this site now?
-  bool listens_to(SiteId site) const { return !memory_.asks() && !memory_.closed(site); }
+
+  const WideAgreement& wide_agreement() const { return wide_; }
+  agreement::Progress wide() const { return wide_.progress(); }
   SiteId leader_site() const { return static_cast<SiteId>(wide().leader); }
-  bool armed(LmTimerId timer, std::uint64_t generation) const;
-  // Can there be such a timer, armed or not?
-  bool has_timer(LmTimerId timer) const;
-  // Is this time-out one of a link between sites whose servers only crash, without the forwarder's
-  // own word that it saw it? It then takes a quorum of the site, and replaces the forwarder;
-  // with that word the peer is replaced (blink/virtual_links.h).
-  bool lacks_forwarder(const wire::LmTimeout& timeout) const;
-
-  // The state that this site is to take from others, who have forgotten the batches that it lacks
-  // (logical_machine_state.cc).
-  struct WantedState {
-    wire::StableCheckpoint certificate;
-    SiteId from = 0;
-  };
-  const std::optional<WantedState>& wanted_state() const { return wanted_state_; }
-  // Does this batch of events bring it in? Only who holds it may execute that.
-  bool installs(const wire::Batch& batch) const;
-  bool knows(const UpdateKey& key) const { return pending_.knows(key); }
-  const PendingUpdates& pending_updates() const { return pending_; }
+  const PendingUpdates& pending_updates() const { return wide_.pending(); }
+  const SiteLinks& site_links() const { return links_; }
+  const std::map<SiteId, blink::Link>& links() const { return links_.all(); }
+  const std::optional<blink::OutMessage>& latest_ack() const { return links_.latest_ack(); }
+  const SiteMemory& memory() const { return memory_; }
+  const std::optional<WantedState::Target>& wanted_state() const { return wanted_.target(); }
+  const KeyRenewal& key_refresh() const { return renewal_; }
   const metrics::Counters& rejections() const { return rejections_; }
-  void check_invariants() const;
 
-  // Can the wide core use all of this now? Not what is for a view that is not installed here yet,
-  // or beyond the window: it would be lost.
-  enum class Readiness { kReady, kOtherView, kBeyondWindow, kNotListening };
-  Readiness readiness(const wire::SiteData& data) const;
-  // Does it show what is to be committed next, or a view that others have installed?
-  bool shows_next(const wire::SiteData& data) const;
+  // Returns the cluster version under which the key renewal takes the next batch.
+  Rules refresh_rules() const;
+  // Returns the slot that this event of a renewal would fill now, or nullopt if it has no effect.
+  std::optional<RenewalSlot> renewal_slot(const Bytes& encoded_event) const {
+    return slot_filled_by(encoded_event, renewal_, refresh_rules(), memory_.asks());
+  }
 
-  // Timers as they are armed; for a server that starts or has restored a snapshot.
-  std::vector<LmTimerArm> armed_timers() const;
+  // Returns whether this machine has such a timer or vote at all.
+  bool has_timer(LmTimerId timer) const;
+  // Returns whether the timer is armed, or the vote is open, with this generation.
+  bool armed(LmTimerId timer, std::uint64_t generation) const;
+  // A server needs these when it starts, or has restored a snapshot.
+  std::vector<LmTimerArm> armed_timers() const { return timers_.all(); }
+  // Returns whether the batch installs the wanted state. Only a server that holds that state may
+  // execute such a batch.
+  bool installs(const wire::Batch& batch) const;
 
-  // Signing batches that unacknowledged outputs belong to (the latest acknowledgement included),
-  // and the lowest that messages need.
+  // Returns the signing batches of all unacknowledged messages and of the latest acknowledgement.
   std::map<BatchNumber, LmOutputs::Signing> unacknowledged_batches() const;
+  // Returns the lowest signing batch that a message needs.
   BatchNumber first_needed_batch() const;
 
-  // Snapshot pages, keys below 2^25.
+  // The keys of a snapshot's pages are below 2^25.
   void collect(PageChanges& changes);
   bool load(const std::map<PageKey, Bytes>& pages);
+  void check_invariants() const;
 
  private:
-  struct Output {
-    std::uint32_t destination = 0;
-    wire::LeafType type = wire::LEAF_MESSAGE;
-    std::uint64_t link_sequence = 0;
-    Bytes body;
-    wire::BatchPtr attachment;
-  };
-  struct ArmedTimer {
-    std::uint64_t generation = 0;
-    Duration after{0};
-  };
-
-  void on_client_update(const Bytes& signed_update, LmOutputs& out);
   void on_site_data(const wire::SiteData& data, LmOutputs& out);
-  void on_message(SiteId from, const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
+  void on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
   void on_acknowledgement(SiteId from, const wire::Leaf& leaf, LmOutputs& out);
   void on_timeout(const wire::LmTimeout& timeout, LmOutputs& out);
-  void replace_virtual_link(SiteId site, bool forwarder, LmOutputs& out);
-  void on_refresh(const Bytes& signed_header, LmOutputs& out);
-  void on_refresh_order(const Bytes& encoded, LmOutputs& out);
-  void follow_refresh(Refusal rejected, LmOutputs& out);
-
-  // --- the wide protocol (logical_machine_wide.cc)
-  void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
-  bool is_held() const { return memory_.asks() || lacks_state_; }
-  bool may_propose() const { return !is_held() && wide_->can_propose(); }
-  void propose_pending(LmOutputs& out);
-  void propose_up_to_checkpoint(LmOutputs& out);
-  bool under_way(SiteId to, const Bytes& body, std::size_t bytes) const;
-  void settle_work(LmOutputs& out);
-  void on_pending_timer(LmOutputs& out);
-  static bool follow_evidence(agreement::Message& message);
-  bool keep_word(SiteId from, agreement::Message& message) const;
-  bool has_reached(Sequence checkpoint) const;
-  void want_state(const agreement::FetchSnapshot& fetch, LmOutputs& out);
-  void want_initial_state(LmOutputs& out);
-  void hear_without_state(const agreement::Message& message, LmOutputs& out);
-  void ask_all_sites(LmOutputs& out);
-  void forget_state(LmOutputs& out);
-  void on_state_timer(LmTimerId timer, LmOutputs& out);
-  bool has_executors() const { return config_.sites[self_].has_executors(); }
-  bool awaits_digest(Sequence checkpoint) const;
-  void confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out);
-  void on_digest(const wire::LmTimeout& vote, LmOutputs& out);
-  void step_wide(agreement::Event event, LmOutputs& out);
-  bool make_transferable(wire::AgreementMessage& body) const;
-  bool answerable(SiteId site) const;
-  void send_wide(agreement::Send send, std::deque<agreement::Event>& loopback);
-  void take_back(const agreement::Released& released);
-  void commit_wide(const agreement::Commit& commit, std::deque<agreement::Event>& loopback);
-
-  // --- has the site forgotten? (logical_machine_memory.cc)
-  void on_start(const wire::LmTimeout& start, LmOutputs& out);
-  void compare_memory(SiteId from, const wire::LinkAck& ack, LmOutputs& out);
-  void lose_memory(LmOutputs& out);
-  void link_lost(SiteId site, LmOutputs& out);
-  void on_life(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
-  void on_memory_timer(LmTimerId timer, LmOutputs& out);
-  void settle_memory(LmOutputs& out);
-
-  void monitor_link(SiteId site, blink::Link& link, LmOutputs& out);
-  void prune_link(SiteId site, blink::Link& link);
-  void resume_link(SiteId site, LmOutputs& out);
-  void finish_batch(Sequence local, LmOutputs& out);
-  void add_acknowledgement();
+  void on_vote(SiteVote vote, const wire::LmTimeout& timeout, LmOutputs& out);
+  void on_renewal_message(const Bytes& signed_header, LmOutputs& out);
+  void on_renewal_command(const Bytes& encoded, LmOutputs& out);
+  void follow_renewal(Refusal refusal, LmOutputs& out);
   void sign_outputs(Sequence local, LmOutputs& out);
-
-  void arm(LmTimerId timer, Duration after, LmOutputs& out);
-  void disarm(LmTimerId timer, LmOutputs& out);
-  void keep_armed(LmTimerId timer, bool wanted, Duration after, LmOutputs& out);
-  void reject(const metrics::Counter& reason) { rejections_.increment(reason); }
 
   const ClusterConfig& config_;
   const wire::Domain domain_;
   const SiteId self_;
   Application& application_;
-
-  std::unique_ptr<agreement::Core> wide_;
-  KeyRenewal refresh_;
-  SiteMemory memory_;
-  std::map<SiteId, blink::Link> links_;
-  std::map<LmTimerId, ArmedTimer> timers_;
-  std::uint64_t next_generation_ = 1;
-  PendingUpdates pending_;
-  bool work_expected_ = false;  // as the wide core was told
-  View followed_view_ = 0;      // the last that was installed when a batch ended
-  std::optional<WantedState> wanted_state_;
-  bool lacks_state_ = false;  // The wide core hears nothing until a state is installed.
-  Sequence confirmed_ = 0;    // the last checkpoint whose digest came from executors
-  std::map<SiteId, View> view_changes_seen_;  // for readiness alone: not part of the state
-  std::uint64_t ack_number_ = 0;
-  bool ack_changed_ = false;
-  std::optional<blink::OutMessage> latest_ack_;
   Sequence executed_ = 0;
-  PageKey wide_pages_ = 0;  // end of the wide core's pages in the last snapshot
-
-  std::vector<Output> outputs_;              // of the batch being executed
-  std::map<SiteId, std::uint32_t> answers_;  // messages to one site alone, in that batch
-  std::set<SiteId> to_renumber_;             // links, at the end of that batch
-  bool ack_due_ = false;                     // its timer ran out in the batch being executed
   metrics::Counters rejections_;
+
+  // Each part is given only parts that are declared before it.
+  MachineTimers timers_;
+  SiteMemory memory_;
+  SiteLinks links_;
+  WantedState wanted_;
+  WideAgreement wide_;
+  SiteIncarnation incarnation_;
+  KeyRenewal renewal_;
 };
 
 }  // namespace steward::site

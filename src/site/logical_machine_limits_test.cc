@@ -78,7 +78,7 @@ TEST(LogicalMachineLimits, AFloodOfStatusesHasNoAnswersMadeInVain) {
 TEST(LogicalMachineLimits, AByzantineSiteCannotHaveLateUpdatesRepeatedToOthers) {
   testing::Sites sites(4, WideProtocol::kPbft);
   for (SiteId site = 0; site < 4; ++site) {
-    sites.execute(site, {testing::event_of_timeout(kStartTimer, 1)});
+    sites.execute(site, {testing::event_of_timeout(timer_of(SiteVote::kStart), 1)});
   }
   sites.deliver();
   sites.execute(1, {testing::event_of_update(sites.update(1))});

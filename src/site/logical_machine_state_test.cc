@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "site/testing/copied_sites.h"
 
 namespace steward::site {
@@ -37,7 +38,7 @@ class StateOfOthers : public ::testing::Test {
     leaf.set_body(body.SerializeAsString());
     execute(testing::event(data));
   }
-  // These servers say that it is here, or (kStateGoneTimer) nowhere.
+  // These servers say that it is here, or (kStateGone) nowhere.
   Bytes said(LmTimerId timer, const std::set<ServerIndex>& servers) const {
     for (const LmTimerArm& arm : machine_.armed_timers()) {
       if (arm.timer == timer) return testing::event_of_timeout(timer, arm.generation, servers);
@@ -59,10 +60,10 @@ class StateOfOthers : public ::testing::Test {
 
 TEST_F(StateOfOthers, ComesInOnceAQuorumHoldsIt) {
   ASSERT_EQ(wanted(), kCheckpoint);
-  const Bytes too_few = said(kStateTimer, {0, 3});
+  const Bytes too_few = said(timer_of(SiteVote::kStateHeld), {0, 3});
   EXPECT_FALSE(machine_.installs(*wire::make_batch({too_few})));
   EXPECT_FALSE(execute(too_few).installed);
-  const Bytes enough = said(kStateTimer, {0, 1, 3});
+  const Bytes enough = said(timer_of(SiteVote::kStateHeld), {0, 1, 3});
   EXPECT_TRUE(machine_.installs(*wire::make_batch({enough})));
   own_.hold(other_);
   EXPECT_TRUE(execute(enough).installed);
@@ -75,9 +76,9 @@ TEST_F(StateOfOthers, ComesInOnceAQuorumHoldsIt) {
 TEST_F(StateOfOthers, ANewerOneIsTakenWhereNobodyGivesIt) {
   show(kCheckpoint + 128);
   EXPECT_EQ(wanted(), kCheckpoint);  // one at a time
-  execute(said(kStateGoneTimer, {1, 2}));
+  execute(said(timer_of(SiteVote::kStateGone), {1, 2}));
   EXPECT_EQ(wanted(), kCheckpoint);
-  execute(said(kStateGoneTimer, {1, 2, 3}));
+  execute(said(timer_of(SiteVote::kStateGone), {1, 2, 3}));
   EXPECT_EQ(wanted(), 0U);
   EXPECT_EQ(machine_.wide().committed, 0U);
   show(kCheckpoint + 256);

@@ -387,9 +387,9 @@ TEST(LogicalMachine, UpdatesElsewhereOrKnownAlreadyAreNotProposed) {
   EXPECT_TRUE(sites.execute(0, {item, item}).signing);
   EXPECT_FALSE(sites.execute(0, {item}).signing);
   EXPECT_EQ(rejected(sites.machine(0), "update: already known"), 2U);
-  EXPECT_TRUE(sites.machine(0).knows(*update_key(sites.update(1))));
+  EXPECT_TRUE(sites.machine(0).pending_updates().knows(*update_key(sites.update(1))));
   sites.settle();
-  EXPECT_FALSE(sites.machine(0).knows(*update_key(sites.update(1))));
+  EXPECT_FALSE(sites.machine(0).pending_updates().knows(*update_key(sites.update(1))));
 }
 
 TEST(LogicalMachine, RefusesPagesThatMakeNoSense) {

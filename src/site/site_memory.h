@@ -11,7 +11,7 @@
 // intervals beyond that, its new memory begins (`since`); once they have that on record, and it has
 // installed their views, it votes.
 //
-// Part of a logical machine's replicated state; logical_machine_memory.cc does what is decided
+// Part of a logical machine's replicated state; site_incarnation.cc does what is decided
 // here. What other sites say may be lies. Not thread-safe.
 #pragma once
 

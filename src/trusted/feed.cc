@@ -30,7 +30,7 @@ Feed::Feed(const ordering::EpochConfig& epoch, const site::LogicalMachine& machi
 // An executor stores two checkpoints, and one of them must be the confirmed one.
 Sequence Feed::deliverable() const {
   const Sequence interval = epoch_.cluster.ordering.wide_checkpoint_interval;
-  const Sequence confirmed = machine_.wide_core().newest_checkpoint().sequence();
+  const Sequence confirmed = machine_.wide_agreement().core().newest_checkpoint().sequence();
   return std::min(machine_.wide().committed, confirmed + 2 * interval - 1);
 }
 
@@ -39,7 +39,7 @@ step::Outgoing Feed::signed_delivery(Sequence sequence, wire::BatchPtr batch) co
   delivery.set_sequence(sequence);
   delivery.set_ended_at(change_.ended_at());
   if (batch) delivery.set_digest(batch->digest.str());
-  const wire::StableCheckpoint confirmed = machine_.wide_core().newest_checkpoint();
+  const wire::StableCheckpoint confirmed = machine_.wide_agreement().core().newest_checkpoint();
   if (confirmed.sequence() > 0) *delivery.mutable_confirmed() = state_at(confirmed);
   step::Outgoing message;
   message.sign = true;
@@ -50,13 +50,13 @@ step::Outgoing Feed::signed_delivery(Sequence sequence, wire::BatchPtr batch) co
 }
 
 std::optional<step::Outgoing> Feed::batch_message(Sequence sequence) const {
-  wire::BatchPtr batch = machine_.wide_core().committed_batch(sequence);
+  wire::BatchPtr batch = machine_.wide_agreement().core().committed_batch(sequence);
   if (!batch) return std::nullopt;
   return signed_delivery(sequence, std::move(batch));
 }
 
 std::optional<step::Outgoing> Feed::state_message() const {
-  if (machine_.wide_core().newest_checkpoint().sequence() == 0) return std::nullopt;
+  if (machine_.wide_agreement().core().newest_checkpoint().sequence() == 0) return std::nullopt;
   return signed_delivery(0, nullptr);
 }
 
@@ -72,7 +72,7 @@ void Feed::deliver() {
     std::optional<step::Outgoing> message = batch_message(++delivered_);
     if (!message) {  // The node has installed a snapshot.
       message = state_message();
-      const Sequence confirmed = machine_.wide_core().newest_checkpoint().sequence();
+      const Sequence confirmed = machine_.wide_agreement().core().newest_checkpoint().sequence();
       STEWARD_CHECK(message && confirmed >= delivered_);
       delivered_ = confirmed;
     }

@@ -1,6 +1,6 @@
 #include "trusted/feed.h"
 
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "trusted/order_table.h"
 #include "trusted/testing/node_part_test.h"
 #include "wire/receipt.h"
@@ -29,7 +29,7 @@ class FeedTest : public NodePartTest {
     wire::SignedHeader proof;
     proof.set_body(vote.SerializeAsString());
     wire::LmEvent event;
-    event.mutable_timeout()->set_timer(site::kDigestTimer);
+    event.mutable_timeout()->set_timer(site::timer_of(site::SiteVote::kDigest));
     event.mutable_timeout()->set_generation(checkpoint);
     event.mutable_timeout()->add_proofs(proof.SerializeAsString());
     execute(event.SerializeAsString());
@@ -97,11 +97,11 @@ TEST_F(FeedTest, TheBatchOfACheckpointWaitsUntilTheOneBeforeIsConfirmed) {
 
 TEST_F(FeedTest, OnlyACheckpointThatIsOrderedAndNewCanBeConfirmed) {
   order_up_to(kInterval + 1);
-  EXPECT_FALSE(machine_.armed(site::kDigestTimer, kInterval + 1));
-  EXPECT_FALSE(machine_.armed(site::kDigestTimer, 2 * kInterval));
-  EXPECT_TRUE(machine_.armed(site::kDigestTimer, kInterval));
+  EXPECT_FALSE(machine_.armed(site::timer_of(site::SiteVote::kDigest), kInterval + 1));
+  EXPECT_FALSE(machine_.armed(site::timer_of(site::SiteVote::kDigest), 2 * kInterval));
+  EXPECT_TRUE(machine_.armed(site::timer_of(site::SiteVote::kDigest), kInterval));
   confirm(kInterval);
-  EXPECT_FALSE(machine_.armed(site::kDigestTimer, kInterval));
+  EXPECT_FALSE(machine_.armed(site::timer_of(site::SiteVote::kDigest), kInterval));
 }
 
 TEST_F(FeedTest, AfterARestartItSendsOldBatchesOnlyOnRequest) {

@@ -8,7 +8,7 @@
 #include "ordering/updates.h"
 #include "replica/epoch/epoch_exchange.h"
 #include "replica/epoch/outsider.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "step/timer_owners.h"
 #include "trusted/counters.h"
 #include "trusted/feed.h"
@@ -330,11 +330,12 @@ void Node::confirm_checkpoint() {
       compared_ = sequence;
       forks_.on_checkpoint(sequence, crypto::Digest::from(digest).value());
     }
-    if (sequence <= voted_for_ || !ordering_.machine().armed(site::kDigestTimer, sequence))
+    if (sequence <= voted_for_ ||
+        !ordering_.machine().armed(site::timer_of(site::SiteVote::kDigest), sequence))
       continue;
     voted_for_ = sequence;
     wire::TimerExpired vote;
-    vote.set_timer(site::kDigestTimer);
+    vote.set_timer(site::timer_of(site::SiteVote::kDigest));
     vote.set_generation(sequence);
     vote.set_digest(digest);
     ordering::vote_for_expiry(vote, box_);

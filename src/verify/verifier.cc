@@ -7,7 +7,7 @@
 
 #include "common/features.h"
 #include "common/probe.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "verify/chain_offer.h"
 #include "verify/verifier_parts.h"
 #include "wire/limits.h"
@@ -117,10 +117,10 @@ Result<wire::Verified<Inbound>> Verifier::from_self(BytesView frame) const {
 Result<Inbound> Verifier::take_timer(const Arrival& in) const {
   auto expired = wire::read<wire::TimerExpired>(in.envelope.body(), "timer proof");
   if (!expired) return expired.error();
-  if (expired->nonce() != 0 && expired->timer() != site::kStartTimer) {
+  if (expired->nonce() != 0 && expired->timer() != site::timer_of(site::SiteVote::kStart)) {
     return bad_input("a nonce without use");
   }
-  const bool needs_digest = expired->timer() == site::kDigestTimer;
+  const bool needs_digest = expired->timer() == site::timer_of(site::SiteVote::kDigest);
   if (expired->digest().size() != (needs_digest ? sizeof(crypto::Digest) : 0)) {
     return bad_input("a timer proof with a digest that does not fit its timer");
   }
@@ -255,10 +255,11 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
     auto header = wire::read<wire::SignedHeader>(proof, "timer proof");
     if (!header) return header.error();
     wire::TimerExpired said;
-    const bool start = timeout.timer() == site::kStartTimer && said.ParseFromString(header->body());
+    const bool start = timeout.timer() == site::timer_of(site::SiteVote::kStart) &&
+                       said.ParseFromString(header->body());
     if (start) expired.set_nonce(said.nonce());
-    const bool confirms =
-        timeout.timer() == site::kDigestTimer && said.ParseFromString(header->body());
+    const bool confirms = timeout.timer() == site::timer_of(site::SiteVote::kDigest) &&
+                          said.ParseFromString(header->body());
     if (confirms) expired.set_digest(said.digest());
     if (header->body() != expired.SerializeAsString()) return bad_input("a proof of another timer");
     const Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);

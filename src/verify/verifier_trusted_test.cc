@@ -5,6 +5,7 @@
 #include <string>
 
 #include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "site/testing/sites.h"
 #include "step/output.h"
 #include "verify/verifier.h"
@@ -218,7 +219,7 @@ TEST_F(TrustedEdge, OnlyAVoteForACheckpointHasADigest) {
   const auto is_taken = [&] {
     return send({0, 1}, {0, 0}, message(wire::KIND_TIMER_EXPIRED, vote, true)).ok();
   };
-  vote.set_timer(site::kDigestTimer);
+  vote.set_timer(site::timer_of(site::SiteVote::kDigest));
   EXPECT_FALSE(is_taken());
   vote.set_digest(batch_->digest.str());
   EXPECT_TRUE(is_taken());

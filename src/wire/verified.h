@@ -10,7 +10,7 @@ namespace verify {
 class Verifier;
 }
 namespace site {
-class LogicalMachine;
+class WideAgreement;
 }
 struct TestVerifier;  // defined by tests only
 
@@ -19,7 +19,7 @@ namespace wire {
 class Voucher {
   Voucher() = default;
   friend class verify::Verifier;
-  friend class site::LogicalMachine;
+  friend class site::WideAgreement;
   friend struct steward::TestVerifier;
 };
 

@@ -6,7 +6,7 @@
 #include "service/kv/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::sim {
 namespace {
@@ -30,7 +30,8 @@ bool carries_start_event(const wire::Envelope& envelope) {
   const auto batch = wire::decode_batch(envelope.attachment());
   return batch && std::ranges::any_of((*batch)->items, [](const Bytes& item) {
            wire::LmEvent event;
-           return event.ParseFromString(item) && event.timeout().timer() == site::kStartTimer;
+           return event.ParseFromString(item) &&
+                  event.timeout().timer() == site::timer_of(site::SiteVote::kStart);
          });
 }
 

@@ -9,6 +9,7 @@
 #include "ordering/updates.h"
 #include "site/leaf_header.h"
 #include "site/machine_timers.h"
+#include "site/site_vote.h"
 #include "step/timer_owners.h"
 #include "wire/status_counters.h"
 
@@ -31,7 +32,7 @@ EmptyBatches::Position position_of(const agreement::Progress& now, const EpochCo
 }
 
 bool may_vote_for(site::LmTimerId timer, const SiteRecovery& recovery, const SiteSender& sender) {
-  if (timer == site::kPatienceTimer) return recovery.may_give_up_on_sites();
+  if (timer == site::kSilentSitesTimer) return recovery.may_give_up_on_sites();
   return !waits_for_links(timer, sender);
 }
 
@@ -374,7 +375,7 @@ void ComposedOrdering::ask_for_checkpoints() {
   }
   if (!state_.checkpoints.wants_checkpoint(true)) return;
   wire::TimerExpired vote;
-  vote.set_timer(site::kCheckpointTimer);
+  vote.set_timer(site::timer_of(site::SiteVote::kCheckpoint));
   vote.set_generation(machine_.wide().committed + 1);
   if (machine_.armed(vote.timer(), vote.generation()) &&
       state_.checkpoints.should_request(vote.generation())) {
@@ -429,7 +430,7 @@ void ComposedOrdering::add_status(wire::StatusReply& reply) const {
 void ComposedOrdering::add_core_counters(wire::StatusReply& reply) const {
   wire::add_counters(reply, "local.", agreement_.rejections());
   wire::add_counters(reply, "machine.", machine_.rejections());
-  wire::add_counters(reply, "wide.", machine_.wide_core().rejections());
+  wire::add_counters(reply, "wide.", machine_.wide_agreement().core().rejections());
 }
 
 void ComposedOrdering::check_invariants() const {

@@ -4,7 +4,7 @@
 
 namespace steward::ordering {
 
-using Readiness = site::LogicalMachine::Readiness;
+using Readiness = site::WideAgreement::Readiness;
 
 EarlyVotes::EarlyVotes(Duration view_change, const site::LogicalMachine& machine,
                        site::EventQueue& queue)
@@ -13,7 +13,7 @@ EarlyVotes::EarlyVotes(Duration view_change, const site::LogicalMachine& machine
 }
 
 bool EarlyVotes::is_ready(const wire::SiteData& data) const {
-  const Readiness readiness = machine_.readiness(data);
+  const Readiness readiness = machine_.wide_agreement().readiness(data);
   return readiness == Readiness::kReady || (is_stuck_ && readiness == Readiness::kBeyondWindow);
 }
 
@@ -27,7 +27,8 @@ bool EarlyVotes::is_ready(const wire::SiteData& data) const {
 void EarlyVotes::on_waited(Duration time) {
   const agreement::Progress wide = machine_.wide();
   const std::pair<View, Sequence> now{wide.installed, wide.committed};
-  queue_.let_through_to([this](const wire::SiteData& data) { return machine_.shows_next(data); });
+  queue_.let_through_to(
+      [this](const wire::SiteData& data) { return machine_.wide_agreement().shows_next(data); });
   if (now != std::exchange(position_, now)) {
     waited_ = Duration(0);
     is_stuck_ = false;
@@ -38,7 +39,7 @@ void EarlyVotes::on_waited(Duration time) {
   waited_ = Duration(0);
   is_stuck_ = true;
   queue_.let_through([this](const wire::SiteData& data) {
-    return machine_.readiness(data) == Readiness::kOtherView;
+    return machine_.wide_agreement().readiness(data) == Readiness::kOtherView;
   });
 }
 

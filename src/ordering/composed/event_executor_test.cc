@@ -49,7 +49,7 @@ TEST_F(EventExecutorTest, AnExecutedUpdateLeavesTheQueueAndItsProposalIsSigned) 
   enqueue(update(1));
   commit(1, {site::testing::event_of_update(update(1).encoded)});
   EXPECT_TRUE(queue_.empty());
-  EXPECT_TRUE(machine_.knows(key_of(update(1))));
+  EXPECT_TRUE(machine_.pending_updates().knows(key_of(update(1))));
   run_jobs();
   EXPECT_EQ(take_sent(wire::KIND_SHARE).size(), 1U);
 }

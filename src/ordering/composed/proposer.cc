@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
@@ -45,7 +45,7 @@ wire::BatchPtr Proposer::next_batch(const Position& now) {
   const OrderingConfig& ordering = epoch_.cluster.ordering;
   const bool gathers = ordering.optimised && proposed_ > now.committed;
   if (gathers && queue_.bytes() < ordering.max_batch_bytes / 2) return nullptr;
-  std::vector<Bytes> items = queue_.take_timeouts(site::kStartTimer);
+  std::vector<Bytes> items = queue_.take_timeouts(site::timer_of(site::SiteVote::kStart));
   // Other sites order only updates that are already late, so they need no window.
   if (items.empty() && !now.only_start) items = queue_.take(now.site_leads ? &window_ : nullptr);
   if (items.empty()) return empty_batch(now);

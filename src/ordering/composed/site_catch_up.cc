@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
@@ -48,11 +48,11 @@ void SiteCatchUp::finish_step() {
     if (n && !is_held) fetch_wanted_state();
   }
   if (!is_held || transfers_.is_disputed()) return;
-  const auto generation = votes_.generation_of(site::kStateTimer);
+  const auto generation = votes_.generation_of(site::timer_of(site::SiteVote::kStateHeld));
   if (!generation || *generation == std::exchange(voted_generation_, *generation)) return;
   transfers_.store_held();
   box_.output().sync = true;
-  votes_.on_timer(site::kStateTimer);
+  votes_.on_timer(site::timer_of(site::SiteVote::kStateHeld));
 }
 
 // The first source is in the site that showed the certificate, and differs from server to server.
@@ -65,7 +65,7 @@ void SiteCatchUp::fetch_wanted_state() {
 
 void SiteCatchUp::on_fetched(const step::Fetched& fetched) {
   if (!machine_.wanted_state()) return;
-  if (fetched.gone > 0) votes_.on_timer(site::kStateGoneTimer);
+  if (fetched.gone > 0) votes_.on_timer(site::timer_of(site::SiteVote::kStateGone));
   // A faulty source can prolong the fetch at will, so the wait has a limit of its own.
   const bool is_in_vain =
       !stalled_.empty() && !fetched.certificate &&

@@ -1,7 +1,7 @@
 #include "ordering/composed/site_catch_up.h"
 
 #include "ordering/testing/composed_part_test.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
@@ -20,9 +20,10 @@ class SiteCatchUpTest : public ComposedPartTest {
   }
 
   agreement::Commit installing() const {
-    const std::uint64_t generation = votes_.generation_of(site::kStateTimer).value();
-    return {2, wire::make_batch(
-                   {site::testing::event_of_timeout(site::kStateTimer, generation, {0, 2, 3})})};
+    const std::uint64_t generation =
+        votes_.generation_of(site::timer_of(site::SiteVote::kStateHeld)).value();
+    return {2, wire::make_batch({site::testing::event_of_timeout(
+                   site::timer_of(site::SiteVote::kStateHeld), generation, {0, 2, 3})})};
   }
 
   SiteCatchUp catch_up_{epoch_, machine_, state_, votes_, box_};
@@ -49,8 +50,10 @@ TEST_F(SiteCatchUpTest, KeepsOnlyTheWantedStateAfterARestart) {
   };
   EXPECT_EQ(held_after_restart(kWanted), kWanted);
   EXPECT_EQ(held_after_restart(128), 0U);
-  const std::uint64_t generation = votes_.generation_of(site::kStateGoneTimer).value();
-  execute({site::testing::event_of_timeout(site::kStateGoneTimer, generation, {0, 2, 3})});
+  const std::uint64_t generation =
+      votes_.generation_of(site::timer_of(site::SiteVote::kStateGone)).value();
+  execute({site::testing::event_of_timeout(site::timer_of(site::SiteVote::kStateGone), generation,
+                                           {0, 2, 3})});
   EXPECT_EQ(held_after_restart(kWanted), 0U);
 }
 

@@ -7,7 +7,7 @@
 #include "common/probe.h"
 #include "ordering/composed/timeout_votes.h"
 #include "site/blink/acknowledgement.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
@@ -19,7 +19,8 @@ constexpr std::uint32_t kQuickQuestions = 32;
 bool only_starts(const wire::Batch& batch) {
   return std::ranges::all_of(batch.items, [](const Bytes& item) {
     wire::LmEvent event;
-    return event.ParseFromString(item) && event.timeout().timer() == site::kStartTimer;
+    return event.ParseFromString(item) &&
+           event.timeout().timer() == site::timer_of(site::SiteVote::kStart);
   });
 }
 
@@ -109,7 +110,7 @@ void SiteRecovery::continue_handshake(bool voting) {
                               unsure_peers_.size() + 1 < own.servers.size();
   if (!voting || may_be_assured || std::exchange(has_voted_, true)) return;
   wire::TimerExpired vote;
-  vote.set_timer(site::kStartTimer);
+  vote.set_timer(site::timer_of(site::SiteVote::kStart));
   vote.set_generation(machine_.memory().starts() + 1);
   vote.set_nonce(epoch_.nonce);
   vote_for_expiry(vote, box_);
@@ -166,7 +167,7 @@ bool SiteRecovery::asks(SiteId site) const {
 void SiteRecovery::pause_unconfirmed_links() {
   if (!was_unsure_at_start_) return;
   for (const auto& [site, link] : machine_.links()) {
-    sender_.set_paused(site, is_in_handshake() || !machine_.listens_to(site));
+    sender_.set_paused(site, is_in_handshake() || !machine_.site_links().listens_to(site));
   }
 }
 

@@ -1,7 +1,7 @@
 #include "ordering/composed/site_recovery.h"
 
 #include "ordering/testing/composed_part_test.h"
-#include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
@@ -30,7 +30,7 @@ TEST_F(SiteRecoveryTest, VotesForAStartOnceInEachRoundWhenItMayVote) {
   finish_step(true);
   const auto votes = take_sent(wire::KIND_TIMER_EXPIRED);
   ASSERT_EQ(votes.size(), 1U);
-  EXPECT_EQ(body_of<wire::TimerExpired>(votes[0]).timer(), site::kStartTimer);
+  EXPECT_EQ(body_of<wire::TimerExpired>(votes[0]).timer(), site::timer_of(site::SiteVote::kStart));
   recovery_.on_timer(step::TimerClass::kDoubt);
   finish_step(true);
   EXPECT_EQ(take_sent(wire::KIND_TIMER_EXPIRED).size(), 1U);

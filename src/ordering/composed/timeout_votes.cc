@@ -5,15 +5,12 @@
 #include "common/check.h"
 #include "ordering/counters.h"
 #include "site/machine_timers.h"
+#include "site/site_vote.h"
 
 namespace steward::ordering {
 namespace {
 
 constexpr Duration kRepeatVote = 500ms;
-
-bool is_of_state(site::LmTimerId timer) {
-  return timer == site::kStateTimer || timer == site::kStateGoneTimer;
-}
 
 step::TimerId host_timer(site::LmTimerId timer) {
   return step::timer_id(step::TimerClass::kLogicalMachine, timer);
@@ -26,7 +23,7 @@ void vote_for_expiry(const wire::TimerExpired& vote, step::Outbox& box) {
   message.to = box.others();
   message.to_self = true;
   message.sign = true;
-  message.promise = is_of_state(vote.timer());  // It says that the state is durable here.
+  message.promise = site::is_state_vote(vote.timer());  // It says that the state is durable here.
   message.kind = wire::KIND_TIMER_EXPIRED;
   message.body = vote.SerializeAsString();
   box.output().sends.push_back(std::move(message));
@@ -34,7 +31,7 @@ void vote_for_expiry(const wire::TimerExpired& vote, step::Outbox& box) {
 
 void TimeoutVotes::arm(const site::LmTimerArm& arm) {
   std::vector<step::TimerChange>& timers = box_.output().timers;
-  if (arm.timer == site::kRefreshPhaseTimer) *epoch_.since_renewal = Duration(0);
+  if (arm.timer == site::kRenewalPhaseTimer) *epoch_.since_renewal = Duration(0);
   if (arm.after) {
     timers.push_back({host_timer(arm.timer), first_wait(arm)});
     generations_[arm.timer] = arm.generation;
@@ -51,8 +48,8 @@ void TimeoutVotes::arm(const site::LmTimerArm& arm) {
 // stays due, but the server waits a whole interval, or for the next epoch, before it asks again.
 std::optional<Duration> TimeoutVotes::first_wait(const site::LmTimerArm& arm) const {
   // The vote on an earlier state must not be repeated for this one.
-  if (is_of_state(arm.timer)) return std::nullopt;
-  if (arm.timer != site::kRefreshIntervalTimer) return arm.after;
+  if (site::is_state_vote(arm.timer)) return std::nullopt;
+  if (arm.timer != site::kRenewalIntervalTimer) return arm.after;
   const auto votes = votes_.find(arm.timer);
   const bool has_asked = votes != votes_.end() && votes->second.contains(epoch_.self.server);
   return has_asked && is_renewal_due() ? arm.after : kRepeatVote;
@@ -81,7 +78,7 @@ void TimeoutVotes::on_timer(site::LmTimerId timer, bool may_vote) {
   wire::TimerExpired vote;
   vote.set_timer(timer);
   vote.set_generation(*generation);
-  const bool is_interval = timer == site::kRefreshIntervalTimer;
+  const bool is_interval = timer == site::kRenewalIntervalTimer;
   if (is_interval) *epoch_.since_renewal += kRepeatVote;
   if (may_vote && (!is_interval || is_renewal_due())) vote_for_expiry(vote, box_);
   box_.set_timer(host_timer(timer), kRepeatVote);
@@ -109,8 +106,8 @@ std::optional<wire::LmTimeout> TimeoutVotes::on_vote(ServerId from,
     if (other.generation == in.generation) timeout.add_proofs(other.proof);
   }
   const Quorums quorums = epoch_.site().quorums();
-  std::uint32_t needed = is_of_state(in.timer) ? quorums.quorum() : quorums.one_correct();
-  if (machine_.lacks_forwarder(timeout)) {
+  std::uint32_t needed = site::is_state_vote(in.timer) ? quorums.quorum() : quorums.one_correct();
+  if (machine_.site_links().lacks_forwarder(timeout)) {
     // A forwarder that is up will have voted by the time that this server repeats its vote.
     if (votes[epoch_.self.server].times < 2) return std::nullopt;
     needed = quorums.quorum();

@@ -21,7 +21,7 @@ UpdateRouter::UpdateRouter(const EpochConfig& epoch, const site::LogicalMachine&
       forwarder_(epoch, order, transit, box) {}
 
 UpdateRouter::Place UpdateRouter::where(const site::UpdateKey& key) const {
-  if (machine_.knows(key)) return Place::kInMachine;
+  if (machine_.pending_updates().knows(key)) return Place::kInMachine;
   if (queue_.knows(key)) return Place::kQueued;
   return forwarder_.knows(key) ? Place::kForwarded : Place::kNowhere;
 }
@@ -52,7 +52,7 @@ void UpdateRouter::accept(const verify::CheckedUpdate& update, ServerIndex leade
   if (order_.settled(key)) return box_.count(counters::kUpdateExecuted);
   transit_.saw(update.encoded.size());
   if (!site_leads()) return forwarder_.forward(update, leaders(leader));
-  if (machine_.knows(key)) return box_.count(counters::kUpdateBeingOrdered);
+  if (machine_.pending_updates().knows(key)) return box_.count(counters::kUpdateBeingOrdered);
   // The window releases every update in the end, so it alone does not bound a client that waits
   // for no answers.
   if (update.encoded.size() > site::UpdateWindow::kOwnBytes &&
@@ -66,7 +66,7 @@ void UpdateRouter::accept(const verify::CheckedUpdate& update, ServerIndex leade
 
 void UpdateRouter::order_late(const verify::CheckedUpdate& update) {
   const site::UpdateKey key = key_of(update);
-  if (machine_.knows(key)) return box_.count(counters::kUpdateBeingOrdered);
+  if (machine_.pending_updates().knows(key)) return box_.count(counters::kUpdateBeingOrdered);
   if (order_.settled(key)) return box_.count(counters::kUpdateExecuted);
   if (!queue_.add_update(key, update.encoded)) box_.count(counters::kUpdateNotQueued);
 }
@@ -77,7 +77,8 @@ void UpdateRouter::hurry(const std::vector<verify::CheckedUpdate>& updates) {
   // Each goes to the front of its queue, so the last one goes first.
   for (std::size_t i = updates.size(); i-- > 0;) {
     const site::UpdateKey key = key_of(updates[i]);
-    if (!machine_.knows(key) && !order_.settled(key)) queue_.hurry_update(key, updates[i].encoded);
+    if (!machine_.pending_updates().knows(key) && !order_.settled(key))
+      queue_.hurry_update(key, updates[i].encoded);
   }
 }
 
@@ -113,8 +114,9 @@ void UpdateRouter::follow_leader_site(ServerIndex leader) {
   }
   std::vector<Bytes> handed_over = has_led ? hand_over() : std::vector<Bytes>();
   if (leader != epoch_.self.server) handed_over.clear();  // One copy is enough.
-  forwarder_.resend(std::move(handed_over), leaders(leader),
-                    [this](const site::UpdateKey& key) { return machine_.knows(key); });
+  forwarder_.resend(std::move(handed_over), leaders(leader), [this](const site::UpdateKey& key) {
+    return machine_.pending_updates().knows(key);
+  });
 }
 
 // Moves the queued updates to the forwarder, and returns them with those of the machine.
@@ -134,8 +136,9 @@ std::vector<Bytes> UpdateRouter::hand_over() {
 }
 
 void UpdateRouter::forget_settled() {
-  queue_.forget_updates_if(
-      [this](const site::UpdateKey& key) { return machine_.knows(key) || order_.settled(key); });
+  queue_.forget_updates_if([this](const site::UpdateKey& key) {
+    return machine_.pending_updates().knows(key) || order_.settled(key);
+  });
 }
 
 // A client that has skipped one of its own updates, or has lost its session, does not wait.
