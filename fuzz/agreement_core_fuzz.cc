@@ -1,10 +1,10 @@
-// agreement/pbft.h with a lying leader: whatever it sends, and however the other peers, timers,
-// checkpoints and restarts fall in between, invariants hold, nothing committed changes, and what is
-// saved can be restored.
+// protocol/agreement/pbft.h with a lying leader: whatever it sends, and however the other peers,
+// timers, checkpoints and restarts fall in between, invariants hold, nothing committed changes, and
+// what is saved can be restored.
 #include <deque>
 
-#include "agreement/testing/verifier.h"
 #include "fuzz/input.h"
+#include "protocol/agreement/testing/verifier.h"
 
 using namespace steward;
 using namespace steward::agreement;

@@ -1,8 +1,8 @@
-// agreement/core.h: a core opened from durable records of any content is refused as corrupt, or
-// runs: its invariants hold, it can be saved and restored, and opening it again from what it then
-// holds gives the same commits.
-#include "agreement/ordered_log.h"
+// protocol/agreement/core.h: a core opened from durable records of any content is refused as
+// corrupt, or runs: its invariants hold, it can be saved and restored, and opening it again from
+// what it then holds gives the same commits.
 #include "fuzz/input.h"
+#include "protocol/agreement/ordered_log.h"
 
 using namespace steward;
 using namespace steward::agreement;

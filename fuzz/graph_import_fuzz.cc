@@ -3,11 +3,11 @@
 // written.
 #include "accountability/image.h"
 #include "accountability/impact.h"
-#include "accountability/import_debian.h"
-#include "accountability/import_log.h"
-#include "accountability/import_sbom.h"
-#include "accountability/package_index.h"
-#include "accountability/plain_text.h"
+#include "accountability/import/import_debian.h"
+#include "accountability/import/import_log.h"
+#include "accountability/import/import_sbom.h"
+#include "accountability/import/package_index.h"
+#include "accountability/import/plain_text.h"
 #include "fuzz/input.h"
 
 using namespace steward;

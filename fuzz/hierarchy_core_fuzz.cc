@@ -1,12 +1,12 @@
-// hierarchy/core.h with a liar in each site, its first representative: whatever they say, with
-// their own keys and what others have signed, and however time-outs, restarts and repeated words
-// fall in between, the checks of hierarchy/testing/sites.h hold.
+// protocol/steward/core.h with a liar in each site, its first representative: whatever they say,
+// with their own keys and what others have signed, and however time-outs, restarts and repeated
+// words fall in between, the checks of protocol/steward/testing/sites.h hold.
 #include <gtest/gtest.h>
 
 #include <functional>
 
 #include "fuzz/input.h"
-#include "hierarchy/testing/sites.h"
+#include "protocol/steward/testing/sites.h"
 
 using namespace steward;
 using namespace steward::hierarchy;

@@ -1,8 +1,8 @@
-// hierarchy/decode.h: what servers and sites of Steward say, where whoever says it can sign all
-// that it shows. What is accepted keeps its promises to the core.
+// protocol/steward/decode.h: what servers and sites of Steward say, where whoever says it can sign
+// all that it shows. What is accepted keeps its promises to the core.
 #include "fuzz/input.h"
-#include "hierarchy/context.h"
-#include "hierarchy/decode.h"
+#include "protocol/steward/context.h"
+#include "protocol/steward/decode.h"
 #include "wire/envelope.pb.h"
 
 using namespace steward;

@@ -6,8 +6,8 @@
 
 #include <array>
 
-#include "site/testing/sites.h"
-#include "verify/verifier.h"
+#include "protocol/site/testing/sites.h"
+#include "server/verify/verifier.h"
 
 namespace steward::fuzz {
 

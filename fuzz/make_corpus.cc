@@ -6,7 +6,6 @@
 #include <fstream>
 #include <iterator>
 
-#include "agreement/ordered_log.h"
 #include "crypto/key_files.h"
 #include "crypto/keygen.h"
 #include "crypto/secret_file.h"
@@ -15,10 +14,11 @@
 #include "fuzz/input.h"
 #include "fuzz/make_corpus_steward.h"
 #include "net/frame.h"
+#include "protocol/agreement/ordered_log.h"
+#include "server/state/page_set.h"
+#include "server/step/store_layout.h"
 #include "service/kv/kv.pb.h"
 #include "service/kv/kv_store.h"
-#include "state/page_set.h"
-#include "step/store_layout.h"
 
 namespace steward::fuzz {
 namespace {

@@ -3,7 +3,7 @@
 #include "fuzz/make_corpus_steward.h"
 
 #include "fuzz/input.h"
-#include "hierarchy/decode.h"
+#include "protocol/steward/decode.h"
 #include "wire/envelope.pb.h"
 
 namespace steward::fuzz {

@@ -1,7 +1,7 @@
-// site/blink/link.h: an output of a logical machine as a page of its snapshot. What can be read is
-// written back the same.
+// protocol/site/blink/link.h: an output of a logical machine as a page of its snapshot. What can be
+// read is written back the same.
 #include "fuzz/input.h"
-#include "site/blink/link.h"
+#include "protocol/site/blink/link.h"
 
 using namespace steward;
 

@@ -1,12 +1,12 @@
-// replica/server.h, whole: a server of a site whose leader lies, in a cluster whose leader site
-// lies, and its two honest neighbours, which vote as it does and give right signature shares. The
-// input says what the liars and clients send, which timers fire and when the server restarts.
+// server/replica/server.h, whole: a server of a site whose leader lies, in a cluster whose leader
+// site lies, and its two honest neighbours, which vote as it does and give right signature shares.
+// The input says what the liars and clients send, which timers fire and when the server restarts.
 // Whatever comes, its invariants hold and its state is never asked to go back.
 #include <deque>
 
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
-#include "replica/server.h"
+#include "server/replica/server.h"
 #include "service/kv/kv_store.h"
 #include "storage/testing/memory_store.h"
 #include "wire/client.pb.h"

@@ -5,11 +5,11 @@
 #include "common/features.h"
 #include "crypto/ideal.h"
 #include "fuzz/input.h"
-#include "site/logical_machine.h"
-#include "site/testing/sites.h"
-#include "state/client_table.h"
-#include "state/page_set.h"
-#include "state/testing/memory_store.h"
+#include "protocol/site/logical_machine.h"
+#include "protocol/site/testing/sites.h"
+#include "server/state/client_table.h"
+#include "server/state/page_set.h"
+#include "server/state/testing/memory_store.h"
 
 using namespace steward;
 

@@ -1,8 +1,8 @@
-// step/store_layout.h: a store that holds any keys and values is refused as corrupt, or read;
-// what was read, stored anew, is read the same, and forgetting records forgets just those.
+// server/step/store_layout.h: a store that holds any keys and values is refused as corrupt, or
+// read; what was read, stored anew, is read the same, and forgetting records forgets just those.
 #include "fuzz/input.h"
-#include "state/page_set.h"
-#include "step/store_layout.h"
+#include "server/state/page_set.h"
+#include "server/step/store_layout.h"
 #include "storage/testing/memory_store.h"
 
 using namespace steward;

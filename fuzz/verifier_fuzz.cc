@@ -1,5 +1,5 @@
-// verify/verifier.h: frames of any content, as they come and as a peer with valid keys would make
-// them. What is accepted keeps its promises to the cores, and is accepted again when sent on.
+// server/verify/verifier.h: frames of any content, as they come and as a peer with valid keys would
+// make them. What is accepted keeps its promises to the cores, and is accepted again when sent on.
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
 #include "wire/limits.h"

@@ -1,5 +1,5 @@
 // Where a DurableGraph keeps its records: an ordered map on something durable. On RocksDB it is in
-// archive/, in memory in tests. What keys mean is the graph's.
+// accountability/archive/, in memory in tests. What keys mean is the graph's.
 #pragma once
 
 #include <optional>

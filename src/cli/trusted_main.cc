@@ -4,7 +4,7 @@
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "process/server_setup.h"
-#include "trusted/node.h"
+#include "server/trusted/node.h"
 
 // For jemalloc, as in main.cc.
 // NOLINTNEXTLINE(misc-use-internal-linkage): jemalloc looks for this symbol.

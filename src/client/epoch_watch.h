@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/time.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 #include "wire/client.pb.h"
 
 namespace steward::client {

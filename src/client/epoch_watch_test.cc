@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "epochs/testing/changing_cluster.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 #include "wire/sessions.h"
 
 namespace steward::client {

@@ -1,7 +1,7 @@
 // Clients of release 0.3 refuse a cluster.pub or a link whose `rules` field names a cluster version
 // that they do not know, although a client need not know it. These two fields therefore stop at 7.
 // A later version is written where those clients ignore it (crypto/version_entry.h and
-// epochs/link_version.h).
+// protocol/epochs/link_version.h).
 #pragma once
 
 #include "common/features.h"

@@ -3,7 +3,7 @@
 // Feldman commitments: every dealer i picks a polynomial δ_i with δ_i(0) = 0, publishes commitments
 // to its coefficients and, encrypted to each holder j, the subshare δ_i(j). New share of j:
 // s_j + Σ δ_i(j) over the dealers that count. The order of things (who deals, which deals count,
-// when the epoch changes) is the site's business: site/key_renewal.h.
+// when the epoch changes) is the site's business: protocol/signing/key_renewal.h.
 //
 // A holder whose subshare does not fit the commitments complains: it opens that one ciphertext to
 // everybody, with a proof that it opened it honestly, and all see that the dealer lied. Nothing but

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "crypto/key_file_io.h"
-#include "epochs/chain_size.h"
 #include "process/cluster_keys.h"
 #include "process/output.h"
+#include "protocol/epochs/chain_size.h"
 
 namespace steward::process {
 namespace {

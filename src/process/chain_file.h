@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/result.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 
 namespace steward::process {
 

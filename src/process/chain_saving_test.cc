@@ -6,8 +6,8 @@
 #include <string>
 
 #include "crypto/secret.h"
-#include "epochs/testing/changing_cluster.h"
 #include "process/chain_file.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 
 namespace steward::process {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "monitor/server_report.h"
+#include "process/monitor/server_report.h"
 
 namespace steward::process {
 

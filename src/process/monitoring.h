@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "monitor/endpoint.h"
 #include "process/command_line.h"
-#include "runtime/server_host.h"
+#include "process/monitor/endpoint.h"
+#include "server/runtime/server_host.h"
 
 namespace steward::process {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "crypto/key_files.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 
 namespace steward::process {
 

@@ -9,7 +9,7 @@
 #include "process/daemon.h"
 #include "process/exit_code.h"
 #include "process/unlock.h"
-#include "runtime/server_host.h"
+#include "server/runtime/server_host.h"
 
 namespace steward::process {
 

@@ -6,7 +6,7 @@
 
 namespace steward::process {
 
-inline constexpr BytesView kServerRecord = "o";  // runtime/store_claim.h
+inline constexpr BytesView kServerRecord = "o";  // server/runtime/store_claim.h
 inline constexpr BytesView kArchiveRecord = "archive";
 
 }  // namespace steward::process

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 #include "sim/seeds.h"
 #include "sim/testing/clusters.h"
 

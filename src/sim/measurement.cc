@@ -4,7 +4,7 @@
 #include <map>
 #include <span>
 
-#include "sim/steady_attack.h"
+#include "sim/attacks/steady_attack.h"
 
 namespace steward::sim {
 namespace {

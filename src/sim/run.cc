@@ -8,8 +8,8 @@
 #include <set>
 
 #include "common/check.h"
-#include "sim/initial_damage.h"
-#include "sim/liveness.h"
+#include "sim/checks/liveness.h"
+#include "sim/faults/initial_damage.h"
 #include "sim/swarm.h"
 
 namespace steward::sim {

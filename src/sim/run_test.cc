@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "common/check.h"
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 #include "sim/seeds.h"
 
 namespace steward::sim {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 
 namespace steward::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/steward_words.h"
+#include "sim/checks/steward_words.h"
 #include "wire/agreement.pb.h"
 
 namespace steward::sim {

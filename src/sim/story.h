@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "replica/server.h"
+#include "server/replica/server.h"
 
 namespace steward::sim {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/grown_cluster.h"
-#include "sim/lost_voter.h"
+#include "sim/faults/lost_voter.h"
 #include "sim/run.h"
+#include "sim/workloads/grown_cluster.h"
 
 namespace steward::sim {
 

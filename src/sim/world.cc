@@ -4,7 +4,7 @@
 
 #include "service/audit/audited_service.h"
 #include "service/kv/kv_store.h"
-#include "sim/naive_account.h"
+#include "sim/checks/naive_account.h"
 
 namespace steward::sim {
 namespace {

@@ -10,15 +10,15 @@
 #include <utility>
 #include <vector>
 
-#include "sim/ambush.h"
-#include "sim/client_pool.h"
-#include "sim/cluster.h"
-#include "sim/corruption.h"
-#include "sim/disk_faults.h"
-#include "sim/epoch_driver.h"
-#include "sim/fault_injector.h"
-#include "sim/reconfigurer.h"
-#include "sim/supervisor.h"
+#include "sim/attacks/corruption.h"
+#include "sim/cluster/client_pool.h"
+#include "sim/cluster/cluster.h"
+#include "sim/cluster/epoch_driver.h"
+#include "sim/cluster/supervisor.h"
+#include "sim/faults/ambush.h"
+#include "sim/faults/disk_faults.h"
+#include "sim/faults/fault_injector.h"
+#include "sim/workloads/reconfigurer.h"
 #include "sim/world_options.h"
 
 namespace steward::sim {

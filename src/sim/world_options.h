@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "sim/machine.h"
-#include "sim/site_clients.h"
+#include "sim/cluster/machine.h"
+#include "sim/workloads/site_clients.h"
 
 namespace steward::sim {
 
@@ -18,7 +18,7 @@ struct WorldOptions {
   std::uint32_t rules = kNewestRules;  // The cluster begins with this cluster version.
   NewStateMachine service = {};        // If it is set, it replaces the key-value store.
   Workload workload;
-  std::uint32_t bad_clients = 0;  // sim/bad_client.h describes them.
+  std::uint32_t bad_clients = 0;  // sim/attacks/bad_client.h describes them.
   Costs costs;
   DiskModel disk;
   // More servers or sites may be Byzantine than the cluster tolerates. Agreement may then break,
@@ -32,7 +32,7 @@ struct WorldOptions {
   std::size_t bad_client_bytes = 0;
   std::optional<Testbed> testbed = {};  // It replaces the links of the cluster file.
   std::uint32_t cores = 0;              // All servers share them. With 0, each has its own.
-  std::uint32_t lease_users = 0;        // Each site has this many (sim/lease_users.h).
+  std::uint32_t lease_users = 0;        // Each site has this many (sim/workloads/lease_users.h).
   bool has_burst_of_deadlines = false;
   WallClocks clocks = {};
   // This function receives a readable line for each thing that happens, as it happens.

@@ -1,6 +1,6 @@
 // Bytes that are added at one end, dropped at the other, and never change: what the records of a
-// state lie on (records/forest.h). An address counts bytes from the first that was ever added.
-// Which part of it there is after a crash is said by the batches of its store (store.h).
+// state lie on (storage/records/forest.h). An address counts bytes from the first that was ever
+// added. Which part of it there is after a crash is said by the batches of its store (store.h).
 #pragma once
 
 #include <cstdint>

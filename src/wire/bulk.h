@@ -49,7 +49,7 @@ class BulkTimes {
   std::uint64_t rate_ = 0;
 };
 
-// A leader holds no update back for longer (site/update_window.h).
+// A leader holds no update back for longer (protocol/site/update_window.h).
 inline Duration longest_hold(const ClusterConfig& config) { return config.timeouts.fair / 2; }
 
 }  // namespace steward::wire

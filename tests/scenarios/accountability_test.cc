@@ -1,5 +1,5 @@
 // The Accountability Graph of a running cluster: all answers to clients and operators are compared
-// with those of a naive one (sim/naive_account.h), and the servers' graphs with each other.
+// with those of a naive one (sim/checks/naive_account.h), and the servers' graphs with each other.
 #include <gtest/gtest.h>
 
 #include <set>

@@ -3,8 +3,8 @@
 
 #include <set>
 
-#include "ordering/readmission.h"
-#include "sim/flat.h"
+#include "server/ordering/recovery/readmission.h"
+#include "sim/cluster/flat.h"
 #include "sim/run.h"
 #include "sim/testing/clusters.h"
 

@@ -1,9 +1,9 @@
 // A client signs several updates with one timestamp and sends them to different servers and sites
-// (sim/bad_client.h), in each composition: one of them is executed, once, no leader is replaced for
-// it, and the other clients notice nothing.
+// (sim/attacks/bad_client.h), in each composition: one of them is executed, once, no leader is
+// replaced for it, and the other clients notice nothing.
 #include <gtest/gtest.h>
 
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "reconfiguration.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 
 namespace steward::sim {
 namespace {

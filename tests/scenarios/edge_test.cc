@@ -2,11 +2,11 @@
 // messages that are checked for something else, or without the proofs.
 #include <gtest/gtest.h>
 
+#include "protocol/site/logical_machine.h"
+#include "server/state/execution.h"
+#include "server/state/transfer/state_donor.h"
 #include "service/kv/kv_store.h"
 #include "sim/testing/world_case.h"
-#include "site/logical_machine.h"
-#include "state/execution.h"
-#include "state/state_donor.h"
 
 namespace steward::sim {
 namespace {

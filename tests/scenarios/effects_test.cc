@@ -2,7 +2,7 @@
 // event from being ordered. The checker watches for padding, repeats and repeated replies.
 #include <gtest/gtest.h>
 
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

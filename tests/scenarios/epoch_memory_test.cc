@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "epochs/testing/changing_cluster.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 #include "reconfiguration.h"
-#include "replica/epoch/renumbering.h"
-#include "sim/attacks.h"
+#include "server/replica/epoch/renumbering.h"
+#include "sim/attacks/attacks.h"
 
 namespace steward::sim {
 namespace {

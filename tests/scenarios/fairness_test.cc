@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/probe.h"
-#include "sim/liveness.h"
+#include "sim/checks/liveness.h"
 #include "sim/testing/clusters.h"
 
 namespace steward::sim {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "reconfiguration.h"
-#include "records/node.h"
+#include "storage/records/node.h"
 #include "stored_keys.h"
 
 namespace steward::sim {

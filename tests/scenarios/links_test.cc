@@ -1,11 +1,11 @@
 // What sites tell each other: how much of it in the normal case, and how soon again where those who
 // carry it stop or lie. That it comes once and in order is checked in every run
-// (sim/site_checker.h).
+// (sim/checks/site_checker.h).
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

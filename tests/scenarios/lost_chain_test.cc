@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "reconfiguration.h"
-#include "sim/grown_cluster.h"
-#include "verify/chain_offer.h"
+#include "server/verify/chain_offer.h"
+#include "sim/workloads/grown_cluster.h"
 
 namespace steward::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "service/kv/kv_store.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 #include "wire/pack.h"
 

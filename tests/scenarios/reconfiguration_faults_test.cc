@@ -3,7 +3,7 @@
 #include "service/audit/audited_service.h"
 #include "service/kv/kv.pb.h"
 #include "service/kv/kv_store.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "wire/pack.h"
 
 namespace steward::sim {

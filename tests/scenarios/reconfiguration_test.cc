@@ -1,9 +1,9 @@
 // Changes of the configuration under load and faults (docs/protocols/epochs.md). Forged
-// links and unsafe changes have unit tests in src/epochs/.
+// links and unsafe changes have unit tests in src/protocol/epochs/.
 #include "reconfiguration.h"
 
-#include "sim/attacks.h"
-#include "state/testing/memory_store.h"
+#include "server/state/testing/memory_store.h"
+#include "sim/attacks/attacks.h"
 
 namespace steward::sim {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "service/kv/kv.pb.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -1,8 +1,8 @@
 // A repair ends although its sources are few, slow, faulty, or at other checkpoints.
 #include <gtest/gtest.h>
 
-#include "records/ranges.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
+#include "storage/records/ranges.h"
 #include "stored_keys.h"
 #include "wire/state.pb.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 #include "sim/seeds.h"
 #include "sim/testing/world_case.h"
 

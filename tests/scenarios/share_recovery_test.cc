@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "crypto/ideal.h"
-#include "sim/attacks.h"
+#include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "client/client.h"
+#include "protocol/site/site_vote.h"
 #include "service/kv/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
-#include "site/site_vote.h"
 
 namespace steward::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "service/kv/kv.pb.h"
-#include "sim/lost_voter.h"
+#include "sim/faults/lost_voter.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "sim/adversary.h"
+#include "sim/attacks/adversary.h"
 #include "sim/testing/world_case.h"
 #include "wire/limits.h"
 

@@ -5,7 +5,7 @@
 #include "client/client.h"
 #include "crypto/merkle.h"
 #include "service/kv/kv.pb.h"
-#include "sim/steward_words.h"
+#include "sim/checks/steward_words.h"
 #include "sim/testing/world_case.h"
 #include "wire/site.pb.h"
 

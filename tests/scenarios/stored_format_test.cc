@@ -8,12 +8,12 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "agreement/reader.h"
-#include "ordering/testing/introduced_site.h"
+#include "protocol/agreement/reader.h"
+#include "server/ordering/testing/introduced_site.h"
+#include "server/step/store_layout.h"
 #include "service/kv/kv_store.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
-#include "step/store_layout.h"
 #include "storage/testing/memory_store.h"
 
 namespace steward::sim {

@@ -8,7 +8,7 @@
 
 #include "service/audit/audit.pb.h"
 #include "service/kv/kv.pb.h"
-#include "sim/bit_rot.h"
+#include "sim/faults/bit_rot.h"
 #include "sim/testing/world_case.h"
 #include "wire/record_health.h"
 

@@ -4,7 +4,7 @@
 
 #include <sstream>
 
-#include "sim/flat.h"
+#include "sim/cluster/flat.h"
 #include "sim/seeds.h"
 #include "sim/testing/clusters.h"
 

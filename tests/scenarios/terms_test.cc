@@ -1,7 +1,7 @@
 // The servers of a site take turns as its leader (docs/protocols/agreement.md#leader-terms).
 #include <gtest/gtest.h>
 
-#include "sim/steady_attack.h"
+#include "sim/attacks/steady_attack.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -3,10 +3,10 @@
 
 #include <memory>
 
-#include "state/execution.h"
-#include "state/testing/memory_store.h"
-#include "trusted/order_table.h"
-#include "trusted/testing/node_part_test.h"
+#include "server/state/execution.h"
+#include "server/state/testing/memory_store.h"
+#include "server/trusted/order_table.h"
+#include "server/trusted/testing/node_part_test.h"
 #include "wire/limits.h"
 
 namespace steward::trusted {

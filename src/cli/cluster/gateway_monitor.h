@@ -8,7 +8,7 @@
 
 #include "client/connect/cluster_backend.h"
 #include "gateway/gateway.h"
-#include "monitor/endpoint.h"
+#include "process/monitor/endpoint.h"
 
 namespace steward::cli {
 

@@ -5,7 +5,7 @@
 
 #include "cli/client/witnesses.h"
 #include "common/time.h"
-#include "epochs/epoch.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "epochs/testing/changing_cluster.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 
 namespace steward::cli {
 namespace {

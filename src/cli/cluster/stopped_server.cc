@@ -5,8 +5,8 @@
 #include "process/chain_file.h"
 #include "process/service_setup.h"
 #include "process/store_kind.h"
-#include "replica/epoch/epoch_store.h"
-#include "runtime/store_claim.h"
+#include "server/replica/epoch/epoch_store.h"
+#include "server/runtime/store_claim.h"
 #include "storage/rocks_store.h"
 
 namespace steward::cli {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "replica/server.h"
+#include "server/replica/server.h"
 #include "steward/cluster_config.h"
 #include "storage/store.h"
 

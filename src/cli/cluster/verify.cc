@@ -6,11 +6,11 @@
 
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
-#include "delivery/page_image.h"
 #include "process/exit_code.h"
 #include "process/output.h"
-#include "state/stored_records.h"
-#include "step/store_layout.h"
+#include "server/ordering/executor/page_image.h"
+#include "server/state/backup/stored_records.h"
+#include "server/step/store_layout.h"
 
 namespace steward::cli {
 namespace {

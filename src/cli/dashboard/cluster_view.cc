@@ -9,7 +9,7 @@
 #include "cli/client/presentable.h"
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
-#include "runtime/counters.h"
+#include "server/runtime/counters.h"
 #include "wire/offence.h"
 #include "wire/status_counters.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "http/server.h"
+#include "net/http/server.h"
 
 namespace steward::cli::dashboard {
 

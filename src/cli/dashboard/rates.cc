@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/counters.h"
+#include "server/runtime/counters.h"
 #include "wire/status_counters.h"
 
 namespace steward::cli::dashboard {

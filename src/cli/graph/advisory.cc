@@ -5,10 +5,10 @@
 #include <span>
 #include <utility>
 
-#include "accountability/alias.h"
 #include "accountability/catalogue.h"
-#include "accountability/plain_text.h"
-#include "accountability/version.h"
+#include "accountability/import/alias.h"
+#include "accountability/import/plain_text.h"
+#include "accountability/import/version.h"
 
 namespace steward::cli {
 

@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "accountability/alias.h"
 #include "accountability/catalogue.h"
-#include "accountability/plain_text.h"
-#include "accountability/version.h"
+#include "accountability/import/alias.h"
+#include "accountability/import/plain_text.h"
+#include "accountability/import/version.h"
 #include "cli/graph/advisory.h"
 
 namespace steward::cli {

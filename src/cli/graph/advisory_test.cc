@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "accountability/plain_text.h"
+#include "accountability/import/plain_text.h"
 
 namespace steward::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <map>
 #include <sstream>
 
-#include "archive/rocks_archive.h"
+#include "accountability/archive/rocks_archive.h"
 #include "process/store_kind.h"
 
 namespace steward::cli {

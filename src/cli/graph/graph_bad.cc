@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "accountability/alias.h"
-#include "accountability/plain_text.h"
+#include "accountability/import/alias.h"
+#include "accountability/import/plain_text.h"
 #include "cli/graph/advisory.h"
 #include "cli/graph/graph_input.h"
 #include "process/output.h"

@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "accountability/import_debian.h"
-#include "accountability/import_log.h"
-#include "accountability/import_sbom.h"
-#include "accountability/json_excerpt.h"
-#include "accountability/plain_text.h"
+#include "accountability/import/import_debian.h"
+#include "accountability/import/import_log.h"
+#include "accountability/import/import_sbom.h"
+#include "accountability/import/json_excerpt.h"
+#include "accountability/import/plain_text.h"
 #include "cli/graph/graph.h"
 #include "cli/graph/graph_input.h"
 #include "cli/graph/memory_limit.h"

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "accountability/plain_text.h"
+#include "accountability/import/plain_text.h"
 
 namespace steward::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "accountability/package_index.h"
+#include "accountability/import/package_index.h"
 #include "accountability/verdicts.h"
 
 namespace steward::cli {

@@ -11,11 +11,11 @@
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/key_backups.h"
 #include "config/settings.h"
-#include "epochs/link_version.h"
-#include "epochs/safety.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "protocol/epochs/link_version.h"
+#include "protocol/epochs/safety.h"
 
 namespace steward::cli {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "cli/client/operator_client.h"
 #include "cli/reconfigure/new_keys.h"
-#include "epochs/draft.h"
+#include "protocol/epochs/draft.h"
 
 namespace steward::cli {
 

@@ -14,12 +14,12 @@
 #include "cli/snapshot/certificate.h"
 #include "cli/status/reach.h"
 #include "common/features.h"
-#include "epochs/draft.h"
-#include "epochs/safety.h"
 #include "process/backend.h"
 #include "process/chain_file.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "protocol/epochs/draft.h"
+#include "protocol/epochs/safety.h"
 
 namespace steward::cli {
 namespace {

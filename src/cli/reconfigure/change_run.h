@@ -15,8 +15,8 @@
 #include "cli/client/witnesses.h"
 #include "client/connect/server_poll.h"
 #include "common/features.h"
-#include "epochs/kept_key.h"
-#include "epochs/progress.h"
+#include "protocol/epochs/kept_key.h"
+#include "protocol/epochs/progress.h"
 
 namespace steward::cli {
 

@@ -8,7 +8,7 @@
 
 #include "crypto/ed25519_multi.h"
 #include "crypto/plain_site_key.h"
-#include "epochs/safety.h"
+#include "protocol/epochs/safety.h"
 
 namespace steward::cli {
 namespace {

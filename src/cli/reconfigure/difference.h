@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "epochs/epoch.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 

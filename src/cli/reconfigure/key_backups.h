@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/result.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 
 namespace steward::cli {
 

@@ -9,7 +9,7 @@
 
 #include "crypto/key_files.h"
 #include "crypto/secret.h"
-#include "epochs/testing/changing_cluster.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 
 namespace steward::cli {
 namespace {

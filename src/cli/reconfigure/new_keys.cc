@@ -10,10 +10,10 @@
 #include "crypto/ed25519_multi.h"
 #include "crypto/key_file_io.h"
 #include "crypto/plain_site_key.h"
-#include "epochs/safety.h"
 #include "process/chain_file.h"
 #include "process/output.h"
 #include "process/own_server.h"
+#include "protocol/epochs/safety.h"
 
 namespace steward::cli {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "crypto/key_files.h"
 #include "crypto/site_scheme.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 
 namespace steward::cli {
 

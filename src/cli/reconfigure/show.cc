@@ -8,8 +8,8 @@
 #include "cli/reconfigure/difference.h"
 #include "client/connect/server_poll.h"
 #include "common/features.h"
-#include "epochs/progress.h"
 #include "process/exit_code.h"
+#include "protocol/epochs/progress.h"
 
 namespace steward::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "config/units.h"
 #include "process/exit_code.h"
 #include "process/options.h"
+#include "sim/attacks/steady_attack.h"
 #include "sim/measurement.h"
-#include "sim/steady_attack.h"
 
 namespace steward::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "crypto/key_directory.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {

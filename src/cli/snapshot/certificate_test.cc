@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "site/testing/sites.h"
+#include "protocol/site/testing/sites.h"
 
 namespace steward::cli {
 namespace {

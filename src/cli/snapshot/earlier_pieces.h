@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "state/snapshot_walk.h"
+#include "server/state/backup/snapshot_walk.h"
 
 namespace steward::cli {
 

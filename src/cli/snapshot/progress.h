@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-#include "state/snapshot_walk.h"
+#include "server/state/backup/snapshot_walk.h"
 
 namespace steward::cli {
 

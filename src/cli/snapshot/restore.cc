@@ -1,6 +1,6 @@
 // `steward restore`: sends a snapshot to a new cluster
 // (docs/protocols/storage.md#snapshots-for-backups).
-#include "state/restore.h"
+#include "server/state/backup/restore.h"
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "process/service_setup.h"
-#include "state/restore_steps.h"
+#include "server/state/backup/restore_steps.h"
 
 namespace steward::cli {
 namespace {

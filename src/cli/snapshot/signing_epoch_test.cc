@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/snapshot/certificate.h"
-#include "epochs/testing/changing_cluster.h"
+#include "protocol/epochs/testing/changing_cluster.h"
 
 namespace steward::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "process/chain_file.h"
 #include "process/cluster_keys.h"
 #include "process/output.h"
-#include "state/page_keys.h"
+#include "server/state/page_keys.h"
 #include "storage/files.h"
 #include "wire/restore.pb.h"
 

@@ -9,8 +9,8 @@
 
 #include "cli/snapshot/earlier_pieces.h"
 #include "cli/snapshot/manifest.h"
-#include "epochs/chain.h"
-#include "state/snapshot_walk.h"
+#include "protocol/epochs/chain.h"
+#include "server/state/backup/snapshot_walk.h"
 
 namespace steward::cli {
 

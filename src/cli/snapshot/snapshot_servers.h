@@ -10,7 +10,7 @@
 #include "cli/snapshot/certificate.h"
 #include "client/connect/server_poll.h"
 #include "process/own_client.h"
-#include "state/snapshot_walk.h"
+#include "server/state/backup/snapshot_walk.h"
 #include "wire/client.pb.h"
 
 namespace steward::cli {

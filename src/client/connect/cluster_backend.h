@@ -13,7 +13,7 @@
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
-#include "epochs/chain.h"
+#include "protocol/epochs/chain.h"
 #include "steward/cluster_config.h"
 
 namespace boost::asio {

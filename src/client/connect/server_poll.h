@@ -14,8 +14,8 @@
 
 #include "common/time.h"
 #include "crypto/ed25519.h"
-#include "epochs/chain.h"
 #include "net/asker.h"
+#include "protocol/epochs/chain.h"
 #include "wire/client.pb.h"
 #include "wire/limits.h"
 

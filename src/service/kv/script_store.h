@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "common/result.h"
-#include "script/interpreter.h"
 #include "service/kv/kv.pb.h"
+#include "service/script/interpreter.h"
 #include "steward/records.h"
 
 namespace steward::kv {

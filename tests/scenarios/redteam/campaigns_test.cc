@@ -2,10 +2,10 @@
 // knows, and keep their keys. Each campaign goes on by blows, and each blow is harder than the one
 // before; what was done before is done on. Correct servers stay of one mind all the time. After
 // each blow clients of all sites ask for seconds, and no request waits longer than progress_bound()
-// from when the blow was over, nor much longer than those of others (sim/liveness.h).
+// from when the blow was over, nor much longer than those of others (sim/checks/liveness.h).
 #include <gtest/gtest.h>
 
-#include "sim/liveness.h"
+#include "sim/checks/liveness.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -1,0 +1,181 @@
+#include "process/monitor/server_report.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "process/monitor/counters.h"
+#include "process/monitor/status_counters.h"
+#include "wire/site_silence.h"
+
+namespace steward::monitor {
+namespace {
+
+using metrics::Samples;
+using wire::StatusReply;
+
+// So many fit into the floating-point number of a sample, and into its decimal form.
+constexpr std::size_t kDigestBytes = 6;
+
+bool is_up(const wire::PeerStatus& peer) { return peer.connected() && peer.hears(); }
+
+// The other members of a site that order updates and that this server hears. One with another
+// cluster file does not count, because the two cannot work together.
+std::uint32_t voters_heard(const ClusterConfig& config, const StatusReply& status, SiteId site) {
+  const auto counts = [&](const wire::PeerStatus& peer) {
+    return peer.site() == site && !config.sites[site].is_executor(peer.server()) && is_up(peer) &&
+           peer.differs().empty();
+  };
+  return static_cast<std::uint32_t>(std::ranges::count_if(status.peers(), counts));
+}
+
+bool hears_site_quorum(const ClusterConfig& config, const StatusReply& status) {
+  std::uint32_t sites = 0;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    const std::uint32_t needed = config.sites[site].quorums().one_correct();
+    if (site == status.site() || voters_heard(config, status, site) >= needed) ++sites;
+  }
+  return sites >= config.quorums().quorum();
+}
+
+// A server of a site that is cut off stays ready, because it still answers reads.
+std::string why_not_ready(const ClusterConfig& config, const StatusReply& status) {
+  const SiteConfig& site = config.sites[status.site()];
+  if (!status.silent().empty()) return status.silent();
+  if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
+  const std::uint32_t heard = voters_heard(config, status, status.site());
+  if (site.is_executor(status.server())) return heard == 0 ? "hears no trusted node" : "";
+  if (heard + 1 < site.quorums().quorum()) return "hears no quorum of its site";
+  if (status.site_silence() != wire::SITE_VOTES) {
+    return std::string("belongs to a site that ") + wire::to_string(status.site_silence());
+  }
+  const bool signs = config.sites.size() == 1 || status.own_share_epoch() == status.share_epoch();
+  return signs ? "" : "has no current share of its site's key";
+}
+
+// Every server describes all sites, so the alert rules also know the quorum of a site that is down.
+void add_config(const ClusterConfig& config, Samples& samples) {
+  for (const SiteConfig& site : config.sites) {
+    const auto add = [&](ServerIndex first, const Quorums& quorums, std::uint32_t needed) {
+      const metrics::Labels labels = {{"for_site", site.name},
+                                      {"for_role", role_name(site, first)}};
+      samples.add(counters::kMembers, quorums.peers, labels);
+      samples.add(counters::kQuorum, needed, labels);
+      samples.add(counters::kWitnesses, quorums.one_correct(), labels);
+    };
+    add(0, site.quorums(), site.quorums().quorum());
+    // Executors do not vote, so a site needs only enough of them for clients to accept an answer.
+    if (site.has_executors())
+      add(site.first_holder(), site.holders(), site.holders().one_correct());
+  }
+  samples.add(counters::kSites, config.sites.size());
+  samples.add(counters::kSiteQuorum, config.quorums().quorum());
+  samples.add(counters::kSiteWitnesses, config.quorums().one_correct());
+}
+
+void add_peers(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+  for (const wire::PeerStatus& peer : status.peers()) {
+    const metrics::Labels labels = {{"peer", to_string(ServerId{peer.site(), peer.server()})},
+                                    {"peer_site", config.sites[peer.site()].name}};
+    samples.add_flag(counters::kPeerUp, is_up(peer), labels);
+    samples.add_flag(counters::kPeerRunsTwice, peer.twin(), labels);
+    samples.add_flag(counters::kPeerConfigDiffers, !peer.differs().empty(), labels);
+    samples.add(counters::kPeerQueued, peer.queue_bytes(), labels);
+    samples.add(counters::kPeerSent, peer.bytes_out(), labels);
+    samples.add(counters::kPeerReceived, peer.bytes_in(), labels);
+  }
+}
+
+// The labels follow the cluster file, whatever numbers the evidence holds.
+void add_accusations(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+  for (ServerIndex member = 0; member < config.sites[status.site()].members(); ++member) {
+    if (member == status.server()) continue;
+    const auto accuses = [member](const wire::Evidence& evidence) {
+      return !evidence.has_site() && evidence.server() == member;
+    };
+    samples.add_flag(counters::kEvidenceAgainstServer,
+                     std::ranges::any_of(status.evidence(), accuses),
+                     {{"peer", to_string(ServerId{status.site(), member})}});
+  }
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (site == status.site()) continue;
+    const auto accuses = [site](const wire::Evidence& evidence) {
+      return evidence.has_site() && evidence.site() == site;
+    };
+    const metrics::Labels labels = {{"peer_site", config.sites[site].name}};
+    samples.add_flag(counters::kEvidenceAgainstSite,
+                     std::ranges::any_of(status.evidence(), accuses), labels);
+    samples.add_flag(counters::kSiteStateDiffers,
+                     std::ranges::count(status.fork().sites(), site) > 0, labels);
+  }
+}
+
+void add_ordering(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+  const metrics::Labels local = {{"level", "local"}};
+  const metrics::Labels wide = {{"level", "wide"}};
+  samples.add(counters::kView, status.local_view(), local);
+  samples.add(counters::kView, status.wide_view(), wide);
+  samples.add_flag(counters::kLeads,
+                   !status.local_changing() && status.local_leader() == status.server(), local);
+  samples.add_flag(counters::kLeads,
+                   !status.wide_changing() && status.leader_site() == status.site(), wide);
+  samples.add(counters::kQueuedEvents, status.queued_events());
+  samples.add(counters::kStandstill, status.standstill_us());
+  samples.add(counters::kShareEpoch, status.share_epoch());
+  samples.add_flag(counters::kHearsSiteQuorum, hears_site_quorum(config, status));
+}
+
+void add_state(const StatusReply& status, Samples& samples) {
+  samples.add(counters::kKeys, status.keys());
+  samples.add(counters::kStored, status.stored_bytes());
+  samples.add(counters::kStoredLimit, status.max_stored_bytes());
+  if (!status.state_digest().empty()) {
+    std::uint64_t number = 0;
+    for (const char byte : status.state_digest().substr(0, kDigestBytes)) {
+      number = number << 8 | static_cast<unsigned char>(byte);
+    }
+    samples.add(counters::kStateDigest, number);
+  }
+  if (!status.has_graph()) return;
+  samples.add(counters::kGraphUpdates, status.graph().updates());
+  samples.add(counters::kGraphTainted, status.graph().corrupt(), {{"taint", "corrupt"}});
+  samples.add(counters::kGraphTainted, status.graph().suspect(), {{"taint", "suspect"}});
+}
+
+}  // namespace
+
+const char* role_name(const SiteConfig& site, ServerIndex member) {
+  if (site.is_executor(member)) return "executor";
+  return site.is_trusted_node(member) ? "trusted" : "server";
+}
+
+Report server_report(const ClusterConfig& config, const StatusReply& status, Samples samples) {
+  const SiteConfig& site = config.sites[status.site()];
+  samples.add(counters::kSequence, status.sequence());
+  samples.add(counters::kUpdatesExecuted, status.updates_executed());
+  samples.add(counters::kSessions, status.sessions());
+  samples.add(counters::kClusterVersion, status.rules());
+  samples.add(counters::kResident, status.resident_bytes());
+  samples.add_flag(counters::kTransferring, status.transfer().sequence() != 0);
+  samples.add(counters::kTransferFetched, status.transfer().fetched_bytes());
+  samples.add(counters::kTransferGiven, status.transfer().given_bytes());
+  if (site.holds_state(status.server())) add_state(status, samples);
+  if (!site.is_executor(status.server())) {
+    add_ordering(config, status, samples);
+    add_accusations(config, status, samples);
+  }
+  add_peers(config, status, samples);
+  add_config(config, samples);
+  add_status_counters(status, samples);
+  return {std::move(samples), why_not_ready(config, status)};
+}
+
+void add_disk_space(const std::string& folder, Samples& samples) {
+  std::error_code failed;
+  const std::filesystem::space_info space = std::filesystem::space(folder, failed);
+  if (failed) return;
+  samples.add(counters::kDiskSize, space.capacity);
+  samples.add(counters::kDiskAvailable, space.available);
+}
+
+}  // namespace steward::monitor

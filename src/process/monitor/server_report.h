@@ -1,0 +1,22 @@
+// The metrics and the readiness of a server, a trusted node or an executor.
+#pragma once
+
+#include <string>
+
+#include "process/monitor/report.h"
+#include "steward/cluster_config.h"
+#include "wire/client.pb.h"
+
+namespace steward::monitor {
+
+// "server", "trusted" or "executor"
+const char* role_name(const SiteConfig& site, ServerIndex member);
+
+// `status` is this process's own, with what its host adds. `samples` are included in the report.
+Report server_report(const ClusterConfig& config, const wire::StatusReply& status,
+                     metrics::Samples samples);
+
+// Asks the file system. Adds nothing if that fails.
+void add_disk_space(const std::string& folder, metrics::Samples& samples);
+
+}  // namespace steward::monitor

@@ -1,0 +1,128 @@
+#include "process/monitor/server_report.h"
+
+#include <gtest/gtest.h>
+
+#include "process/monitor/exposition.h"
+
+namespace steward::monitor {
+namespace {
+
+// Sites a and b have four PBFT servers. Site c has three trusted nodes and three executors.
+class ServerReport : public testing::Test {
+ protected:
+  ServerReport() {
+    config_.site_faults = 1;
+    for (const char* name : {"a", "b", "c"}) {
+      config_.sites.emplace_back().name = name;
+      config_.sites.back().servers.resize(4);
+    }
+    SiteConfig& trusted = config_.sites.back();
+    trusted.protocol = LocalProtocol::kTrusted;
+    trusted.servers.resize(3);
+    trusted.executors.resize(3);
+    trusted.executor_faults = 1;
+  }
+
+  void become(ServerId self, const std::vector<ServerId>& heard) {
+    status_.Clear();
+    status_.set_site(self.site);
+    status_.set_server(self.server);
+    for (const ServerId id : heard) {
+      wire::PeerStatus& peer = *status_.add_peers();
+      peer.set_site(id.site);
+      peer.set_server(id.server);
+      peer.set_connected(true);
+      peer.set_hears(true);
+    }
+  }
+  std::string why_not_ready() const { return server_report(config_, status_, {}).why_not_ready; }
+  bool exports(const std::string& part) const {
+    return exposition(server_report(config_, status_, {}).samples).find(part) != std::string::npos;
+  }
+
+  ClusterConfig config_;
+  wire::StatusReply status_;
+};
+
+TEST_F(ServerReport, AServerIsReadyWithAQuorumOfItsSite) {
+  become({0, 0}, {{0, 1}, {0, 2}});
+  EXPECT_EQ(why_not_ready(), "");
+  status_.mutable_peers(0)->set_hears(false);
+  EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
+}
+
+TEST_F(ServerReport, APeerWithAnotherClusterFileDoesNotCount) {
+  become({0, 0}, {{0, 1}, {0, 2}, {0, 3}, {1, 0}, {1, 1}});
+  status_.mutable_peers(0)->add_differs("checkpoint_interval");
+  EXPECT_EQ(why_not_ready(), "");
+  status_.mutable_peers(1)->add_differs("checkpoint_interval");
+  EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 1\n"));
+  status_.mutable_peers(3)->add_differs("checkpoint_interval");
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 0\n"));
+}
+
+TEST_F(ServerReport, AServerThatTakesNoPartIsNotReady) {
+  become({0, 0}, {{0, 1}, {0, 2}});
+  status_.set_share_epoch(1);
+  EXPECT_EQ(why_not_ready(), "has no current share of its site's key");
+  status_.set_site_silence(wire::SITE_ASKS);
+  EXPECT_TRUE(why_not_ready().starts_with("belongs to a site that has started"));
+  status_.mutable_transfer()->set_sequence(128);
+  EXPECT_TRUE(why_not_ready().starts_with("lags"));
+  status_.set_silent("repairs its damaged records");
+  EXPECT_EQ(why_not_ready(), "repairs its damaged records");
+}
+
+TEST_F(ServerReport, OnlyTrustedNodesCountInTheirSite) {
+  become({2, 0}, {{2, 3}, {2, 4}, {2, 5}});
+  EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
+  become({2, 3}, {{2, 4}, {2, 5}});
+  EXPECT_EQ(why_not_ready(), "hears no trusted node");
+  become({2, 3}, {{2, 1}});
+  EXPECT_EQ(why_not_ready(), "");
+}
+
+TEST_F(ServerReport, AnotherSiteIsHeardThroughACorrectServer) {
+  become({0, 0}, {{1, 0}});
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 0\n"));
+  become({0, 0}, {{1, 0}, {1, 1}});
+  EXPECT_TRUE(exports("\nsteward_hears_site_quorum 1\n"));
+}
+
+TEST_F(ServerReport, DescribesTheQuorumsOfAllSites) {
+  become({0, 0}, {});
+  EXPECT_TRUE(exports("steward_config_quorum{for_site=\"b\",for_role=\"server\"} 3\n"));
+  EXPECT_TRUE(exports("steward_config_quorum{for_site=\"c\",for_role=\"executor\"} 2\n"));
+  EXPECT_TRUE(exports("steward_config_witnesses{for_site=\"c\",for_role=\"executor\"} 2\n"));
+  EXPECT_TRUE(exports("steward_config_witnesses{for_site=\"c\",for_role=\"trusted\"} 1\n"));
+}
+
+TEST_F(ServerReport, LabelsComeOnlyFromTheClusterFile) {
+  become({0, 0}, {{0, 1}});
+  status_.mutable_peers(0)->add_differs("chosen by a peer");
+  status_.add_evidence()->set_server(2);
+  status_.add_evidence()->set_server(777);
+  wire::Evidence& against_site = *status_.add_evidence();
+  against_site.set_site(1);
+  against_site.set_server(3);
+  status_.mutable_fork()->add_sites(2);
+  EXPECT_TRUE(exports("steward_evidence_against_server{peer=\"0.2\"} 1\n"));
+  EXPECT_TRUE(exports("steward_evidence_against_server{peer=\"0.3\"} 0\n"));
+  EXPECT_TRUE(exports("steward_evidence_against_site{peer_site=\"b\"} 1\n"));
+  EXPECT_TRUE(exports("steward_site_state_differs{peer_site=\"b\"} 0\n"));
+  EXPECT_TRUE(exports("steward_site_state_differs{peer_site=\"c\"} 1\n"));
+  EXPECT_TRUE(exports("steward_peer_config_differs{peer=\"0.1\",peer_site=\"a\"} 1\n"));
+  EXPECT_FALSE(exports("777"));
+  EXPECT_FALSE(exports("chosen"));
+}
+
+TEST_F(ServerReport, HasADigestOnlyIfTheStatusHas) {
+  become({0, 0}, {});
+  EXPECT_FALSE(exports("steward_state_digest"));
+  status_.set_state_digest(std::string(32, '\xff'));
+  EXPECT_TRUE(exports("\nsteward_state_digest 281474976710655\n"));
+}
+
+}  // namespace
+}  // namespace steward::monitor

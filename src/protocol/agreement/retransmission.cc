@@ -1,0 +1,133 @@
+#include "protocol/agreement/retransmission.h"
+
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "protocol/agreement/ballot.h"
+#include "protocol/agreement/counters.h"
+#include "protocol/agreement/slot.h"
+#include "wire/limits.h"
+
+namespace steward::agreement {
+namespace {
+
+// These bound the answer to one Status. Among sites it holds more batches, because it takes long to
+// arrive, and a site that the leader ignores depends on answers alone.
+constexpr std::size_t kBatchesPerAnswer = 8;
+constexpr std::size_t kBatchesAmongSites = 32;
+constexpr std::size_t kBytesPerAnswer = 1 << 20;
+
+wire::AgreementMessage committed_body(Sequence n, const Chosen& chosen) {
+  wire::AgreementMessage body;
+  fill_ballot(*body.mutable_committed(), {chosen.view, n, chosen.batch->digest});
+  for (const Bytes& proof : chosen.proofs) body.mutable_committed()->add_proofs(proof);
+  return body;
+}
+
+void show_checkpoint(PeerId peer, const wire::StableCheckpoint& certificate, Actions& actions) {
+  wire::AgreementMessage body;
+  *body.mutable_stable_checkpoint() = certificate;
+  actions.sends.push_back({peer, std::move(body), nullptr, false});
+}
+
+}  // namespace
+
+void Retransmission::on_status(const Message& message, Actions& actions) {
+  const PeerId peer = message.from;
+  if (peer == options_.self) return;
+  const wire::Status& status = message.body.status();
+  exchange_.heard(peer, status.committed());
+  suspicion_.on_status(peer, status);
+  if (!exchange_.may_answer(peer)) return rejections_.increment(counters::kExcessStatus);
+  const bool more = message.answerable && answer(message, actions);
+  view_changer_.on_status(message, actions);
+  // If this peer has more to give or to get, its own Status brings the other's next one at once.
+  if (more || status.committed() > log_.committed() || view_changer_.is_behind(peer, status) ||
+      misses_proposal(peer, status)) {
+    status_.send(peer, actions);
+  }
+}
+
+bool Retransmission::answer(const Message& message, Actions& actions) const {
+  const PeerId peer = message.from;
+  const wire::Status& status = message.body.status();
+  const auto* former = log_.former_certificate(status.stable(), status.committed());
+  if (former != nullptr) show_checkpoint(peer, *former, actions);
+  const bool more = resend_slots(message, actions);
+  if (status.stable() < log_.stable()) show_checkpoint(peer, log_.stable_certificate(), actions);
+  if (incarnations_.voting()) checkpoints_.resend_votes(status.stable(), peer, actions);
+  return more;
+}
+
+bool Retransmission::resend_slots(const Message& message, Actions& actions) const {
+  const PeerId peer = message.from;
+  const wire::Status& status = message.body.status();
+  const std::size_t most = options_.reliable ? kBatchesAmongSites : kBatchesPerAnswer;
+  std::size_t batches = 0;
+  std::size_t bytes = 0;
+  const auto& slots = log_.slots();
+  // The peer needs a snapshot, and batches that it cannot execute would only delay that.
+  const bool has_gap = message.stops_at_gap && status.committed() < log_.committed() &&
+                       !slots.contains(status.committed() + 1);
+  for (auto entry = slots.upper_bound(status.committed()); entry != slots.end(); ++entry) {
+    const auto& [n, slot] = *entry;
+    const Sequence bit = n - status.committed() - 1;
+    if (bit >= limits::kStatusWindow) break;
+    if (!slot.chosen) {
+      const bool with_proposal = (status.proposed() >> bit & 1) == 0;
+      const bool may_vote = n > log_.committed() && incarnations_.voting();
+      if (may_vote) normal_case_.resend_votes(n, slot, with_proposal, peer, actions);
+      continue;
+    }
+    if (has_gap) continue;
+    bytes += slot.chosen->batch->encoded.size();
+    if (batches == most || (batches > 0 && bytes > kBytesPerAnswer)) return true;
+    ++batches;
+    actions.sends.push_back({peer, committed_body(n, *slot.chosen), slot.chosen->batch, false});
+  }
+  return false;
+}
+
+// This returns true if the leader site reports a proposal that never came. The leader may be alone
+// in knowing of that work, and repeats it only to a peer that says what it has.
+bool Retransmission::misses_proposal(PeerId peer, const wire::Status& status) const {
+  const bool same_view = view_.installed() && !status.changing() && status.view() == view_.number();
+  if (!options_.reliable || peer != view_.leader() || !same_view) return false;
+  for (Sequence bit = 0; bit < limits::kStatusWindow; ++bit) {
+    const Sequence n = status.committed() + 1 + bit;
+    const bool proposed = (status.proposed() >> bit & 1) != 0;
+    if (proposed && n > log_.committed() && log_.in_window(n) && !view_.is_filled(n)) return true;
+  }
+  return false;
+}
+
+void Retransmission::on_committed(const Message& message, Actions& actions) {
+  const wire::Committed& committed = message.body.committed();
+  const auto ballot = ballot_of(committed, rejections_);
+  if (!ballot) return;
+  const auto& [view, n, digest] = *ballot;
+  if (!message.batch || message.batch->digest != digest)
+    return rejections_.increment(counters::kMalformed);
+  if (!status_.admit_to_window(n, message.from)) return;
+  const Slot* slot = log_.find(n);
+  if (n <= log_.committed() || (slot && slot->chosen))
+    return rejections_.increment(counters::kStale);
+  // Two certificates need more Byzantine peers than are tolerated. A log with the records of both
+  // could not be opened again.
+  if (slot && slot->prepared && slot->prepared->view == view && slot->prepared->digest != digest) {
+    return rejections_.increment(counters::kTwoCertificates);
+  }
+  const bool passed_over = slot && slot->proposal && slot->proposal->batch->digest != digest;
+  if (passed_over) actions.released.push_back(slot->proposal->batch);
+  const auto& proofs = committed.proofs();
+  log_.choose(n, Chosen{view, message.batch, {proofs.begin(), proofs.end()}}, actions);
+}
+
+void Retransmission::resend_promises(Actions& actions) const {
+  normal_case_.resend_all_votes(actions);
+  checkpoints_.resend_votes(log_.stable(), std::nullopt, actions);
+  view_changer_.resend(actions);
+}
+
+}  // namespace steward::agreement

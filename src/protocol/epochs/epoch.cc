@@ -1,0 +1,103 @@
+#include "protocol/epochs/epoch.h"
+
+#include <algorithm>
+
+namespace steward::epochs {
+namespace {
+
+template <class Holds>
+std::uint32_t count_sites(const ClusterConfig& config, const Holds& holds) {
+  std::uint32_t sites = 0;
+  for (SiteId site = 0; site < config.sites.size(); ++site) sites += holds(site) ? 1U : 0U;
+  return sites;
+}
+
+std::int64_t count_among(const std::vector<Bytes>& keys, const std::set<Bytes>& members) {
+  return std::ranges::count_if(keys,
+                               [&members](const Bytes& key) { return members.contains(key); });
+}
+
+wire::ClientRole role_of(const crypto::KeyDirectory& keys, const Bytes& client) {
+  if (keys.is_operator(client)) return wire::ROLE_OPERATOR;
+  return keys.is_reader(client) ? wire::ROLE_READER : wire::ROLE_CLIENT;
+}
+
+}  // namespace
+
+Member member_of(const ClusterConfig& config, const crypto::KeyDirectory& keys, ServerId server) {
+  const SiteConfig& site = config.sites.at(server.site);
+  Member member{server, keys.sites.at(server.site).member(server.server),
+                site.member(server.server), site.name};
+  if (site.is_trusted_node(server.server)) member.role = Role::kTrustedNode;
+  if (site.is_executor(server.server)) member.role = Role::kExecutor;
+  return member;
+}
+
+std::vector<Member> Epoch::members() const {
+  std::vector<Member> all;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    for (ServerIndex index = 0; index < config.sites[site].members(); ++index) {
+      all.push_back(member({site, index}));
+    }
+  }
+  return all;
+}
+
+bool Epoch::is_quorum_of(SiteId site, const std::set<Bytes>& members) const {
+  return count_among(keys->sites[site].servers, members) >= config.sites[site].quorums().quorum();
+}
+
+bool Epoch::is_quorum(const std::set<Bytes>& members) const {
+  const auto holds = [&](SiteId site) { return is_quorum_of(site, members); };
+  return count_sites(config, holds) >= config.quorums().quorum();
+}
+
+bool Epoch::is_quorum_with_state(const std::set<Bytes>& members) const {
+  const auto holds = [&](SiteId site) {
+    return is_quorum_of(site, members) && includes_correct_of(site, members);
+  };
+  return count_sites(config, holds) >= config.quorums().quorum();
+}
+
+bool Epoch::includes_correct_of(SiteId site, const std::set<Bytes>& members) const {
+  const crypto::SiteKeys& of_site = keys->sites[site];
+  const std::vector<Bytes>& holders =
+      of_site.executors.empty() ? of_site.servers : of_site.executors;
+  return count_among(holders, members) >= config.sites[site].holders().one_correct();
+}
+
+bool Epoch::includes_correct(const std::set<Bytes>& members) const {
+  const auto holds = [&](SiteId site) { return includes_correct_of(site, members); };
+  return count_sites(config, holds) >= config.quorums().one_correct();
+}
+
+wire::Configuration configuration_of(const ClusterConfig& config,
+                                     const crypto::KeyDirectory& keys) {
+  wire::Configuration out;
+  out.set_cluster_file(to_toml(config));
+  for (const crypto::SiteKeys& site : keys.sites) {
+    wire::KeysOfSite& entry = *out.add_sites();
+    entry.set_scheme(site.site->scheme());
+    entry.set_key(site.site->encoded());
+    entry.mutable_servers()->Assign(site.servers.begin(), site.servers.end());
+    entry.mutable_executors()->Assign(site.executors.begin(), site.executors.end());
+  }
+  for (std::size_t i = 0; i < keys.clients.size(); ++i) {
+    wire::ListedClient& entry = *out.add_clients();
+    const bool has_name = i < keys.client_names.size();
+    entry.set_name(has_name ? keys.client_names[i] : "client-" + std::to_string(i));
+    entry.set_key(keys.clients[i]);
+    entry.set_role(role_of(keys, keys.clients[i]));
+  }
+  out.set_operators_needed(keys.operators_needed);
+  return out;
+}
+
+std::optional<SiteId> find_site(const ClusterConfig& config, const std::string& name) {
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (config.sites[site].name == name) return site;
+  }
+  return std::nullopt;
+}
+
+}  // namespace steward::epochs

@@ -1,0 +1,46 @@
+#include "protocol/epochs/kept_key.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "protocol/epochs/testing/changing_cluster.h"
+
+namespace steward::epochs {
+namespace {
+
+class KeptKey : public testing::Test {
+ protected:
+  KeptKey() { now_.config.crypto.scheme = "bls12-381"; }
+
+  // The first `absent` servers of site 1 are absent.
+  bool must_change(SiteId site, WideProtocol wide, ServerIndex absent, RenewedShares shares) const {
+    std::set<Bytes> keys;
+    for (ServerIndex i = 0; i < absent; ++i) keys.insert(now_.member({1, i}).key);
+    return why_key_must_change(now_, site, wide, keys, shares).has_value();
+  }
+
+  Epoch now_ = ChangingCluster().now();
+};
+
+TEST_F(KeptKey, TheStewardProtocolNeedsTheSharesThatWereDealt) {
+  EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 1, {}));
+  EXPECT_TRUE(must_change(1, WideProtocol::kSteward, 0, {true, false}));
+  EXPECT_FALSE(must_change(1, WideProtocol::kPbft, 0, {true, true}));
+}
+
+TEST_F(KeptKey, AnAbsentSiteMayHaveRenewedItsShares) {
+  EXPECT_TRUE(must_change(1, WideProtocol::kSteward, 2, {}));
+  EXPECT_FALSE(must_change(1, WideProtocol::kPaxos, 2, {}));
+  now_.config.crypto.scheme = "ed25519-multi";
+  EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 2, {}));
+}
+
+TEST_F(KeptKey, AnAbsentServerMattersOnlyIfItsSiteHoldsDeals) {
+  EXPECT_TRUE(must_change(1, WideProtocol::kPaxos, 1, {true, true}));
+  EXPECT_FALSE(must_change(1, WideProtocol::kPaxos, 1, {true, false}));
+  EXPECT_FALSE(must_change(0, WideProtocol::kPaxos, 1, {true, true}));
+}
+
+}  // namespace
+}  // namespace steward::epochs

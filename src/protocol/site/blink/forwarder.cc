@@ -1,0 +1,211 @@
+#include "protocol/site/blink/forwarder.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "common/check.h"
+#include "common/probe.h"
+
+namespace steward::site::blink {
+namespace {
+
+constexpr std::size_t kInitialWindowBytes = 1 << 20;
+constexpr std::size_t kMinWindowBytes = 64 << 10;
+constexpr std::size_t kMaxWindowBytes = 8 << 20;
+constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
+constexpr Duration kAckRepeat = 100ms;
+// After more failed virtual links in a row, the receiver is more likely to be slow or away.
+constexpr std::uint64_t kUsualFailures = 2;
+
+}  // namespace
+
+VirtualLink Forwarder::current(SiteId site, const Link& link) const {
+  return virtual_link(config_.sites[self_.site], config_.sites[site], link.replaced());
+}
+
+void Forwarder::pump(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                     ForwarderActions& actions) {
+  const Link& link = machine.links().at(site);
+  Outgoing& state = outgoing_[site];
+  state.failing = link.failures() > kUsualFailures;
+  follow_acknowledgements(link, state);
+  if (follow_virtual_link(site, link, state)) {
+    if (!state.paused) {
+      send_messages(site, machine, signing, state, actions);
+    } else if (!link.unacknowledged().empty()) {
+      probe<"messages wait until a restarted site is confirmed">();
+    }
+    send_ack(site, machine, signing, state, actions);
+  }
+  set_timer(site, link, state, actions);
+}
+
+Duration Forwarder::extra_delay() const {
+  std::vector<std::uint32_t> periods(config_.sites.size(), 1);
+  for (const auto& [site, state] : outgoing_) {
+    if (!state.failing) periods.at(site) = state.backoff.delay().periods();
+  }
+  std::ranges::sort(periods, std::greater());
+  return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
+}
+
+bool Forwarder::is_overdue(SiteId site) const {
+  const auto state = outgoing_.find(site);
+  return state != outgoing_.end() && state->second.timer && state->second.backoff.waited() > 0;
+}
+
+// A late acknowledgement does not widen the window while the forwarder repeats messages, because it
+// probably answers the first copies.
+void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {
+  if (link.acknowledged() <= state.acknowledged) return;
+  const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
+  state.backoff.answered();
+  state.acknowledged = link.acknowledged();
+  state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
+  if (late && state.sent_up_to < state.repeats_up_to) return;
+  state.window_bytes = std::min(2 * state.window_bytes, kMaxWindowBytes);
+}
+
+// Returns false if another server is the forwarder.
+bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const {
+  const bool was_active =
+      std::exchange(state.active, current(site, link).forwarder == self_.server);
+  if (!state.active || (was_active && state.replaced == link.replaced())) return state.active;
+  const bool slow = state.backoff.delay().slow() || state.failing;
+  if (slow) probe<"forwarder takes over a slow link">();
+  state.replaced = link.replaced();
+  state.sent_up_to = link.acknowledged();
+  state.repeats_up_to = link.next_out() - 1;
+  state.window_bytes = slow ? kMinWindowBytes : kInitialWindowBytes;
+  state.ack_sent = 0;
+  state.backoff.repeated();
+  return true;
+}
+
+void Forwarder::send_messages(SiteId site, const LogicalMachine& machine,
+                              const ThresholdSign& signing, Outgoing& state,
+                              ForwarderActions& actions) {
+  const Link& link = machine.links().at(site);
+  const ServerId peer{site, current(site, link).peer};
+  const std::uint64_t last_allowed = link.acknowledged() + config_.ordering.link_window;
+  std::size_t in_flight = 0;
+  std::optional<wire::SiteData> data;
+  std::size_t data_bytes = 0;
+  const auto flush = [&] {
+    if (data) actions.sends.push_back({peer, std::move(*data)});
+    data.reset();
+    data_bytes = 0;
+  };
+  for (const OutMessage& message : link.unacknowledged()) {
+    const std::size_t bytes = message.bytes();
+    if (message.link_sequence <= state.sent_up_to) {
+      in_flight += bytes;
+      continue;
+    }
+    const bool skip = message.type == wire::LEAF_SKIP;
+    if (message.link_sequence > last_allowed && !skip) break;
+    if (in_flight > 0 && in_flight + bytes > state.window_bytes) break;
+    const Bytes* signature = signing.signature(message.batch);
+    if (signature == nullptr) {
+      actions.wanted.push_back(message.batch);
+      break;
+    }
+    if (data && (data->batch() != message.batch || data_bytes + bytes > kMaxDataBytes)) flush();
+    if (!data) data = data_for(message, *signature);
+    *data->add_leaves() = to_leaf(message, site);
+    data_bytes += bytes;
+    in_flight += bytes;
+    state.sent_up_to = message.link_sequence;
+    // The batch's acknowledgement rides along; it is the last leaf of its tree.
+    const auto& ack = machine.latest_ack();
+    if (ack && ack->batch == message.batch && state.ack_sent < ack->batch) {
+      *data->add_leaves() = to_leaf(*ack, kEverySite);
+      state.ack_sent = ack->batch;
+    }
+  }
+  flush();
+}
+
+void Forwarder::send_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                         Outgoing& state, ForwarderActions& actions) {
+  const auto& ack = machine.latest_ack();
+  if (!ack || state.ack_sent >= ack->batch) return;
+  const Bytes* signature = signing.signature(ack->batch);
+  if (signature == nullptr) {
+    actions.wanted.push_back(ack->batch);
+    return;
+  }
+  const Link& link = machine.links().at(site);
+  actions.sends.push_back({ServerId{site, current(site, link).peer}, alone(*ack, *signature)});
+  state.ack_sent = ack->batch;
+}
+
+void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const ThresholdSign& signing,
+                           ForwarderActions& actions) {
+  const auto& ack = machine.latest_ack();
+  if (!ack || ack_repeated_.contains(to)) return;
+  const Bytes* signature = signing.signature(ack->batch);
+  if (signature == nullptr) {
+    actions.wanted.push_back(ack->batch);
+    return;
+  }
+  ack_repeated_.insert(to);
+  actions.ack_timers.emplace_back(to, kAckRepeat);
+  actions.sends.push_back({to, alone(*ack, *signature)});
+}
+
+void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
+                                    const ThresholdSign& signing, ForwarderActions& actions) {
+  Outgoing& state = outgoing_[site];
+  if (!std::exchange(state.timer, false)) return;
+  const Link& link = machine.links().at(site);
+  if (state.backoff.tick()) {
+    state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
+    state.sent_up_to = link.acknowledged();
+    state.window_bytes = kMinWindowBytes;
+  }
+  pump(site, machine, signing, actions);
+}
+
+// The timer runs while a message is not acknowledged, and any progress restarts it. The forwarder
+// does not count the time in which it waits for a signature.
+void Forwarder::set_timer(SiteId site, const Link& link, Outgoing& state,
+                          ForwarderActions& actions) {
+  const bool waiting =
+      state.active ? state.sent_up_to > link.acknowledged() : !link.unacknowledged().empty();
+  if (!waiting) {
+    if (std::exchange(state.timer, false))
+      actions.retransmit_timers.push_back({site, std::nullopt});
+    return;
+  }
+  if (state.timer && state.timer_at == state.acknowledged) return;
+  state.timer = true;
+  state.timer_at = state.acknowledged;
+  actions.retransmit_timers.push_back({site, config_.timeouts.retransmit});
+}
+
+wire::SiteData Forwarder::alone(const OutMessage& ack, const Bytes& signature) const {
+  wire::SiteData data = data_for(ack, signature);
+  *data.add_leaves() = to_leaf(ack, kEverySite);
+  return data;
+}
+
+wire::SiteData Forwarder::data_for(const OutMessage& message, const Bytes& signature) const {
+  wire::SiteData data;
+  data.set_site(self_.site);
+  data.set_batch(message.batch);
+  data.set_leaf_count(message.leaf_count);
+  data.set_root(message.root.str());
+  data.set_signature(signature);
+  return data;
+}
+
+void Forwarder::check_invariants() const {
+  for (const auto& [site, state] : outgoing_) {
+    STEWARD_CHECK(state.window_bytes <= kMaxWindowBytes);
+    STEWARD_CHECK(!state.active || state.window_bytes >= kMinWindowBytes);
+    STEWARD_CHECK(!state.timer || state.timer_at == state.acknowledged);
+  }
+}
+
+}  // namespace steward::site::blink

@@ -1,0 +1,111 @@
+// The physical side of BLink at one server: where this server is the forwarder of a link's current
+// virtual link, it sends the site's signed outputs to the peer, and again until they are
+// acknowledged (SPEC 2.4). Holds no promises: everything it sends is replicated and signed.
+//
+// It uses go-back-N over a window of bytes. The retransmission timeout follows the observed delay
+// of acknowledgements. Every server measures that delay, so that a new forwarder knows it too
+// (docs/protocols/clients.md#slow-servers). Not thread-safe.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "common/backoff.h"
+#include "common/time.h"
+#include "protocol/signing/threshold_sign.h"
+#include "protocol/site/blink/virtual_links.h"
+#include "protocol/site/logical_machine.h"
+#include "steward/cluster_config.h"
+
+namespace steward::site::blink {
+
+struct ForwarderActions {
+  struct Send {
+    ServerId to;
+    wire::SiteData data;
+  };
+  struct Timer {
+    SiteId link = 0;
+    std::optional<Duration> after;  // nullopt: cancel
+  };
+  std::vector<Send> sends;
+  std::vector<BatchNumber> wanted;                        // signatures that this server now needs
+  std::vector<Timer> retransmit_timers;                   // answered by on_retransmit_timer
+  std::vector<std::pair<ServerId, Duration>> ack_timers;  // answered by on_ack_timer
+};
+
+class Forwarder {
+ public:
+  Forwarder(const ClusterConfig& config, ServerId self) : config_(config), self_(self) {}
+
+  // Something changed about this link: outputs, acknowledgements, virtual link or signatures.
+  void pump(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+            ForwarderActions& actions);
+
+  // On a paused link this server sends only acknowledgements. `pump` must follow the end of a
+  // pause.
+  void set_paused(SiteId site, bool paused) { outgoing_[site].paused = paused; }
+  bool is_paused(SiteId site) const {
+    return outgoing_.contains(site) && outgoing_.at(site).paused;
+  }
+
+  // A server of the far end repeats what was received: our acknowledgement has been lost, or kept
+  // from its site by who got it. The answer goes to that server itself, from whichever of ours it
+  // has asked; at most one each 100 ms.
+  void repeat_ack(ServerId to, const LogicalMachine& machine, const ThresholdSign& signing,
+                  ForwarderActions& actions);
+
+  void on_retransmit_timer(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                           ForwarderActions& actions);
+  void on_ack_timer(ServerId to) { ack_repeated_.erase(to); }
+
+  VirtualLink current(SiteId site, const Link& link) const;
+
+  // How much longer than `retransmit` the slowest link may take, judging by its recent
+  // acknowledgements. It leaves out links whose site seems to be down, and as many others as may
+  // lead to Byzantine sites.
+  Duration extra_delay() const;
+  // Whether this link has waited a whole `retransmit` period for an acknowledgement.
+  bool is_overdue(SiteId site) const;
+  void check_invariants() const;
+
+ private:
+  static constexpr std::uint32_t kLongestPause = 16;  // in periods of `retransmit`
+
+  struct Outgoing {
+    // Kept by every server:
+    std::uint64_t acknowledged = 0;
+    Backoff backoff{kLongestPause};
+    bool failing = false;  // more virtual links in a row have failed than is usual
+    bool paused = false;
+    bool timer = false;
+    std::uint64_t timer_at = 0;  // `acknowledged` when the timer was set
+    // Kept by the forwarder:
+    bool active = false;
+    Replaced replaced;
+    std::uint64_t sent_up_to = 0;
+    std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
+    std::size_t window_bytes = 0;
+    BatchNumber ack_sent = 0;  // signing batch of the last acknowledgement sent
+  };
+
+  static void follow_acknowledgements(const Link& link, Outgoing& state);
+  bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;
+  void send_messages(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                     Outgoing& state, ForwarderActions& actions);
+  void send_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                Outgoing& state, ForwarderActions& actions);
+  void set_timer(SiteId site, const Link& link, Outgoing& state, ForwarderActions& actions);
+  wire::SiteData alone(const OutMessage& ack, const Bytes& signature) const;
+  wire::SiteData data_for(const OutMessage& message, const Bytes& signature) const;
+
+  const ClusterConfig& config_;
+  const ServerId self_;
+  std::map<SiteId, Outgoing> outgoing_;
+  std::set<ServerId> ack_repeated_;  // to these, in the last 100 ms
+};
+
+}  // namespace steward::site::blink

@@ -1,0 +1,518 @@
+#include "protocol/site/wide_agreement.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "protocol/site/counters.h"
+#include "protocol/site/leaf_header.h"
+#include "wire/bulk.h"
+#include "wire/limits.h"
+#include "wire/wide_limits.h"
+
+namespace steward::site {
+namespace {
+
+// Any message that carries a wide-area batch must fit into one event of the sites that receive it.
+static_assert(limits::kMaxUpdateBytes <= limits::kMaxWideBatchBytes);
+constexpr std::size_t kMaxWideBodyBytes = limits::kMaxSiteDataBytes - (64 << 10);
+
+// One batch of events gives another site at most so many answers, even to a flood of statuses.
+constexpr std::uint32_t kMaxAnswers = 64;
+
+// Batches are kept until the next checkpoint, in memory and in each snapshot of the site.
+constexpr std::size_t kMaxWideLogBytes = 16 << 20;
+constexpr std::size_t kWidePageBytes = 64 << 10;
+
+// The timeout of wide-area views is divided by these to give the intervals of two timers.
+constexpr int kStatusPart = 4;
+constexpr int kPendingPart = 4;
+
+std::unique_ptr<agreement::Core> fresh_wide_core(const ClusterConfig& config, SiteId self) {
+  agreement::Options options;
+  options.self = self;
+  options.quorums = config.quorums();
+  options.window = config.ordering.wide_window;
+  options.checkpoint_interval = config.ordering.wide_checkpoint_interval;
+  options.view_change_timeout = wide_view_change(config);
+  options.view_change_cap = config.timeouts.wide_view_change_cap;
+  options.status_interval = options.view_change_timeout / kStatusPart;
+  options.idle_status_interval = options.status_interval;
+  // BLink delivers a message or reports its loss. A site that is alone keeps nothing for others.
+  options.reliable = config.sites.size() > 1;
+  options.asks_first = true;
+  options.may_miss_checkpoints = options.reliable && config.sites[self].has_executors();
+  const auto protocol =
+      config.wide == WideProtocol::kPbft ? agreement::Protocol::kPbft : agreement::Protocol::kPaxos;
+  return agreement::open_core(protocol, options, {}).value();
+}
+
+bool carries_batch(const wire::AgreementMessage& body) {
+  return body.has_pre_prepare() || body.has_proposal() || body.has_committed() ||
+         body.has_batch_shown();
+}
+
+struct Ballot {
+  View view = 0;
+  Sequence sequence = 0;
+};
+template <class Vote>
+Ballot ballot_of(const Vote& vote) {
+  return {vote.view(), vote.sequence()};
+}
+// Returns nullopt for a message that is not a vote.
+std::optional<Ballot> ballot_in(const wire::AgreementMessage& body) {
+  if (body.has_pre_prepare()) return ballot_of(body.pre_prepare());
+  if (body.has_prepare()) return ballot_of(body.prepare());
+  if (body.has_commit()) return ballot_of(body.commit());
+  if (body.has_proposal()) return ballot_of(body.proposal());
+  if (body.has_accept()) return ballot_of(body.accept());
+  if (body.has_checkpoint()) return Ballot{0, body.checkpoint().sequence()};
+  return std::nullopt;
+}
+
+// Returns whether `self` has all the view changes on which the new view rests.
+bool has_view_changes(const wire::NewView& new_view, const std::map<SiteId, View>& seen,
+                      SiteId self) {
+  return std::ranges::all_of(new_view.view_changes(), [&](const wire::ViewChangeRef& ref) {
+    const auto change = seen.find(ref.peer());
+    return ref.peer() == self || (change != seen.end() && change->second >= new_view.view());
+  });
+}
+
+// Evidence is a message of another site that the sender passes on. Afterwards, `message` is as if
+// that site had sent it.
+bool unwrap_evidence(agreement::Message& message) {
+  if (!message.body.has_evidence()) return true;
+  message.header = message.body.evidence().header();
+  wire::SiteData shown;
+  if (!shown.ParseFromString(message.header) || shown.leaves_size() != 1) return false;
+  message.from = shown.site();
+  return message.body.ParseFromString(Bytes(shown.leaves(0).body()));
+}
+
+google::protobuf::RepeatedPtrField<Bytes>* proofs_in(wire::AgreementMessage& body) {
+  if (body.has_committed()) return body.mutable_committed()->mutable_proofs();
+  if (body.has_stable_checkpoint()) return body.mutable_stable_checkpoint()->mutable_proofs();
+  return nullptr;
+}
+
+// The sender of a certificate is one of its voters, and the message itself proves that. This adds
+// that proof if the others are fewer than a quorum, so that this site can show the certificate to
+// other sites. It returns false if the certificate has grown beyond what they accept.
+bool add_senders_proof(const ClusterConfig& config, Rules rules, SiteId from,
+                       agreement::Message& message) {
+  google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(message.body);
+  if (proofs == nullptr) return true;
+  std::set<SiteId> voters;
+  for (const Bytes& proof : *proofs) {
+    wire::SiteData vote;
+    if (vote.ParseFromString(proof)) voters.insert(vote.site());
+  }
+  if (voters.size() < config.quorums().quorum() && !voters.contains(from)) {
+    *proofs->Add() = message.header;
+  }
+  return !rules.has(Feature::kBoundedSiteOutput) ||
+         message.body.ByteSizeLong() <= limits::max_wide_certificate_bytes(config);
+}
+
+// Leaves in a certificate only what others can check, which is proofs of distinct sites. Sending it
+// proves the sender's own vote, but a proof of that vote stays, so that an adopted certificate need
+// not grow again at the next site. Returns false if the voters are not a quorum.
+bool make_transferable(const ClusterConfig& config, Rules rules, SiteId self,
+                       wire::AgreementMessage& body) {
+  if (config.wide != WideProtocol::kPbft) return true;
+  google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(body);
+  if (proofs == nullptr) return true;
+  std::set<SiteId> voters;
+  if (!rules.has(Feature::kBoundedSiteOutput)) voters.insert(self);
+  google::protobuf::RepeatedPtrField<Bytes> others;
+  for (Bytes& proof : *proofs) {
+    wire::SiteData vote;
+    const bool known = !proof.empty() && vote.ParseFromString(proof);
+    if (known && voters.insert(vote.site()).second) *others.Add() = std::move(proof);
+  }
+  proofs->Swap(&others);
+  voters.insert(self);
+  return voters.size() >= config.quorums().quorum();
+}
+
+// Adds the incarnations of sites that a ViewChange shows.
+void add_shown_incarnations(agreement::Message& message) {
+  for (const Bytes& statement : message.body.view_change().births()) {
+    if (const auto shown = read_birth(statement)) message.births[shown->data.site()] = shown->birth;
+  }
+}
+
+}  // namespace
+
+WideAgreement::WideAgreement(const ClusterConfig& config, SiteId self, Application& application,
+                             const SiteMemory& memory, MachineTimers& timers, SiteLinks& links,
+                             WantedState& wanted, metrics::Counters& rejections)
+    : config_(config),
+      self_(self),
+      application_(application),
+      memory_(memory),
+      timers_(timers),
+      links_(links),
+      wanted_(wanted),
+      rejections_(rejections),
+      core_(fresh_wide_core(config, self)),
+      pending_(self) {}
+
+// --- messages of other sites
+
+WideAgreement::Readiness WideAgreement::readiness(const wire::SiteData& data) const {
+  if (!links_.listens_to(data.site())) return Readiness::kNotListening;
+  // A site that recovers, or that has no state, has no use for votes.
+  if (memory_.learns() || wanted_.lacks_state()) return Readiness::kReady;
+  const agreement::Progress wide = progress();
+  View view = wide.changing ? wide.view - 1 : wide.view;
+  const Sequence high = wide.stable + 2 * Sequence{config_.ordering.wide_checkpoint_interval};
+  for (const wire::Leaf& leaf : data.leaves()) {
+    wire::AgreementMessage body;
+    if (leaf.type() != wire::LEAF_MESSAGE || !body.ParseFromString(leaf.body())) continue;
+    const auto ballot = ballot_in(body);
+    if (ballot && ballot->view > view) return Readiness::kOtherView;
+    // A site that is between views counts no votes, and what it needs may be behind them.
+    if (ballot && !wide.changing && ballot->sequence > high) return Readiness::kBeyondWindow;
+    if (!body.has_new_view() || body.new_view().view() <= view) continue;
+    view = body.new_view().view();  // The leaves that follow belong to that view.
+    if (!has_view_changes(body.new_view(), view_changes_seen_, self_)) return Readiness::kOtherView;
+  }
+  return Readiness::kReady;
+}
+
+bool WideAgreement::shows_next(const wire::SiteData& data) const {
+  if (!links_.listens_to(data.site())) return false;
+  const agreement::Progress wide = progress();
+  std::map<SiteId, View> changes = view_changes_seen_;
+  for (const wire::Leaf& leaf : data.leaves()) {
+    agreement::Message message;
+    message.from = data.site();
+    const bool readable = leaf.type() == wire::LEAF_MESSAGE &&
+                          message.body.ParseFromString(leaf.body()) && unwrap_evidence(message);
+    if (!readable) continue;
+    const wire::AgreementMessage& body = message.body;
+    if (body.has_committed() && body.committed().sequence() == wide.committed + 1) return true;
+    if (body.has_view_change()) changes[message.from] = body.view_change().view();
+    if (!body.has_new_view() || body.new_view().view() <= wide.installed) continue;
+    if (has_view_changes(body.new_view(), changes, self_)) return true;
+  }
+  return false;
+}
+
+void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out) {
+  auto message = std::make_shared<agreement::Message>();
+  message->from = data.site();
+  if (!message->body.ParseFromString(leaf.body())) {
+    return rejections_.increment(counters::kBadWideMessage);
+  }
+  if (carries_batch(message->body)) {
+    auto batch = wire::decode_batch(leaf.attachment());
+    if (!batch) return rejections_.increment(counters::kBadWideBatch);
+    message->batch = std::move(*batch);
+  }
+  if (config_.wide == WideProtocol::kPbft) {
+    message->header = leaf_header(data, leaf);
+    if (!unwrap_evidence(*message)) return rejections_.increment(counters::kBadWideEvidence);
+    if (!add_senders_proof(config_, application_.rules(), data.site(), *message)) {
+      return rejections_.increment(counters::kLargeCertificate);
+    }
+    if (memory_.starts() > 0) add_shown_incarnations(*message);
+  }
+  if (wanted_.lacks_state()) return wanted_.on_message(*message, out);
+  if (message->body.has_view_change()) {
+    View& seen = view_changes_seen_[message->from];
+    seen = std::max<View>(seen, message->body.view_change().view());
+  }
+  // This only spares the core the making of what send() drops, so all cluster versions do it.
+  const auto given = answers_.find(message->from);
+  message->answerable = given == answers_.end() || given->second < kMaxAnswers;
+  message->stops_at_gap = application_.rules().has(Feature::kBoundedSiteOutput);
+  step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
+}
+
+// --- pending updates
+
+void WideAgreement::on_client_update(const Bytes& signed_update, LmOutputs& out) {
+  const auto key = update_key(signed_update);
+  if (!key) return rejections_.increment(counters::kBadUpdate);
+  const bool known = pending_.knows(*key) || application_.settled(*key);
+  (known ? out.repeated : out.updates).push_back(*key);
+  // If another site leads, this one orders an update only when the leader site is late with it.
+  add_pending(*key, signed_update, self_, progress().leader != self_);
+}
+
+void WideAgreement::on_site_update(SiteId from, const Bytes& signed_update) {
+  const auto key = update_key(signed_update);
+  if (!key) return rejections_.increment(counters::kBadUpdate);
+  add_pending(*key, signed_update, from, true);
+}
+
+void WideAgreement::add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late) {
+  if (application_.settled(key)) return rejections_.increment(counters::kUpdateExecuted);
+  const auto added = pending_.add(key, update, from, late);
+  if (added == PendingUpdates::Added::kFull) rejections_.increment(counters::kTooManyPending);
+  if (added == PendingUpdates::Added::kKnown) rejections_.increment(counters::kUpdateKnown);
+}
+
+void WideAgreement::propose_pending(LmOutputs& out) {
+  const std::size_t max_bytes =
+      std::min<std::size_t>(config_.ordering.max_batch_bytes, limits::kMaxWideBatchBytes);
+  const std::size_t max_items = updates_per_proposal(config_.ordering);
+  while (!pending_.empty() && may_propose()) {
+    std::vector<Bytes> items = application_.rules().has(Feature::kBoundedOvertaking)
+                                   ? pending_.take_in_turns(max_items, max_bytes)
+                                   : pending_.take(max_items, max_bytes);
+    step(agreement::Propose{wire::make_batch(std::move(items))}, out);
+  }
+  while (application_.rules().has(Feature::kWideLogLimit) && may_propose() &&
+         core_->bytes_since_checkpoint() >= kMaxWideLogBytes) {
+    step(agreement::Propose{wire::make_batch({})}, out);
+  }
+}
+
+// The site proposes as far as the window allows, and its servers vote again for the rest.
+void WideAgreement::propose_up_to_checkpoint(LmOutputs& out) {
+  propose_pending(out);
+  const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  Sequence left = interval - progress().committed % interval;
+  for (; left > 0 && may_propose(); --left) step(agreement::Propose{wire::make_batch({})}, out);
+}
+
+// A waiting update is work for which the leader site is responsible. If it waits while another site
+// leads, it is late, and all sites must learn of it.
+void WideAgreement::finish_batch(LmOutputs& out) {
+  const bool expected =
+      !wanted_.lacks_state() && (!pending_.empty() || memory_.awaits(progress().committed));
+  if (std::exchange(is_work_expected_, expected) != expected) {
+    step(agreement::WorkExpected{expected}, out);
+  }
+  const agreement::Progress wide = progress();
+  if (!wide.changing && wide.view != followed_view_) {
+    followed_view_ = wide.view;
+    pending_.new_leader();
+  }
+  // Updates are late even if this site is to lead next, since it may be alone in that view.
+  const bool late =
+      !wanted_.lacks_state() && !pending_.empty() && (wide.changing || wide.leader != self_);
+  if (late) {
+    for (const Bytes& update : pending_.to_tell()) {
+      for (const auto& [site, link] : links_.all()) links_.send(site, wire::LEAF_UPDATE, update);
+    }
+  }
+  timers_.keep_armed(kPendingTimer, late, wide_view_change(config_) / kPendingPart, out);
+  answers_.clear();
+}
+
+void WideAgreement::resend_late_updates(SiteId site) {
+  if (!application_.rules().has(Feature::kBoundedSiteOutput)) return pending_.tell_again();
+  for (Bytes& update : pending_.told()) links_.send(site, wire::LEAF_UPDATE, std::move(update));
+}
+
+void WideAgreement::on_pending_timer(LmOutputs& out) {
+  const agreement::Progress wide = progress();
+  if (wide.changing || wide.leader == self_) return;
+  // The leader site does not order an update that has expired, so nobody may wait for one.
+  if (application_.rules().has(Feature::kExpiredUpdatesDropped)) {
+    pending_.forget_if([this](const UpdateKey& key) { return application_.settled(key); });
+  }
+  const Duration tick = wide_view_change(config_) / kPendingPart;
+  const auto timeout_ticks = static_cast<std::uint32_t>(config_.timeouts.fair / tick) + 2;
+  const PendingUpdates::Tick passed = pending_.tick(wide.committed, timeout_ticks);
+  for (const Bytes& update : passed.to_leader) {
+    if (is_in_flight(wide.leader, update, update.size())) continue;
+    links_.send(wide.leader, wire::LEAF_UPDATE, update);
+  }
+  if (!passed.starved) return;
+  rejections_.increment(counters::kLeaderSiteCensors);
+  step(agreement::SuspectLeader{wide.view}, out);
+}
+
+// --- the core's actions
+
+// The core's messages to itself come back at once, because the local commit has already made every
+// event that led here durable.
+void WideAgreement::step(agreement::Event event, LmOutputs& out) {
+  std::deque<agreement::Event> events;
+  events.push_back(std::move(event));
+  while (!events.empty()) {
+    agreement::Actions actions;
+    core_->step(std::move(events.front()), actions);
+    events.pop_front();
+    for (agreement::Send& each : actions.sends) send(std::move(each), events);
+    for (const agreement::TimerChange& change : actions.timers) {
+      STEWARD_CHECK(change.timer <= kMaxWideTimer);
+      if (change.after) {
+        timers_.arm(kWideTimer | change.timer, *change.after, out);
+      } else {
+        timers_.disarm(kWideTimer | change.timer, out);
+      }
+    }
+    for (const agreement::Commit& commit : actions.commits) execute(commit, events);
+    take_back(actions.released);
+    if (actions.fetch && !has_reached(actions.fetch->certificate.sequence())) {
+      wanted_.want(*actions.fetch, out);
+    }
+  }
+}
+
+// Links lose nothing, so a copy of a large message would only queue behind it. Callers skip only
+// messages that are requested or sent again if need be.
+bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const {
+  return application_.rules().has(Feature::kNoRepeatedLargeMessages) && bytes >= wire::kBulkBytes &&
+         std::ranges::any_of(links_.all().at(to).unacknowledged(),
+                             [&body](const blink::OutMessage& one) { return one.body == body; });
+}
+
+void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
+  const Rules rules = application_.rules();
+  if (!make_transferable(config_, rules, self_, send.body)) {
+    return rejections_.increment(counters::kUnprovable);
+  }
+  if (send.to && ++answers_[*send.to] > kMaxAnswers) {
+    return rejections_.increment(counters::kExcessAnswers);
+  }
+  const Bytes body = send.body.SerializeAsString();
+  // A message that is too large would block everything behind it on the link (config/rules.cc).
+  const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);
+  const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;
+  if (body.size() > most) return rejections_.increment(counters::kLargeWideMessage);
+  const bool has_batch = send.body.has_proposal() || send.body.has_pre_prepare() ||
+                         (send.body.has_committed() && rules.has(Feature::kBoundedSiteOutput));
+  for (const auto& [site, link] : links_.all()) {
+    if (send.to && *send.to != site) continue;
+    if (send.to && has_batch && is_in_flight(site, body, send.batch->encoded.size())) continue;
+    links_.send(site, wire::LEAF_MESSAGE, body, send.batch);
+  }
+  if (!send.to || *send.to == self_) {
+    auto message = std::make_shared<agreement::Message>();
+    message->from = self_;
+    message->body = std::move(send.body);
+    message->batch = std::move(send.batch);
+    loopback.emplace_back(agreement::Received{{std::move(message), wire::Voucher{}}});
+  }
+}
+
+void WideAgreement::execute(const agreement::Commit& commit,
+                            std::deque<agreement::Event>& loopback) {
+  application_.execute(commit.sequence, commit.batch);
+  for (const Bytes& update : commit.batch->items) {
+    if (const auto key = update_key(update)) pending_.forget(*key);
+  }
+  if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0 && !has_executors()) {
+    probe<"wide checkpoint taken">();
+    loopback.emplace_back(agreement::CheckpointTaken{commit.sequence, application_.checkpoint()});
+  }
+}
+
+// The new view may bind some of these updates. They are then ordered twice, but executed once.
+void WideAgreement::take_back(const agreement::Released& released) {
+  for (const wire::BatchPtr& batch : released) {
+    for (const Bytes& update : batch->items) {
+      const auto key = update_key(update);
+      if (key && !application_.settled(*key)) pending_.put_back(*key, update);
+    }
+  }
+}
+
+// --- checkpoints
+
+// A site's executors may be stuck behind batches that its trusted nodes have ordered.
+bool WideAgreement::has_reached(Sequence checkpoint) const {
+  if (wanted_.lacks_state()) return false;
+  const agreement::Progress wide = progress();
+  return checkpoint <= (has_executors() ? std::max(confirmed_, wide.stable) : wide.committed);
+}
+
+// A site that asks the others whether it has lost state promises nothing.
+bool WideAgreement::awaits_digest(Sequence checkpoint) const {
+  const agreement::Progress wide = progress();
+  return has_executors() && !memory_.asks() &&
+         checkpoint % config_.ordering.wide_checkpoint_interval == 0 &&
+         checkpoint > std::max(confirmed_, wide.stable) && checkpoint <= wide.committed;
+}
+
+// Trusted nodes only crash, so the first proof is as good as any.
+void WideAgreement::on_digest_vote(const wire::LmTimeout& vote, LmOutputs& out) {
+  wire::SignedHeader proof;
+  wire::TimerExpired said;
+  const bool is_readable = vote.proofs_size() > 0 && proof.ParseFromString(vote.proofs(0)) &&
+                           said.ParseFromString(proof.body());
+  const auto digest = crypto::Digest::from(said.digest());
+  if (!is_readable || !digest) return rejections_.increment(counters::kBadEvent);
+  probe<"executors confirm a checkpoint">();
+  confirm(vote.generation(), *digest, out);
+}
+
+void WideAgreement::confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out) {
+  confirmed_ = checkpoint;
+  step(agreement::CheckpointTaken{checkpoint, digest}, out);
+}
+
+bool WideAgreement::on_state_vote(SiteVote vote, LmOutputs& out) {
+  STEWARD_CHECK(wanted_.target().has_value());
+  const wire::StableCheckpoint certificate = wanted_.target()->certificate;
+  const Sequence n = certificate.sequence();
+  const bool lacked_state = wanted_.lacks_state();
+  wanted_.forget(out);
+  if (has_reached(n)) return false;
+  if (vote == SiteVote::kStateGone) {
+    rejections_.increment(counters::kStateGone);
+    if (lacked_state) {
+      wanted_.want_initial_state(out);
+    } else {
+      step(agreement::SnapshotGone{n}, out);
+    }
+  } else if (!lacked_state && n <= progress().committed) {  // Only the executors need the state.
+    if (const auto digest = crypto::Digest::from(certificate.digest())) confirm(n, *digest, out);
+  } else {
+    probe<"site installs the state of other sites">();
+    rejections_.increment(counters::kStateInstalled);
+    application_.install(n);
+    pending_.forget_if([this](const UpdateKey& key) { return application_.settled(key); });
+    out.installed = true;
+    wanted_.on_installed();
+    if (n > 0) step(agreement::SnapshotInstalled{certificate}, out);
+  }
+  return lacked_state;
+}
+
+// --- snapshots
+
+void WideAgreement::collect(wire::MachinePage& page, PageChanges& changes, PageKey first,
+                            PageKey end) {
+  pending_.collect(page);
+  page.set_work_expected(is_work_expected_);
+  page.set_followed_view(followed_view_);
+  page.set_confirmed(confirmed_);
+  const Bytes saved = core_->save();
+  PageKey key = first;
+  for (std::size_t offset = 0; offset < saved.size(); offset += kWidePageBytes) {
+    changes[key++] = saved.substr(offset, kWidePageBytes);
+  }
+  STEWARD_CHECK(key < end);
+  for (PageKey gone = key; gone < saved_end_; ++gone) changes[gone] = std::nullopt;
+  saved_end_ = key;
+}
+
+bool WideAgreement::load(const wire::MachinePage& page, const std::map<PageKey, Bytes>& pages,
+                         PageKey first, PageKey end) {
+  if (!pending_.load(page)) return false;
+  is_work_expected_ = page.work_expected();
+  followed_view_ = page.followed_view();
+  confirmed_ = page.confirmed();
+  Bytes saved;
+  for (auto it = pages.find(first); it != pages.end() && it->first < end; ++it) {
+    saved += it->second;
+    saved_end_ = it->first + 1;
+  }
+  return core_->restore(saved);
+}
+
+}  // namespace steward::site

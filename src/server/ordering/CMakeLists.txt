@@ -1,0 +1,27 @@
+steward_library(ordering
+  SOURCES awaited.cc empty_batches.cc evidence_keeper.cc flow_control.cc leader_term.cc
+    operator_commands.cc ordering.cc recovery/peer_records.cc promises.cc recovery/readmission.cc
+    site_signer.cc recovery/start_wait.cc transit.cc updates.cc recovery/voting_gate.cc
+    composed/checkpoint_votes.cc composed/composed_ordering.cc composed/early_votes.cc
+    composed/event_executor.cc composed/renewal_driver.cc composed/leader_monitor.cc
+    composed/proposal_watch.cc composed/proposer.cc composed/site_agreement.cc
+    composed/site_catch_up.cc composed/site_recovery.cc composed/site_sender.cc
+    composed/timeout_extension.cc composed/timeout_votes.cc composed/update_forwarder.cc
+    composed/update_router.cc steward/batch_executor.cc steward/integrated_ordering.cc
+    steward/late_notices.cc steward/promise_guard.cc steward/site_messages.cc steward/update_pool.cc
+    last_leaders.cc shared_parts.cc
+  DEPS steward_verify HEADERS wire JOINED)
+steward_test(ordering
+  SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
+    flow_control_test.cc leader_term_test.cc ordering_test.cc recovery/peer_records_test.cc
+    recovery/readmission_backup_test.cc recovery/readmission_reach_test.cc
+    recovery/readmission_swarm_test.cc recovery/readmission_test.cc site_signer_test.cc
+    recovery/start_wait_test.cc transit_test.cc updates_test.cc recovery/voting_gate_test.cc
+    composed/checkpoint_votes_test.cc composed/early_votes_test.cc composed/event_executor_test.cc
+    composed/renewal_driver_test.cc composed/leader_monitor_test.cc composed/proposal_watch_test.cc
+    composed/proposer_test.cc composed/site_agreement_test.cc composed/site_catch_up_test.cc
+    composed/site_recovery_test.cc composed/site_sender_test.cc composed/timeout_extension_test.cc
+    composed/timeout_votes_test.cc composed/update_forwarder_test.cc composed/update_router_test.cc
+    steward/batch_executor_test.cc steward/late_notices_test.cc steward/promise_guard_test.cc
+    steward/site_messages_test.cc steward/update_pool_test.cc shared_parts_test.cc
+  DEPS steward_ordering HEADERS wire JOINED)

@@ -1,0 +1,451 @@
+#include "server/ordering/composed/composed_ordering.h"
+
+#include <utility>
+
+#include "common/overloaded.h"
+#include "protocol/agreement/progress_watch.h"
+#include "protocol/site/leaf_header.h"
+#include "protocol/site/machine_timers.h"
+#include "protocol/site/site_vote.h"
+#include "server/ordering/composed/timeout_extension.h"
+#include "server/ordering/counters.h"
+#include "server/ordering/updates.h"
+#include "server/step/timer_owners.h"
+#include "wire/status_counters.h"
+
+namespace steward::ordering {
+namespace {
+
+// Each pause ends well before an empty batch would count as late.
+EmptyBatches::Options local_empty_batches(const ClusterConfig& config) {
+  const Duration pause = config.timeouts.view_change / 16;
+  return {{Readmission::kIntervals * config.ordering.checkpoint_interval, pause}, pause, pause};
+}
+
+VotingGate::Standing standing_of(const agreement::Progress& now) {
+  return {now.view, now.installed, now.changing, now.stable};
+}
+
+EmptyBatches::Position position_of(const agreement::Progress& now, const EpochConfig& epoch,
+                                   bool voting) {
+  return {voting, {epoch.self.site, now.leader}, now.committed};
+}
+
+bool may_vote_for(site::LmTimerId timer, const SiteRecovery& recovery, const SiteSender& sender) {
+  if (timer == site::kSilentSitesTimer) return recovery.may_give_up_on_sites();
+  return !waits_for_links(timer, sender);
+}
+
+// A conflicting vote is answered to the server with this one's index in the site that cast it.
+void watch_wide_proposals(const wire::SiteData& data, const EpochConfig& epoch,
+                          const agreement::Progress& wide, ProposalWatch& watch) {
+  const ServerId from{data.site(), epoch.self.server % epoch.servers_of(data.site())};
+  for (const wire::Leaf& leaf : data.leaves()) {
+    wire::AgreementMessage body;
+    if (leaf.type() != wire::LEAF_MESSAGE || !body.ParseFromString(leaf.body())) continue;
+    const auto proof = [&] { return site::leaf_header(data, leaf); };
+    watch.heard(from, body, proof, wide);
+  }
+}
+
+}  // namespace
+
+ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
+                                   const step::layout::Stored& stored, step::ReplicatedState state,
+                                   step::Outbox& box)
+    : epoch_(epoch),
+      state_(state),
+      box_(box),
+      shared_(epoch, stored, options.restored, local_empty_batches(epoch.cluster), box),
+      machine_(epoch.cluster, epoch.domain, epoch.self.site, epoch.site_key(), state.application),
+      queue_(make_event_queue(epoch)),
+      agreement_(epoch, transit_, box),
+      votes_(epoch, machine_, box),
+      sender_(epoch, machine_, signing_, signer_, box),
+      renewal_(std::move(options.share), machine_, state.order, queue_, signer_, evidence_, box),
+      recovery_(epoch, machine_, state.order, queue_, start_wait_, sender_, box),
+      catch_up_(epoch, machine_, state.transfers, votes_, box),
+      executor_(epoch,
+                {agreement_, machine_, queue_, transit_, flow_, votes_, sender_, renewal_,
+                 recovery_, catch_up_},
+                state, box),
+      router_(epoch, machine_, state.order, queue_, transit_, box),
+      early_votes_(epoch.cluster.timeouts.view_change, machine_, queue_),
+      proposer_(epoch, queue_, window_, flow_, box),
+      monitor_(epoch, queue_, transit_, box),
+      local_proposals_(false, epoch.site().servers.size(), evidence_, box),
+      wide_proposals_(true, epoch.cluster.sites.size(), evidence_, box) {
+  evidence_.load(stored.evidence);
+}
+
+// --- starting
+
+Status ComposedOrdering::open_core(const std::vector<agreement::Record>& log) {
+  return agreement_.open(log, gate_, term_.is_enabled());
+}
+
+bool ComposedOrdering::load(const step::OrderingPages& pages) {
+  return machine_.load(pages) && machine_.executed() == state_.checkpoints.stored().sequence;
+}
+
+void ComposedOrdering::start(const std::optional<wire::StableCheckpoint>& installed) {
+  if (installed) executor_.report_installed(*installed);
+  start_wait_.start({});
+  executor_.resume();
+  recovery_.start();
+  follow_gate(gate_.start());
+}
+
+void ComposedOrdering::ask_for_certificate() {
+  agreement_.ask_for_certificate(state_.checkpoints.stored().sequence);
+}
+
+std::optional<wire::StableCheckpoint> ComposedOrdering::certificate_in(
+    const verify::Inbound& message) const {
+  const auto* in = std::get_if<verify::LocalAgreement>(&message);
+  if (in == nullptr || !(*in->message)->body.has_stable_checkpoint()) return std::nullopt;
+  return (*in->message)->body.stable_checkpoint();
+}
+
+// --- inputs
+
+bool ComposedOrdering::submit(const verify::CheckedUpdate& update) {
+  const ServerIndex leader = agreement_.progress().leader;
+  router_.on_client_update(update, leader);
+  // The sites replace a leader site only while they all know of an update that waits.
+  if (last_leaders_.skips_site() && machine_.wide().committed == 0 &&
+      router_.where(key_of(update)) == UpdateRouter::Place::kForwarded) {
+    router_.declare_late(update, leader);
+  }
+  return router_.where(key_of(update)) != UpdateRouter::Place::kNowhere;
+}
+
+void ComposedOrdering::receive(ServerId from, const verify::Inbound& message) {
+  const Overloaded take{[&](const verify::LocalAgreement& in) { on_agreement(from, in); },
+                        [&](const verify::SiteDataReceived& in) { on_site_data(from, in); },
+                        [&](const verify::Introduced& in) { on_introduction(from, in); },
+                        [&](const verify::ForwardedUpdates& in) {
+                          router_.on_forwarded(from, in, agreement_.progress().leader);
+                        },
+                        [&](const verify::ExpiredTimer& in) {
+                          if (auto timeout = votes_.on_vote(from, in))
+                            queue_.add_timeout(std::move(*timeout));
+                        },
+                        [&](const verify::ShareReceived& in) { signer_.on_share(from, in); },
+                        [&](const wire::ShareRequest& in) { signer_.on_request(from, in); },
+                        [&](const verify::RefreshReceived& in) { renewal_.on_message(from, in); },
+                        [&](const verify::Accusation& in) { evidence_.on(from, in); },
+                        [&](const verify::ProposalsShown& in) {
+                          (in.one.of_site ? wide_proposals_ : local_proposals_).on(in);
+                        },
+                        [&](const auto& /*other*/) { box_.count(counters::kOtherComposition); }};
+  std::visit(take, message);
+}
+
+void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement& in) {
+  bool is_current = false;
+  follow_gate(gate_.on_promise(from, in.life, is_current));
+  if (!is_current) return box_.count(counters::kOldIncarnationVote);
+  const agreement::Message& message = **in.message;
+  // The verifier has emptied a redundant vote instead of checking it.
+  if (message.body.message_case() == wire::AgreementMessage::MESSAGE_NOT_SET) return;
+  if (message.batch && from.server == agreement_.progress().leader) {
+    for (const Bytes& event : message.batch->items) transit_.saw(event.size());
+  }
+  if (!message.births.empty()) {
+    follow_gate(gate_.on_births(message.births, standing_of(agreement_.progress())));
+  }
+  const agreement::Progress now = agreement_.progress();
+  if (epoch_.site().protocol == LocalProtocol::kPbft) {
+    const auto proof = [&] { return message.header; };
+    local_proposals_.heard(from, message.body, proof, now);
+    if (message.body.has_checkpoint() && from != epoch_.self && message.from == from.server) {
+      agreement_.checkpoint_votes().note(from.server, message.body.checkpoint());
+    }
+  }
+  if (!recovery_.delays(from, in, now)) executor_.step(agreement::Received{in.message});
+}
+
+// A peer can fetch only the stable checkpoint. Under PBFT each later one may still become stable.
+// Under Paxos it is the newest one, but an installed wide state replaces it as the snapshot.
+std::optional<Sequence> ComposedOrdering::oldest_needed_checkpoint() const {
+  if (epoch_.site().servers.size() == 1) return std::nullopt;
+  const Sequence stable = agreement_.progress().stable;
+  if (epoch_.site().protocol != LocalProtocol::kPbft) return stable;
+  return agreement_.checkpoint_votes().all_have_reached(stable) ? stable + 1 : stable;
+}
+
+// Under wide Paxos each checkpoint is stable at once.
+std::optional<Sequence> ComposedOrdering::oldest_needed_wide_checkpoint() const {
+  if (epoch_.cluster.wide != WideProtocol::kPbft) return std::nullopt;
+  return machine_.wide().stable;
+}
+
+void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceived& in) {
+  const wire::SiteData& data = *in.data;
+  // The receiving end of a virtual link passes everything on to its site.
+  if (from.site != epoch_.self.site) box_.send(box_.others(), wire::KIND_SITE_DATA, data);
+  if (!recovery_.on_site_data(from, data)) return box_.count(counters::kSiteNotStarted);
+  const std::uint64_t last = site::link_range(data).second;
+  if (last != 0 && last < machine_.links().at(data.site()).next_in()) {
+    if (from.site == data.site()) sender_.repeat_ack(from);
+    return box_.count(counters::kRepeatedSiteData);
+  }
+  watch_wide_proposals(data, epoch_, machine_.wide(), wide_proposals_);
+  queue_.add_site_data(in.data);
+}
+
+void ComposedOrdering::on_introduction(ServerId from, const verify::Introduced& in) {
+  if (recovery_.on_message(from, in.body, voting())) return;
+  const agreement::Progress now = agreement_.progress();
+  if (in.body.has_awaited()) {
+    return empty_batches_.ask(from, in.body.awaited().sequence(), now.stable, now.committed);
+  }
+  follow_gate(gate_.receive(from, in, standing_of(now)));
+}
+
+void ComposedOrdering::on_timer(step::TimerName timer) {
+  using Own = step::ComposedTimer;
+  const Duration extension = extension_of(timer, epoch_.cluster, transit_, sender_, votes_);
+  if (transit_.draws_out(timer.id(), extension)) return;
+  const agreement::Progress now = agreement_.progress();
+  const auto [type, number] = timer;
+  const auto own = step::timer_of<Own>(type);
+  if (!own) return shared_.on_timer(type);
+  switch (*own) {
+    case Own::kCore:
+      return executor_.step(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
+    case Own::kLogicalMachine:
+      return votes_.on_timer(number, may_vote_for(number, recovery_, sender_));
+    case Own::kRetransmit:
+    case Own::kAckRepeat:
+      return sender_.on_timer(timer);
+    case Own::kDoubt:
+    case Own::kGreeting:
+      return recovery_.on_timer(type);
+    case Own::kRefresh:
+      return renewal_.on_timer();
+    case Own::kForward:
+      return router_.on_gather_timer(now.leader);
+    case Own::kLate:
+      return router_.on_late_timer(now.leader, sender_.extra_delay());
+    case Own::kWatch:
+      return on_watch_timer();
+    case Own::kIdle:
+      return empty_batches_.on_timer(position_of(now, epoch_, voting()));
+    case Own::kIntroduce:
+      return follow_gate(gate_.on_timer());
+  }
+}
+
+// The queue is cleaned first, so that the leader is not blamed for what need not be ordered.
+void ComposedOrdering::on_watch_timer() {
+  router_.forget_settled();
+  renewal_.forget_useless();
+  early_votes_.on_waited(monitor_.tick());
+  flow_.on_waited(monitor_.tick());
+  window_.forget_if([this](const site::UpdateKey& key) {
+    return router_.where(key) < UpdateRouter::Place::kQueued;
+  });
+  const agreement::Progress now = agreement_.progress();
+  if (monitor_.on_timer(now, sender_.extra_delay(), catch_up_.lags())) {
+    executor_.step(agreement::SuspectLeader{now.view});
+  }
+}
+
+void ComposedOrdering::on_signing_result(const site::SigningResult& result) {
+  if (!signer_.on_result(result).empty()) sender_.flush_all();
+  renewal_.on_result(result);
+}
+
+std::uint64_t ComposedOrdering::renew_keys(const Bytes& command) {
+  renewal_.on_command(command);
+  return machine_.key_refresh().key()->epoch();
+}
+
+void ComposedOrdering::declare_gone(const wire::GoneRequest& statement) {
+  follow_gate(gate_.declare_gone(statement));
+}
+
+void ComposedOrdering::follow_gate(const VotingGate::Actions& actions) {
+  for (const auto& [peer, birth] : actions.reborn) {
+    executor_.step(agreement::PeerReborn{peer, birth});
+  }
+  if (actions.memory_lost) {
+    gate_.drop_withheld();
+    executor_.step(agreement::MemoryLost{gate_.memory_since()});
+  }
+  if (actions.admitted) {
+    executor_.step(agreement::StartVoting{});
+    gate_.release_withheld();
+  }
+  gate_.perform(actions);
+}
+
+// --- the end of a step
+
+void ComposedOrdering::finish_step() {
+  evidence_.show_stored();  // only in the first step
+
+  // 1. Everything below depends on whether this server, and then its site, may vote.
+  follow_gate(gate_.observe(standing_of(agreement_.progress())));
+  for (const auto& [peer, proposal] : recovery_.follow_handshake(voting())) {
+    on_agreement(box_.in_site(peer), proposal);
+  }
+  recovery_.follow_other_sites();
+
+  // 2. The end of a term can change the view. Waiting updates then move to their new leaders.
+  follow_last_leaders();
+  follow_term();
+  follow_view();
+  router_.follow_leader_site(agreement_.progress().leader);
+
+  // 3. A wish for a checkpoint makes empty batches due.
+  ask_for_checkpoints();
+  empty_batches_.finish_step(position_of(agreement_.progress(), epoch_, voting()));
+  catch_up_.finish_step();
+
+  // 4. Executed updates free their room in the window before the next batch is formed.
+  for (const site::UpdateKey& key : state_.replies.send_replies()) {
+    router_.on_answered(key);
+    window_.forget(key);
+  }
+  propose();
+
+  // 5. The timers run for whatever is still unfinished.
+  expect_work();
+  monitor_.finish_step(window_.holds_back());
+  signer_.finish_step();
+  gate_.finish_step();
+}
+
+// A skipped leader's timeout expires at once. Between sites that takes an ordered event, and one
+// for each view is enough.
+void ComposedOrdering::follow_last_leaders() {
+  constexpr agreement::TimerId kProgress = agreement::ProgressWatch::kTimer;
+  const agreement::Progress now = agreement_.progress();
+  const agreement::Progress wide = machine_.wide();
+  last_leaders_.follow({now.view, now.changing, now.committed},
+                       {wide.view, wide.changing, wide.committed});
+  if (!voting()) return;
+  if (last_leaders_.skips_server()) {
+    executor_.step(now.changing ? agreement::Event(agreement::TimerFired{kProgress})
+                                : agreement::Event(agreement::SuspectLeader{now.view}));
+  }
+  // A site ignores that timeout while it asks the others whether it has lost state.
+  if (recovery_.is_unsure() || machine_.memory().asks() || machine_.memory().learns()) return;
+  const std::pair view(wide.view, wide.changing);
+  const site::LmTimerId timer = site::kWideTimer | kProgress;
+  if (!last_leaders_.skips_site() || skipped_in_ == view || !votes_.generation_of(timer)) return;
+  skipped_in_ = view;
+  votes_.on_timer(timer);
+}
+
+// A server cannot return to a view that it has left, so all have to agree on what is progress.
+void ComposedOrdering::follow_term() {
+  if (!term_.is_enabled()) return;
+  const agreement::Progress now = agreement_.progress();
+  if (now.changing) return;
+  term_.follow(now.view, now.committed);
+  if (term_.has_expired() && now.committed > now.bound) {
+    executor_.step(agreement::SuspectLeader{now.view});
+  }
+}
+
+void ComposedOrdering::follow_view() {
+  const agreement::Progress now = agreement_.progress();
+  if (now.changing || now.view == view_) return;
+  view_ = now.view;
+  proposer_.on_new_view();
+  for (const auto& [site, link] : machine_.links()) {
+    forget_executed_site_data(site, machine_, queue_);
+  }
+  router_.forget_settled();
+  monitor_.on_new_view(now.leader);
+}
+
+// Empty batches bring the site, or all sites, to the next checkpoint.
+void ComposedOrdering::ask_for_checkpoints() {
+  if (!voting() || recovery_.is_unsure() || catch_up_.lags()) return;
+  if (state_.checkpoints.wants_checkpoint(false)) {
+    const agreement::Progress now = agreement_.progress();
+    const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+    const Sequence next = (now.committed / interval + 1) * interval;
+    empty_batches_.ask(epoch_.self, next, now.stable, now.committed);
+  }
+  if (!state_.checkpoints.wants_checkpoint(true)) return;
+  wire::TimerExpired vote;
+  vote.set_timer(site::timer_of(site::SiteVote::kCheckpoint));
+  vote.set_generation(machine_.wide().committed + 1);
+  if (machine_.armed(vote.timer(), vote.generation()) &&
+      state_.checkpoints.should_request(vote.generation())) {
+    vote_for_expiry(vote, box_);
+  }
+}
+
+void ComposedOrdering::propose() {
+  while (agreement_.can_propose()) {
+    const wire::BatchPtr batch = proposer_.next_batch(
+        {agreement_.progress().committed, machine_.leader_site() == epoch_.self.site,
+         recovery_.is_unsure(), empty_batches_.is_due()});
+    if (!batch) return;
+    executor_.step(agreement::Propose{batch});
+    if (batch->items.empty()) return empty_batches_.on_proposed();
+  }
+}
+
+// Tells the core whether the leader has work to do. A server that lags cannot know that.
+void ComposedOrdering::expect_work() {
+  queue_.forget_timeouts_unless([this](std::uint64_t timer, std::uint64_t generation) {
+    return machine_.armed(timer, generation);
+  });
+  const bool has_work = queue_.has_work() || empty_batches_.is_due() || recovery_.answer_waits();
+  const bool expected = has_work && !catch_up_.lags();
+  if (expected == std::exchange(work_expected_, expected)) return;
+  executor_.step(agreement::WorkExpected{expected});
+  follow_view();
+}
+
+void ComposedOrdering::seal_output() {
+  gate_.seal_output(voting());
+  transit_.finish(box_.output());
+}
+
+// --- questions
+
+void ComposedOrdering::add_status(wire::StatusReply& reply) const {
+  reply.set_wide_view(machine_.wide().view);
+  reply.set_wide_changing(machine_.wide().changing);
+  reply.set_leader_site(machine_.leader_site());
+  flow_.add_status(reply);
+  evidence_.add_status(reply);
+  gate_.add_status(reply);
+  agreement_.add_status(reply);
+  sender_.add_status(reply);
+  renewal_.add_status(reply);
+  recovery_.add_status(reply);
+  router_.add_status(reply);
+}
+
+void ComposedOrdering::add_core_counters(wire::StatusReply& reply) const {
+  wire::add_counters(reply, "local.", agreement_.rejections());
+  wire::add_counters(reply, "machine.", machine_.rejections());
+  wire::add_counters(reply, "wide.", machine_.wide_agreement().core().rejections());
+}
+
+void ComposedOrdering::check_invariants() const {
+  shared_.check_invariants();
+  machine_.check_invariants();
+  agreement_.check_invariants();
+  votes_.check_invariants();
+  sender_.check_invariants();
+  renewal_.check_invariants();
+  recovery_.check_invariants();
+  catch_up_.check_invariants();
+  executor_.check_invariants();
+  router_.check_invariants();
+  early_votes_.check_invariants();
+  monitor_.check_invariants();
+}
+
+}  // namespace steward::ordering

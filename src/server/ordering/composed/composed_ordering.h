@@ -1,0 +1,117 @@
+// The ordering of the composable architecture. An agreement protocol among the servers of a site
+// makes it one logical machine, and another protocol runs between the machines.
+//
+// This class owns the parts and passes each input to them. A part is given only parts that are
+// declared above it, so control flows one way. The one call upwards changes nothing: the queue asks
+// EarlyVotes whether site data is ready. Not thread-safe.
+#pragma once
+
+#include "server/ordering/composed/early_votes.h"
+#include "server/ordering/composed/event_executor.h"
+#include "server/ordering/composed/leader_monitor.h"
+#include "server/ordering/composed/proposal_watch.h"
+#include "server/ordering/composed/proposer.h"
+#include "server/ordering/composed/update_router.h"
+#include "server/ordering/ordering.h"
+#include "server/ordering/shared_parts.h"
+
+namespace steward::ordering {
+
+class ComposedOrdering final : public Ordering {
+ public:
+  ComposedOrdering(const EpochConfig& epoch, Options options, const step::layout::Stored& stored,
+                   step::ReplicatedState state, step::Outbox& box);
+  Status open_core(const std::vector<agreement::Record>& log);
+
+  bool load(const step::OrderingPages& pages) override;
+  void replay() override { executor_.replay(); }
+  void start(const std::optional<wire::StableCheckpoint>& installed) override;
+  void ask_for_certificate() override;
+  std::optional<wire::StableCheckpoint> certificate_in(
+      const verify::Inbound& message) const override;
+
+  bool submit(const verify::CheckedUpdate& update) override;
+  void receive(ServerId from, const verify::Inbound& message) override;
+  void on_timer(step::TimerName timer) override;
+  void on_signing_result(const site::SigningResult& result) override;
+  void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
+  std::uint64_t renew_keys(const Bytes& command) override;
+  void declare_gone(const wire::GoneRequest& statement) override;
+  void throttle(std::set<Bytes> clients) override { window_.rest(std::move(clients)); }
+  void expect_rules(Rules rules) override { recovery_.expect_rules(rules); }
+  void finish_step() override;
+  void seal_output() override;
+
+  bool voting() const override { return gate_.voting(); }
+  bool may_read() const override { return recovery_.may_read(); }
+  Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
+  std::optional<Sequence> oldest_needed_checkpoint() const override;
+  std::optional<Sequence> oldest_needed_wide_checkpoint() const override;
+  bool is_spare(const wire::AgreementMessage& vote) const override {
+    return agreement_.is_spare(vote);
+  }
+  void add_status(wire::StatusReply& reply) const override;
+  void add_core_counters(wire::StatusReply& reply) const override;
+  void check_invariants() const override;
+  const site::LogicalMachine& machine() const { return machine_; }
+  void keep_evidence(ServerIndex member, wire::Offence offence) {
+    evidence_.keep(member, offence, {});
+  }
+
+ private:
+  void on_agreement(ServerId from, const verify::LocalAgreement& in);
+  void on_site_data(ServerId from, const verify::SiteDataReceived& in);
+  void on_introduction(ServerId from, const verify::Introduced& in);
+  void on_watch_timer();
+  void follow_gate(const VotingGate::Actions& actions);
+  void follow_last_leaders();
+  void follow_term();
+  void follow_view();
+  void ask_for_checkpoints();
+  void propose();
+  void expect_work();
+
+  const EpochConfig& epoch_;
+  const step::ReplicatedState state_;
+  step::Outbox& box_;
+
+  // The parts that both architectures have.
+  SharedParts shared_;
+  Transit& transit_ = shared_.transit;
+  site::ThresholdSign& signing_ = shared_.signing;
+  EvidenceKeeper& evidence_ = shared_.evidence;
+  SiteSigner& signer_ = shared_.signer;
+  StartWait& start_wait_ = shared_.start_wait;
+  VotingGate& gate_ = shared_.gate;
+  site::UpdateWindow& window_ = shared_.window;
+  FlowControl& flow_ = shared_.flow;
+  EmptyBatches& empty_batches_ = shared_.empty_batches;
+  LeaderTerm& term_ = shared_.term;
+  LastLeaders& last_leaders_ = shared_.last_leaders;
+
+  // The site as one machine.
+  site::LogicalMachine machine_;
+  site::EventQueue queue_;
+  SiteAgreement agreement_;
+  TimeoutVotes votes_;
+  SiteSender sender_;
+  RenewalDriver renewal_;
+  SiteRecovery recovery_;
+  SiteCatchUp catch_up_;
+  EventExecutor executor_;
+
+  // What waits to be ordered, and the leader that has to order it.
+  UpdateRouter router_;
+  EarlyVotes early_votes_;
+  Proposer proposer_;
+  LeaderMonitor monitor_;
+  ProposalWatch local_proposals_;
+  ProposalWatch wide_proposals_;
+
+  View view_ = 0;  // the last that the parts were told of
+  // The wide view, and whether it was changing, in which this server last voted to skip a site.
+  std::optional<std::pair<View, bool>> skipped_in_;
+  bool work_expected_ = false;  // as the core was last told
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,39 @@
+#include "server/ordering/composed/site_agreement.h"
+
+#include "server/ordering/testing/composed_part_test.h"
+
+namespace steward::ordering {
+namespace {
+
+class SiteAgreementTest : public ComposedPartTest {
+ protected:
+  SiteAgreementTest() : ComposedPartTest({0, 0}) {
+    EXPECT_TRUE(agreement_.open({}, gate_, false).ok());
+    EXPECT_TRUE(agreement_.replay().commits.empty());
+  }
+
+  SiteAgreement agreement_{epoch_, transit_, box_};
+};
+
+TEST_F(SiteAgreementTest, ProposesOnlyWhenItMayVoteAndAfterASyncedWrite) {
+  EXPECT_FALSE(agreement_.can_propose());
+  (void)agreement_.step(agreement::StartVoting{});
+  ASSERT_TRUE(agreement_.can_propose());
+  box_.output() = {};
+  EXPECT_TRUE(agreement_.step(agreement::Propose{wire::make_batch({"event"})}).commits.empty());
+  EXPECT_TRUE(box_.output().sync);
+  const step::Outgoing proposal = take_sent(wire::KIND_AGREEMENT).at(0);
+  EXPECT_TRUE(proposal.promise && proposal.sign && proposal.to_self);
+  EXPECT_EQ(proposal.to, box_.others());
+  EXPECT_EQ(proposal.attachment->items, std::vector<Bytes>{"event"});
+}
+
+TEST_F(SiteAgreementTest, AsksForACertificateAboveTheStoredOne) {
+  box_.output() = {};
+  agreement_.ask_for_certificate(128);
+  const auto body = body_of<wire::AgreementMessage>(take_sent(wire::KIND_AGREEMENT).at(0));
+  EXPECT_EQ(body.status().stable(), 128U);
+}
+
+}  // namespace
+}  // namespace steward::ordering

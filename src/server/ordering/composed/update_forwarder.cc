@@ -1,0 +1,196 @@
+#include "server/ordering/composed/update_forwarder.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/check.h"
+#include "server/ordering/counters.h"
+#include "server/ordering/updates.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr int kTicksInT0 = 4;
+// An update is dropped after this multiple of the time after which it is late.
+constexpr int kForgetAfter = 8;
+
+std::size_t room_of(const verify::CheckedUpdate& update) {
+  constexpr std::size_t kOverhead = 1 << 10;
+  return update.encoded.size() + kOverhead;
+}
+
+}  // namespace
+
+std::optional<verify::CheckedUpdate> queued_update(const Bytes& encoded) {
+  const auto key = site::update_key(encoded);
+  if (!key) return std::nullopt;
+  return verify::CheckedUpdate{key->client, key->session, key->timestamp, encoded};
+}
+
+UpdateForwarder::UpdateForwarder(const EpochConfig& epoch, const step::OrderState& order,
+                                 const Transit& transit, step::Outbox& box)
+    : epoch_(epoch),
+      order_(order),
+      transit_(transit),
+      box_(box),
+      gather_timer_(step::TimerClass::kForward, box),
+      late_timer_(step::TimerClass::kLate, box) {}
+
+void UpdateForwarder::forward(const verify::CheckedUpdate& update, Leaders leaders) {
+  if (leaders.site != epoch_.self.site) {
+    const auto known = kept_.find(key_of(update));
+    if (known == kept_.end()) {
+      if (!keep(update)) return box_.count(counters::kTooManyForwarded);
+    } else {
+      Kept& one = known->second;
+      if (one.age < transit_.times().across(update.encoded.size())) {
+        return box_.count(counters::kForwardInFlight);
+      }
+      avoid_receiver_of(one);
+      one.shift = shift_of(update.client);
+      one.sent = one.age;
+    }
+  }
+  gathered_.push_back(update.encoded);
+  if (!gather_timer_.is_running()) flush(leaders);
+}
+
+std::vector<Bytes> UpdateForwarder::on_gather_timer(Leaders leaders) {
+  gather_timer_.on_fired();
+  if (ServerId{leaders.site, leaders.local} == epoch_.self) return std::exchange(gathered_, {});
+  flush(leaders);
+  return {};
+}
+
+void UpdateForwarder::flush(Leaders leaders) {
+  if (gathered_.empty()) return;
+  std::map<ServerIndex, std::vector<Bytes>> by_receiver;
+  if (leaders.site == epoch_.self.site) {
+    by_receiver[leaders.local] = std::exchange(gathered_, {});
+  }
+  for (Bytes& update : std::exchange(gathered_, {})) {
+    const auto key = shifts_.empty() ? std::nullopt : site::update_key(update);
+    const ServerIndex receiver = epoch_.self.server + (key ? shift_of(key->client) : 0);
+    by_receiver[receiver % epoch_.servers_of(leaders.site)].push_back(std::move(update));
+  }
+  for (const auto& [server, some] : by_receiver) send_updates({{leaders.site, server}}, some, box_);
+  gather_timer_.start(kGatherUpdatesFor);
+}
+
+std::uint32_t UpdateForwarder::shift_of(const Bytes& client) const {
+  const auto found = shifts_.find(client);
+  return found == shifts_.end() ? 0 : found->second;
+}
+
+// The update is late or comes again, so the server that got it may be down.
+void UpdateForwarder::avoid_receiver_of(const Kept& one) {
+  if (one.shift == shift_of(one.update.client)) ++shifts_[one.update.client];
+}
+
+bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
+  const std::size_t room = room_of(update);
+  std::size_t& of_client = bytes_by_client_[update.client];
+  if (of_client + room > std::min(kMaxBytesOfClient, kMaxBytes - bytes_)) return false;
+  if (!kept_.emplace(key_of(update), Kept{update, shift_of(update.client)}).second) return true;
+  of_client += room;
+  bytes_ += room;
+  late_timer_.start(epoch_.cluster.timeouts.client_retry / kTicksInT0);
+  return true;
+}
+
+void UpdateForwarder::forget(const site::UpdateKey& key) {
+  const auto known = kept_.find(key);
+  if (known == kept_.end()) return;
+  const std::size_t room = room_of(known->second.update);
+  bytes_ -= room;
+  bytes_by_client_[key.client] -= room;
+  kept_.erase(known);
+}
+
+// A large update crosses to the leader site, waits there for its turn, and crosses back.
+Duration UpdateForwarder::late_after(const Kept& one, Duration extra_delay) const {
+  const Duration crossing = transit_.times().across(transit_.expected_bytes());
+  const Duration soon = epoch_.cluster.timeouts.client_retry + crossing + extra_delay;
+  if (one.update.encoded.size() < wire::kBulkBytes) return soon;
+  return soon + wire::longest_hold(epoch_.cluster) + crossing;
+}
+
+std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leaders,
+                                                                  Duration extra_delay) {
+  late_timer_.on_fired();
+  const Duration tick = epoch_.cluster.timeouts.client_retry / kTicksInT0;
+  std::vector<site::UpdateKey> ended;
+  for (auto& [key, one] : kept_) {
+    one.age += tick;
+    if (order_.settled(key) || one.age > kForgetAfter * late_after(one, extra_delay)) {
+      ended.push_back(key);
+    }
+  }
+  std::vector<verify::CheckedUpdate> late;
+  if (leaders.site != epoch_.self.site) late = mark_late(extra_delay);
+  for (const site::UpdateKey& key : ended) forget(key);
+  if (!kept_.empty()) late_timer_.start(tick);
+  return late;
+}
+
+std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_delay) {
+  std::size_t already_late = 0;
+  std::set<Bytes> late_clients;
+  for (const auto& [key, one] : kept_) {
+    if (!one.late) continue;
+    ++already_late;
+    late_clients.insert(key.client);
+  }
+  std::vector<verify::CheckedUpdate> late;
+  for (auto& [key, one] : kept_) {
+    const Duration limit = late_after(one, extra_delay);
+    if (one.age < limit || order_.settled(key)) continue;
+    if (one.age - one.sent >= limit) avoid_receiver_of(one);
+    const bool is_first_of_client = late_clients.insert(key.client).second;
+    if (one.late || (already_late + late.size() >= kMaxLate && !is_first_of_client)) continue;
+    one.late = true;
+    late.push_back(one.update);
+  }
+  return late;
+}
+
+std::vector<verify::CheckedUpdate> UpdateForwarder::take_all() {
+  std::vector<verify::CheckedUpdate> updates;
+  for (auto& [key, one] : std::exchange(kept_, {})) updates.push_back(std::move(one.update));
+  bytes_ = 0;
+  bytes_by_client_.clear();
+  return updates;
+}
+
+void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
+                             const std::function<bool(const site::UpdateKey&)>& is_ordered_here) {
+  for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
+  for (auto& [key, one] : kept_) {
+    one.age = one.sent = Duration(0);
+    one.late = is_ordered_here(key);
+    // Only the server that the client asks first sends the update, so that one copy crosses the
+    // wide area. If that server fails, the update becomes late again.
+    if (key.session % epoch_.site().servers.size() != epoch_.self.server) continue;
+    one.shift = shift_of(key.client);
+    gathered_.push_back(one.update.encoded);
+  }
+  if (!gather_timer_.is_running()) flush(leaders);
+}
+
+// A late update is in the site's queues until it is ordered. It stays here even if it was ordered
+// in vain, so it does not count.
+bool UpdateForwarder::has_awaited_update() const {
+  return std::ranges::any_of(kept_, [this](const auto& entry) {
+    const auto& [key, one] = entry;
+    return !one.late && order_.due(key) && !order_.has_reply(key, one.update.origin);
+  });
+}
+
+void UpdateForwarder::check_invariants() const {
+  STEWARD_CHECK(bytes_ <= kMaxBytes && kept_.empty() == (bytes_ == 0));
+  STEWARD_CHECK(kept_.empty() || late_timer_.is_running());
+  STEWARD_CHECK(gathered_.empty() || gather_timer_.is_running());
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,95 @@
+// Passes clients' updates on to the leader of the site, or to the leader site. It keeps those for
+// the leader site until they are executed, notices which are late, and hands them to the next
+// leader site (docs/protocols/sites.md#replacing-the-leader-site). Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "server/ordering/epoch_config.h"
+#include "server/ordering/transit.h"
+#include "server/step/replicated_state.h"
+#include "server/step/timer.h"
+#include "server/verify/inbound.h"
+
+namespace steward::ordering {
+
+// The update in these bytes, which were verified before they were queued.
+std::optional<verify::CheckedUpdate> queued_update(const Bytes& encoded);
+
+class UpdateForwarder {
+ public:
+  struct Leaders {
+    SiteId site = 0;
+    ServerIndex local = 0;
+  };
+  // A client may hold no more than it leaves free to the next one.
+  static constexpr std::size_t kMaxBytes = 64 << 20;
+  static constexpr std::size_t kMaxBytesOfClient = 5 << 20;
+  // So many late updates make all sites expect work, and do not burden a slow cluster. Each client
+  // can have one more, so that no client takes all of these places.
+  static constexpr std::size_t kMaxLate = 64;
+
+  // All references outlive this object.
+  UpdateForwarder(const EpochConfig& epoch, const step::OrderState& order, const Transit& transit,
+                  step::Outbox& box);
+
+  // Sends the first update at once, and gathers those that follow shortly after.
+  void forward(const verify::CheckedUpdate& update, Leaders leaders);
+  // Returns the gathered updates if this server has become the leader meanwhile.
+  [[nodiscard]] std::vector<Bytes> on_gather_timer(Leaders leaders);  // TimerClass::kForward
+  // Returns the updates that have now become late, and which this site therefore has to order.
+  // `extra_delay` is that of slow links.
+  [[nodiscard]] std::vector<verify::CheckedUpdate> on_late_timer(  // TimerClass::kLate
+      Leaders leaders, Duration extra_delay);
+  void forget(const site::UpdateKey& key);
+
+  // --- When the leader site changes:
+
+  // This site leads now, and orders these itself.
+  [[nodiscard]] std::vector<verify::CheckedUpdate> take_all();
+  // This site led until now, and held this update.
+  void adopt(const verify::CheckedUpdate& update) { (void)keep(update); }
+  // Sends `handed_over`, and this server's part of the kept updates, to the new leader site.
+  void resend(std::vector<Bytes> handed_over, Leaders leaders,
+              const std::function<bool(const site::UpdateKey&)>& is_ordered_here);
+
+  bool knows(const site::UpdateKey& key) const { return kept_.contains(key); }
+  // Whether a client waits for one of the updates that are not late.
+  bool has_awaited_update() const;
+  void check_invariants() const;
+
+ private:
+  struct Kept {
+    verify::CheckedUpdate update;
+    std::uint32_t shift = 0;  // of its client, when it was last sent
+    Duration sent{0};         // its age at that time
+    Duration age{0};
+    bool late = false;
+  };
+
+  bool keep(const verify::CheckedUpdate& update);  // false if its client has too many
+  void flush(Leaders leaders);
+  std::uint32_t shift_of(const Bytes& client) const;
+  void avoid_receiver_of(const Kept& one);
+  Duration late_after(const Kept& one, Duration extra_delay) const;
+  std::vector<verify::CheckedUpdate> mark_late(Duration extra_delay);
+
+  const EpochConfig& epoch_;
+  const step::OrderState& order_;
+  const Transit& transit_;
+  step::Outbox& box_;
+  std::vector<Bytes> gathered_;
+  step::Timer gather_timer_;
+  std::map<site::UpdateKey, Kept> kept_;
+  std::size_t bytes_ = 0;
+  std::map<Bytes, std::size_t> bytes_by_client_;
+  step::Timer late_timer_;
+  // From this server's index to that of the receiver. Each client has its own, or a faulty one
+  // would steer all.
+  std::map<Bytes, std::uint32_t> shifts_;
+};
+
+}  // namespace steward::ordering

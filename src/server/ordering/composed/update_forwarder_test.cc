@@ -1,0 +1,79 @@
+#include "server/ordering/composed/update_forwarder.h"
+
+#include "server/ordering/counters.h"
+#include "server/ordering/testing/part_test.h"
+
+namespace steward::ordering {
+namespace {
+
+class UpdateForwarderTest : public PartTest {
+ protected:
+  static constexpr UpdateForwarder::Leaders kSite0{0, 0};
+
+  UpdateForwarderTest() : PartTest({1, 1}) {}
+
+  std::vector<verify::CheckedUpdate> wait_for_t0() {
+    EXPECT_TRUE(forwarder_.on_gather_timer(kSite0).empty());
+    for (int i = 0; i < 3; ++i) EXPECT_TRUE(forwarder_.on_late_timer(kSite0, 0ms).empty());
+    auto late = forwarder_.on_late_timer(kSite0, 0ms);
+    forwarder_.check_invariants();
+    return late;
+  }
+  ServerId receiver() { return take_sent(wire::KIND_FORWARD).at(0).to.at(0); }
+
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
+};
+
+TEST_F(UpdateForwarderTest, SendsTheFirstAtOnceAndGathersTheNext) {
+  for (std::uint64_t session = 1; session <= 3; ++session) {
+    forwarder_.forward(update(session), kSite0);
+  }
+  EXPECT_EQ(take_sent(wire::KIND_FORWARD).size(), 1U);
+  EXPECT_TRUE(forwarder_.on_gather_timer(kSite0).empty());
+  EXPECT_EQ(body_of<wire::Forward>(take_sent(wire::KIND_FORWARD).at(0)).updates_size(), 2);
+}
+
+TEST_F(UpdateForwarderTest, ReturnsWhatItHasGatheredToANewLeader) {
+  forwarder_.forward(update(1), {1, 0});
+  forwarder_.forward(update(2), {1, 0});
+  EXPECT_EQ(forwarder_.on_gather_timer({1, 1}), std::vector{update(2).encoded});
+}
+
+TEST_F(UpdateForwarderTest, AnUpdateIsLateOnceAndChangesOnlyItsClientsRoute) {
+  forwarder_.forward(update(1), kSite0);
+  EXPECT_EQ(receiver(), (ServerId{0, 1}));
+  EXPECT_EQ(wait_for_t0().size(), 1U);
+  EXPECT_TRUE(wait_for_t0().empty());
+  forwarder_.forward(update(2), kSite0);
+  EXPECT_EQ(receiver(), (ServerId{0, 2}));
+  EXPECT_TRUE(forwarder_.on_gather_timer(kSite0).empty());
+  const Bytes other = site::testing::signed_update(keys_, *keys_.other_client, 1, 1, "x");
+  forwarder_.forward(queued_update(other).value(), kSite0);
+  EXPECT_EQ(receiver(), (ServerId{0, 1}));
+}
+
+TEST_F(UpdateForwarderTest, EachClientHasALateUpdateBeyondTheLimit) {
+  for (std::uint64_t session = 1; session <= 100; ++session) {
+    forwarder_.forward(update(session), kSite0);
+  }
+  EXPECT_EQ(wait_for_t0().size(), UpdateForwarder::kMaxLate);
+  const Bytes other = site::testing::signed_update(keys_, *keys_.other_client, 1, 1, "x");
+  forwarder_.forward(queued_update(other).value(), kSite0);
+  EXPECT_EQ(wait_for_t0().at(0).encoded, other);
+}
+
+TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {
+  const Bytes payload(1 << 20, 'x');
+  for (std::uint64_t session = 1; session <= 5; ++session) {
+    forwarder_.forward(update(session, payload), kSite0);
+  }
+  EXPECT_EQ(box_.counters().value(counters::kTooManyForwarded), 1U);
+  forwarder_.forget(key_of(update(1)));
+  forwarder_.forward(update(5, payload), kSite0);
+  EXPECT_TRUE(forwarder_.knows(key_of(update(5))));
+  EXPECT_EQ(forwarder_.take_all().size(), 4U);
+  forwarder_.check_invariants();
+}
+
+}  // namespace
+}  // namespace steward::ordering

@@ -1,0 +1,152 @@
+#include "server/ordering/composed/update_router.h"
+
+#include <utility>
+
+#include "common/probe.h"
+#include "server/ordering/counters.h"
+#include "server/ordering/updates.h"
+#include "wire/limits.h"
+
+namespace steward::ordering {
+
+UpdateRouter::UpdateRouter(const EpochConfig& epoch, const site::LogicalMachine& machine,
+                           const step::OrderState& order, site::EventQueue& queue, Transit& transit,
+                           step::Outbox& box)
+    : epoch_(epoch),
+      machine_(machine),
+      order_(order),
+      queue_(queue),
+      transit_(transit),
+      box_(box),
+      forwarder_(epoch, order, transit, box) {}
+
+UpdateRouter::Place UpdateRouter::where(const site::UpdateKey& key) const {
+  if (machine_.pending_updates().knows(key)) return Place::kInMachine;
+  if (queue_.knows(key)) return Place::kQueued;
+  return forwarder_.knows(key) ? Place::kForwarded : Place::kNowhere;
+}
+
+void UpdateRouter::on_client_update(const verify::CheckedUpdate& update, ServerIndex leader) {
+  accept(update, leader, true);
+}
+
+void UpdateRouter::on_forwarded(ServerId from, const verify::ForwardedUpdates& in,
+                                ServerIndex leader) {
+  const bool is_near = from.site == epoch_.self.site;
+  if (in.overdue && is_near && leader == epoch_.self.server) return hurry(in.updates);
+  // An update crosses the wide area once, so only the leader site takes those of other sites.
+  if (!site_leads() && !is_near) return box_.count(counters::kNotLeaderSite);
+  for (const verify::CheckedUpdate& update : in.updates) {
+    if (site_leads()) {
+      accept(update, leader, !is_near);  // A peer has already told the leader.
+    } else {
+      order_late(update);  // The peer holds that the leader site is late with it.
+    }
+  }
+}
+
+// Every server of the leader site keeps the updates that it knows until they are executed. It then
+// notices a leader that drops one, and the next leader can have it.
+void UpdateRouter::accept(const verify::CheckedUpdate& update, ServerIndex leader, bool pass_on) {
+  const site::UpdateKey key = key_of(update);
+  if (order_.settled(key)) return box_.count(counters::kUpdateExecuted);
+  transit_.saw(update.encoded.size());
+  if (!site_leads()) return forwarder_.forward(update, leaders(leader));
+  if (machine_.pending_updates().knows(key)) return box_.count(counters::kUpdateBeingOrdered);
+  // The window releases every update in the end, so it alone does not bound a client that waits
+  // for no answers.
+  if (update.encoded.size() > site::UpdateWindow::kOwnBytes &&
+      machine_.pending_updates().bytes_of(update.client) > wire::BulkTimes::kMostBytes) {
+    return box_.count(counters::kClientWindowFull);
+  }
+  if (!queue_.add_update(key, update.encoded)) box_.count(counters::kUpdateNotQueued);
+  if (!queue_.knows(key)) return;  // A flood goes no further.
+  if (pass_on && leader != epoch_.self.server) forwarder_.forward(update, leaders(leader));
+}
+
+void UpdateRouter::order_late(const verify::CheckedUpdate& update) {
+  const site::UpdateKey key = key_of(update);
+  if (machine_.pending_updates().knows(key)) return box_.count(counters::kUpdateBeingOrdered);
+  if (order_.settled(key)) return box_.count(counters::kUpdateExecuted);
+  if (!queue_.add_update(key, update.encoded)) box_.count(counters::kUpdateNotQueued);
+}
+
+// A peer holds that this server, as the leader, passes over these.
+void UpdateRouter::hurry(const std::vector<verify::CheckedUpdate>& updates) {
+  if (updates.size() > site::EventQueue::kOldest) return box_.count(counters::kTooManyOverdue);
+  // Each goes to the front of its queue, so the last one goes first.
+  for (std::size_t i = updates.size(); i-- > 0;) {
+    const site::UpdateKey key = key_of(updates[i]);
+    if (!machine_.pending_updates().knows(key) && !order_.settled(key))
+      queue_.hurry_update(key, updates[i].encoded);
+  }
+}
+
+void UpdateRouter::on_gather_timer(ServerIndex leader) {
+  for (const Bytes& encoded : forwarder_.on_gather_timer(leaders(leader))) {
+    if (const auto update = queued_update(encoded)) accept(*update, leader, false);
+  }
+}
+
+// Once this site has ordered a late update, all its servers know of it, and then all sites.
+void UpdateRouter::on_late_timer(ServerIndex leader, Duration extra_delay) {
+  for (const auto& update : forwarder_.on_late_timer(leaders(leader), extra_delay)) {
+    probe<"late update ordered in its own site">();
+    box_.count(counters::kLateUpdate);
+    declare_late(update, leader);
+  }
+}
+
+void UpdateRouter::declare_late(const verify::CheckedUpdate& update, ServerIndex leader) {
+  order_late(update);
+  if (leader != epoch_.self.server) send_updates({box_.in_site(leader)}, {update.encoded}, box_);
+}
+
+void UpdateRouter::follow_leader_site(ServerIndex leader) {
+  const agreement::Progress wide = machine_.wide();
+  if (wide.changing || wide.view == wide_view_) return;
+  probe<"wide view installed">();
+  wide_view_ = wide.view;
+  const bool has_led = std::exchange(leader_site_, machine_.leader_site()) == epoch_.self.site;
+  if (site_leads()) {
+    for (const verify::CheckedUpdate& update : forwarder_.take_all()) accept(update, leader, true);
+    return;
+  }
+  std::vector<Bytes> handed_over = has_led ? hand_over() : std::vector<Bytes>();
+  if (leader != epoch_.self.server) handed_over.clear();  // One copy is enough.
+  forwarder_.resend(std::move(handed_over), leaders(leader), [this](const site::UpdateKey& key) {
+    return machine_.pending_updates().knows(key);
+  });
+}
+
+// Moves the queued updates to the forwarder, and returns them with those of the machine.
+std::vector<Bytes> UpdateRouter::hand_over() {
+  std::vector<Bytes> updates;
+  for (const site::EventQueue::Waiting& one : queue_.waiting(limits::kMaxForwardUpdates)) {
+    updates.insert(updates.end(), one.updates.begin(), one.updates.end());
+  }
+  for (const Bytes& encoded : updates) {
+    const auto update = queued_update(encoded);
+    if (!update) continue;
+    queue_.forget_update(key_of(*update));
+    forwarder_.adopt(*update);
+  }
+  for (Bytes& encoded : machine_.pending_updates().waiting()) updates.push_back(std::move(encoded));
+  return updates;
+}
+
+void UpdateRouter::forget_settled() {
+  queue_.forget_updates_if([this](const site::UpdateKey& key) {
+    return machine_.pending_updates().knows(key) || order_.settled(key);
+  });
+}
+
+// A client that has skipped one of its own updates, or has lost its session, does not wait.
+void UpdateRouter::add_status(wire::StatusReply& reply) const {
+  const auto due = [this](const site::UpdateKey& key) { return order_.due(key); };
+  reply.set_queued_events(queue_.size() + machine_.pending_updates().size());
+  reply.set_updates_wait(queue_.has_update(due) || machine_.pending_updates().has_update(due) ||
+                         forwarder_.has_awaited_update());
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,279 @@
+#include "server/ordering/recovery/start_wait.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/probe.h"
+#include "protocol/steward/context.h"
+#include "server/step/store_layout.h"
+#include "wire/limits.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kQuickRound = 250ms;
+constexpr Duration kSlowRound = 1s;
+constexpr std::uint32_t kQuickRounds = 40;
+// A statement counts only for a site that has not answered for so many rounds.
+constexpr std::uint32_t kRoundsToSilence = 8;
+
+}  // namespace
+
+StartWait::StartWait(const ClusterConfig& config, std::uint64_t nonce, step::Outbox& box)
+    : config_(config),
+      nonce_(nonce),
+      integrated_(config.wide == WideProtocol::kSteward),
+      box_(box) {}
+
+void StartWait::open(const std::optional<wire::StartRecord>& stored, bool blank, bool restored) {
+  is_stored_ = stored.has_value();
+  if (stored) record_ = *stored;
+  if (record_.reason() == wire::START_STRICT) record_.clear_reason();  // the file may have changed
+  if (record_.reason() == wire::START_PLAIN && blank) record_.set_reason(wire::START_EMPTY);
+  if (record_.reason() == wire::START_PLAIN && config_.strict_recovery) {
+    record_.set_reason(wire::START_STRICT);
+  }
+  if (restored) record_.set_reason(wire::START_RESTORED);
+  // The start that the record names may be one that the site has since forgotten.
+  if (!integrated_ && (restored || config_.strict_recovery)) record_.clear_sequence();
+  waits_ = record_.reason() != wire::START_PLAIN && config_.sites.size() > 1;
+}
+
+void StartWait::start(Position remembered) {
+  if (record_.reason() == wire::START_PLAIN) return;
+  if (!std::exchange(is_stored_, true)) {
+    record_.set_view(remembered.view);
+    record_.set_sequence(remembered.sequence);
+  }
+  store();
+  if (waits_) box_.set_timer(step::timer_id(step::TimerClass::kStartWait), Duration(0));
+}
+
+void StartWait::store() {
+  step::layout::put_start(record_, box_.output().write);
+  box_.output().sync = true;
+}
+
+void StartWait::note_own_start(std::uint64_t start) {
+  if (!waits_) return;
+  record_.set_sequence(start);
+  store();
+}
+
+// A start event names only f+1 runs, and none that began after it. The others learn it from them.
+void StartWait::adopt_start() {
+  if (integrated_ || record_.sequence() > 0 || here_.executed == 0) return;
+  const SiteId own = box_.self().site;
+  const auto reached = count(own, [this](const auto& one) { return is_reached(one); });
+  if (reached >= config_.sites[own].quorums().one_correct()) note_own_start(here_.executed);
+}
+
+void StartWait::on_site_sure(bool has_executed_updates) {
+  const std::uint64_t starts = here_.executed;
+  // A server that lags passes through the ends of earlier rounds of asking, which mean nothing now.
+  if (record_.sequence() > 0 && starts >= record_.sequence()) waits_ = false;
+  if (starts > 0 || raised_) return;
+  // Below cluster version 2 a site does not ask at all, but a backup may be older than its cluster.
+  const auto never_asked = [](const auto& one) { return !one.raised() && one.executed() == 0; };
+  if (is_declared() ? other_sites_report(never_asked) : has_executed_updates) waits_ = false;
+}
+
+void StartWait::erase_record_if_ended() {
+  if (waits_ || !std::exchange(is_stored_, false)) return;
+  step::layout::erase_start(box_.output().write);
+}
+
+bool StartWait::is_declared() const {
+  return record_.reason() == wire::START_RESTORED || config_.strict_recovery;
+}
+
+// --- questions and answers
+
+void StartWait::on_timer() {
+  if (!waits_) return;
+  ask();
+  box_.set_timer(step::timer_id(step::TimerClass::kStartWait),
+                 ++rounds_ <= kQuickRounds ? kQuickRound : kSlowRound);
+}
+
+void StartWait::ask() {
+  const ServerId self = box_.self();
+  const bool recovering =
+      here_.leads && !has_voting_site() && awaited().value_or(0) > here_.executed;
+  const bool needs_version = !raised_ && (!is_declared() || here_.executed == 0);
+  std::vector<ServerId> to;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    const bool is_needed = integrated_ ? recovering || !has_cleared(site) : needs_version;
+    if (site != self.site && !is_needed) continue;
+    for (ServerIndex server = 0; server < config_.sites[site].servers.size(); ++server) {
+      if (ServerId{site, server} != self) to.push_back({site, server});
+    }
+  }
+  wire::Introduction out;
+  out.mutable_start_question()->set_nonce(nonce_);
+  out.mutable_start_question()->set_recovering(recovering);
+  box_.send(std::move(to), wire::KIND_INTRODUCTION, out);
+}
+
+void StartWait::on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
+                            Position last_vote, bool votes) {
+  const bool is_near = from.site == box_.self().site;
+  if (question.recovering()) recovering_.insert(from);
+  wire::Introduction out;
+  wire::StartAnswer& answer = *out.mutable_start_answer();
+  answer.set_nonce(question.nonce());
+  // A server that its site has not readmitted may have forgotten a raise.
+  answer.set_waits(waits_ || (!is_near && !votes));
+  answer.set_raised(here.raised || raised_);
+  answer.set_view(here.view);
+  answer.set_executed(!integrated_ && is_near && waits_ ? record_.sequence() : here.executed);
+  answer.set_vote_view(last_vote.view);
+  answer.set_vote_sequence(last_vote.sequence);
+  box_.send({from}, wire::KIND_INTRODUCTION, out);
+}
+
+// The first answer counts, because under load later ones would run away.
+void StartWait::on_answer(ServerId from, const wire::StartAnswer& answer) {
+  if (!waits_ || answer.nonce() != nonce_) return;
+  const bool is_near = from.site == box_.self().site;
+  heard_in_round_[from] = rounds_;
+  if (is_near && answer.waits() && (integrated_ || answer.executed() == 0)) return;
+  wire::StartAnswer& kept = answers_.try_emplace(from, answer).first->second;
+  if (is_near) {
+    if (kept.waits() && !answer.waits()) kept = answer;
+    kept.clear_vote_view();
+    kept.clear_vote_sequence();
+  }
+  const std::uint32_t raised = count(from.site, [](const auto& one) { return one.raised(); });
+  raised_ = raised_ || raised >= config_.sites[from.site].quorums().one_correct();
+}
+
+template <class Predicate>
+std::uint32_t StartWait::count(SiteId site, const Predicate& predicate) const {
+  const auto matches = [&](const auto& entry) { return predicate(entry.second); };
+  return static_cast<std::uint32_t>(
+      std::count_if(answers_.lower_bound({site, 0}), answers_.lower_bound({site + 1, 0}), matches));
+}
+
+bool StartWait::is_silent(SiteId site) const {
+  const auto is_heard = [&](const auto& entry) {
+    return entry.first.site == site && rounds_ - entry.second < kRoundsToSilence;
+  };
+  return !has_cleared(site) &&
+         std::ranges::count_if(heard_in_round_, is_heard) < config_.sites[site].quorums().quorum();
+}
+
+bool StartWait::has_voting_site() const {
+  const SiteId own = box_.self().site;
+  return count(own, [](const auto& one) { return !one.waits(); }) >=
+         config_.sites[own].quorums().one_correct();
+}
+
+// --- what the answers demand
+
+bool StartWait::contradicts(const wire::StartAnswer& answer) const {
+  return Position{answer.vote_view(), answer.vote_sequence()} > remembered();
+}
+
+// A forgotten vote is at most one window above what this site had ordered, and that is at most one
+// window above what the servers of some other site have ordered.
+Sequence StartWait::needed_for(const wire::StartAnswer& answer) const {
+  const Sequence window = config_.ordering.wide_window + hierarchy::kWindowSlack;
+  const Sequence executed = std::min<Sequence>(answer.executed(), limits::kMaxClaimedNumber);
+  return executed + (contradicts(answer) ? 2 * window : 0);
+}
+
+// An answer counts once this server has reached it, so that a liar cannot hold the others up.
+bool StartWait::is_reached(const wire::StartAnswer& answer) const {
+  return answer.view() <= here_.view && needed_for(answer) <= here_.executed;
+}
+
+bool StartWait::has_cleared(SiteId site) const {
+  return count(site, [this](const auto& one) { return is_reached(one); }) >=
+         config_.sites[site].quorums().quorum();
+}
+
+bool StartWait::follow(const Here& here) {
+  here_ = here;
+  raised_ = raised_ || here.raised;
+  if (!waits_) return false;
+  const bool is_cleared = integrated_ && is_cleared_by_other_sites();
+  if (is_cleared && awaited()) probe<"site of Steward recovers from the loss of its state">();
+  waits_ = !is_cleared && !is_cleared_by_own_site() && !is_of_older_cluster();
+  adopt_start();
+  return !waits_;
+}
+
+// A server that waits itself may have forgotten a raise. A quorum of sites cannot have.
+template <class Predicate>
+bool StartWait::other_sites_report(const Predicate& is_old) const {
+  std::uint32_t sites = 1;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (site == box_.self().site) continue;
+    const Quorums quorums = config_.sites[site].quorums();
+    const auto knows = [&](const auto& one) { return is_old(one) && !one.waits(); };
+    if (count(site, knows) >= quorums.one_correct()) return true;
+    if (count(site, is_old) >= quorums.quorum()) ++sites;
+  }
+  return sites >= config_.quorums().quorum();
+}
+
+bool StartWait::is_of_older_cluster() const {
+  return !is_binding() && other_sites_report([](const auto& one) { return !one.raised(); });
+}
+
+bool StartWait::is_cleared_by_own_site() const {
+  const SiteId own = box_.self().site;
+  return count(own, [this](const auto& one) { return !one.waits() && is_reached(one); }) >=
+         config_.sites[own].quorums().one_correct();
+}
+
+bool StartWait::is_cleared_by_other_sites() const {
+  std::uint32_t sites = 1;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (site == box_.self().site || (gone_.contains(site) && is_silent(site))) continue;
+    if (!has_cleared(site)) return false;
+    ++sites;
+  }
+  return sites >= config_.quorums().quorum();
+}
+
+std::optional<Sequence> StartWait::awaited() const {
+  std::optional<Sequence> highest;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    std::vector<std::pair<Sequence, bool>> needs;
+    for (const auto& [id, answer] : answers_) {
+      if (id.site == site) needs.emplace_back(needed_for(answer), contradicts(answer));
+    }
+    const std::uint32_t quorum = config_.sites[site].quorums().quorum();
+    if (needs.size() < quorum) continue;
+    std::ranges::sort(needs);
+    needs.resize(quorum);
+    for (const auto& [sequence, is_contradiction] : needs) {
+      if (is_contradiction) highest = std::max(sequence, highest.value_or(0));
+    }
+  }
+  return highest;
+}
+
+bool StartWait::is_outdated(Sequence executed) const {
+  if (!waits_ || record_.reason() == wire::START_STRICT) return false;
+  const auto is_executed = [executed](const auto& one) { return one.executed() <= executed; };
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (site == box_.self().site || gone_.contains(site)) continue;
+    if (count(site, is_executed) < config_.sites[site].quorums().quorum()) return true;
+  }
+  return false;
+}
+
+void StartWait::forget_recovering_but(SiteId site) {
+  std::erase_if(recovering_, [site](ServerId id) { return id.site != site; });
+}
+
+bool StartWait::is_recovering(SiteId site) const {
+  const auto servers =
+      std::distance(recovering_.lower_bound({site, 0}), recovering_.lower_bound({site + 1, 0}));
+  return servers >= config_.sites[site].quorums().one_correct();
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,143 @@
+#include "server/ordering/recovery/start_wait.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::ordering {
+namespace {
+
+constexpr std::uint64_t kWaitNonce = 77;
+
+// A restored server of site 0 under the Steward protocol, whose disk holds votes up to 10.
+class StartWaitTest : public ::testing::Test {
+ protected:
+  static ClusterConfig steward_config() {
+    ClusterConfig config;
+    config.wide = WideProtocol::kSteward;
+    config.site_faults = 1;
+    config.ordering.wide_window = 2;
+    config.sites.resize(3);
+    for (SiteConfig& site : config.sites) {
+      site.protocol = LocalProtocol::kPbft;
+      site.faults = 1;
+      site.servers.resize(4);
+    }
+    return config;
+  }
+
+  StartWaitTest() {
+    wait_.open(std::nullopt, false, true);
+    wait_.start({0, 10});
+  }
+
+  static wire::StartAnswer answer(Sequence executed, Sequence vote) {
+    wire::StartAnswer answer;
+    answer.set_nonce(kWaitNonce);
+    answer.set_executed(executed);
+    answer.set_vote_sequence(vote);
+    return answer;
+  }
+  void quorum_answers(SiteId site, const wire::StartAnswer& said) {
+    for (ServerIndex server = 1; server < 4; ++server) wait_.on_answer({site, server}, said);
+  }
+  bool ends_at(Sequence executed, View view = 0) { return wait_.follow({true, view, executed}); }
+
+  const ClusterConfig config_ = steward_config();
+  step::Outbox box_{{0, 0}, 4};
+  StartWait wait_{config_, kWaitNonce, box_};
+};
+
+TEST_F(StartWaitTest, AServerThatForgotNothingOnlyCatchesUpWhateverOneLiarSays) {
+  wait_.on_answer({1, 0}, answer(~0ULL, ~0ULL));
+  quorum_answers(1, answer(12, 10));
+  EXPECT_FALSE(ends_at(12)) << "site 2 has not answered";
+  quorum_answers(2, answer(15, 9));
+  EXPECT_EQ(wait_.awaited(), std::nullopt);
+  EXPECT_FALSE(ends_at(14));
+  EXPECT_TRUE(ends_at(15));
+}
+
+TEST_F(StartWaitTest, AForgottenVoteCostsTwoWindowsAndAForgottenViewHasToBeEntered) {
+  wire::StartAnswer later = answer(12, 11);
+  later.set_view(1);
+  quorum_answers(1, later);
+  quorum_answers(2, answer(5, 5));
+  EXPECT_EQ(wait_.awaited(), 32U);
+  EXPECT_FALSE(ends_at(31, 1));
+  EXPECT_FALSE(ends_at(32, 0));
+  EXPECT_TRUE(ends_at(32, 1));
+}
+
+TEST_F(StartWaitTest, AnswersToAnEarlierRunDoNotCount) {
+  wire::StartAnswer old = answer(0, 0);
+  old.set_nonce(kWaitNonce - 1);
+  for (SiteId site = 0; site < 3; ++site) quorum_answers(site, old);
+  EXPECT_FALSE(ends_at(10));
+}
+
+TEST_F(StartWaitTest, AStatementReplacesNeitherAQuorumNorAnAnswer) {
+  wait_.declare_gone(1);
+  wait_.declare_gone(2);
+  EXPECT_FALSE(ends_at(10));
+  quorum_answers(1, answer(10, 10));
+  quorum_answers(2, answer(11, 11));
+  EXPECT_FALSE(ends_at(11));
+}
+
+TEST_F(StartWaitTest, ItsOwnSiteReleasesAServerOnlyWhenItHasCaughtUpWithACorrectOneThatVotes) {
+  wire::StartAnswer waiting = answer(10, 0);
+  waiting.set_waits(true);
+  wait_.on_answer({0, 1}, answer(0, 0));
+  wait_.on_answer({0, 2}, waiting);
+  EXPECT_FALSE(ends_at(10));
+  wait_.on_answer({0, 2}, answer(50, 50));
+  EXPECT_FALSE(ends_at(49));
+  EXPECT_TRUE(ends_at(50));
+}
+
+TEST_F(StartWaitTest, AComposedServerLearnsItsStartOnlyFromEnoughPeersThatKnowTheirs) {
+  ClusterConfig config = steward_config();
+  config.wide = WideProtocol::kPaxos;
+  StartWait wait(config, kWaitNonce, box_);
+  wait.open(std::nullopt, false, true);
+  wait.start({});
+  const auto waits_after = [&wait](ServerIndex peer, std::uint64_t its_start,
+                                   std::uint64_t starts) {
+    wire::StartAnswer waiting = answer(its_start, 0);
+    waiting.set_waits(true);
+    wait.on_answer({0, peer}, waiting);
+    wait.follow({true, 0, starts});
+    wait.on_site_sure(true);
+    return wait.waits();
+  };
+  EXPECT_TRUE(waits_after(1, 1, 1)) << "one peer may lie";
+  EXPECT_TRUE(waits_after(2, 0, 1)) << "this peer does not know its start";
+  EXPECT_TRUE(waits_after(2, 2, 1)) << "the server lags";
+  EXPECT_FALSE(waits_after(2, 2, 2));
+}
+
+TEST_F(StartWaitTest, ADeclaredWaitOnADiskBelowVersion2EndsOnlyIfAnotherSiteHasNeverAsked) {
+  ClusterConfig config = steward_config();
+  config.wide = WideProtocol::kPaxos;
+  for (const std::uint64_t their_starts : {0U, 1U}) {
+    StartWait wait(config, kWaitNonce, box_);
+    wait.open(std::nullopt, false, true);
+    for (const ServerIndex server : {0U, 1U}) wait.on_answer({1, server}, answer(their_starts, 0));
+    wait.follow({});
+    wait.on_site_sure(true);
+    EXPECT_EQ(wait.waits(), their_starts > 0);
+  }
+}
+
+TEST_F(StartWaitTest, AServerThatIsNotReadmittedTellsOtherSitesThatItWaits) {
+  StartWait plain(config_, kWaitNonce, box_);
+  plain.open(std::nullopt, false, false);
+  for (const bool votes : {false, true}) {
+    plain.on_question({1, 0}, {}, {}, {}, votes);
+    wire::Introduction said;
+    ASSERT_TRUE(said.ParseFromString(box_.output().sends.back().body));
+    EXPECT_EQ(said.start_answer().waits(), !votes);
+  }
+}
+
+}  // namespace
+}  // namespace steward::ordering

@@ -1,0 +1,48 @@
+#include "server/ordering/shared_parts.h"
+
+#include "common/check.h"
+#include "server/step/timer_owners.h"
+
+namespace steward::ordering {
+
+SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored,
+                         bool restored, const EmptyBatches::Options& empty_batch_options,
+                         step::Outbox& box)
+    : transit(epoch.cluster, box),
+      signing(make_threshold_sign(epoch)),
+      evidence(signing, epoch.keys, epoch.domain, box),
+      signer(epoch, signing, evidence, box),
+      start_wait(epoch.cluster, epoch.nonce, box),
+      gate(epoch, stored, restored, start_wait, box),
+      window(make_update_window(epoch.cluster)),
+      flow(epoch.cluster, window),
+      empty_batches(empty_batch_options, box),
+      term(epoch.cluster, box),
+      last_leaders(epoch, stored.leaders, box) {}
+
+void SharedParts::on_timer(step::TimerClass timer_class) {
+  using Own = step::SharedTimer;
+  const auto own = step::timer_of<Own>(timer_class);
+  STEWARD_CHECK(own.has_value());
+  switch (*own) {
+    case Own::kSigning:
+      return signer.on_timer();
+    case Own::kEvidence:
+      return evidence.on_timer();
+    case Own::kTransit:
+      return transit.on_timer();
+    case Own::kStartWait:
+      return start_wait.on_timer();
+    case Own::kTerm:
+      return term.on_timer();
+  }
+}
+
+void SharedParts::check_invariants() const {
+  signer.check_invariants();
+  gate.check_invariants();
+  flow.check_invariants();
+  empty_batches.check_invariants();
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,48 @@
+// The parts that the orderings of both architectures have. A part is given only parts that are
+// declared above it. Constructors may write to the outbox, so the order of the members is also the
+// order of those writes. Not thread-safe.
+#pragma once
+
+#include "protocol/signing/threshold_sign.h"
+#include "protocol/site/update_window.h"
+#include "server/ordering/empty_batches.h"
+#include "server/ordering/epoch_config.h"
+#include "server/ordering/evidence_keeper.h"
+#include "server/ordering/flow_control.h"
+#include "server/ordering/last_leaders.h"
+#include "server/ordering/leader_term.h"
+#include "server/ordering/recovery/start_wait.h"
+#include "server/ordering/recovery/voting_gate.h"
+#include "server/ordering/site_signer.h"
+#include "server/ordering/transit.h"
+#include "server/step/outbox.h"
+#include "server/step/store_layout.h"
+
+namespace steward::ordering {
+
+struct SharedParts {
+  // `epoch` and `box` outlive this object. `restored` is true if the store is a backup.
+  SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored, bool restored,
+              const EmptyBatches::Options& empty_batch_options, step::Outbox& box);
+  // The parts refer to each other, so they cannot be copied or moved.
+  SharedParts(const SharedParts&) = delete;
+  SharedParts& operator=(const SharedParts&) = delete;
+
+  // The class must be one of step::SharedTimer.
+  void on_timer(step::TimerClass timer_class);
+  void check_invariants() const;
+
+  Transit transit;
+  site::ThresholdSign signing;
+  EvidenceKeeper evidence;
+  SiteSigner signer;
+  StartWait start_wait;
+  VotingGate gate;
+  site::UpdateWindow window;
+  FlowControl flow;
+  EmptyBatches empty_batches;
+  LeaderTerm term;
+  LastLeaders last_leaders;
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,62 @@
+// Steps the core of the Steward protocol, performs its actions, and has the state execute the
+// batches that it orders. It also takes and installs snapshots. Not thread-safe.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "server/ordering/flow_control.h"
+#include "server/ordering/steward/site_messages.h"
+#include "server/ordering/steward/update_pool.h"
+
+namespace steward::ordering {
+
+// The form in which a state transfer takes a site's checkpoint. It holds the site message too.
+wire::StableCheckpoint certificate_of(const hierarchy::SiteWord& checkpoint);
+
+class BatchExecutor {
+ public:
+  // All of them outlive the executor, and none calls it.
+  struct Parts {
+    Transit& transit;
+    FlowControl& flow;
+    const PromiseGuard& guard;
+    SiteMessages& messages;
+    UpdatePool& pool;
+  };
+
+  BatchExecutor(const EpochConfig& epoch, Parts parts, step::ReplicatedState state,
+                step::Outbox& box)
+      : epoch_(epoch), parts_(parts), state_(state), box_(box) {}
+
+  // These four start it, and the third is only for a snapshot that has just been fetched.
+  Status open(const std::vector<agreement::Record>& log);
+  void replay();
+  void report_installed(const wire::StableCheckpoint& certificate);
+  void resume();
+
+  void step(hierarchy::Event event);
+  void on_fetched(const step::Fetched& fetched);
+
+  const hierarchy::Core& core() const { return *core_; }
+  void check_invariants() const;
+
+ private:
+  void perform(hierarchy::Actions actions);
+  void report_execution();
+  void send(hierarchy::Send send);
+  void send(const hierarchy::SendWord& send);
+  void execute(const std::vector<agreement::Commit>& commits);
+  bool wants(const hierarchy::SiteWord& checkpoint) const;
+
+  const EpochConfig& epoch_;
+  const Parts parts_;
+  const step::ReplicatedState state_;
+  step::Outbox& box_;
+  std::unique_ptr<hierarchy::Core> core_;
+  bool replaying_ = false;
+  std::deque<hierarchy::Event> unreported_;  // checkpoints and progress
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,355 @@
+#include "server/ordering/steward/integrated_ordering.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/overloaded.h"
+#include "protocol/steward/time_outs.h"
+#include "server/ordering/counters.h"
+#include "server/ordering/updates.h"
+#include "server/step/timer_owners.h"
+#include "wire/status_counters.h"
+
+namespace steward::ordering {
+namespace {
+
+// How far above the executed sequence number a server may ask the sites to go.
+Sequence furthest_awaited(const ClusterConfig& config) {
+  return 8 * Sequence{config.ordering.wide_window};
+}
+
+EmptyBatches::Options global_empty_batches(const ClusterConfig& config) {
+  const Duration t1 = config.timeouts.view_change;
+  return {{furthest_awaited(config), t1 / 4}, t1 / 8, t1, true};
+}
+
+}  // namespace
+
+IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options,
+                                       const step::layout::Stored& stored,
+                                       step::ReplicatedState state, step::Outbox& box)
+    : epoch_(epoch),
+      state_(state),
+      box_(box),
+      share_(std::move(options.share)),
+      shared_(epoch, stored, options.restored, global_empty_batches(epoch.cluster), box),
+      guard_(epoch, state.order, gate_, start_wait_, box),
+      messages_(epoch, signing_, signer_, box),
+      pool_(epoch, state.order, window_, transit_, box),
+      executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box) {
+  evidence_.load(stored.evidence);
+}
+
+// --- starting
+
+// This ordering has no pages, and its snapshots are numbered by the global order.
+bool IntegratedOrdering::load(const step::OrderingPages& /*pages*/) {
+  const step::Checkpoints::Stored stored = state_.checkpoints.stored();
+  return stored.executed == stored.sequence;
+}
+
+void IntegratedOrdering::replay() {
+  const bool can_sign = share_ != nullptr && share_->epoch() == epoch_.site_key()->epoch();
+  signer_.set_keys(std::make_shared<const site::SigningKeys>(
+      site::SigningKeys{epoch_.site_key(), can_sign ? share_ : nullptr}));
+  executor_.replay();
+}
+
+void IntegratedOrdering::start(const std::optional<wire::StableCheckpoint>& installed) {
+  if (installed) executor_.report_installed(*installed);
+  start_wait_.start(executor_.core().last_possible_vote());
+  executor_.resume();
+  follow_gate(gate_.start());
+}
+
+// Peers show their stable checkpoint to a server that has executed nothing. Which peer answers
+// depends on the attempt, so each is asked with the attempt that makes it the first. Other sites
+// are asked too, since this site may need this server to certify a newer checkpoint.
+void IntegratedOrdering::ask_for_certificate() {
+  const auto [own_site, own_index] = epoch_.self;
+  for (const ServerId peer : box_.others()) {
+    wire::hierarchy::ServerMessage body;
+    body.mutable_standing()->set_attempt(peer.server + epoch_.servers_of(own_site) - own_index);
+    box_.send({peer}, wire::KIND_HIERARCHY, body);
+  }
+  wire::hierarchy::ServerMessage body;
+  body.mutable_standing();
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    for (ServerIndex server = 0; site != own_site && server < epoch_.servers_of(site); ++server) {
+      box_.send({{site, server}}, wire::KIND_HIERARCHY, body);
+    }
+  }
+}
+
+std::optional<wire::StableCheckpoint> IntegratedOrdering::certificate_in(
+    const verify::Inbound& message) const {
+  const auto* in = std::get_if<verify::SiteWordReceived>(&message);
+  if (in == nullptr || !(*in->word)->body.has_site_checkpoint()) return std::nullopt;
+  return certificate_of(**in->word);
+}
+
+// --- inputs
+
+bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
+  pool_.on_client_update(update, progress().leader);
+  return pool_.knows(key_of(update));
+}
+
+void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) {
+  const Overloaded take{
+      [&](const verify::HierarchyMessage& in) { on_server_message(from, in); },
+      [&](const verify::SiteWordReceived& in) { on_site_message(from, in); },
+      [&](const verify::Introduced& in) { on_introduction(from, in); },
+      [&](const verify::ForwardedUpdates& in) { pool_.on_forwarded(from, in, progress()); },
+      [&](const verify::ShareReceived& in) {
+        if (is_current(from, in.life)) signer_.on_share(from, in);
+      },
+      [&](const wire::ShareRequest& in) { messages_.on_share_request(from, in, progress().aru); },
+      [&](const verify::Accusation& in) { evidence_.on(from, in); },
+      [&](const auto& /*other*/) { box_.count(counters::kOtherComposition); }};
+  std::visit(take, message);
+}
+
+void IntegratedOrdering::on_server_message(ServerId from, const verify::HierarchyMessage& in) {
+  if (!is_current(from, in.life)) return;
+  const wire::hierarchy::ServerMessage& body = (*in.message)->body;
+  if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
+  executor_.step(hierarchy::Received{in.message});
+}
+
+// The stable checkpoint takes the place of the batches before it, so this server must be able to
+// give its state. A faulty server can hold a certificate back until that state is discarded.
+void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordReceived& in) {
+  const hierarchy::SiteWord& message = **in.word;
+  if (message.site == epoch_.self.site) messages_.on_own_site_message(message);
+  const Sequence checkpoint = message.body.site_checkpoint().sequence();
+  const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
+  if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
+  executor_.step(hierarchy::Heard{from, in.word});
+}
+
+bool IntegratedOrdering::is_current(ServerId from, const std::optional<wire::Life>& life) {
+  bool current = false;
+  follow_gate(gate_.on_promise(from, life, current));
+  if (!current) box_.count(counters::kOldIncarnationPromise);
+  return current;
+}
+
+void IntegratedOrdering::on_introduction(ServerId from, const verify::Introduced& in) {
+  if (guard_.on_message(from, in.body, progress(), executor_.core().last_votes())) return;
+  if (in.body.has_awaited()) {
+    const Sequence executed = state_.order.executed();
+    const wire::Awaited& asked = in.body.awaited();
+    return empty_batches_.ask(from, asked.sequence(), executed, executed, asked.heard());
+  }
+  follow_gate(gate_.receive(from, in, guard_.standing(progress())));
+}
+
+void IntegratedOrdering::on_timer(step::TimerName timer) {
+  using Own = step::IntegratedTimer;
+  const auto own = step::timer_of<Own>(timer.timer_class);
+  if (!own) return shared_.on_timer(timer.timer_class);
+  switch (*own) {
+    case Own::kCore:
+      return on_core_timer(timer);
+    case Own::kLate:
+      if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
+      return;
+    case Own::kForward:
+      return pool_.on_gather_timer(progress().leader);
+    case Own::kIdle:
+      return empty_batches_.on_timer(position());
+    case Own::kIntroduce:
+      return follow_gate(gate_.on_timer());
+  }
+}
+
+void IntegratedOrdering::on_core_timer(step::TimerName timer) {
+  const bool judges_leader = timer.number != hierarchy::TimeOuts::kTick;
+  const std::size_t in_flight = judges_leader ? transit_.expected_bytes() : 0;
+  if (transit_.draws_out(timer.id(), transit_.times().across(in_flight))) return;
+  if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
+    last_leaders_.stop_skipping();
+    expect_work();
+  }
+  executor_.step(hierarchy::TimerFired{static_cast<hierarchy::TimerId>(timer.number)});
+}
+
+void IntegratedOrdering::on_signing_result(const site::SigningResult& result) {
+  for (const site::StatementId& group : signer_.on_result(result)) messages_.on_signed(group);
+}
+
+// A renewal needs an order of events within the site, which this protocol does not have.
+std::uint64_t IntegratedOrdering::renew_keys(const Bytes& /*command*/) {
+  box_.count(counters::kNoRenewal);
+  return share_->epoch();
+}
+
+void IntegratedOrdering::declare_gone(const wire::GoneRequest& statement) {
+  follow_gate(gate_.declare_gone(statement));
+}
+
+void IntegratedOrdering::follow_gate(const VotingGate::Actions& actions) {
+  if (actions.memory_lost) {
+    gate_.drop_withheld();
+    messages_.forget_all();
+  }
+  gate_.perform(actions);
+  for (const auto& [to, message] : actions.sends) {
+    if (message.has_awaited()) return guard_.tell_leader_site(message, progress().leader_site);
+  }
+}
+
+// --- the end of a step
+
+void IntegratedOrdering::finish_step() {
+  evidence_.show_stored();  // only in the first step
+
+  // 1. Everything below depends on whether this server, and then its site, may vote.
+  follow_gate(gate_.observe(guard_.standing(progress())));
+  if (guard_.follow_start_wait(progress())) {
+    gate_.drop_withheld();
+    messages_.drop_delayed();
+  }
+
+  // 2. The end of a term can change the views. Waiting updates then move to their new leader.
+  follow_last_leaders();
+  follow_term();
+  if (pool_.follow_leader(progress())) messages_.on_new_views();
+
+  // 3. A wish for a checkpoint makes empty batches due, and the leader proposes what is due.
+  ask_for_checkpoint();
+  empty_batches_.finish_step(position());
+  propose();
+  expect_work();
+  pool_.finish_step();
+  state_.replies.send_replies();
+
+  // 4. The core has taken its last step, so this server knows how far it has to be allowed to go.
+  if (const auto reach = guard_.next_reach(progress())) follow_gate(gate_.extend(*reach));
+  if (guard_.promises(progress()) == Promises::kAllowed) {
+    gate_.release_withheld();
+    messages_.sign_delayed();
+  }
+
+  // 5. All that this step has decided can share one signature.
+  messages_.finish_step(progress());
+  signer_.finish_step();
+  gate_.finish_step();
+}
+
+// A skipped leader's timeout expires at once. The timeouts run because `expect_work` counts the
+// skipping as work, and a server takes its wish for the next view back when that ends.
+void IntegratedOrdering::follow_last_leaders() {
+  const hierarchy::Progress now = progress();
+  last_leaders_.follow({now.view.local, false, now.aru},
+                       {now.view.global, !now.global_installed, now.aru});
+  if (!skips_leaders()) return;
+  expect_work();
+  if (last_leaders_.skips_server() && !now.waits_for_local) {
+    executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kLocal});
+  }
+  if (last_leaders_.skips_site() && !now.waits_for_global) {
+    executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kGlobal});
+  }
+}
+
+bool IntegratedOrdering::skips_leaders() const {
+  return (last_leaders_.skips_server() || last_leaders_.skips_site()) &&
+         guard_.promises(progress()) == Promises::kAllowed;
+}
+
+void IntegratedOrdering::follow_term() {
+  if (!term_.is_enabled()) return;
+  const hierarchy::Progress now = progress();
+  term_.follow(now.view.local, now.aru);
+  const bool is_over = term_.has_expired() && term_.is_busy();
+  if (is_over != std::exchange(is_term_over_, is_over)) {
+    executor_.step(hierarchy::TermOver{is_over});
+  }
+}
+
+// All sites hold the same snapshots, so the leader site need not be told.
+void IntegratedOrdering::ask_for_checkpoint() {
+  if (!state_.checkpoints.wants_checkpoint(false)) return;
+  const Sequence executed = state_.order.executed();
+  const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+  const Sequence next = (executed / interval + 1) * interval;
+  const Sequence furthest = executed + furthest_awaited(epoch_.cluster);
+  empty_batches_.ask(epoch_.self, std::min(next, furthest), executed, executed);
+}
+
+// Only the leader site can order an empty batch.
+EmptyBatches::Position IntegratedOrdering::position() const {
+  const hierarchy::Progress now = progress();
+  return {voting() && now.leader_site == epoch_.self.site, now.leader, state_.order.executed()};
+}
+
+void IntegratedOrdering::propose() {
+  const hierarchy::Core& core = executor_.core();
+  while (pool_.has_pending() && core.can_propose()) {
+    // While the site agrees on one batch, the next one waits until it is half full.
+    if (progress().busy && !pool_.fills_half_a_batch()) return;
+    std::vector<Bytes> items = pool_.take_batch();
+    if (items.empty()) break;
+    executor_.step(hierarchy::Propose{wire::make_batch(std::move(items))});
+  }
+  if (!flow_.is_log_full() && (!empty_batches_.is_due() || pool_.has_proposed())) return;
+  while (core.can_propose()) {
+    empty_batches_.on_proposed();
+    executor_.step(hierarchy::Propose{wire::make_batch({})});
+  }
+}
+
+// A leader site that has lost its state cannot order the batches for which it waits.
+void IntegratedOrdering::expect_work() {
+  const bool is_leaderless = guard_.leader_site_recovers(progress().leader_site);
+  const bool expected = pool_.has_pending() || pool_.has_proposed() || empty_batches_.is_due() ||
+                        is_leaderless || skips_leaders();
+  if (expected != std::exchange(work_expected_, expected)) {
+    executor_.step(hierarchy::WorkExpected{expected});
+  }
+}
+
+void IntegratedOrdering::seal_output() {
+  gate_.seal_output(guard_.promises(progress()) == Promises::kAllowed);
+  transit_.finish(box_.output());
+}
+
+// --- questions
+
+void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
+  const hierarchy::Progress now = progress();
+  reply.set_local_view(now.view.local);
+  reply.set_local_leader(now.representative);
+  reply.set_local_changing(now.waits_for_local);
+  reply.set_local_committed(now.aru);
+  reply.set_local_stable(now.stable);
+  reply.set_wide_view(now.view.global);
+  reply.set_wide_changing(now.waits_for_global || !now.global_installed);
+  reply.set_leader_site(now.leader_site);
+  const crypto::SitePublicKey& key = *epoch_.site_key();
+  reply.set_site_key_scheme(key.scheme());
+  reply.set_share_epoch(key.epoch());
+  reply.set_share_dealing(crypto::dealing_of(key));
+  reply.set_own_share_epoch(share_->epoch());
+  flow_.add_status(reply);
+  evidence_.add_status(reply);
+  gate_.add_status(reply);
+  guard_.add_status(reply);
+  pool_.add_status(reply);
+}
+
+void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {
+  wire::add_counters(reply, "hierarchy.", executor_.core().rejections());
+}
+
+void IntegratedOrdering::check_invariants() const {
+  shared_.check_invariants();
+  guard_.check_invariants();
+  messages_.check_invariants();
+  pool_.check_invariants();
+  executor_.check_invariants();
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,60 @@
+// The bulk that is under way as far as one server can tell
+// (docs/protocols/clients.md#large-messages). Cores repeat whatever is not answered soon, and give
+// up on whoever is slow; here copies are taken out of what they send while the first may still be
+// travelling, and their time-outs are drawn out.
+//
+// To a core that is a message lost, or a slow clock: nothing that its safety rests on. Not
+// thread-safe.
+#pragma once
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "server/step/outbox.h"
+#include "steward/cluster_config.h"
+#include "wire/bulk.h"
+
+namespace steward::ordering {
+
+class Transit {
+ public:
+  // `box` outlives this.
+  Transit(const ClusterConfig& config, step::Outbox& box) : times_(config), box_(box) {}
+
+  const wire::BulkTimes& times() const { return times_; }
+
+  // Last, with what a step has to say.
+  void finish(step::Output& output);
+  void on_timer();
+
+  // This batch has just been committed, so it is on its way from the leader to all.
+  void committed(const wire::Batch& batch);
+  bool is_on_its_way(const wire::Batch& batch, SiteId to) const;
+
+  // Where large updates were seen, more may be coming that nobody here knows of yet.
+  void saw(std::size_t bytes);
+  std::size_t expected_bytes() const { return now_ < expected_until_ ? expected_ : 0; }
+
+  // This timer has fired. True if it is to run for `more` first: once each time that it was set.
+  bool draws_out(step::TimerId timer, Duration more);
+
+ private:
+  // False while the same may still be on its way there.
+  bool departs(ServerId to, const crypto::Digest& what, std::size_t bytes);
+  void drop_copies(step::Outgoing& outgoing);
+
+  const wire::BulkTimes times_;
+  step::Outbox& box_;
+  Duration now_{0};  // runs only while something is under way
+  bool timer_ = false;
+  // By when it has arrived.
+  std::map<std::pair<ServerId, crypto::Digest>, Duration> arrives_;
+  std::map<ServerId, Duration> all_arrived_;
+  std::size_t expected_ = 0;
+  Duration expected_until_{0};
+  std::optional<step::TimerChange> to_draw_out_;
+  std::set<step::TimerId> drawn_out_;
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,34 @@
+#include "server/ordering/transit.h"
+
+#include "server/ordering/testing/part_test.h"
+
+namespace steward::ordering {
+namespace {
+
+class TransitTest : public PartTest {
+ protected:
+  bool leaves(const Bytes& body) {
+    step::Output output;
+    output.sends.emplace_back().to = {{1, 0}};
+    output.sends.back().body = body;
+    transit_.finish(output);
+    return !output.sends.empty();
+  }
+};
+
+TEST_F(TransitTest, DropsTheCopyOfALargeMessageWhileItMayBeInFlight) {
+  const Bytes large(wire::kBulkBytes, 'x');
+  EXPECT_TRUE(leaves("small") && leaves("small") && leaves(large));
+  EXPECT_FALSE(leaves(large));
+  for (int tick = 0; tick < 100; ++tick) transit_.on_timer();
+  EXPECT_TRUE(leaves(large));
+}
+
+TEST_F(TransitTest, ExtendsATimerOnlyOnce) {
+  EXPECT_FALSE(transit_.draws_out(5, 0ms));
+  EXPECT_TRUE(transit_.draws_out(5, 1s));
+  EXPECT_FALSE(transit_.draws_out(5, 1s));
+}
+
+}  // namespace
+}  // namespace steward::ordering

@@ -1,0 +1,34 @@
+// What both architectures do with clients' updates in the same way.
+#pragma once
+
+#include <algorithm>
+#include <variant>
+#include <vector>
+
+#include "protocol/site/application.h"
+#include "server/step/outbox.h"
+#include "server/verify/inbound.h"
+
+namespace steward::ordering {
+
+// While one message with updates is on its way, further updates are gathered for this long.
+inline constexpr Duration kGatherUpdatesFor = 2ms;
+
+inline site::UpdateKey key_of(const verify::CheckedUpdate& update) {
+  return {update.client, update.session, update.timestamp};
+}
+
+// Below their cluster version, older programs may still run, and would refuse a batch that holds a
+// clock report. No correct server makes one then.
+inline bool forwards_early_clock_report(const verify::Inbound& message, Rules rules) {
+  const auto* in = std::get_if<verify::ForwardedUpdates>(&message);
+  return in != nullptr && !rules.has(Feature::kAgreedTime) &&
+         std::ranges::any_of(in->updates, &verify::CheckedUpdate::reports_clock);
+}
+
+// Sends encoded updates in as few messages as the limits allow. `overdue` tells a leader that it
+// seems to pass over them.
+void send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates,
+                  step::Outbox& box, bool overdue = false);
+
+}  // namespace steward::ordering

@@ -1,0 +1,105 @@
+#include "server/replica/clock_reporter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+#include "server/state/counters.h"
+#include "wire/signing.h"
+
+namespace steward::replica {
+namespace {
+
+constexpr UnixMs kPatienceMs = ClockReporter::kPatience / 1ms;
+constexpr UnixMs kFarAheadMs = 10'000;  // A smaller error soon ceases to matter.
+constexpr UnixMs kIntervalMs = ClockReporter::kInterval / 1ms;
+
+}  // namespace
+
+ClockReporter::ClockReporter(const ordering::EpochConfig& epoch,
+                             std::shared_ptr<const crypto::Signer> signer,
+                             const state::Execution& execution, step::Outbox& box)
+    : epoch_(epoch),
+      key_(epoch.keys->sites.at(epoch.self.site).member(epoch.self.server)),
+      signer_(std::move(signer)),
+      execution_(execution),
+      box_(box),
+      timer_(step::TimerClass::kClock, box) {}
+
+// A reading far ahead of agreed time may be that of a wrong clock, which may be corrected any time.
+bool ClockReporter::may_have_work() const {
+  const state::AgreedClock& agreed = execution_.clock();
+  return execution_.service().deadlines() != nullptr ||
+         agreed.reading_of(key_) > agreed.now() + kFarAheadMs;
+}
+
+void ClockReporter::finish_step() {
+  if (signer_ && may_have_work()) timer_.start(Duration(0));
+}
+
+std::optional<verify::CheckedUpdate> ClockReporter::on_timer(UnixMs clock) {
+  timer_.on_fired();
+  if (!may_have_work()) return std::nullopt;
+  if (std::exchange(position_, execution_.position()) != execution_.position()) since_batch_ = 0ms;
+  const UnixMs due = due_at(clock).value_or(clock + kIntervalMs);
+  auto made = due <= clock ? report(clock) : std::nullopt;
+  wait(due <= clock ? kInterval : std::min(due - clock, kIntervalMs) * 1ms);
+  return made;
+}
+
+std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
+  const UnixMs agreed = execution_.clock().now();
+  const UnixMs own = execution_.clock().reading_of(key_);
+  const bool is_relied_on = execution_.clock().relies_on(key_);
+  const bool has_just_reported = since_report_ < kPatience;
+  if (execution_.has_ended() || (has_just_reported && !is_relied_on)) return std::nullopt;
+  // A wrong reading would count as a fault until the true time has caught up with it.
+  if (!has_just_reported && own > std::max(clock, agreed) + kFarAheadMs) {
+    probe<"reading of a corrected clock replaced">();
+    return clock;
+  }
+  if (execution_.service().deadlines() == nullptr) return std::nullopt;
+  const Timed& deadlines = *execution_.service().deadlines();
+  // Each batch removes only some of the expired keys, and a report causes the next batch.
+  const bool has_backlog = deadlines.next_expiry(0) <= agreed;
+  if (has_backlog && (is_relied_on || since_batch_ >= kPatience)) {
+    probe<"clock reported to remove expired keys">();
+    return clock;
+  }
+  const auto next =
+      deadlines.next_expiry(std::max({agreed, own, has_just_reported ? reported_ : 0}));
+  if (!next) return std::nullopt;
+  return *next + (is_relied_on ? 0 : kPatienceMs);
+}
+
+// While its last report in a session is not executed, the next one has the same timestamp, and so
+// takes its place if it was lost.
+std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
+  const std::uint64_t sessions =
+      std::min(wire::kClockSessions, execution_.sessions().table().limits().sessions);
+  const std::uint64_t session = 1 + reports_ % sessions;
+  const auto* known = execution_.sessions().table().find(key_, session);
+  const std::uint64_t timestamp = known == nullptr ? 1 : known->timestamp + 1;
+  const bool is_repeat = std::exchange(timestamps_.at(session - 1), timestamp) == timestamp;
+  if (is_repeat && since_report_ < kPatience) return std::nullopt;
+  ++reports_;
+  reported_ = clock;
+  since_report_ = 0ms;
+  box_.count(state::counters::kClockReports);
+  wire::SignedUpdate out;
+  out.set_update(wire::clock_report(key_, session, timestamp, clock).SerializeAsString());
+  out.set_signature(signer_->sign(wire::client_statement(epoch_.domain, out.update())));
+  return verify::CheckedUpdate{.client = key_,
+                               .session = session,
+                               .timestamp = timestamp,
+                               .encoded = out.SerializeAsString(),
+                               .reports_clock = true};
+}
+
+void ClockReporter::wait(Duration time) {
+  since_report_ += time;
+  since_batch_ += time;
+  timer_.restart(time);
+}
+
+}  // namespace steward::replica

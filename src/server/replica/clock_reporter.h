@@ -1,0 +1,55 @@
+// Decides when this server reports its clock, so that agreed time passes the service's deadlines
+// (docs/protocols/time-and-scripts.md). It does nothing while there are none. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "crypto/signature.h"
+#include "server/ordering/epoch_config.h"
+#include "server/state/execution.h"
+#include "server/step/timer.h"
+#include "server/verify/inbound.h"
+#include "wire/sessions.h"
+
+namespace steward::replica {
+
+class ClockReporter {
+ public:
+  static constexpr Duration kInterval = 80ms;  // between looks at the clock, and between reports
+  // For so long the other servers rely on those whose clocks gave the present agreed time.
+  static constexpr Duration kPatience = 1s;
+
+  // All references outlive it. Without a signer it never reports.
+  ClockReporter(const ordering::EpochConfig& epoch, std::shared_ptr<const crypto::Signer> signer,
+                const state::Execution& execution, step::Outbox& box);
+
+  void finish_step();
+  // TimerClass::kClock. Returns a report that the caller has to submit like a client's update.
+  std::optional<verify::CheckedUpdate> on_timer(UnixMs clock);
+
+ private:
+  // The clock reading from which on a report is of use, if there is one.
+  std::optional<UnixMs> due_at(UnixMs clock) const;
+  bool may_have_work() const;
+  std::optional<verify::CheckedUpdate> report(UnixMs clock);
+  void wait(Duration time);
+
+  const ordering::EpochConfig& epoch_;
+  const Bytes& key_;
+  const std::shared_ptr<const crypto::Signer> signer_;
+  const state::Execution& execution_;
+  step::Outbox& box_;
+  step::Timer timer_;
+  std::array<std::uint64_t, wire::kClockSessions> timestamps_{};  // last used in each session
+  std::uint64_t reports_ = 0;
+  UnixMs reported_ = 0;
+  Sequence position_ = 0;
+  // These are sums of timer periods, because the time of day may jump.
+  Duration since_report_ = kPatience;
+  Duration since_batch_{0};
+};
+
+}  // namespace steward::replica

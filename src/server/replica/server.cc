@@ -1,0 +1,541 @@
+#include "server/replica/server.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "common/overloaded.h"
+#include "common/probe.h"
+#include "server/ordering/counters.h"
+#include "server/ordering/executor/executor_ordering.h"
+#include "server/ordering/operator_commands.h"
+#include "server/ordering/ordering.h"
+#include "server/ordering/updates.h"
+#include "server/replica/clock_reporter.h"
+#include "server/replica/epoch/handover.h"
+#include "server/replica/epoch/joining_server.h"
+#include "server/replica/epoch/outsider.h"
+#include "server/replica/process_memory.h"
+#include "server/state/backup/snapshot_holder.h"
+#include "server/state/checkpoint_store.h"
+#include "server/state/client_answers.h"
+#include "server/state/counters.h"
+#include "server/state/record_maintenance.h"
+#include "server/state/transfer/state_transfer.h"
+#include "server/step/timer_owners.h"
+#include "wire/sessions.h"
+#include "wire/status_counters.h"
+
+namespace steward::replica {
+namespace {
+
+constexpr Duration kAskForCertificateAgain = 500ms;
+
+Error snapshot_mismatch() {
+  return {ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
+}
+
+std::optional<crypto::Digest> initial_digest(const epochs::Chain& chain) {
+  return crypto::Digest::from(chain.current().initial_state().digest());
+}
+
+// Connects the state to the ordering, for one epoch.
+class WiredServer final : public Server {
+ public:
+  WiredServer(Options& options, const epochs::Chain& chain);
+  Status open(ordering::Ordering::Options options, const storage::Store& store);
+
+  step::Output start() override;
+  step::Output step(Input input) override;
+  Status replay_only() override;
+  crypto::Digest state_digest() override { return execution_.digest(); }
+  Sequence executed() const override { return is_loaded_ ? execution_.position() : 0; }
+  wire::StatusReply status() override;
+  bool is_spare(const wire::AgreementMessage& body) const override {
+    return ordering_->is_spare(body);
+  }
+  bool voting() const override { return ordering_->voting(); }
+  bool waits_for_repair() const override { return !has_started_; }
+  void expect_rules(Rules rules) override { ordering_->expect_rules(rules); }
+  void check_invariants() const override;
+
+ private:
+  Status open_ordering(ordering::Ordering::Options options, const step::layout::Stored& stored);
+  bool load_snapshot();
+  void replay();
+  void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
+  bool lacks_initial_state() const;
+  bool delays_start() const { return maintenance_.delays_start() || lacks_initial_state(); }
+  bool wants_snapshot() const {
+    return maintenance_.needs_newer_snapshot() || lacks_initial_state();
+  }
+  void ask_for_newer_snapshot();
+  void fetch_newer_snapshot(const FromServer& input);
+
+  void on_server_message(const FromServer& input);
+  void on_client_message(const FromClient& input);
+  void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
+  void on_query(step::ConnectionId connection, const wire::Query& query);
+  void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
+  void on_timer(step::TimerName timer, UnixMs clock);
+  void report_clock(UnixMs clock);
+  void on_fetched(const step::Fetched& fetched);
+  void on_initial_state(const step::Fetched& fetched);
+  void step_while_stopped(const Input& input);
+
+  Sequence fetchable_checkpoint() const;
+  step::Output finish_step();
+  step::Output abandon_step(const records::Unreadable& failure);
+
+  const ordering::EpochConfig epoch_;
+  const std::shared_ptr<ProcessMemory> memory_;
+  step::Outbox box_;
+  state::Snapshots snapshots_;
+  state::RecordMaintenance maintenance_;
+  state::Execution execution_;
+  state::ClientAnswers answers_;
+  state::ForkWatch forks_;
+  state::CheckpointStore checkpoints_;
+  state::StateTransfer transfer_;
+  state::SnapshotHolder holder_;
+  ClockReporter reporter_;
+  EpochExchange exchange_;
+  Handover handover_;
+  std::unique_ptr<ordering::Ordering> ordering_;
+  bool is_loaded_ = false;    // the service holds the snapshot
+  bool has_started_ = false;  // the log has been replayed, and the ordering runs
+};
+
+state::ScrubProgress& scrub_of(ProcessMemory& memory) {
+  if (!memory.scrub) memory.scrub = std::make_shared<state::ScrubProgress>();
+  return *memory.scrub;
+}
+
+WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
+    : epoch_(take_epoch(options)),
+      memory_(options.memory),
+      box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
+      snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
+      maintenance_(epoch_.cluster, epoch_.nonce, options.records, scrub_of(*memory_), snapshots_,
+                   box_),
+      execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
+                 initial_digest(chain), state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
+      answers_(execution_, box_, chain.current().number),
+      forks_(epoch_.cluster, box_),
+      checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
+      transfer_(execution_, snapshots_, forks_),
+      holder_(execution_, box_),
+      reporter_(epoch_, options.signer, execution_, box_),
+      exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
+      handover_(epoch_, exchange_, execution_, snapshots_, box_) {
+  execution_.admin_log().continue_from(memory_->admin_commands);
+}
+
+// --- opening and starting
+
+Status WiredServer::open(ordering::Ordering::Options options, const storage::Store& store) try {
+  if (!epoch_.keys->readers.empty() && !execution_.service().serves_readers()) {
+    return bad_input(
+        "the cluster has read-only clients, so its service has to implement ReadOnlyClients");
+  }
+  if (Status opened = snapshots_.forest().open(store); !opened) return opened;
+  auto stored = step::layout::load(store);
+  if (!stored) return stored.error();
+  if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  transfer_.open(*stored);
+  handover_.open(*stored);
+  if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
+  try {
+    is_loaded_ = stored->snapshot == 0;
+    if (!load_snapshot()) return snapshot_mismatch();
+  } catch (const records::Unreadable& failure) {
+    if (failure.error.code != ErrorCode::kCorrupt) throw;
+    maintenance_.note_failure(failure.range, box_.output().write);
+  }
+  // An earlier run has logged the commands in the stored snapshot.
+  (void)execution_.admin_log().take_lines();
+  maintenance_.open();
+  forks_.open(stored->fork, stored->digests);
+  return {};
+} catch (const records::Unreadable& failure) {
+  return failure.error;
+}
+
+Status WiredServer::open_ordering(ordering::Ordering::Options options,
+                                  const step::layout::Stored& stored) {
+  const step::ReplicatedState state{execution_, execution_, answers_, checkpoints_, transfer_};
+  if (epoch_.site().has_executors()) {
+    auto executor = std::make_unique<delivery::ExecutorOrdering>(epoch_, state, transfer_, box_);
+    answers_.show_receipt(executor->receipt());
+    Status opened = executor->open(stored.records);
+    ordering_ = std::move(executor);
+    return opened;
+  }
+  auto ordering = ordering::Ordering::open(epoch_, std::move(options), stored, state, box_);
+  if (!ordering) return ordering.error();
+  ordering_ = std::move(*ordering);
+  return {};
+}
+
+bool WiredServer::load_snapshot() {
+  if (is_loaded_) return true;
+  is_loaded_ = ordering_->load(transfer_.ordering_pages()) && execution_.pages().load();
+  return is_loaded_;
+}
+
+// A logical machine installs the initial state by an ordered event. The Steward protocol has no
+// such events, so its ordering does not start without a state.
+bool WiredServer::lacks_initial_state() const {
+  return epoch_.cluster.wide == WideProtocol::kSteward && snapshots_.stored().sequence == 0 &&
+         !execution_.has_state() && !execution_.pages().holds(0);
+}
+
+void WiredServer::replay() {
+  const bool is_integrated = epoch_.cluster.wide == WideProtocol::kSteward;
+  if (is_integrated && !execution_.has_state()) execution_.install(0);
+  execution_.make_replies(false);
+  ordering_->replay();
+  execution_.make_replies(true);
+}
+
+Status WiredServer::replay_only() try {
+  if (!load_snapshot()) return snapshot_mismatch();
+  if (!lacks_initial_state()) replay();
+  if (!execution_.has_state() && execution_.pages().holds(0)) execution_.install(0);
+  if (!execution_.has_state()) return bad_input("this server has yet to fetch the state");
+  (void)execution_.take_executed();
+  box_.output() = {};
+  return {};
+} catch (const records::Unreadable& failure) {
+  return failure.error;
+}
+
+step::Output WiredServer::start() try {
+  snapshots_.start();
+  maintenance_.start();
+  exchange_.start();
+  if (delays_start()) ask_for_newer_snapshot();
+  return finish_step();
+} catch (const records::Unreadable& failure) {
+  return abandon_step(failure);
+}
+
+// `installed` certifies a snapshot that has just replaced the stored one.
+void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& installed) {
+  // The pages match their digest, so a failure to load them is this server's own bug.
+  const bool loaded = load_snapshot();
+  STEWARD_CHECK(loaded);
+  has_started_ = true;
+  // An earlier run has logged the commands in the server's own snapshot.
+  if (!installed) (void)execution_.admin_log().take_lines();
+  replay();
+  std::vector<std::string>& lines = box_.output().orders;
+  for (std::string& line : execution_.admin_log().take_lines()) lines.push_back(std::move(line));
+  for (std::string& line : lines) line += " (replayed at the start)";
+  if (!installed && transfer_.is_fetching()) transfer_.discard();
+  ordering_->start(installed);
+  forks_.start();
+  checkpoints_.start();
+}
+
+// While damage delays the start, a newer snapshot can take the place of a repair.
+void WiredServer::ask_for_newer_snapshot() {
+  if (has_started_) return;
+  if (wants_snapshot()) ordering_->ask_for_certificate();
+  box_.set_timer(step::timer_id(step::TimerClass::kRepair, 1), kAskForCertificateAgain);
+}
+
+void WiredServer::fetch_newer_snapshot(const FromServer& input) {
+  if (!wants_snapshot()) return;
+  const auto certificate = ordering_->certificate_in(*input.message);
+  if (!certificate || certificate->sequence() <= checkpoints_.stored().sequence) return;
+  const bool is_near =
+      input.from.site == epoch_.self.site && epoch_.site().holds_state(input.from.server);
+  transfer_.fetch(*certificate, is_near ? input.from.server : epoch_.self.server);
+}
+
+// --- inputs
+
+step::Output WiredServer::step(Input input) try {
+  if (forks_.has_stopped()) {
+    step_while_stopped(input);
+    return std::exchange(box_.output(), {});
+  }
+  const Overloaded take{
+      [&](FromServer& in) { on_server_message(in); },
+      [&](FromClient& in) { on_client_message(in); },
+      [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer), in.clock); },
+      [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
+      [&](Resting& in) { ordering_->throttle(std::move(in.clients)); },
+      [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
+  std::visit(take, input);
+  return finish_step();
+} catch (const records::Unreadable& failure) {
+  return abandon_step(failure);
+}
+
+// After a fork, the other sites and the operator can still find out what has happened.
+void WiredServer::step_while_stopped(const Input& input) {
+  if (const auto* server = std::get_if<FromServer>(&input)) {
+    const auto* in = std::get_if<verify::Introduced>(&*server->message);
+    if (in != nullptr && in->body.has_digest_question()) {
+      forks_.on_question(server->from, in->body.digest_question());
+    }
+  } else if (const auto* client = std::get_if<FromClient>(&input)) {
+    const auto* request = std::get_if<wire::StatusRequest>(&*client->message);
+    if (request != nullptr) on_status_request(client->connection, *request);
+  }
+}
+
+// Before its start, a server only gives and takes snapshots.
+void WiredServer::on_server_message(const FromServer& input) {
+  const ServerId from = input.from;
+  if (std::holds_alternative<verify::OtherEpoch>(*input.message)) {
+    probe<"message of another epoch dropped">();
+    return exchange_.on_other_epoch(from);
+  }
+  if (const auto* answer = std::get_if<wire::StateAnswer>(&*input.message)) {
+    const ServerId source = snapshots_.routes().take(from, *answer);
+    if (!maintenance_.on_answer(source, *answer)) on_fetched(transfer_.on_answer(source, *answer));
+    return;
+  }
+  if (const auto* request = std::get_if<wire::StateRequest>(&*input.message)) {
+    if (request->wide()) checkpoints_.on_wide_request();
+    return snapshots_.on(snapshots_.routes().take(from, *request), *request);
+  }
+  if (!has_started_) return fetch_newer_snapshot(input);
+  if (ordering::forwards_early_clock_report(*input.message, execution_.rules())) return;
+  if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
+    const wire::Introduction& body = in->body;
+    if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
+    if (body.has_digest_answer()) return forks_.on_answer(from, body.digest_answer());
+  }
+  ordering_->receive(from, *input.message);
+}
+
+void WiredServer::on_client_message(const FromClient& input) {
+  const step::ConnectionId connection = input.connection;
+  const auto* query = std::get_if<wire::Query>(&*input.message);
+  const bool needs_state = !std::holds_alternative<wire::StatusRequest>(*input.message) &&
+                           !std::holds_alternative<verify::EpochAsked>(*input.message) &&
+                           (query == nullptr || query->id() != wire::kEpochProbeId);
+  if (!has_started_ && needs_state) return;
+  const Overloaded take{[&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+                        [&](const wire::Query& in) { on_query(connection, in); },
+                        [&](const wire::SnapshotRequest& in) {
+                          if (execution_.has_state()) holder_.on_request(connection, in);
+                        },
+                        [&](const verify::EpochAsked& in) {
+                          handover_.on_request(connection, in, [this] { return status(); });
+                        },
+                        [&](const verify::RefreshOrdered& in) {
+                          ordering::renew_keys(connection, in, *ordering_, box_);
+                        },
+                        [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+                        [&](const verify::DeclaredGone& in) {
+                          ordering::declare_gone(in, epoch_, *ordering_, box_);
+                          box_.tell_status(connection, in.request.id(), status());
+                        }};
+  std::visit(take, *input.message);
+}
+
+// Any other update would end a restore. Its client repeats it, and so waits for the restore.
+void WiredServer::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
+  const site::UpdateKey key{update.client, update.session, update.timestamp};
+  if (answers_.answer_executed(connection, key, update.origin)) return;
+  if (execution_.has_ended()) return;  // Its client sends it again in the next epoch.
+  if (execution_.is_restoring() && !update.restores) {
+    return box_.count(state::counters::kHeldBackByRestore);
+  }
+  answers_.asked(key, ordering_->submit(update));
+}
+
+void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {
+  if (!wire::is_probe(query)) {
+    // Trusted nodes would order a read that gets no answer, which would end the restore.
+    if (execution_.is_restoring() && !epoch_.keys->has_executors()) {
+      return box_.count(state::counters::kHeldBackByRestore);
+    }
+    if (!execution_.has_state() || !ordering_->may_read())
+      return box_.count(ordering::counters::kReadRefused);
+  }
+  answers_.read(connection, query);
+}
+
+void WiredServer::on_status_request(step::ConnectionId connection,
+                                    const wire::StatusRequest& request) {
+  wire::StatusReply reply = status();
+  if (is_loaded_) reply.set_state_digest(execution_.digest().str());
+  box_.tell_status(connection, request.id(), std::move(reply));
+}
+
+void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
+  using Own = step::ServerTimer;
+  const auto [type, number] = timer;
+  if (const auto of_handover = step::timer_of<step::HandoverTimer>(type)) {
+    return on_initial_state(handover_.on_timer(*of_handover));
+  }
+  const auto own = step::timer_of<Own>(type);
+  if (!own) return ordering_->on_timer(timer);
+  switch (*own) {
+    case Own::kFetch:
+      return on_fetched(transfer_.on_timer(number != 0));
+    case Own::kDonor:
+      return snapshots_.on_donor_timer(number != 0);
+    case Own::kMovePages:
+      return snapshots_.on_move_timer();
+    case Own::kReads:
+      return answers_.on_timer(number);
+    case Own::kHold:
+      return holder_.on_timer();
+    case Own::kClock:
+      return report_clock(clock);
+    case Own::kForkWatch:
+      return forks_.on_timer();
+    case Own::kScrub:
+      return maintenance_.on_scrub_timer(has_started_);
+    case Own::kRepair:
+      return number == 0 ? maintenance_.on_repair_timer() : ask_for_newer_snapshot();
+    case Own::kSpace:
+      const auto [local, wide] = ordering_->stable();
+      return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
+  }
+}
+
+void WiredServer::report_clock(UnixMs clock) {
+  if (const auto report = reporter_.on_timer(clock)) (void)ordering_->submit(*report);
+}
+
+void WiredServer::on_fetched(const step::Fetched& fetched) {
+  if (has_started_) {
+    ordering_->on_fetched(fetched);
+    return transfer_.release_replaced();
+  }
+  if (!fetched.certificate) return;
+  transfer_.replace_stored();
+  is_loaded_ = false;
+  start_ordering(fetched.certificate);
+}
+
+void WiredServer::on_initial_state(const step::Fetched& fetched) {
+  const bool is_news = fetched.gone > 0 || fetched.certificate;
+  if (has_started_ && is_news) ordering_->on_fetched(fetched);
+}
+
+// --- the end of a step
+
+// The stable checkpoint of the site's own order, or 0 while other sites could not fetch one.
+Sequence WiredServer::fetchable_checkpoint() const {
+  const auto [own, wide] = ordering_->stable();
+  const bool has_wide =
+      epoch_.cluster.wide != WideProtocol::kSteward && epoch_.cluster.sites.size() > 1;
+  return wide > 0 || !has_wide ? own : 0;
+}
+
+step::Output WiredServer::finish_step() {
+  step::Output& out = box_.output();
+  // 1. The step may have repaired the last damage that delayed the start.
+  if (!has_started_ && !delays_start()) start_ordering(std::nullopt);
+  if (!has_started_) {
+    handover_.finish_step_before_start();
+    maintenance_.finish_step();
+    return std::exchange(out, {});
+  }
+
+  // 2. The ordering may still execute batches.
+  ordering_->finish_step();
+  snapshots_.store_older(ordering_->oldest_needed_checkpoint());
+  snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
+  for (std::string& line : execution_.admin_log().take_lines()) {
+    out.orders.push_back(std::move(line));
+  }
+  out.executed = execution_.take_executed();
+  holder_.finish_step();
+  reporter_.finish_step();
+  handover_.finish_step(fetchable_checkpoint());
+
+  // 3. The ordering may have begun a transfer, and execution may have written records.
+  forks_.on_transfer(snapshots_.transferring());
+  maintenance_.finish_step();
+
+  // 4. A server that has found a fork in this step only writes that down.
+  if (forks_.has_stopped()) {
+    out.sends.clear();
+    out.to_clients.clear();
+    out.jobs.clear();
+  }
+
+  // 5. Sealing counts the step as durable if anything above has asked for a sync.
+  ordering_->seal_output();
+  // The step can no longer be abandoned.
+  memory_->admin_commands = execution_.admin_log().logged();
+  return std::exchange(out, {});
+}
+
+// To the others this is a crash. The note makes the next run repair the range before it starts.
+step::Output WiredServer::abandon_step(const records::Unreadable& failure) {
+  probe<"step abandoned for damaged records">();
+  step::Output output;
+  if (failure.error.code == ErrorCode::kCorrupt) {
+    maintenance_.note_failure(failure.range, output.write);
+  }
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
+}
+
+// --- questions
+
+wire::StatusReply WiredServer::status() {
+  wire::StatusReply reply;
+  reply.set_site(epoch_.self.site);
+  reply.set_server(epoch_.self.server);
+  if (is_loaded_) {
+    execution_.add_status(reply);
+    reply.set_unmoved_bytes(execution_.service().unmoved_bytes());
+  }
+  wire::add_counters(reply, "server.", box_.counters());
+  ordering_->add_status(reply);
+  maintenance_.add_status(reply);
+  answers_.add_status(reply);
+  snapshots_.add_status(reply);
+  handover_.add_status(reply);
+  reply.set_epoch(exchange_.chain().current().number);
+  forks_.add_status(reply);
+  ordering_->add_core_counters(reply);
+  if (forks_.has_stopped() || !has_started_) {
+    reply.clear_wait();
+    reply.set_silent(forks_.has_stopped()
+                         ? "has stopped, because a quorum of sites holds another state"
+                     : lacks_initial_state() ? "fetches the state of its new configuration"
+                                             : "repairs its damaged records");
+  }
+  if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
+  return reply;
+}
+
+void WiredServer::check_invariants() const {
+  maintenance_.check_invariants();
+  if (!has_started_) return;
+  checkpoints_.check_invariants();
+  transfer_.check_invariants();
+  ordering_->check_invariants();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Store& store) {
+  if (options.config.sites.at(options.self.site).is_trusted_node(options.self.server)) {
+    return bad_input("server " + to_string(options.self) +
+                     " is a trusted node, which holds no data of the service");
+  }
+  if (!options.chain) options.chain.emplace(options.config, options.keys);
+  if (is_removed(options)) return std::unique_ptr<Server>(std::make_unique<Outsider>(options));
+  if (is_outsider(options)) return open_joining_server(std::move(options), store);
+  auto server = std::make_unique<WiredServer>(options, *options.chain);
+  const Status status = server->open({std::move(options.share), options.restored}, store);
+  if (!status) return status.error();
+  return std::unique_ptr<Server>(std::move(server));
+}
+
+}  // namespace steward::replica

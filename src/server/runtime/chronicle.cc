@@ -1,0 +1,81 @@
+#include "server/runtime/chronicle.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "wire/record_health.h"
+#include "wire/site_silence.h"
+
+namespace steward::runtime {
+
+std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
+  const std::string silence = wire::to_string(status.site_silence());
+  const std::array<std::string, 8> now = {
+      local_leader(status),
+      leader_site(status),
+      status.silent().empty() ? "this server votes"
+                              : "this server does not vote: it " + status.silent(),
+      status.transfer().sequence() == 0 ? "this server has the state"
+                                        : "this server lags, and fetches the state of others",
+      silence.empty() ? "this site votes" : "this site does not vote: it " + silence,
+      damage(status),
+      wait(status),
+      fork(status),
+  };
+  std::vector<std::string> lines;
+  for (std::size_t i = 0; i < now.size(); ++i) {
+    if (now[i] != last_[i]) lines.push_back(now[i]);
+  }
+  last_ = now;
+  return lines;
+}
+
+// Most repairs are over before the next look, so the line counts what has been repaired.
+std::string Chronicle::damage(const wire::StatusReply& status) {
+  const wire::RecordHealth health = wire::RecordHealth::of(status);
+  if (health.without_source != 0) {
+    return "stored records are damaged, and no other server has given them yet: see "
+           "docs/recovery.md";
+  }
+  if (health.damaged > 0) return "stored records are damaged, and are fetched from other servers";
+  if (health.repaired_bytes == 0) return "no stored records are known to be damaged";
+  return fmt::format("damaged records are repaired, with {} bytes so far: check the disk",
+                     health.repaired_bytes);
+}
+
+std::string Chronicle::wait(const wire::StatusReply& status) {
+  if (!status.has_wait()) return kNoWait;
+  return "this server waits for silent peers, because its disk may have lost state: `steward "
+         "status` names them";
+}
+
+std::string Chronicle::fork(const wire::StatusReply& status) {
+  if (!status.has_fork()) return kNoFork;
+  return fmt::format(
+      "other sites ({}) hold another state at the same checkpoint: see docs/recovery.md",
+      fmt::join(status.fork().sites(), ", "));
+}
+
+// Where there is a choice. Nothing that each failed attempt would change stands in the text.
+std::string Chronicle::local_leader(const wire::StatusReply& status) const {
+  const SiteConfig& site = config_.sites[status.site()];
+  if (site.servers.size() == 1) return "";
+  if (site.is_executor(status.server())) {
+    return fmt::format("trusted node {} delivers to this executor",
+                       to_string(ServerId{status.site(), status.local_leader()}));
+  }
+  if (status.local_changing()) return "site " + site.name + " is choosing another leader";
+  return fmt::format("server {} leads site {} (view {})",
+                     to_string(ServerId{status.site(), status.local_leader()}), site.name,
+                     status.local_view());
+}
+
+std::string Chronicle::leader_site(const wire::StatusReply& status) const {
+  if (config_.sites.size() == 1 || config_.sites[status.site()].is_executor(status.server()))
+    return "";
+  if (status.wide_changing()) return "the sites are choosing another leader site";
+  return fmt::format("site {} leads the sites (wide view {})",
+                     config_.sites[status.leader_site()].name, status.wide_view());
+}
+
+}  // namespace steward::runtime

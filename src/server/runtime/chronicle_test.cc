@@ -1,0 +1,66 @@
+#include "server/runtime/chronicle.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::runtime {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+ClusterConfig cluster() {
+  ClusterConfig config;
+  for (const char* name : {"here", "there"}) {
+    SiteConfig site;
+    site.name = name;
+    site.servers.resize(4);
+    config.sites.push_back(site);
+  }
+  return config;
+}
+
+TEST(Chronicle, TellsOfEachChangeOnce) {
+  const ClusterConfig config = cluster();
+  Chronicle chronicle(config);
+  wire::StatusReply status;
+  EXPECT_EQ(chronicle.look(status), (Lines{"server 0.0 leads site here (view 0)",
+                                           "site here leads the sites (wide view 0)"}));
+  status.set_sequence(17);
+  EXPECT_EQ(chronicle.look(status), Lines{});
+
+  status.set_local_changing(true);
+  status.set_local_view(1);
+  EXPECT_EQ(chronicle.look(status), Lines{"site here is choosing another leader"});
+  status.set_local_view(2);
+  EXPECT_EQ(chronicle.look(status), Lines{}) << "an attempt is no news";
+  status.set_local_changing(false);
+  status.set_local_leader(2);
+  EXPECT_EQ(chronicle.look(status), Lines{"server 0.2 leads site here (view 2)"});
+
+  status.set_wide_view(1);
+  status.set_leader_site(1);
+  EXPECT_EQ(chronicle.look(status), Lines{"site there leads the sites (wide view 1)"});
+}
+
+TEST(Chronicle, SaysWhatAServerLacksAndWhenItHasIt) {
+  const ClusterConfig config = cluster();
+  Chronicle chronicle(config);
+  wire::StatusReply status;
+  status.set_silent("learns");
+  status.mutable_transfer()->set_sequence(128);
+  const Lines first = chronicle.look(status);
+  ASSERT_EQ(first.size(), 4U);
+  EXPECT_EQ(first[2], "this server does not vote: it learns");
+  status.clear_silent();
+  status.clear_transfer();
+  EXPECT_EQ(chronicle.look(status), (Lines{"this server votes", "this server has the state"}));
+}
+
+TEST(Chronicle, NobodyLeadsWhereThereIsNoChoice) {
+  ClusterConfig config = cluster();
+  config.sites.resize(1);
+  config.sites[0].servers.resize(1);
+  EXPECT_EQ(Chronicle(config).look({}), Lines{});
+}
+
+}  // namespace
+}  // namespace steward::runtime

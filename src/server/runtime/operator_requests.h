@@ -1,0 +1,58 @@
+// The operators' requests that are for the process and not for its server: marking the store for a
+// cluster version, the update-to-time index, and cutting emulated links.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "crypto/key_directory.h"
+#include "net/links.h"
+#include "server/runtime/passages.h"
+#include "steward/state_machine.h"
+#include "storage/store.h"
+
+namespace steward::runtime {
+
+class OperatorRequests {
+ public:
+  // All references outlive this object. `folder` is that of the store, or empty. A trusted
+  // node has no `service`.
+  OperatorRequests(const ClusterConfig& config, const crypto::KeyDirectory& directory,
+                   storage::Store& store, const StateMachine* service, std::string folder);
+
+  // --- Any thread may call these.
+
+  bool handles(const wire::ClientMessage& request) const;
+  // The error is the reason for which the request is rejected.
+  Status check_sender(const Bytes& key, const wire::ClientMessage& request) const;
+  Result<wire::ClientMessage> cut(const Bytes& key, const wire::CutRequest& request,
+                                  net::Links& links) const;
+
+  // Keeps programs that do not know this cluster version from opening the store.
+  Status mark_store(std::uint32_t rules);
+  std::uint32_t marked_rules() const { return marked_rules_; }
+  wire::ClientMessage ready_reply(const wire::ReadyRequest& request) const;
+
+  // --- Only the protocol thread may call these, because they read the service.
+
+  // Begins the index, once the service holds its state. Later calls do nothing.
+  void open_index();
+  // Precedes each step, and notes the updates of the second that has ended.
+  void before_step();
+  void note_updates();
+  wire::ClientMessage index_reply(const wire::PassagesRequest& request);
+
+ private:
+  const ClusterConfig& config_;
+  const crypto::KeyDirectory& directory_;
+  storage::Store& store_;
+  const StateMachine* const service_;
+  const std::string folder_;
+  std::atomic<std::uint32_t> marked_rules_;
+  std::optional<Passages> index_;  // only with accountability
+  std::uint64_t second_ = 0;       // of the last step
+};
+
+}  // namespace steward::runtime

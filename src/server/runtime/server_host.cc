@@ -1,0 +1,546 @@
+#include "server/runtime/server_host.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/features.h"
+#include "common/log.h"
+#include "common/wall_clock.h"
+#include "crypto/secret.h"
+#include "server/runtime/agreed_settings.h"
+#include "server/runtime/counters.h"
+#include "server/verify/chain_offer.h"
+#include "wire/schema.h"
+
+namespace steward::runtime {
+namespace {
+
+using Stage = Inbox::Stage;
+
+// Frames beyond this are dropped, and come again by retransmission.
+constexpr replica::Admission::Limits kLimitsOfServers{32 << 20, SIZE_MAX};
+
+// The server uses none of these numbers.
+constexpr step::TimerId kThrottleTimer = 0;
+constexpr step::TimerId kWriteTimer = 1;
+constexpr step::TimerId kServersTimer = 2;
+constexpr step::TimerId kClientsTimer = 3;
+constexpr step::TimerId kPublishTimer = 4;
+
+constexpr Duration kPublishInterval = 1s;
+// Checking a protected key share takes a while, and an operator asks ten times a second.
+constexpr Duration kReadinessHolds = 3s;
+
+// What needs no sync waits for the next write that does, for so long at most.
+constexpr Duration kLongestUnwritten = 10ms;
+// A server that has more waiting is in the pool's way, and not in that of the protocol.
+constexpr std::size_t kBytesOfFewVotes = 4 << 10;
+
+// What others are to have in their cluster file, too. The name changes nothing, but two clusters
+// that are mixed up differ in it; so do two ceremonies in their keys.
+net::Settings settings_to_compare(const ClusterConfig& config, const Bytes& cluster_id) {
+  net::Settings settings = {{"name", config.name}, {"keys", to_hex(cluster_id).substr(0, 16)}};
+  for (auto& setting : agreed_settings(config)) settings.push_back(std::move(setting));
+  for (auto& setting : more_agreed_settings(config)) settings.push_back(std::move(setting));
+  return settings;
+}
+
+// An envelope begins with its kind, or is refused.
+bool is_of_kind(BytesView frame, wire::Kind kind) {
+  return frame.size() > 1 && frame[0] == wire::Envelope::kKindFieldNumber << 3 && frame[1] == kind;
+}
+
+// With nothing behind it that would make it something else, or slow to parse.
+bool is_plain_query(BytesView frame) {
+  return wire::first_field(frame) == wire::ClientMessage::kQueryFieldNumber &&
+         wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame);
+}
+
+std::uint64_t draw_nonce() {
+  const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
+  return read_u64(drawn.view(), 0);
+}
+
+}  // namespace
+
+ServerHost::ServerHost(ServerHostOptions options)
+    : options_(std::move(options)),
+      domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
+      verifier_(options_.config, options_.directory, options_.self),
+      telemetry_(options_.config, Telemetry::Clock::now(), options_.measurements),
+      operators_(options_.config, *options_.directory, *options_.store,
+                 options_.state_machine.get(), options_.folder),
+      heavy_keys_(options_.config),
+      from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
+      from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
+                    verifying_clients_, loop_, kClientsTimer),
+      loop_([this](step::TimerId timer) {
+        if (timer == kThrottleTimer) return throttle();
+        if (timer == kServersTimer) return from_servers_.resume();
+        if (timer == kClientsTimer) return from_clients_.resume();
+        if (timer == kWriteTimer) return write(false, {});
+        if (timer == kPublishTimer) return publish();
+        step(replica::TimerFired{timer, wall_clock()});
+      }),
+      verifying_(options_.verify_threads),
+      verifying_clients_(options_.verify_threads),
+      signing_(options_.signing_threads),
+      writer_(*options_.store) {}
+
+Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options) {
+  std::unique_ptr<ServerHost> host(new ServerHost(std::move(options)));
+  const Status status = host->open();
+  if (!status) return status.error();
+  return host;
+}
+
+Status ServerHost::open() {
+  replica::Server::Options server_options{options_.config,
+                                          options_.self,
+                                          options_.directory,
+                                          options_.site_key_share,
+                                          std::move(options_.state_machine),
+                                          draw_nonce(),
+                                          options_.records};
+  options_.start_conditions->apply_to(server_options);
+  server_options.chain = options_.chain;
+  server_options.memory = options_.memory;
+  server_options.invitation = options_.invitation;
+  if (options_.chain) server_options.signer = options_.signer;
+  options_.site_key_share = nullptr;  // wiped when it has been renewed, so nobody else holds it
+  auto server = options_.open_server(std::move(server_options), *options_.store);
+  if (!server) return server.error();
+  server_ = std::move(*server);
+  keep_older_programs_out(server_->status().rules());
+  if (Status opened = open_links(); !opened) return opened;
+  open_ = true;
+  loop_.post([this] {
+    perform(server_->start());
+    follow_start();
+    if (options_.publish) publish();
+  });
+  loop_.start();
+  return {};
+}
+
+Status ServerHost::open_links() {
+  net::LinksOptions links_options;
+  links_options.self = options_.self;
+  links_options.listen = options_.listen;
+  links_options.seed = options_.seed;
+  links_options.config = options_.config;
+  links_options.directory = options_.directory;
+  // After a change all servers take their settings from the chain.
+  if (domain_.epoch_id.empty()) {
+    links_options.settings = settings_to_compare(options_.config, domain_.cluster_id);
+  }
+  links_options.has_peers =
+      !options_.chain || options_.chain->current().has_member(options_.signer->public_key());
+  if (options_.chain) {
+    links_options.unknown_guests = net::UnknownGuestLimits{.frame_bytes = verify::kMaxOfferBytes};
+  }
+  net::LinksCallbacks callbacks;
+  callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
+    on_server_frame(from, std::move(frame));
+  };
+  callbacks.on_client_open = [this](net::ClientConnectionId connection, const Bytes& key) {
+    const std::lock_guard lock(mutex_);
+    client_keys_.emplace(connection, key);
+    connections_[key].insert(connection);
+  };
+  callbacks.on_client_frame = [this](net::ClientConnectionId connection, const Bytes& key,
+                                     Bytes frame) {
+    on_client_frame(connection, key, std::move(frame));
+  };
+  callbacks.on_client_closed = [this](net::ClientConnectionId connection) {
+    on_client_closed(connection);
+  };
+  callbacks.on_answer = [this](const Bytes& member, Bytes frame) {
+    on_answer(member, std::move(frame));
+  };
+  callbacks.on_refused = [this](ServerId by) { loop_.post([this, by] { on_refused(by); }); };
+  auto links = net::Links::start(std::move(links_options), std::move(callbacks));
+  if (!links) return links.error();
+  links_ = std::move(*links);
+  return {};
+}
+
+ServerHost::~ServerHost() {
+  loop_.stop();
+  if (!failed_) operators_.note_updates();
+  write(false, {});
+  signing_.stop();
+  writer_.stop();
+  verifying_.stop();
+  verifying_clients_.stop();
+  links_.reset();
+}
+
+// --- in
+
+void ServerHost::on_server_frame(ServerId from, Bytes frame) {
+  if (!open_) return;
+  Bytes source = "server";
+  append_u32(source, from.site);
+  append_u32(source, from.server);
+  const bool of_clients = is_of_kind(frame, wire::KIND_FORWARD);
+  Inbox& inbox = of_clients ? from_clients_ : from_servers_;
+  auto ticket = inbox.admit(source, frame.size());
+  if (!ticket)
+    return telemetry_.reject(
+        of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
+        "too many bytes waiting");
+  if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
+      !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
+    return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
+  }
+  auto task = [=, this, frame = std::move(frame)] {
+    verify::Work work;
+    auto message = verifier_.from_server(from, frame, work);
+    if (!message) return telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+    auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
+      step(replica::FromServer{from, std::move(message)});
+    };
+    if (of_clients) return from_clients_.post(Stage::kStep, {source}, std::move(hear));
+    loop_.post(std::move(hear));
+  };
+  inbox.post(Stage::kVerify, {source}, std::move(task));
+}
+
+void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
+                                 Bytes frame) {
+  if (!open_) return;
+  auto ticket = from_clients_.admit(key, frame.size());
+  if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
+  const auto lane = replica::Admission::lane_of(key, frame);
+  if (is_plain_query(frame)) {
+    auto hear = [this, connection, key, ticket, frame = std::move(frame)] {
+      hear_query(connection, key, frame);
+    };
+    return from_clients_.post(Stage::kStep, lane, std::move(hear));
+  }
+  auto task = [this, connection, key, ticket = std::move(ticket),
+               frame = std::move(frame)]() mutable {
+    verify_client_frame(connection, key, std::move(frame), std::move(ticket));
+  };
+  from_clients_.post(Stage::kVerify, lane, std::move(task));
+}
+
+void ServerHost::verify_client_frame(net::ClientConnectionId connection, const Bytes& key,
+                                     Bytes frame, Inbox::Ticket ticket) {
+  wire::ClientMessage ours;
+  if (options_.directory->is_client(key) && ours.ParseFromString(frame) &&
+      operators_.handles(ours)) {
+    return serve_operator(connection, key, ours, std::move(ticket));
+  }
+  verify::Work work;
+  auto message = verifier_.from_client(key, frame, work);
+  if (!message) {
+    telemetry_.reject(counters::kRejectedClientFrame, message.error().message);
+    return links_->close_client(connection);
+  }
+  if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
+    const site::UpdateKey opened{key, update->session, update->timestamp};
+    from_clients_.opened(opened, frame.size());
+    telemetry_.on_update(opened);
+  }
+  from_clients_.post(
+      Stage::kStep, {key, !ours.has_update()},
+      [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
+        step(replica::FromClient{connection, std::move(message)});
+      });
+}
+
+void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes& key,
+                                const wire::ClientMessage& ours, Inbox::Ticket ticket) {
+  if (const Status allowed = operators_.check_sender(key, ours); !allowed) {
+    return telemetry_.reject(counters::kRejectedClientFrame, allowed.error().message);
+  }
+  if (ours.has_ready_request()) {
+    const wire::ReadyRequest& request = ours.ready_request();
+    if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
+    return answer({connection, {}, operators_.ready_reply(request)});
+  }
+  if (ours.has_passages_request()) {
+    auto tell = [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
+      if (!failed_) operators_.note_updates();
+      answer({connection, {}, operators_.index_reply(asked)});
+    };
+    return from_clients_.post(Stage::kStep, {key}, std::move(tell));
+  }
+  auto done = operators_.cut(key, ours.cut_request(), *links_);
+  if (!done) return telemetry_.reject(counters::kRejectedClientFrame, done.error().message);
+  answer({connection, {}, std::move(*done)});
+}
+
+// The links pass on one frame for each question, which bounds what waits here.
+void ServerHost::on_answer(const Bytes& member, Bytes frame) {
+  verifying_.post([this, member, frame = std::move(frame)] {
+    auto message = wire::read<wire::ClientMessage>(frame, "answer of a member");
+    if (!message) return telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+    loop_.post([this, member, reply = std::move(*message->mutable_epoch_reply())]() mutable {
+      step(replica::Answered{member, std::move(reply)});
+    });
+  });
+}
+
+void ServerHost::on_client_closed(net::ClientConnectionId connection) {
+  const std::lock_guard lock(mutex_);
+  const auto key = client_keys_.find(connection);
+  if (key == client_keys_.end()) return;
+  const auto connections = connections_.find(key->second);
+  connections->second.erase(connection);
+  if (connections->second.empty()) connections_.erase(connections);
+  client_keys_.erase(key);
+}
+
+// --- the protocol thread
+
+// That member may have lost its chain. Its answer tells the server which links to offer.
+void ServerHost::on_refused(ServerId by) {
+  if (!options_.chain || options_.chain->current().number == 0) return;
+  epochs::Member member = options_.chain->current().member(by);
+  wire::ClientMessage message;
+  *message.mutable_epoch_request() = options_.chain->request();
+  links_->ask(std::move(member.key), std::move(member.address), message.SerializeAsString());
+}
+
+void ServerHost::hear_vote(ServerId from, BytesView frame) {
+  verify::Work work;
+  const auto is_spare = [this](const auto& body) { return server_->is_spare(body); };
+  auto message = verifier_.from_server(from, frame, work, is_spare);
+  if (message) return step(replica::FromServer{from, std::move(*message)});
+  sent_bad_vote_.at(from.server) = true;
+  telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+}
+
+void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {
+  verify::Work work;
+  auto message = verifier_.from_client(key, frame, work);
+  if (message) return step(replica::FromClient{connection, std::move(*message)});
+  telemetry_.reject(counters::kRejectedClientFrame, message.error().message);
+  links_->close_client(connection);
+}
+
+void ServerHost::step(replica::Input input) {
+  if (failed_ || has_ended_) return;
+  operators_.before_step();
+  heavy_keys_.before_step(input, steady_time());
+  step::Output output = server_->step(std::move(input));
+  heavy_keys_.after_step(output, steady_time());
+  perform(std::move(output));
+  if (failed_) return;
+  follow_start();
+  throttle();
+  tell_changes();
+}
+
+void ServerHost::follow_start() {
+  if (failed_ || server_->waits_for_repair()) return;
+  options_.start_conditions->on_started();
+  operators_.open_index();
+}
+
+void ServerHost::throttle() {
+  const Duration now = steady_time();
+  const Duration left = heavy_keys_.pause_ends() - now;
+  if (left > Duration(0)) loop_.set_timer(kThrottleTimer, left);
+  if (auto change = heavy_keys_.take_change(now)) step(std::move(*change));
+}
+
+// A server has something to do at least as often as it compares notes with its peers.
+void ServerHost::tell_changes() {
+  const auto now = Telemetry::Clock::now();
+  if (!telemetry_.is_look_due(now)) return;
+  wire::StatusReply status = server_->status();
+  keep_older_programs_out(status.rules());
+  server_->expect_rules(Rules(operators_.marked_rules()));
+  telemetry_.look(std::move(status), now);
+}
+
+void ServerHost::publish() {
+  if (failed_) return;
+  wire::StatusReply status = server_->status();
+  add_host_status(status);
+  options_.publish(std::move(status), telemetry_.latencies());
+  loop_.set_timer(kPublishTimer, kPublishInterval);
+}
+
+// A program that does not know what the state follows would part from the others.
+void ServerHost::keep_older_programs_out(std::uint32_t rules) {
+  if (const Status status = operators_.mark_store(rules); !status) fail(status.error());
+}
+
+void ServerHost::perform(step::Output output) {
+  for (const std::string& line : output.orders) {
+    log::warning("{}", options_.directory->with_names(line));
+  }
+  if (output.new_share) {
+    // Without the file the server goes on: the new share follows from the log again.
+    const Status status = options_.replace_share(*output.new_share);
+    share_kept_ = status.ok();
+    if (status) {
+      log::info("the file with the share of the site's key has been renewed");
+    } else {
+      log::error(
+          "the renewed share of the site's key cannot be kept, and the old one is still on "
+          "disk: {}",
+          status.error().message);
+    }
+  }
+  if (!share_kept_)
+    std::erase_if(output.sends, [](const auto& one) { return one.needs_share_file; });
+  for (const step::Mark& mark : output.marks) telemetry_.on_mark(mark);
+  for (const step::TimerChange& change : output.timers) {
+    if (change.reader.empty()) {
+      loop_.set_timer(change.timer, change.after);
+    } else {
+      from_clients_.post(Stage::kStep, {change.reader, true},
+                         [this, timer = change.timer] { step(replica::TimerFired{timer}); });
+    }
+  }
+  for (site::SigningJob& job : output.jobs) {
+    signing_.post([this, job = std::move(job)] { run_job(job); });
+  }
+  std::vector<step::Outgoing> at_once;
+  std::vector<step::Outgoing> promises;
+  for (step::Outgoing& send : output.sends) {
+    (send.promise ? promises : at_once).push_back(std::move(send));
+  }
+  transmit(std::move(at_once));
+  store(output, std::move(promises));
+  if (output.guests) links_->admit_guests(std::move(*output.guests));
+  for (step::Question& question : output.questions) {
+    wire::ClientMessage message;
+    *message.mutable_epoch_request() = std::move(question.request);
+    links_->ask(std::move(question.member), std::move(question.address),
+                message.SerializeAsString());
+  }
+  for (step::ToClient& one : output.to_clients) answer(std::move(one), !output.executed.empty());
+  for (const site::UpdateKey& key : output.settled) {
+    from_clients_.answered(key, !output.executed.empty());
+    telemetry_.on_answer(key, !output.executed.empty());
+  }
+  if (output.failure) fail(*output.failure);
+}
+
+void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promises) {
+  has_ended_ = output.then != step::Then::kGoOn;
+  if (has_ended_) {  // The next epoch's counters continue from this last status.
+    wire::StatusReply last = server_->status();
+    add_host_status(last);
+  }
+  std::function<void()> then;
+  if (has_ended_ || !output.when_durable.empty()) {
+    then = [this, end = output.then, timers = std::move(output.when_durable)] {
+      if (end != step::Then::kGoOn) return options_.on_end(end);
+      for (const auto timer : timers)
+        loop_.post([this, timer] { step(replica::TimerFired{timer}); });
+    };
+  }
+  if (output.write.empty() && promises.empty() && !then) return;
+  const bool waits = !unwritten_.empty();
+  storage::merge(unwritten_, std::move(output.write));
+  if (output.sync || !promises.empty() || then) {
+    write(output.sync, std::move(promises), std::move(then));
+  } else if (!waits) {
+    loop_.set_timer(kWriteTimer, kLongestUnwritten);
+  }
+}
+
+void ServerHost::write(bool sync, std::vector<step::Outgoing> promises,
+                       std::function<void()> then) {
+  loop_.set_timer(kWriteTimer, std::nullopt);
+  auto done = [this, sync, begun = Telemetry::Clock::now(), then = std::move(then),
+               promises = std::move(promises)](const Status& status) mutable {
+    if (!status) return fail(status.error());
+    if (sync) telemetry_.on_disk_write(Telemetry::Clock::now() - begun);
+    transmit(std::move(promises));
+    if (then) then();
+  };
+  writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
+}
+
+void ServerHost::run_job(site::SigningJob job) {
+  const crypto::SecretBytes entropy = crypto::SecretBytes::random(32);
+  const auto done = std::make_shared<replica::Input>(
+      replica::SigningDone{site::run_signing_job(job, entropy.view())});
+  loop_.post([this, done] { step(std::move(*done)); });
+}
+
+// --- out
+
+void ServerHost::transmit(std::vector<step::Outgoing> sends) {
+  for (const step::Outgoing& outgoing : sends) {
+    const auto frame = std::make_shared<const Bytes>(
+        step::make_frame(outgoing, domain_, options_.self, *options_.signer));
+    for (const ServerId to : outgoing.to) links_->send(to, frame);
+    if (!outgoing.to_self) continue;
+    auto message = verifier_.from_self(*frame);
+    if (!message) {
+      telemetry_.reject(counters::kRejectedOwnFrame, message.error().message);
+      continue;
+    }
+    loop_.post([this, message = std::move(*message)]() mutable {
+      step(replica::FromServer{options_.self, std::move(message)});
+    });
+  }
+}
+
+void ServerHost::add_host_status(wire::StatusReply& status) {
+  const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
+  telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
+}
+
+// The server knows nothing of the files and addresses that the process will need.
+void ServerHost::check_readiness(wire::EpochReply& reply) {
+  const auto refuse = [&reply](const std::string& obstacle) {
+    reply.mutable_readiness()->clear_signature();
+    reply.mutable_readiness()->set_obstacle(obstacle);
+  };
+  // The share follows from the log, which the change erases.
+  if (!share_kept_)
+    return refuse(
+        "could not store its renewed key share: let it write its key folder, and restart it");
+  const wire::SignedChange& pending = reply.page().pending();
+  if (pending.change() == checked_change_ && steady_time() < checked_until_) return;
+  const auto proposal = options_.chain->read(pending);
+  const Status fits = proposal ? options_.check_next(*proposal->next) : proposal.error();
+  if (!fits) return refuse(fits.error().message);
+  checked_change_ = pending.change();
+  checked_until_ = steady_time() + kReadinessHolds;
+}
+
+void ServerHost::answer(step::ToClient answer, bool executed) {
+  if (!answer.message.epoch_reply().readiness().signature().empty()) {
+    check_readiness(*answer.message.mutable_epoch_reply());
+  }
+  if (answer.message.has_status_reply()) add_host_status(*answer.message.mutable_status_reply());
+  if (!answer.message.snapshot_reply().digest().empty()) {
+    wire::SnapshotReply& held = *answer.message.mutable_snapshot_reply();
+    held.set_signature(
+        options_.signer->sign(wire::snapshot_statement(domain_, held.sequence(), held.digest())));
+  }
+  const Bytes frame = answer.message.SerializeAsString();
+  if (answer.message.has_reply()) {
+    const wire::Reply& reply = answer.message.reply();
+    const site::UpdateKey key{reply.client(), reply.session(), reply.timestamp()};
+    from_clients_.answered(key, executed);
+    telemetry_.on_answer(key, executed);
+  }
+  const std::lock_guard lock(mutex_);
+  if (answer.connection != 0) return links_->send_client(answer.connection, frame);
+  const auto connections = connections_.find(answer.client);
+  if (connections == connections_.end()) return;
+  for (const auto connection : connections->second) links_->send_client(connection, frame);
+}
+
+// A server whose disk has failed stops at once: whatever it said after that could not be kept.
+void ServerHost::fail(const Error& error) {
+  if (failed_.exchange(true)) return;
+  const bool damage = error.code == ErrorCode::kCorrupt;
+  log::error("{}: {}", damage ? "a step is abandoned" : "the disk failed, stopping", error.message);
+  if (options_.on_fatal) options_.on_fatal(error);
+}
+
+}  // namespace steward::runtime

@@ -1,0 +1,160 @@
+// The real world around one replica::Server: sockets, disk, clock and threads.
+//
+// Threads: the net thread (in net::Links) moves frames; a verifying pool decodes and checks what
+// servers say, another one clients' updates, whoever brings them; a signing pool does threshold
+// cryptography; the log writer commits to disk in groups; the protocol thread runs the server
+// itself. To wake a thread costs a good part of what a signature does: so reads, and votes while
+// few wait, are checked by the protocol thread, and a promise is signed by the log writer.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "common/result.h"
+#include "crypto/key_directory.h"
+#include "crypto/signature.h"
+#include "net/links.h"
+#include "server/replica/epoch/start_conditions.h"
+#include "server/replica/heavy_keys.h"
+#include "server/replica/server.h"
+#include "server/runtime/inbox.h"
+#include "server/runtime/operator_requests.h"
+#include "server/runtime/protocol_loop.h"
+#include "server/runtime/telemetry.h"
+#include "server/runtime/worker_pool.h"
+#include "server/verify/verifier.h"
+#include "steward/cluster_config.h"
+#include "steward/state_machine.h"
+#include "storage/log_writer.h"
+#include "storage/store.h"
+#include "wire/limits.h"
+
+namespace steward::runtime {
+
+struct ServerHostOptions {
+  ClusterConfig config;
+  ServerId self;
+  std::optional<ServerConfig> listen;  // in place of its address in `config`
+  std::shared_ptr<const crypto::KeyDirectory> directory;
+  Bytes seed;                                    // of this server's Ed25519 key
+  std::shared_ptr<const crypto::Signer> signer;  // the same key
+  crypto::SiteKeySharePtr site_key_share;
+  // Takes the place of the file with the key share, durably, when shares have been renewed.
+  std::function<Status(const crypto::SecretBytes&)> replace_share;
+  // The host links neither kind of server, so that a trusted node can do without the service.
+  std::function<Result<std::unique_ptr<replica::Server>>(replica::Server::Options,
+                                                         const storage::Store&)>
+      open_server;
+  std::unique_ptr<StateMachine> state_machine;  // null for a trusted node
+  std::unique_ptr<storage::Store> store;
+  std::string folder;  // of the store
+  state::RecordOptions records;
+  std::shared_ptr<replica::ProcessMemory> memory;    // as in replica::Server::Options
+  std::shared_ptr<Telemetry::Lasting> measurements;  // of the process's earlier hosts; optional
+  // Not null. It outlives the host, and nobody else uses it meanwhile.
+  replica::StartConditions* start_conditions = nullptr;
+  std::size_t verify_threads = 1;
+  std::size_t signing_threads = 1;
+  // Called once, from any thread, when the server cannot go on (its disk failed). If the code is
+  // kCorrupt, a new host on the same store repairs the damage or says why it cannot.
+  std::function<void(const Error&)> on_fatal;
+  // Optional. The protocol thread calls it once a second, for as long as the server works, with the
+  // full status and the histograms of latency. It must not wait.
+  std::function<void(wire::StatusReply, metrics::Samples)> publish;
+  // As in replica::Server::Options. Without a chain the configuration cannot change.
+  std::optional<epochs::Chain> chain;
+  wire::SignedChange invitation;
+  // Called once, from any thread, when the server has stored a new epoch or has retired.
+  std::function<void(step::Then)> on_end;
+  // Why this process could not take part in that epoch. The protocol thread calls it.
+  std::function<Status(const epochs::Epoch& next)> check_next;
+};
+
+class ServerHost {
+ public:
+  // Recovers from the store, listens and takes part.
+  static Result<std::unique_ptr<ServerHost>> start(ServerHostOptions options);
+
+  // Stops everything; what was promised is on disk already.
+  ~ServerHost();
+  ServerHost(const ServerHost&) = delete;
+  ServerHost& operator=(const ServerHost&) = delete;
+
+  // Those on which it listens, for the log.
+  std::string addresses() const { return links_->addresses(); }
+
+ private:
+  explicit ServerHost(ServerHostOptions options);
+
+  Status open();
+  Status open_links();
+  void on_server_frame(ServerId from, Bytes frame);
+  void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
+  void on_answer(const Bytes& member, Bytes frame);
+  void on_client_closed(net::ClientConnectionId connection);
+  void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
+                           Inbox::Ticket ticket);
+  void serve_operator(net::ClientConnectionId connection, const Bytes& key,
+                      const wire::ClientMessage& ours, Inbox::Ticket ticket);
+
+  void on_refused(ServerId by);                    // protocol thread
+  void hear_vote(ServerId from, BytesView frame);  // likewise
+  void hear_query(net::ClientConnectionId connection, const Bytes& key,
+                  BytesView frame);  // likewise
+  // Likewise. The log writer calls `then` after it has sent the promises.
+  void write(bool sync, std::vector<step::Outgoing> promises, std::function<void()> then = {});
+  void store(step::Output& output, std::vector<step::Outgoing> promises);  // likewise
+  void check_readiness(wire::EpochReply& reply);                           // likewise
+
+  void step(replica::Input input);                    // protocol thread
+  void perform(step::Output output);                  // protocol thread
+  void follow_start();                                // protocol thread
+  void throttle();                                    // protocol thread
+  void tell_changes();                                // protocol thread
+  void publish();                                     // protocol thread
+  void keep_older_programs_out(std::uint32_t rules);  // any thread
+  void transmit(std::vector<step::Outgoing> sends);   // any thread
+  void run_job(site::SigningJob job);
+  void answer(step::ToClient answer, bool executed = false);
+  void add_host_status(wire::StatusReply& status);
+  void fail(const Error& error);
+
+  ServerHostOptions options_;
+  bool share_kept_ = true;  // the file holds the last `new_share`
+  bool has_ended_ = false;  // The server must not be called again.
+  Bytes checked_change_;    // It has passed `check_next`.
+  Duration checked_until_{0};
+  const wire::Domain domain_;
+  const verify::Verifier verifier_;
+  std::unique_ptr<replica::Server> server_;
+  Telemetry telemetry_;
+  OperatorRequests operators_;
+  replica::HeavyKeys heavy_keys_;
+  storage::WriteBatch unwritten_;  // that nothing waits for
+  Inbox from_servers_;
+  Inbox from_clients_;
+  std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
+  std::atomic<bool> failed_ = false;
+  std::atomic<bool> open_ = false;  // frames that come before links_ is there are dropped
+
+  mutable std::mutex mutex_;                                        // guards what follows
+  std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
+  std::map<net::ClientConnectionId, Bytes> client_keys_;
+
+  // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
+  std::unique_ptr<net::Links> links_;
+  ProtocolLoop loop_;
+  WorkerPool verifying_;
+  WorkerPool verifying_clients_;
+  WorkerPool signing_;
+  storage::LogWriter writer_;
+};
+
+}  // namespace steward::runtime

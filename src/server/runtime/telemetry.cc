@@ -1,0 +1,122 @@
+#include "server/runtime/telemetry.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "common/log.h"
+#include "server/runtime/counters.h"
+#include "wire/status_counters.h"
+
+namespace steward::runtime {
+namespace {
+
+constexpr std::chrono::seconds kLookInterval{1};
+
+std::uint64_t resident_bytes() {
+  std::ifstream pages("/proc/self/statm");
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  pages >> total >> resident;
+  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
+  for (const net::PeerStats& stats : links.peers) {
+    wire::PeerStatus* peer = reply.add_peers();
+    peer->set_site(stats.id.site);
+    peer->set_server(stats.id.server);
+    peer->set_connected(stats.connected && !stats.cut);
+    peer->set_bytes_in(stats.bytes_in);
+    peer->set_bytes_out(stats.bytes_out);
+    peer->set_queue_bytes(stats.queued_bytes);
+    peer->set_hears(stats.hears);
+    peer->set_silence_us(static_cast<std::uint64_t>(stats.silence.count()));
+    peer->set_twin(stats.twin);
+    for (const std::string& name : stats.differs) peer->add_differs(name);
+  }
+}
+
+// A faulty peer can delay its answers, so a site's figure is the median of its servers.
+void add_round_trips(const net::LinksStats& links, wire::StatusReply& reply) {
+  std::map<SiteId, std::vector<Duration>> by_site;
+  for (const net::PeerStats& peer : links.peers) {
+    if (peer.hears && peer.round_trip > Duration(0))
+      by_site[peer.id.site].push_back(peer.round_trip);
+  }
+  for (auto& [site, times] : by_site) {
+    std::ranges::sort(times);
+    wire::add_counter(reply, fmt::format("{}.{}", counters::kRoundTrip.status_key, site),
+                      static_cast<std::uint64_t>(times[times.size() / 2].count()));
+  }
+}
+
+}  // namespace
+
+Telemetry::Telemetry(const ClusterConfig& config, Clock::time_point start,
+                     std::shared_ptr<Lasting> lasting)
+    : lasting_(lasting ? std::move(lasting)
+                       : std::make_shared<Lasting>([](std::string_view) { return false; })),
+      chronicle_(config),
+      standstill_(start) {
+  lasting_->totals.begin_run();
+  latency_.forget_unfinished();
+}
+
+// The age of the last scrub follows from the total number of passes.
+void Telemetry::add_earlier_runs(wire::StatusReply& status, Clock::time_point now) {
+  lasting_->totals.add_to(status);
+  lasting_->scrub_clock.look(status, now);
+}
+
+void Telemetry::reject(const metrics::Counter& frames, const std::string& reason) {
+  bool is_first = false;
+  {
+    const std::lock_guard lock(mutex_);
+    is_first = ++rejections_[{frames.status_key, reason}] == 1;
+  }
+  if (is_first) {
+    log::warning("refused a {}: {} (further ones are only counted)", frames.status_key, reason);
+  }
+}
+
+bool Telemetry::is_look_due(Clock::time_point now) const {
+  return now - last_look_ >= kLookInterval;
+}
+
+void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
+  last_look_ = now;
+  standstill_.look(status, now);
+  for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+  add_earlier_runs(status, now);
+}
+
+void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
+                           Clock::time_point now) {
+  standstill_.look(reply, now);
+  standstill_.fill(reply);
+  add_peers(links, reply);
+  add_round_trips(links, reply);
+  reply.set_resident_bytes(resident_bytes());
+  reply.set_release(STEWARD_VERSION);
+  latency_.fill(reply);
+  std::uint64_t dropped = 0;
+  for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
+  wire::add_counter(reply, counters::kFromServers, load.bytes_from_servers);
+  wire::add_counter(reply, counters::kFromClients, load.bytes_from_clients);
+  wire::add_counter(reply, counters::kClientBuffers, links.client_bytes_held);
+  wire::add_counter(reply, counters::kThrottles, load.throttles);
+  wire::add_counter(reply, counters::kClients, links.clients);
+  wire::add_counter(reply, counters::kRefusedConnections, links.refused_connections);
+  wire::add_counter(reply, counters::kDroppedFrames, dropped);
+  wire::add_counter(reply, counters::kTwinsFound, links.twins);
+  wire::add_counter(reply, counters::kTwinNotices, links.twin_notices);
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, value] : rejections_) {
+    wire::add_counter(reply, fmt::format("rejected.{}: {}", key.first, key.second), value);
+  }
+  add_earlier_runs(reply, now);
+}
+
+}  // namespace steward::runtime

@@ -1,0 +1,22 @@
+# A trusted node uses this part, and must not link the records.
+steward_library(state_without_records
+  SOURCES change_state.cc client_table.cc fork_watch.cc execution_progress.cc sessions.cc
+  DEPS steward_step HEADERS wire JOINED)
+steward_library(state
+  SOURCES agreed_clock.cc checkpoint_store.cc client_answers.cc execution.cc transfer/routes.cc
+    idle_compaction.cc order_trace.cc page_set.cc transfer/page_staging.cc record_maintenance.cc
+    record_repair.cc reported_state.cc backup/restore.cc backup/restore_steps.cc scrubber.cc
+    backup/snapshot_holder.cc backup/snapshot_walk.cc snapshots.cc transfer/state_donor.cc
+    transfer/state_fetch.cc transfer/state_transfer.cc stored_checkpoint.cc backup/stored_records.cc
+    stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc state_pages.cc
+  DEPS steward_state_without_records steward_records HEADERS wire JOINED)
+steward_test(state
+  SOURCES agreed_clock_test.cc change_state_test.cc checkpoint_store_test.cc client_table_test.cc
+    execution_test.cc fork_watch_test.cc idle_compaction_test.cc order_trace_test.cc
+    page_set_test.cc transfer/page_staging_test.cc record_maintenance_test.cc record_repair_test.cc
+    reported_state_test.cc backup/restore_test.cc transfer/routes_test.cc scrubber_test.cc
+    backup/snapshot_holder_test.cc backup/snapshot_walk_test.cc snapshots_test.cc
+    transfer/state_donor_test.cc transfer/state_fetch_test.cc transfer/state_fetch_trickle_test.cc
+    transfer/state_transfer_test.cc transfer/wishes_test.cc execution_progress_test.cc
+    service_runner_test.cc sessions_test.cc state_pages_test.cc
+  DEPS steward_state steward_service HEADERS wire JOINED)

@@ -1,0 +1,100 @@
+#include "server/state/agreed_clock.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/probe.h"
+#include "wire/state.pb.h"
+
+namespace steward::state {
+namespace {
+
+// One wrong clock must not matter, even where no server is expected to lie.
+constexpr std::size_t kLeastClocks = 2;
+
+// The latest time that so many of these have reached, or all of them if they are fewer.
+UnixMs reached_by(std::size_t count, std::vector<UnixMs> times) {
+  std::ranges::sort(times, std::greater());
+  return times.empty() ? 0 : times[std::min(count, times.size()) - 1];
+}
+
+}  // namespace
+
+ClockQuorums ClockQuorums::of(const ClusterConfig& config, const crypto::KeyDirectory& keys) {
+  ClockQuorums quorums;
+  quorums.sites_needed = config.quorums().one_correct();
+  for (SiteId id = 0; id < config.sites.size(); ++id) {
+    const SiteConfig& site = config.sites[id];
+    Site& clocks = quorums.sites.emplace_back();
+    clocks.needed = site.holders().one_correct();
+    for (ServerIndex server = site.first_holder(); server < site.members(); ++server) {
+      clocks.servers.push_back(keys.sites[id].member(server));
+    }
+  }
+  return quorums;
+}
+
+void AgreedClock::report(const Bytes& server, UnixMs clock) {
+  readings_[server] = clock;
+  ++reports_;
+  has_changed_ = true;
+  std::map<Bytes, UnixMs> of_members;  // Servers of earlier epochs are forgotten.
+  std::vector<UnixMs> of_all;
+  std::vector<UnixMs> of_sites;
+  for (const ClockQuorums::Site& site : quorums_.sites) {
+    std::vector<UnixMs> times;
+    for (const Bytes& key : site.servers) {
+      times.push_back(reading_of(key));
+      if (times.back() > 0) of_members[key] = times.back();
+    }
+    of_all.insert(of_all.end(), times.begin(), times.end());
+    of_sites.push_back(reached_by(site.needed, std::move(times)));
+  }
+  readings_ = std::move(of_members);
+  const UnixMs reached = std::min(reached_by(quorums_.sites_needed, std::move(of_sites)),
+                                  reached_by(kLeastClocks, std::move(of_all)));
+  if (reached <= now_) return;
+  probe<"agreed time advances">();
+  now_ = reached;
+  setters_.clear();
+  for (const auto& [key, reading] : readings_) {
+    if (reading >= now_) setters_.insert(key);
+  }
+}
+
+UnixMs AgreedClock::reading_of(const Bytes& server) const {
+  const auto found = readings_.find(server);
+  return found == readings_.end() ? 0 : found->second;
+}
+
+PageChanges AgreedClock::collect() {
+  if (!std::exchange(has_changed_, false)) return {};
+  wire::ClockPage page;
+  page.set_now_ms(now_);
+  page.set_reports(reports_);
+  for (const auto& [server, clock] : readings_) {
+    wire::ClockReading& reading = *page.add_readings();
+    reading.set_server(server);
+    reading.set_clock_ms(clock);
+    reading.set_is_relied_on(setters_.contains(server));
+  }
+  return {{0, page.SerializeAsString()}};
+}
+
+bool AgreedClock::load(const std::map<PageKey, Bytes>& pages) {
+  wire::ClockPage page;
+  if (!pages.empty() && !page.ParseFromString(pages.begin()->second)) return false;
+  has_changed_ = false;
+  now_ = page.now_ms();
+  readings_.clear();
+  setters_.clear();
+  reports_ = page.reports();
+  for (const wire::ClockReading& one : page.readings()) {
+    readings_[one.server()] = one.clock_ms();
+    if (one.is_relied_on()) setters_.insert(one.server());
+  }
+  return true;
+}
+
+}  // namespace steward::state

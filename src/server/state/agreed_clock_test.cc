@@ -1,0 +1,73 @@
+#include "server/state/agreed_clock.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace steward::state {
+namespace {
+
+// Server 1 of site 0 has the key "01".
+AgreedClock clock_of(int sites, std::uint32_t sites_needed, int servers, std::uint32_t needed) {
+  ClockQuorums quorums{{}, sites_needed};
+  for (int site = 0; site < sites; ++site) {
+    ClockQuorums::Site& one = quorums.sites.emplace_back();
+    one.needed = needed;
+    for (int i = 0; i < servers; ++i)
+      one.servers.push_back(std::to_string(site) + std::to_string(i));
+  }
+  return AgreedClock(quorums);
+}
+
+TEST(AgreedTime, OneLiarInEachSiteAdvancesNothing) {
+  AgreedClock clock = clock_of(3, 1, 4, 2);
+  for (const char* liar : {"00", "10", "20"}) clock.report(liar, 9000);
+  EXPECT_EQ(clock.now(), 0U);
+  clock.report("13", 100);
+  EXPECT_EQ(clock.now(), 100U);
+}
+
+TEST(AgreedTime, AByzantineSiteAndALiarInAnotherAdvanceNothing) {
+  AgreedClock clock = clock_of(4, 2, 4, 2);
+  for (const char* liar : {"00", "01", "02", "03", "10"}) clock.report(liar, 9000);
+  EXPECT_EQ(clock.now(), 0U);
+  clock.report("11", 100);
+  EXPECT_EQ(clock.now(), 100U);
+}
+
+TEST(AgreedTime, TakesTwoClocksWhereNobodyLiesUnlessThereIsOnlyOne) {
+  AgreedClock three = clock_of(3, 1, 1, 1);
+  three.report("00", 9000);
+  EXPECT_EQ(three.now(), 0U);
+  three.report("20", 100);
+  EXPECT_EQ(three.now(), 100U);
+
+  AgreedClock one = clock_of(1, 1, 1, 1);
+  one.report("00", 100);
+  EXPECT_EQ(one.now(), 100U);
+}
+
+TEST(AgreedTime, NeverGoesBackAndForgetsAWrongClockThatWasCorrected) {
+  AgreedClock clock = clock_of(1, 1, 3, 1);
+  clock.report("00", 9000);
+  clock.report("01", 100);
+  clock.report("00", 50);
+  EXPECT_EQ(clock.now(), 100U);
+  clock.report("02", 9000);
+  EXPECT_EQ(clock.now(), 100U);
+}
+
+TEST(AgreedTime, OutlastsItsEpochWhoseServersDoNotCountInTheNext) {
+  AgreedClock before = clock_of(2, 1, 1, 1);
+  before.report("10", 9000);
+  before.report("00", 100);
+  AgreedClock after = clock_of(1, 1, 3, 1);
+  ASSERT_TRUE(after.load({{0, before.collect().at(0).value()}}));
+  EXPECT_EQ(after.now(), 100U);
+  after.report("01", 500);
+  EXPECT_EQ(after.now(), 100U);
+  EXPECT_EQ(after.reading_of("10"), 0U);
+}
+
+}  // namespace
+}  // namespace steward::state

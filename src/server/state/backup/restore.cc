@@ -1,0 +1,193 @@
+#include "server/state/backup/restore.h"
+
+#include <utility>
+
+#include "common/probe.h"
+#include "server/state/page_keys.h"
+#include "service/hash_keyed.h"
+#include "storage/records/tree.h"
+
+namespace steward::state {
+namespace {
+
+using Progress = wire::RestoreProgress;
+
+constexpr PageKey kServicePageKeys = 1 << 24;
+constexpr std::size_t kMaxRestoreNameBytes = 64;  // of an id or a hash key
+
+}  // namespace
+
+crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView content) {
+  Bytes number;
+  append_u32(number, key);
+  return crypto::sha256_parts({before.view(), number, page_digest(content).view()});
+}
+
+Bytes Restore::execute(BytesView step, std::uint64_t updates) {
+  const bool is_unused = updates == state_.updates();
+  Failure failure;
+  if (is_unused) {
+    state_.set_updates(updates + 1);
+    has_changed_ = true;
+    wire::RestoreStep parsed;
+    const bool is_sound = parsed.ParseFromArray(step.data(), static_cast<int>(step.size())) &&
+                          parsed.id().size() <= kMaxRestoreNameBytes &&
+                          parsed.end().hash_key().size() <= kMaxRestoreNameBytes;
+    failure = is_sound ? take(parsed) : "the step is malformed";
+    if (failure && is_under_way()) {
+      enter(Progress::NEW);
+      order_ = "the restore has failed: " + *failure;
+    }
+  }
+  Progress result = state_;
+  if (!is_unused && result.phase() != Progress::DONE) result.set_phase(Progress::USED);
+  result.set_is_used(!is_unused);
+  result.clear_hash_key();
+  result.set_error(failure.value_or(""));
+  result.set_mark(kRestoreMark);
+  return result.SerializeAsString();
+}
+
+void Restore::abandon() {
+  if (!is_under_way()) return;
+  probe<"restore ended by a client's update">();
+  enter(Progress::USED);
+}
+
+// A step that is repeated or out of turn changes nothing. Its result says which one is expected.
+Restore::Failure Restore::take(const wire::RestoreStep& step) {
+  if (step.id().empty() || state_.phase() == Progress::DONE) return {};
+  if (step.id() != state_.id() && step.number() == 0) {
+    if (!make_trees()) return "the service has too many collections of records to be restored";
+    enter(Progress::UNDER_WAY);
+    state_.set_id(step.id());
+    order_ = "a restore begins";
+  }
+  if (step.id() != state_.id() || step.number() != state_.next()) return {};
+  state_.set_next(step.number() + 1);
+  for (const wire::RestoreRecord& record : step.records()) {
+    if (!put(record)) return "the snapshot has records that this cluster's service cannot have";
+  }
+  for (const wire::RestorePiece& piece : step.pieces()) {
+    if (!put(piece)) return "the snapshot has a page that no service can have";
+  }
+  return step.has_end() ? finish(step.end()) : Failure();
+}
+
+bool Restore::make_trees() {
+  const std::size_t own = service_.records_of_state().size();
+  if (2 * own + 1 > std::size_t{1} << kGroupBits) return false;
+  while (trees_.size() <= own) trees_.emplace_back(records::Tree(pages_.forest()));
+  return true;
+}
+
+bool Restore::put(const wire::RestoreRecord& record) {
+  if (record.tree() >= trees_.size() - 1) return false;
+  Records& tree = trees_[record.tree()];
+  const RecordKey key{record.position(), record.name()};
+  const std::optional<std::size_t> before = record.appends() ? tree.length(key) : 0;
+  if (!before || key.name.size() + *before + record.value().size() > Records::kMaxBytes) {
+    return false;
+  }
+  record.appends() ? tree.append(key, record.value()) : tree.put(key, record.value());
+  return record.tag() == 0 || tree.set_tag(key, record.tag());
+}
+
+// A piece is smaller than an update, and so fits into a record.
+bool Restore::put(const wire::RestorePiece& piece) {
+  if (piece.page() >= kServicePageKeys) return false;
+  Bytes name;
+  append_u32(name, piece.page());
+  append_u32(name, piece.number());
+  trees_.back().put(RecordKey::of(name), piece.content());
+  return true;
+}
+
+std::map<PageKey, Bytes> Restore::staged_pages() const {
+  std::set<Bytes> names;
+  trees_.back().scan(0, [&names](RecordKey key) { return names.emplace(key.name).second; });
+  std::map<PageKey, Bytes> pages;
+  for (const Bytes& name : names) {
+    pages[read_u32(name, 0)] += trees_.back().get(RecordKey::of(name)).value_or("");
+  }
+  return pages;
+}
+
+Restore::Failure Restore::finish(const wire::RestoreEnd& end) {
+  std::map<PageKey, Bytes> pages = staged_pages();
+  crypto::Digest digest{};
+  for (PageKey tree = 0; tree + 1 < trees_.size(); ++tree) {
+    if (trees_[tree].size() == 0) continue;
+    digest = fold_page(digest, kRecordsPages + tree, trees_[tree].tree().write().summary());
+  }
+  for (const auto& [key, content] : pages) digest = fold_page(digest, kServicePages + key, content);
+  if (digest.view() != end.digest()) return "what has arrived does not match the snapshot's digest";
+
+  pages_.apply(service_.collect(), kServicePages);
+  const std::map<PageKey, Bytes> first = pages_.range(kServicePages, 0);
+  if (!exchange_state(end.hash_key(), pages)) {
+    const bool is_back = exchange_state({}, first);
+    STEWARD_CHECK(is_back);
+    return "this cluster's service cannot read the snapshot, which must be of another service";
+  }
+  PageChanges changes;
+  for (const auto& [key, content] : first) changes[key] = std::nullopt;
+  for (auto& [key, content] : pages) changes[key] = std::move(content);
+  pages_.apply(changes, kServicePages);
+  probe<"snapshot restored">();
+  enter(Progress::DONE);
+  state_.set_hash_key(end.hash_key());
+  order_ = "a snapshot is restored";
+  return {};
+}
+
+// The service's records and the staged ones change places.
+bool Restore::exchange_state(BytesView hash_key, const std::map<PageKey, Bytes>& pages) {
+  std::size_t number = 0;
+  for (Records* own : service_.records_of_state()) {
+    records::Tree& staged = trees_.at(number++).tree();
+    records::Root root = own->tree().write();
+    own->tree().become(staged.write());
+    staged.become(std::move(root));
+  }
+  adopt_hash_key_in(service_, hash_key);
+  return service_.load(pages);
+}
+
+void Restore::enter(Progress::Phase phase) {
+  for (Records& tree : trees_) tree.clear();
+  if (phase != Progress::DONE) {
+    state_.clear_id();
+    state_.clear_next();
+  }
+  state_.set_phase(phase);
+  has_changed_ = true;
+}
+
+std::vector<Records*> Restore::staged() {
+  std::vector<Records*> all;
+  all.reserve(trees_.size());
+  for (Records& tree : trees_) all.push_back(&tree);
+  return all;
+}
+
+PageChanges Restore::collect() {
+  if (!std::exchange(has_changed_, false)) return {};
+  return {{0, state_.SerializeAsString()}};
+}
+
+Restore::Loaded Restore::load() {
+  const Bytes key_before = state_.hash_key();
+  const StoredPage* page = find_page(pages_.pages(), kRestorePage);
+  has_changed_ = false;
+  if (!state_.ParseFromString(page == nullptr ? Bytes() : *page->content) ||
+      (is_under_way() && !make_trees())) {
+    return Loaded::kMalformed;
+  }
+  if (is_under_way()) probe<"state loaded during a restore">();
+  if (state_.hash_key() == key_before) return Loaded::kSameKey;
+  adopt_hash_key_in(service_, state_.hash_key());
+  return Loaded::kOtherKey;
+}
+
+}  // namespace steward::state

@@ -1,0 +1,123 @@
+#include "server/state/change_state.h"
+
+#include <gtest/gtest.h>
+
+#include "crypto/ideal.h"
+#include "wire/signing.h"
+
+namespace steward::state {
+namespace {
+
+class ChangeStateTest : public ::testing::Test {
+ protected:
+  ChangeStateTest() {
+    keys_.clients = {key_of("first"), key_of("second"), key_of("gateway")};
+    keys_.operators = {key_of("first"), key_of("second")};
+    keys_.signatures = authority_.verifier();
+  }
+
+  Bytes key_of(const std::string& name) const { return authority_.signer(name)->public_key(); }
+  wire::KeySignature signed_by(const std::string& name, const Bytes& statement) const {
+    wire::KeySignature by;
+    by.set_key(key_of(name));
+    by.set_signature(authority_.signer(name)->sign(statement));
+    return by;
+  }
+  // Its servers are "old", "new" and the absent "away".
+  Bytes change(std::uint64_t serial) const {
+    wire::Change out;
+    out.set_serial(serial);
+    wire::KeysOfSite& site = *out.mutable_next()->add_sites();
+    for (const char* name : {"old", "new", "away"}) site.add_servers(key_of(name));
+    out.add_absent(key_of("away"));
+    return out.SerializeAsString();
+  }
+  static Bytes withdrawal(std::uint64_t serial) {
+    wire::Change out;
+    out.set_serial(serial);
+    return out.SerializeAsString();
+  }
+
+  // These return whether the step was accepted.
+  bool take(const wire::ChangeStep& step) {
+    return state_.execute(step.SerializeAsString(), ++sequence_).result.refusal().empty();
+  }
+  bool propose(const Bytes& encoded, const std::string& by = "first") {
+    wire::ChangeStep step;
+    step.mutable_propose()->set_change(encoded);
+    *step.mutable_propose()->add_signatures() =
+        signed_by(by, wire::change_statement(keys_.cluster_id().view(), encoded));
+    return take(step);
+  }
+  bool finish(const Bytes& encoded, std::initializer_list<const char*> ready = {"old", "new"}) {
+    wire::ChangeStep step;
+    const Bytes statement = wire::ready_statement(keys_.cluster_id().view(), encoded, {});
+    for (const char* name : ready) {
+      *step.mutable_finish()->add_signatures() = signed_by(name, statement);
+    }
+    return take(step);
+  }
+
+  const crypto::IdealAuthority authority_{1};
+  crypto::KeyDirectory keys_;
+  ChangeState state_{&keys_};
+  Sequence sequence_ = 0;
+};
+
+TEST_F(ChangeStateTest, EndsOnlyWhenEveryMemberIsReadyOrAbsent) {
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_FALSE(finish(change(1), {"old"}));
+  EXPECT_FALSE(finish(change(1), {"old", "old"}));
+  EXPECT_FALSE(finish(change(1), {"old", "gateway"}));
+  EXPECT_EQ(state_.page().ended_at(), 0U);
+  EXPECT_TRUE(finish(change(1)));
+  EXPECT_EQ(state_.page().ended_at(), sequence_);
+}
+
+TEST_F(ChangeStateTest, AWithdrawnChangeDoesNotReturn) {
+  ASSERT_TRUE(propose(change(1)));
+  ASSERT_TRUE(propose(withdrawal(2), "second"));
+  EXPECT_FALSE(propose(change(1)));
+  EXPECT_FALSE(finish(change(1)));
+  ASSERT_TRUE(propose(change(3)));
+  EXPECT_FALSE(finish(change(1)));
+  EXPECT_FALSE(propose(withdrawal(2), "second"));
+  EXPECT_TRUE(finish(change(3)));
+}
+
+TEST_F(ChangeStateTest, NothingFollowsTheEndEvenInItsBatch) {
+  ASSERT_TRUE(propose(change(1)));
+  ASSERT_TRUE(finish(change(1)));
+  --sequence_;
+  EXPECT_FALSE(propose(withdrawal(2)));
+  EXPECT_EQ(state_.page().pending().change(), change(1));
+}
+
+TEST_F(ChangeStateTest, NeedsDifferentOperators) {
+  keys_.operators_needed = 2;
+  EXPECT_FALSE(propose(change(1), "gateway"));
+  ASSERT_TRUE(propose(change(1)));
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_FALSE(finish(change(1)));
+  ASSERT_TRUE(propose(change(1), "second"));
+  EXPECT_TRUE(finish(change(1)));
+}
+
+TEST_F(ChangeStateTest, AChangeOfAnEarlierEpochIsRefused) {
+  keys_.epoch_id = crypto::sha256("later").str();
+  EXPECT_FALSE(propose(change(1)));
+}
+
+TEST_F(ChangeStateTest, SurvivesACheckpointAndLeavesNoPageInTheNextEpoch) {
+  EXPECT_TRUE(state_.collect().empty());
+  ASSERT_TRUE(propose(change(1)));
+  const Bytes page = state_.collect().at(0).value();
+  state_ = ChangeState(&keys_);
+  ASSERT_TRUE(state_.load({{0, page}}));
+  EXPECT_TRUE(finish(change(1)));
+  state_.begin_epoch();
+  EXPECT_EQ(state_.collect().at(0), std::nullopt);
+}
+
+}  // namespace
+}  // namespace steward::state

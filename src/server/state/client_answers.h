@@ -1,0 +1,68 @@
+// What a server tells clients: what became of their updates, and the results of reads, which may
+// have to wait until the state is new enough. Bounded. Not thread-safe.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "server/state/execution.h"
+#include "server/step/outbox.h"
+
+namespace steward::state {
+
+class ClientAnswers final : public step::Replies {
+ public:
+  // Both outlive it.
+  ClientAnswers(Execution& execution, step::Outbox& box, std::uint32_t epoch = 0)
+      : execution_(execution), box_(box), epoch_(epoch) {}
+
+  // False: it has to be ordered.
+  bool answer_executed(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin);
+  // Notes that a client has sent this server an update that has to be ordered. `kept` is false if
+  // the server has dropped it.
+  void asked(const site::UpdateKey& key, bool kept);
+  // An executor adds this receipt to its answers to reads. It outlives this object's last read.
+  void show_receipt(const Bytes& receipt) { receipt_ = &receipt; }
+  void read(step::ConnectionId connection, const wire::Query& query);
+  // Adds the counters of wire/status_counters.h.
+  void add_status(wire::StatusReply& status) const;
+
+  std::vector<site::UpdateKey> send_replies() override;
+  // Its two halves:
+  void tell(wire::Reply reply);
+  // Sets a timer for each waiting read that can now be answered.
+  void schedule_waiting();
+  void on_timer(std::uint64_t turn);
+
+ private:
+  void answer(step::ConnectionId connection, const wire::Query& query);
+
+  struct Parked {
+    step::ConnectionId connection;
+    wire::Query query;
+    std::uint64_t turn = 0;  // the number of its timer, once that is set
+  };
+  struct Waiting {
+    std::deque<Parked> queries;
+    std::size_t bytes = 0;
+  };
+
+  struct Unanswered {
+    std::map<std::uint64_t, std::uint64_t> timestamps;  // by session
+    std::uint64_t asked_at = 0;                         // `waits_ended_` at the key's last attempt
+  };
+
+  Execution& execution_;
+  step::Outbox& box_;
+  const std::uint32_t epoch_;  // its number
+  const Bytes* receipt_ = nullptr;
+  std::map<Bytes, Waiting> parked_;  // by client key
+  std::size_t parked_bytes_ = 0;
+  // The updates that each client key has sent here, and that this server has kept and not answered.
+  std::map<Bytes, Unanswered> unanswered_;
+  std::uint64_t updates_asked_ = 0;
+  std::uint64_t waits_ended_ = 0;
+  std::uint64_t turns_ = 0;
+};
+
+}  // namespace steward::state

@@ -1,0 +1,107 @@
+#include "server/state/execution.h"
+
+#include <string>
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "server/state/update_kind.h"
+
+namespace steward::state {
+
+Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
+                     std::shared_ptr<const crypto::KeyDirectory> keys,
+                     const ClientTable::Limits& table, std::optional<crypto::Digest> initial,
+                     ClockQuorums clocks)
+    : keys_(std::move(keys)),
+      service_(std::move(service)),
+      progress_(keys_.get(), initial),
+      sessions_(progress_, table),
+      clock_(std::move(clocks)),
+      restore_(*service_, pages),
+      runner_(*service_, pages, keys_.get(), progress_, admin_log_),
+      pages_(pages, *service_, progress_, sessions_, clock_, admin_log_, restore_) {
+  pages_.set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
+}
+
+void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
+  STEWARD_CHECK(has_state());
+  progress_.advance(sequence);
+  if (has_ended()) return probe<"batch ordered after the end of its epoch">();
+  runner_.begin_batch();
+  for (const Bytes& item : batch->items) execute_update(item);
+  runner_.finish_batch();
+  done_.push_back({position(), batch});
+  pages_.finish_batch(std::exchange(is_marked_, false));
+}
+
+void Execution::execute_update(BytesView item) {
+  const auto decision = sessions_.decide(item, rules().has(Feature::kSessionOwners));
+  if (!decision) return;
+  const wire::Update& update = decision->update;
+  if (decision->verdict == Sessions::Verdict::kExpired && makes_replies_) {
+    replies_.push_back(sessions_.reply(decision->key, update.origin()).value());
+  }
+  // A repeat gets no reply, which could be far larger than the repeat. A client that has missed the
+  // first reply asks again.
+  if (decision->verdict != Sessions::Verdict::kExecute) return;
+  Bytes result = apply(update, decision->signed_update.update());
+  if (makes_replies_) replies_.push_back(sessions_.first_reply(*decision, result));
+  sessions_.record(*decision, std::move(result));
+}
+
+Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
+  if (keys_ != nullptr && is_clock_report(update, *keys_, rules())) {
+    progress_.count_update();
+    clock_.report(update.client(), update.clock_ms());
+    runner_.advance_time(clock_.now());
+    return {};
+  }
+  const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
+  const UpdateKind kind = kind_of(update, is_operator, rules());
+  if (kind == UpdateKind::kRestoreStep) {
+    Bytes result = restore_.execute(update.payload(), updates_of_clients(progress_, clock_));
+    progress_.count_update();
+    if (const auto command = restore_.take_order()) {
+      admin_log_.add(position(), update.client(), *command, rules());
+    }
+    return result;
+  }
+  restore_.abandon();
+  if (kind == UpdateKind::kChangeStep) return reconfigure(update);
+  if (kind == UpdateKind::kRaise) return raise(update);
+  return runner_.execute(update, signed_part, is_operator);
+}
+
+Bytes Execution::reconfigure(const wire::Update& update) {
+  ChangeState::Outcome outcome = progress_.execute_change(update.payload());
+  if (!outcome.words.empty()) admin_log_.add(position(), update.client(), outcome.words, rules());
+  outcome.result.set_rules(rules().number());
+  is_marked_ = true;
+  progress_.count_update();
+  return outcome.result.SerializeAsString();
+}
+
+// The result is the cluster version, or is empty if the raise is refused.
+Bytes Execution::raise(const wire::Update& update) {
+  progress_.count_update();
+  if (!progress_.allows_raise(update.payload())) return {};
+  const Rules raised(update.raise_rules());
+  if (!rules().includes(raised)) pages_.set_rules(raised);
+  probe<"cluster version raised">();
+  admin_log_.add(position(), update.client(), "rules " + std::to_string(rules().number()), rules());
+  return std::to_string(rules().number());
+}
+
+void Execution::add_status(wire::StatusReply& reply) const {
+  reply.set_sequence(position());
+  reply.set_change_is_pending(is_changing());
+  // The status computes no digest, because that takes time and may read records.
+  if (const auto known = pages_.known_digest()) reply.set_state_digest(known->str());
+  reply.set_updates_executed(updates());
+  reply.set_sessions(sessions_.table().sessions());
+  reply.set_rules(rules().number());
+  reply.set_restoring(is_restoring());
+  runner_.add_status(reply);
+}
+
+}  // namespace steward::state

@@ -1,0 +1,90 @@
+// Execution executes ordered batches on the replicated state, each update exactly once, and makes
+// the replies. It is the application of the site's logical machine. It owns the parts of that
+// state, and passes each update to the one that it is for. It is not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "crypto/key_directory.h"
+#include "protocol/site/application.h"
+#include "server/state/service_runner.h"
+#include "server/state/sessions.h"
+#include "server/state/state_pages.h"
+#include "server/step/output.h"
+#include "server/step/replicated_state.h"
+
+namespace steward::state {
+
+class Execution : public site::Application, public step::OrderState {
+ public:
+  // `pages` receives the state's pages, and outlives this object. `keys` say with which cluster
+  // version the cluster began, and who may raise it. Without keys, the newest version applies.
+  // `initial` is as for initial_state().
+  Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
+            std::shared_ptr<const crypto::KeyDirectory> keys = nullptr,
+            const ClientTable::Limits& table = {},
+            std::optional<crypto::Digest> initial = std::nullopt, ClockQuorums clocks = {});
+
+  void execute(Sequence sequence, const wire::BatchPtr& batch) override;
+  crypto::Digest checkpoint() override { return pages_.checkpoint(); }
+  void install(Sequence sequence) override { pages_.install(sequence); }
+  bool settled(const site::UpdateKey& key) const override { return sessions_.settled(key); }
+  bool due(const site::UpdateKey& key) const override { return sessions_.due(key); }
+  bool has_reply(const site::UpdateKey& key, BytesView origin) const override {
+    return sessions_.reply(key, origin).has_value();
+  }
+  std::optional<crypto::Digest> initial_state() const override { return progress_.initial_state(); }
+  bool is_changing() const override { return change().has_pending(); }
+  Sequence executed() const override { return progress_.executed(); }
+  std::uint64_t updates() const override { return progress_.updates(); }
+  Rules rules() const override { return progress_.rules(); }
+
+  // These four are as in ExecutionProgress.
+  Sequence position() const { return progress_.position(); }
+  bool has_state() const { return progress_.has_state(); }
+  bool has_ended() const { return progress_.has_ended(); }
+  const wire::ChangePage& change() const { return progress_.change(); }
+
+  crypto::Digest digest() { return pages_.digest(); }
+  bool is_restoring() const { return restore_.is_under_way(); }
+  void add_status(wire::StatusReply& reply) const;
+
+  const Sessions& sessions() const { return sessions_; }
+  const AgreedClock& clock() const { return clock_; }
+  const ServiceRunner& service() const { return runner_; }
+  OrderTrace& admin_log() { return admin_log_; }
+  StatePages& pages() { return pages_; }
+  const StatePages& pages() const { return pages_; }
+
+  // Nobody waits for the replies while a server replays its log.
+  void make_replies(bool wanted) { makes_replies_ = wanted; }
+  // These return what was executed and answered since the last call.
+  std::vector<step::Executed> take_executed() { return std::exchange(done_, {}); }
+  std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
+
+ private:
+  void execute_update(BytesView item);
+  Bytes apply(const wire::Update& update, BytesView signed_part);
+  Bytes reconfigure(const wire::Update& update);
+  Bytes raise(const wire::Update& update);
+
+  const std::shared_ptr<const crypto::KeyDirectory> keys_;
+  const std::unique_ptr<StateMachine> service_;
+  ExecutionProgress progress_;
+  Sessions sessions_;
+  AgreedClock clock_;
+  OrderTrace admin_log_;
+  Restore restore_;
+  ServiceRunner runner_;
+  StatePages pages_;
+  bool is_marked_ = false;  // The current batch has a step of a change.
+  bool makes_replies_ = true;
+  std::vector<step::Executed> done_;
+  std::vector<wire::Reply> replies_;
+};
+
+}  // namespace steward::state

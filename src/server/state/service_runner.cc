@@ -1,0 +1,100 @@
+#include "server/state/service_runner.h"
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "service/batch_budget.h"
+#include "steward/read_only.h"
+#include "wire/limits.h"
+#include "wire/pack.h"
+
+namespace steward::state {
+namespace {
+
+constexpr std::uint64_t kMovedEachBatch = 128 << 10;  // This is part of Feature::kRecords.
+
+// The first request always runs. Others follow while the batch has cost less than one request may.
+template <class Run>
+Bytes run_client_batch(BytesView batch, const StateMachine& service, Run run) {
+  Bytes results;
+  for (const BytesView request : wire::parts_of(batch)) {
+    append_framed(results, run(request));
+    if (service.took_long() || results.size() >= wire::kEnoughResultBytes) break;
+  }
+  return results;
+}
+
+}  // namespace
+
+void ServiceRunner::begin_batch() { begin_batch_of(service_); }
+
+Bytes ServiceRunner::execute(const wire::Update& update, BytesView signed_part, bool is_operator) {
+  if (!update.packed() || !progress_.rules().has(Feature::kPacks)) {
+    return serve({update.client(), signed_part, is_operator}, update.payload());
+  }
+  probe<"pack executed">();
+  const crypto::Digest whole = crypto::sha256(signed_part);
+  std::uint32_t number = 0;
+  return run_client_batch(update.payload(), service_, [&](BytesView request) {
+    Bytes name = whole.str();
+    append_u32(name, number++);
+    return serve({update.client(), name, is_operator}, request);
+  });
+}
+
+Bytes ServiceRunner::serve(const Author& author, BytesView payload) {
+  const bool is_reader = keys_ != nullptr && keys_->is_reader(author.client);
+  Bytes result = is_reader ? serve_reader(author, payload) : service_.apply_from(author, payload);
+  STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
+  progress_.count_update();
+  if (pages_.forest()->has_written()) pages_.forest()->compact();  // A batch may write gigabytes.
+  if (const auto command = service_.take_order(); command && author.is_operator) {
+    admin_log_.add(progress_.position(), author.client, *command, progress_.rules());
+  }
+  return result;
+}
+
+Bytes ServiceRunner::serve_reader(const Author& author, BytesView payload) {
+  probe<"update of a read-only client executed">();
+  STEWARD_CHECK(serves_readers());
+  return dynamic_cast<ReadOnlyClients&>(service_).apply_read_only(author, payload);
+}
+
+void ServiceRunner::finish_batch() {
+  if (deadlines() != nullptr) timed_->remove_expired();
+  if (unmoved_bytes() > 0) service_.move_to_records(kMovedEachBatch);
+  pages_.forest()->compact();
+}
+
+Bytes ServiceRunner::read(BytesView client, BytesView payload, bool is_batch) const {
+  const auto read_one = [&](BytesView request) { return service_.query_from(client, request); };
+  return is_batch ? run_client_batch(payload, service_, read_one) : read_one(payload);
+}
+
+bool ServiceRunner::serves_readers() const {
+  return dynamic_cast<const ReadOnlyClients*>(&service_) != nullptr;
+}
+
+std::uint64_t ServiceRunner::unmoved_bytes() const {
+  return progress_.rules().has(Feature::kRecords) ? service_.unmoved_bytes() : 0;
+}
+
+void ServiceRunner::add_status(wire::StatusReply& reply) const {
+  reply.set_keys(records());
+  const MemoryFigures memory = service_.memory();
+  reply.set_stored_bytes(memory.used);
+  reply.set_max_stored_bytes(memory.limit);
+  const auto provenance = service_.account();
+  if (!provenance) return;
+  wire::GraphStatus& out = *reply.mutable_graph();
+  out.set_updates(provenance->updates);
+  out.set_suspect(provenance->suspect);
+  out.set_corrupt(provenance->corrupt);
+  out.set_exposed(provenance->exposed);
+  out.set_marks(provenance->marks);
+  out.set_digest(provenance->digest);
+  out.set_clients_out_of_names(provenance->clients_out_of_names);
+  out.set_clients_out_of_history(provenance->clients_out_of_history);
+  out.set_updates_before_history(provenance->updates_before_history);
+}
+
+}  // namespace steward::state

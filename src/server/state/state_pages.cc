@@ -1,0 +1,129 @@
+#include "server/state/state_pages.h"
+
+#include "common/check.h"
+#include "storage/records/tree.h"
+
+namespace steward::state {
+namespace {
+
+constexpr std::size_t kMostMarkedStates = 3;
+
+}  // namespace
+
+void StatePages::set_rules(Rules rules) {
+  const bool had_records = progress_.rules().has(Feature::kRecords);
+  service_.set_rules(rules.number());
+  sessions_.set_rules(rules);
+  progress_.set_rules(rules);
+  if (had_records || !rules.has(Feature::kRecords)) return;
+  service_.use_records(Records(records::Tree(pages_.forest())));
+}
+
+void StatePages::flush() {
+  pages_.apply({{kExecutionPage, progress_.encode(progress_.executed())}}, 0);
+  pages_.apply(clock_.collect(), kClockPage);
+  pages_.apply(progress_.collect_change(), kChangePage);
+  pages_.apply(sessions_.collect(), kTablePages);
+  pages_.apply(service_.collect(), kServicePages);
+  pages_.apply(admin_log_.collect(), kOrdersPage);
+  pages_.apply(restore_.collect(), kRestorePage);
+  PageKey key = kRecordsPages;
+  for (Records* one : all_records()) {
+    const records::Pin pin = one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
+    pages_.apply({{key++, pin ? std::optional(pin->root.summary()) : std::nullopt}}, 0);
+  }
+}
+
+bool StatePages::load(const Pages* before) {
+  digest_.reset();
+  const std::optional<Rules> stored = progress_.load(pages_.range(kExecutionPage, kTablePages),
+                                                     pages_.range(kChangePage, kRestorePage));
+  if (!stored || !clock_.load(pages_.range(kClockPage, kChangePage))) return false;
+  if (!stored->is(progress_.rules())) {
+    set_rules(*stored);
+    before = nullptr;  // The service no longer holds what those pages say.
+  }
+  if (!sessions_.load(pages_.range(kTablePages, kRecordsPages))) return false;
+  const Restore::Loaded restore = restore_.load();
+  if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
+  if (restore == Restore::Loaded::kOtherKey) before = nullptr;
+  if (!admin_log_.load(pages_.range(kOrdersPage, kServicePages))) return false;
+  // The service is still in its first state, whose pages it may not be able to load.
+  if (restore_.has_spared_service(updates_of_clients(progress_, clock_))) return true;
+  const auto take = [this](const PageChanges& changes) { return service_.load_changes(changes); };
+  if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
+    return true;
+  }
+  return service_.load(pages_.range(kServicePages, 0));
+}
+
+std::vector<Records*> StatePages::all_records() {
+  if (!progress_.rules().has(Feature::kRecords)) return {};
+  std::vector<Records*> all = service_.records_of_state();
+  for (Records* staged : restore_.staged()) all.push_back(staged);
+  STEWARD_CHECK(all.size() <= 1U << kGroupBits);
+  return all;
+}
+
+bool StatePages::load_records() {
+  PageKey key = kRecordsPages;
+  for (Records* one : all_records()) {
+    const StoredPage* page = find_page(pages_.pages(), key++);
+    if (page != nullptr && !page->records) return false;
+    one->tree().become(page == nullptr ? records::Root() : page->records->root);
+  }
+  return true;
+}
+
+// Anyone may ask for the digest at any time, so it is computed once for each sequence number.
+crypto::Digest StatePages::digest() {
+  if (!known_digest()) {
+    flush();
+    digest_.emplace(progress_.executed(), pages_.root(kExecutionPage));
+  }
+  return digest_->second;
+}
+
+Pages StatePages::shared() {
+  (void)digest();  // This brings the pages up to date.
+  const Pages& pages = pages_.pages();
+  return {pages.lower_bound(group_of(kExecutionPage)), pages.end()};
+}
+
+Pages StatePages::final_state() {
+  PageSet state(pages_.forest());
+  state.replace(shared());
+  state.apply({{kExecutionPage, progress_.encode(progress_.change().ended_at())}}, 0);
+  return state.pages();
+}
+
+crypto::Digest StatePages::checkpoint() {
+  const crypto::Digest now = digest();
+  const Sequence sequence = progress_.executed();
+  if (progress_.rules().has(Feature::kComparedCheckpoints)) digests_.emplace_back(sequence, now);
+  checkpoint_.emplace(sequence, shared());
+  return now;
+}
+
+void StatePages::finish_batch(bool is_marked) {
+  const Sequence now = progress_.position();
+  if (wanted_.contains(now)) wanted_states_[now] = shared();
+  if (!is_marked || !progress_.change().has_pending() || progress_.has_ended()) return;
+  marked_states_[now] = shared();
+  if (marked_states_.size() > kMostMarkedStates) marked_states_.erase(marked_states_.begin());
+}
+
+void StatePages::install(Sequence sequence) {
+  STEWARD_CHECK(holds(sequence));
+  flush();
+  const Pages before = pages_.pages();
+  Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
+  after.merge(sequence == 0 ? Pages(initial_.value()) : std::exchange(held_, std::nullopt)->second);
+  pages_.replace(std::move(after));
+  // The other sites have certified the snapshot, so a failure to load it is this server's own bug.
+  const bool loaded = load(&before);
+  if (sequence == 0) progress_.begin_epoch();
+  STEWARD_CHECK(loaded && progress_.executed() == sequence);
+}
+
+}  // namespace steward::state

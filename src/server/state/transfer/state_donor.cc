@@ -1,0 +1,207 @@
+#include "server/state/transfer/state_donor.h"
+
+#include <algorithm>
+#include <set>
+
+#include "storage/records/ranges.h"
+#include "wire/limits.h"
+
+namespace steward::state {
+namespace {
+
+constexpr std::int64_t kTicksPerSecond = Duration(1'000'000) / StateDonor::kTick;
+constexpr std::int64_t kLeastCost = 1 << 10;  // of an answer, however small
+
+std::int64_t bytes_per_tick(std::uint64_t rate_bytes_per_s) {
+  if (rate_bytes_per_s == 0) return 0;
+  return std::max<std::int64_t>(static_cast<std::int64_t>(rate_bytes_per_s) / kTicksPerSecond, 1);
+}
+
+std::size_t bytes_per_answer(std::int64_t tick_bytes) {
+  if (tick_bytes == 0) return StateDonor::kAnswerBytes;
+  const auto bytes =
+      static_cast<std::size_t>(tick_bytes * (StateDonor::kAnswerTime / StateDonor::kTick));
+  return std::clamp(bytes, StateDonor::kLeastAnswerBytes, StateDonor::kAnswerBytes);
+}
+
+void add_pages(const wire::StateRequest& request, const Pages& snapshot, std::size_t max_bytes,
+               wire::StateAnswer& out) {
+  std::size_t bytes = 0;
+  std::size_t count = 0;
+  for (const PageKey key : request.pages()) {
+    if (++count > limits::kMaxPagesPerMessage || bytes > max_bytes) return;
+    const StoredPage* page = find_page(snapshot, key);
+    if (page == nullptr) continue;
+    wire::Page* one = out.add_pages();
+    one->set_key(key);
+    one->set_content(*page->content);
+    bytes += page->content->size();
+  }
+}
+
+void add_groups(const wire::StateRequest& request, const Pages& snapshot, wire::StateAnswer& out) {
+  std::size_t count = 0;
+  for (const GroupKey key : request.groups()) {
+    if (++count > limits::kMaxGroupsPerMessage) return;
+    const auto group = snapshot.find(key);
+    if (group == snapshot.end()) continue;
+    wire::PageGroup* one = out.add_groups();
+    one->set_key(key);
+    one->set_pages(encode_group(group->second->pages));
+  }
+}
+
+wire::StateAnswer empty_answer(const wire::StateRequest& request) {
+  wire::StateAnswer answer;
+  answer.set_sequence(request.sequence());
+  answer.set_number(request.number());
+  return answer;
+}
+
+}  // namespace
+
+wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages& snapshot,
+                                 std::size_t max_bytes) {
+  wire::StateAnswer answer = empty_answer(request);
+  if (request.groups_size() > 0) {
+    add_groups(request, snapshot, answer);
+  } else if (request.pages_size() > 0) {
+    add_pages(request, snapshot, max_bytes, answer);
+  } else if (!request.ranges().empty()) {
+    const auto tree = [&snapshot](std::uint8_t number) { return find_records(snapshot, number); };
+    answer.set_ranges(records::give_ranges(request.ranges(), tree, max_bytes));
+    answer.set_lacking(answer.ranges().empty());  // they are damaged here
+  } else {
+    answer.set_list(encode_groups(snapshot));
+  }
+  return answer;
+}
+
+StateDonor::StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std::uint32_t near,
+                       std::vector<Quorums> far)
+    : max_pinned_(faults + std::size_t{1}),
+      full_(bytes_per_tick(rate_bytes_per_s)),
+      answer_bytes_(bytes_per_answer(full_)),
+      account_(full_),
+      wishes_(near, std::move(far), kIdle / kTick) {}
+
+void StateDonor::keep(Sequence sequence, Pages pages) {
+  snapshots_[sequence] = std::move(pages);
+  forget_old();
+}
+
+void StateDonor::retain_from(std::optional<Sequence> first) {
+  if (std::exchange(retained_from_, first) != first) forget_old();
+}
+
+void StateDonor::forget_before(Sequence sequence) {
+  std::erase_if(snapshots_, [&](const auto& entry) {
+    const auto holds = [&entry](const auto& pin) { return pin.second.sequence == entry.first; };
+    return entry.first < sequence && std::none_of(pins_.begin(), pins_.end(), holds);
+  });
+}
+
+void StateDonor::forget_all() {
+  snapshots_.clear();
+  pins_.clear();
+}
+
+// The newest kKept, and of the older ones those retained and those pinned for the longest time.
+void StateDonor::forget_old() {
+  if (snapshots_.size() <= kKept) return;
+  const Sequence newest_old = std::prev(snapshots_.end(), kKept + 1)->first;
+  std::vector<std::pair<std::int64_t, Sequence>> pinned;
+  for (const auto& [server, pin] : pins_) {
+    if (pin.sequence <= newest_old) pinned.emplace_back(-pin.age, pin.sequence);
+  }
+  std::sort(pinned.begin(), pinned.end());
+  std::set<Sequence> kept;
+  for (const auto& [age, sequence] : pinned) {
+    if (kept.size() < max_pinned_) kept.insert(sequence);
+  }
+  auto retained = retained_from_ ? snapshots_.lower_bound(*retained_from_) : snapshots_.end();
+  for (int left = 2; left > 0 && retained != snapshots_.end(); --left, ++retained) {
+    kept.insert(retained->first);
+  }
+  std::erase_if(snapshots_, [&](const auto& entry) {
+    return entry.first <= newest_old && !kept.contains(entry.first);
+  });
+}
+
+const Pages* StateDonor::find(const wire::StateRequest& request) const {
+  if (request.sequence() == 0 && !request.ranges().empty()) return &stored_;
+  if (request.sequence() == kInitialState && !request.ranges().empty()) {
+    return initial_.empty() ? nullptr : &initial_;
+  }
+  const auto snapshot = snapshots_.find(request.sequence());
+  return snapshot == snapshots_.end() ? nullptr : &snapshot->second;
+}
+
+void StateDonor::pin(ServerIndex server, Sequence sequence) {
+  Pin& pin = pins_[server];
+  if (pin.sequence != sequence) pin = {sequence, 0, 0};
+  pin.idle = 0;
+}
+
+void StateDonor::on_request(ServerIndex from, const wire::StateRequest& request, Answers& answers) {
+  wishes_.note(from);
+  if (request.wish()) return serve(answers);
+  if (find(request) == nullptr) {
+    waiting_.erase(from);
+    answers.emplace_back(from, empty_answer(request));
+    answers.back().second.set_lacking(true);
+    return;
+  }
+  if (wishes_.granted(from)) pin(from, request.sequence());
+  waiting_[from] = request;
+  serve(answers);
+}
+
+void StateDonor::on_tick(Answers& answers) {
+  account_ = std::min(account_ + full_, full_);
+  for (auto& [server, pin] : pins_) {
+    ++pin.idle;
+    ++pin.age;
+  }
+  std::erase_if(pins_, [](const auto& entry) {
+    return entry.second.idle * kTick >= kIdle || entry.second.age * kTick >= kLongest;
+  });
+  wishes_.on_tick();
+  std::erase_if(waiting_, [this](const auto& entry) { return !wishes_.stands(entry.first); });
+  forget_old();
+  serve(answers);
+}
+
+// The first after the one that was served last, of those whose site wants what they ask for.
+std::map<ServerIndex, wire::StateRequest>::iterator StateDonor::next_in_turn() {
+  const auto due = [this](const auto& entry) { return wishes_.granted(entry.first); };
+  const auto next = std::find_if(waiting_.upper_bound(last_served_), waiting_.end(), due);
+  return next != waiting_.end() ? next : std::find_if(waiting_.begin(), waiting_.end(), due);
+}
+
+void StateDonor::serve(Answers& answers) {
+  while (full_ == 0 || account_ > 0) {
+    const auto next = next_in_turn();
+    if (next == waiting_.end()) return;
+    last_served_ = next->first;
+    const wire::StateRequest request = std::move(next->second);
+    waiting_.erase(next);
+    pin(last_served_, request.sequence());
+    const Pages* snapshot = find(request);
+    wire::StateAnswer answer = empty_answer(request);
+    if (snapshot == nullptr) {
+      answer.set_lacking(true);
+    } else {
+      answer = answer_request(request, *snapshot, answer_bytes_);
+    }
+    const auto bytes = static_cast<std::int64_t>(answer.ByteSizeLong());
+    given_bytes_ += static_cast<std::uint64_t>(bytes);
+    // Looking for damaged ranges may have cost as much as a full answer.
+    const bool in_vain = snapshot != nullptr && answer.lacking();
+    const auto cost = in_vain ? static_cast<std::int64_t>(answer_bytes_) : bytes;
+    if (full_ > 0) account_ -= std::max(cost, kLeastCost);
+    answers.emplace_back(last_served_, std::move(answer));
+  }
+}
+
+}  // namespace steward::state

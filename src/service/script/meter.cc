@@ -1,0 +1,113 @@
+#include "service/script/meter.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <utility>
+
+#include "common/check.h"
+
+namespace steward::script {
+namespace {
+
+constexpr int kInstructionsPerCount = 32;
+constexpr std::uint64_t kInstructionPrice = 8;
+constexpr std::uint64_t kStringBytesPerUnit = 32;
+constexpr std::uint64_t kEntriesPerUnit = 64;
+constexpr std::uint64_t kSlotsPerUnit = 16;
+constexpr std::uint64_t kWeightOfNul = 32;  // Lua compares the pieces between them one by one.
+
+// The layout of Lua 5.1 on 64-bit machines.
+static_assert(sizeof(void*) == 8 && LUA_VERSION_NUM == 501);
+constexpr std::size_t kAlignment = 8;
+constexpr std::size_t kSlotBytes = 16;
+constexpr std::size_t kNodeBytes = 40;
+constexpr std::size_t kFirstStackBytes = 45 * kSlotBytes;
+constexpr std::size_t kTypeOffset = 8;
+constexpr std::size_t kColourOffset = 9;
+constexpr std::size_t kLengthOffset = 16;
+constexpr std::size_t kTextOffset = 24;
+
+bool is_string(std::string_view block) {
+  if (block.size() <= kTextOffset || block[kTypeOffset] != LUA_TSTRING) return false;
+  std::size_t length = 0;
+  std::memcpy(&length, block.data() + kLengthOffset, sizeof length);
+  return block[kColourOffset] != 0 && length == block.size() - kTextOffset - 1;
+}
+
+}  // namespace
+
+lua_State* Meter::new_state() {
+  const auto allocator = [](void* meter, void* old, std::size_t old_bytes, std::size_t bytes) {
+    return static_cast<Meter*>(meter)->allocate(old, old_bytes, bytes);
+  };
+  lua_State* lua = lua_newstate(allocator, this);
+  STEWARD_CHECK(lua != nullptr && stack_ != nullptr);
+  lua_gc(lua, LUA_GCSTOP, 0);
+  const auto count = [](lua_State* state, lua_Debug* /*where*/) {
+    Meter& meter = of(state);
+    meter.classify_newest();
+    meter.charge(state, kInstructionsPerCount * meter.instruction_price());
+  };
+  lua_sethook(lua, count, LUA_MASKCOUNT, kInstructionsPerCount);
+  return lua;
+}
+
+Meter& Meter::of(lua_State* lua) {
+  void* meter = nullptr;
+  lua_getallocf(lua, &meter);
+  return *static_cast<Meter*>(meter);
+}
+
+void Meter::charge(lua_State* lua, std::uint64_t work) {
+  work_ += std::min(work, most_work_ + 1);
+  if (limit_ == Limit::kNone && work_ > most_work_) limit_ = Limit::kWork;
+  if (limit_ == Limit::kNone) return;
+  lua_pushnil(lua);  // Lua keeps a few slots beyond any frame.
+  lua_error(lua);
+}
+
+std::uint64_t Meter::instruction_price() const {
+  return kInstructionPrice + heaviest_string_ / kStringBytesPerUnit +
+         std::max(strings_, longest_walk_) / kEntriesPerUnit;
+}
+
+// New blocks are zeroed, so that nothing of an earlier script can matter.
+void* Meter::allocate(void* old, std::size_t old_bytes, std::size_t bytes) {
+  classify_newest();
+  if (bytes <= old_bytes) return bytes == 0 ? nullptr : old;
+  if (bytes > memory_.size() - used_) {
+    if (limit_ == Limit::kNone) limit_ = Limit::kMemory;
+    return nullptr;
+  }
+  char* const block = memory_.data() + used_;
+  used_ += (bytes + kAlignment - 1) / kAlignment * kAlignment;
+  work_ += kInstructionPrice + bytes / kAlignment;
+  if (old != nullptr) std::memcpy(block, old, old_bytes);
+  std::memset(block + old_bytes, 0, bytes - old_bytes);
+  if (old == stack_ && (old != nullptr || bytes == kFirstStackBytes)) {
+    stack_ = block;
+    longest_walk_ = std::max(longest_walk_, bytes / kSlotBytes);
+  } else if (old == nullptr) {
+    newest_ = {block, bytes};
+  } else {
+    largest_array_ = std::max(largest_array_, bytes / kSlotBytes);
+  }
+  return block;
+}
+
+void Meter::classify_newest() {
+  const std::string_view block = std::exchange(newest_, {});
+  if (is_string(block)) {
+    const auto nuls = static_cast<std::uint64_t>(std::ranges::count(block.substr(kTextOffset), 0));
+    heaviest_string_ = std::max(heaviest_string_, block.size() + kWeightOfNul * nuls);
+    ++strings_;
+  } else if (block.size() % kNodeBytes == 0 && std::has_single_bit(block.size() / kNodeBytes)) {
+    longest_walk_ = std::max(longest_walk_, block.size() / kNodeBytes);
+    work_ += largest_array_ / kSlotsPerUnit;  // A table counts its array before it is rehashed.
+  } else {
+    largest_array_ = std::max(largest_array_, block.size() / kSlotBytes);
+  }
+}
+
+}  // namespace steward::script

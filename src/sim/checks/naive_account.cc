@@ -1,0 +1,231 @@
+#include "sim/checks/naive_account.h"
+
+#include <algorithm>
+
+#include "common/check.h"
+#include "crypto/sha256.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr std::uint64_t kMissing = ~std::uint64_t{0};
+
+// The keys of commands with one of these names.
+std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names) {
+  std::set<Bytes> keys;
+  for (const kv::Command& command : request.commands()) {
+    if (names.contains(command.args(0))) keys.insert(command.args(1));
+  }
+  return keys;
+}
+
+bool has_written(const kv::Command& command, const kv::Value& reply) {
+  const Bytes& name = command.args(0);
+  if (name == "SET") return reply.has_simple();
+  if (name == "INCR") return reply.has_integer();
+  if (name == "DELIFEQ") return reply.integer() == 1;
+  return name == "GETDEL" && reply.has_bulk();
+}
+
+}  // namespace
+
+audit::Dependency NaiveAccount::dependency(std::uint64_t update) const {
+  audit::Dependency out;
+  out.set_update(update);
+  out.set_digest(updates_[update].digest);
+  return out;
+}
+
+Bytes NaiveAccount::apply_from(const Author& author, BytesView payload) {
+  audit::Request request;
+  audit::Response response;
+  STEWARD_CHECK(request.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
+  if (request.has_order()) {
+    follow(request.order(), response);
+  } else if (request.has_question()) {
+    return {};  // whoever asks reads; it was ordered since servers had not come equally far
+  } else {
+    execute(author, request, response);
+  }
+  return response.SerializeAsString();
+}
+
+void NaiveAccount::execute(const Author& author, const audit::Request& request,
+                           audit::Response& response) {
+  kv::Request inner;
+  STEWARD_CHECK(inner.ParseFromString(request.service()));
+  response.set_adoptions(adoptions_);
+  if (!keys_of(inner, {"GETANY"}).empty()) return read_any(inner, response);
+  const Effect effect = apply_to_store(author, inner);
+  const std::set<std::uint64_t> read = writers_of(effect.reads);
+  response.set_service(effect.result);
+  if (effect.writes.empty()) {
+    for (const std::uint64_t update : read) *response.add_read() = dependency(update);
+    return;
+  }
+  Update update;
+  update.client = Bytes(author.client) + request.user();
+  update.digest = read_u64(crypto::sha256(author.update).view(), 0);
+  for (const audit::Cell& cell : request.any_of()) {
+    std::set<std::uint64_t>& all_of = update.alternatives.emplace_back(read);
+    for (const audit::Dependency& named : cell.all_of()) {
+      const bool there =
+          named.update() < updates_.size() && updates_[named.update()].digest == named.digest();
+      all_of.insert(there ? named.update() : kMissing);
+    }
+  }
+  if (update.alternatives.empty() && !read.empty()) update.alternatives.push_back(read);
+  update.request = inner;
+  updates_.push_back(std::move(update));
+  for (const Bytes& key : effect.writes) writers_[key] = updates_.size() - 1;
+  *response.mutable_written() = dependency(updates_.size() - 1);
+  if (!effect.reads.empty()) *response.add_read() = response.written();
+}
+
+void NaiveAccount::read_any(kv::Request request, audit::Response& response) {
+  kv::Command& command = *request.mutable_commands(0);
+  command.set_args(0, "MGET");
+  response.set_service(store_->apply(request.SerializeAsString()));
+  std::set<std::uint64_t> writers;
+  for (const Bytes& key : command.args()) {
+    if (writers_.contains(key)) writers.insert(writers_.at(key));
+  }
+  for (const std::uint64_t update : writers) {
+    *(writers.size() > 1 ? response.add_read_any() : response.add_read()) = dependency(update);
+  }
+}
+
+std::set<std::uint64_t> NaiveAccount::writers_of(const std::set<Bytes>& keys) const {
+  std::set<std::uint64_t> read;
+  for (const Bytes& key : keys) {
+    if (writers_.contains(key)) read.insert(writers_.at(key));
+  }
+  return read;
+}
+
+// The replies show what a command has written, and the store says what a script has touched.
+NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
+                                                  const kv::Request& request) {
+  Effect effect{store_->apply_from(author, request.SerializeAsString()),
+                keys_of(request, {"GET", "EXISTS", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
+                {}};
+  kv::Response response;
+  STEWARD_CHECK(response.ParseFromString(effect.result));
+  for (int i = 0; i < request.commands_size(); ++i) {
+    const kv::Command& command = request.commands(i);
+    const bool has_condition = command.args(0) == "SET" && command.args_size() > 3;
+    if (has_condition) effect.reads.insert(command.args(1));
+    if (i < response.values_size() && has_written(command, response.values(i))) {
+      effect.writes.insert(command.args(1));
+    }
+  }
+  const audit::Touched scripts = store_->touched_by_scripts();
+  for (const audit::RecordId& record : scripts.reads) effect.reads.insert(record.key);
+  for (const audit::RecordId& record : scripts.writes) effect.writes.insert(record.key);
+  return effect;
+}
+
+NaiveAccount::Mark NaiveAccount::mark_of(const audit::GraphMark& mark) {
+  return {mark.kind(), mark.update(), mark.client(), mark.from()};
+}
+
+void NaiveAccount::follow(const audit::Order& order, audit::Response& response) {
+  if (order.has_mark()) marks_.insert(mark_of(order.mark()));
+  if (order.has_withdraw()) marks_.erase(mark_of(order.withdraw()));
+  if (order.has_adopt()) adopt(order.adopt().view());
+  const std::vector<audit::UpdateLabel> all = labels();
+  const auto count = [&all](audit::UpdateLabel label) {
+    return static_cast<std::uint64_t>(std::count(all.begin(), all.end(), label));
+  };
+  audit::Overview& out = *response.mutable_answer()->mutable_overview();
+  out.set_updates(updates_.size());
+  out.set_end(updates_.size());
+  out.set_suspect(count(audit::LABEL_SUSPECT));
+  out.set_corrupt(count(audit::LABEL_CORRUPT));
+  out.set_exposed(count(audit::LABEL_EXPOSED));
+  out.set_follows_exposure(true);
+  for (const auto& [kind, update, client, from] : marks_) {
+    audit::GraphMark& mark = *out.add_marks();
+    mark.set_kind(static_cast<audit::MarkKind>(kind));
+    mark.set_update(update);
+    mark.set_client(client);
+    mark.set_from(from);
+  }
+}
+
+bool NaiveAccount::is_corrupt(std::uint64_t update) const {
+  const Update& one = updates_[update];
+  return std::any_of(marks_.begin(), marks_.end(), [&](const Mark& mark) {
+    const auto& [kind, marked, client, from] = mark;
+    if (kind == audit::MARK_HONEST_BAD) return marked == update;
+    if (kind == audit::MARK_CLIENT_FROM) return one.client.starts_with(client) && update >= from;
+    return kind == audit::MARK_CORRUPT_UPDATE && updates_[marked].client == one.client &&
+           marked <= update;
+  });
+}
+
+std::vector<audit::UpdateLabel> NaiveAccount::labels() const {
+  std::vector<audit::UpdateLabel> out(updates_.size(), audit::LABEL_NOT_AFFECTED);
+  for (std::uint64_t i = 0; i < out.size(); ++i) {
+    if (is_corrupt(i)) out[i] = audit::LABEL_CORRUPT;
+  }
+  const auto is_tainted = [&out](std::uint64_t update) {
+    return update == kMissing || out[update] != audit::LABEL_NOT_AFFECTED;
+  };
+  for (bool changed = true; changed;) {
+    changed = false;
+    for (std::uint64_t i = 0; i < out.size(); ++i) {
+      const auto& alternatives = updates_[i].alternatives;
+      const bool cleared = marks_.contains({audit::MARK_CLEARED, i, {}, 0});
+      if (is_tainted(i) || cleared || alternatives.empty()) continue;
+      if (std::all_of(alternatives.begin(), alternatives.end(), [&](const auto& all_of) {
+            return std::any_of(all_of.begin(), all_of.end(), is_tainted);
+          })) {
+        out[i] = audit::LABEL_SUSPECT;
+        changed = true;
+      }
+    }
+  }
+  add_exposed(out);
+  return out;
+}
+
+void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
+  const auto has_affected = [&labels](const std::set<std::uint64_t>& all_of) {
+    return std::ranges::any_of(all_of, [&labels](std::uint64_t update) {
+      return update == kMissing || labels[update] != audit::LABEL_NOT_AFFECTED;
+    });
+  };
+  std::set<Bytes> have_seen;
+  for (std::uint64_t i = 0; i < labels.size(); ++i) {
+    const Update& one = updates_[i];
+    if (!one.alternatives.empty() && std::ranges::all_of(one.alternatives, has_affected)) {
+      have_seen.insert(one.client);
+    }
+    if (labels[i] == audit::LABEL_NOT_AFFECTED && have_seen.contains(one.client) &&
+        !marks_.contains({audit::MARK_CLEARED, i, {}, 0})) {
+      labels[i] = audit::LABEL_EXPOSED;
+    }
+  }
+}
+
+void NaiveAccount::adopt(audit::View view) {
+  const std::vector<audit::UpdateLabel> all = labels();
+  store_ = new_store();
+  store_->set_rules(rules_);
+  if (records_) store_->use_records(*records_);
+  writers_.clear();
+  ++adoptions_;
+  for (std::uint64_t i = 0; i < updates_.size(); ++i) {
+    if (all[i] == audit::LABEL_CORRUPT) continue;
+    if (all[i] == audit::LABEL_SUSPECT && view != audit::VIEW_CLEAN_AND_SUSPECT) continue;
+    if (all[i] == audit::LABEL_EXPOSED && view == audit::VIEW_CLEAN) continue;
+    const Effect effect = apply_to_store({}, updates_[i].request);
+    const std::set<std::uint64_t> read = writers_of(effect.reads);
+    if (!read.empty() && updates_[i].alternatives.empty()) updates_[i].alternatives.emplace_back();
+    for (auto& all_of : updates_[i].alternatives) all_of.insert(read.begin(), read.end());
+    for (const Bytes& key : effect.writes) writers_[key] = i;
+  }
+}
+
+}  // namespace steward::sim

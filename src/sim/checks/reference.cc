@@ -1,0 +1,161 @@
+#include "sim/checks/reference.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "common/probe.h"
+#include "crypto/sha256.h"
+#include "service/batch_budget.h"
+#include "service/timed.h"
+#include "wire/epoch.pb.h"
+#include "wire/pack.h"
+#include "wire/restore.pb.h"
+#include "wire/sessions.h"
+
+namespace steward::sim {
+namespace {
+
+// It is part of Feature::kRecords, and shows in results because no script runs during the move.
+constexpr std::uint64_t kBytesMovedAfterBatch = 128 << 10;
+
+}  // namespace
+
+Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
+                     std::unique_ptr<StateMachine> service, std::size_t most_sessions)
+    : keys_(std::move(keys)), service_(std::move(service)), most_sessions_(most_sessions) {
+  set_rules(Rules(keys_->rules));
+}
+
+void Reference::set_rules(Rules rules) {
+  service_->set_rules(rules.number());
+  if (!std::exchange(rules_, rules).has(Feature::kRecords) && rules.has(Feature::kRecords)) {
+    service_->use_records(Records::in_memory());
+  }
+}
+
+void Reference::begin_epoch(Bytes id) {
+  epoch_id_ = std::move(id);
+  change_serial_ = 0;
+  is_change_pending_ = false;
+}
+
+void Reference::begin_batch() {
+  (void)service_->collect();  // keeps the list of changed pages short
+  begin_batch_of(*service_);
+}
+
+void Reference::end_batch() {
+  if (has_deadlines()) dynamic_cast<Timed&>(*service_).remove_expired();
+  if (rules_.has(Feature::kRecords) && service_->unmoved_bytes() > 0) {
+    service_->move_to_records(kBytesMovedAfterBatch);
+  }
+}
+
+bool Reference::has_deadlines() const {
+  const auto* timed = dynamic_cast<const Timed*>(service_.get());
+  return timed != nullptr && timed->has_deadlines();
+}
+
+// It tries each reading as the time, and counts the servers and sites that have reached it.
+void Reference::report_clock(Sequence sequence, const wire::Update& report,
+                             const ClusterConfig& config, const crypto::KeyDirectory& keys) {
+  auto* timed = dynamic_cast<Timed*>(service_.get());
+  if (!admit(sequence, report) || timed == nullptr) return;
+  clocks_[report.client()] = report.clock_ms();
+  for (const auto& [unused, time] : clocks_) {
+    std::map<SiteId, std::uint32_t> reached;
+    for (const auto& [key, clock] : clocks_) {
+      if (const auto server = keys.find_server(key); server && clock >= time)
+        ++reached[server->site];
+    }
+    std::uint32_t holders = 0;
+    std::uint32_t servers = 0;
+    std::uint32_t sites = 0;
+    for (SiteId site = 0; site < config.sites.size(); ++site) {
+      holders += config.sites[site].holders().peers;
+      servers += reached[site];
+      sites += reached[site] >= config.sites[site].holders().one_correct() ? 1U : 0U;
+    }
+    if (sites >= config.quorums().one_correct() && servers >= std::min(holders, 2U)) {
+      timed->advance_time(time);
+    }
+  }
+}
+
+bool Reference::admit(Sequence sequence, const wire::Update& update) {
+  Client& client = clients_[update.client()];
+  const auto known = client.sessions.find(update.session());
+  const bool is_new = known == client.sessions.end();
+  if (is_new && update.session() <= client.expired_up_to) return false;
+  if (update.timestamp() != (is_new ? 0 : known->second.timestamp) + 1) return false;
+  if (is_new && client.sessions.size() == most_sessions_) {
+    const auto oldest = std::ranges::min_element(
+        client.sessions, {}, [](const auto& entry) { return entry.second.sequence; });
+    client.expired_up_to = std::max(client.expired_up_to, oldest->first);
+    client.sessions.erase(oldest);
+  }
+  client.sessions[update.session()] = {update.timestamp(), sequence};
+  return true;
+}
+
+void Reference::take_restore_step(const wire::Update& update) {
+  wire::RestoreStep step;
+  if (!step.ParseFromString(update.payload()) || !step.has_end()) return;
+  for (const wire::Update& old : std::exchange(restored_, {})) {
+    service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
+  }
+}
+
+void Reference::take_change_step(const wire::Update& update) {
+  wire::ChangeStep step;
+  wire::Change change;
+  const bool is_next = step.ParseFromString(update.payload()) &&
+                       change.ParseFromString(step.propose().change()) &&
+                       change.epoch_id() == epoch_id_ && change.serial() == change_serial_ + 1;
+  if (!is_next) return;
+  ++change_serial_;
+  is_change_pending_ = change.has_next();
+}
+
+Bytes Reference::raise(const wire::Update& update) {
+  const bool is_refused = is_change_pending_ || update.payload() != epoch_id_;
+  if (rules_.has(Feature::kReconfiguration) && is_refused) return {};
+  if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) {
+    probe<"cluster version grows">();
+    if (!epoch_id_.empty()) probe<"cluster version grows after a change">();
+    set_rules(raised);
+  }
+  return std::to_string(rules_.number());
+}
+
+std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
+                                        BytesView encoded, bool is_read_only) {
+  if (!admit(sequence, update)) return std::nullopt;
+  if (update.restores() && keys_->is_operator(update.client())) {
+    take_restore_step(update);
+    return std::nullopt;
+  }
+  restored_.clear();
+  if (is_read_only) return Bytes();
+  if (update.reconfigures() && keys_->is_operator(update.client())) {
+    take_change_step(update);
+    return std::nullopt;
+  }
+  if (wire::raises_rules(update) && keys_->is_operator(update.client())) return raise(update);
+  if (!update.packed() || !rules_.has(Feature::kPacks)) {
+    return service_->apply_from({update.client(), encoded, keys_->is_operator(update.client())},
+                                update.payload());
+  }
+  Bytes results;
+  std::uint32_t number = 0;
+  for (const BytesView part : wire::parts_of(update.payload())) {
+    Bytes name = crypto::sha256(encoded).str();
+    append_u32(name, number++);
+    append_framed(results, service_->apply_from({update.client(), name}, part));
+    if (service_->took_long() || results.size() >= wire::kEnoughResultBytes) break;
+  }
+  return results;
+}
+
+}  // namespace steward::sim

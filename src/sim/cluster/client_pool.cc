@@ -1,0 +1,162 @@
+#include "sim/cluster/client_pool.h"
+
+#include <algorithm>
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
+
+// These clients have generators of their own, so that they do not shift the other draws of a run.
+constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
+constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
+
+}  // namespace
+
+ClientPool::ClientPool(const Environment& environment, Network& network, const Cluster& cluster,
+                       const WorldOptions& options)
+    : env_(environment),
+      network_(network),
+      cluster_(cluster),
+      processes_(options.workload.processes),
+      lease_users_(env_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines) {
+  for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
+    clients_.push_back(std::make_unique<SiteClients>(
+        site, env_, options.workload,
+        [this, site](std::size_t process, const Bytes& to, const Frame& frame) {
+          carry_to_server(site, process, to, frame);
+        }));
+    for (std::uint32_t i = 0; i < options.lease_users; ++i) lease_users_.add(*clients_.back());
+  }
+  Random bad(options.seed ^ kBadClientSeed);
+  for (const auto& key : env_.keys.bad_clients) {
+    add_bad_client(key, options.bad_client_pause, bad.fork());
+  }
+}
+
+void ClientPool::add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
+                                Random random) {
+  const auto carry = [this, key, id = new_connection()](ServerId to, const Frame& frame) {
+    env_.events.after(env_.config.topology.local.latency, [this, key, id, to, frame] {
+      env_.trace.add(Trace::Event::kClient);
+      env_.trace.add(*frame);
+      cluster_.machine(to).receive_from_client(id, key->public_key(), frame);
+    });
+  };
+  bad_clients_.push_back(std::make_unique<BadClient>(key, env_, pause, random, carry));
+}
+
+void ClientPool::start() {
+  for (const auto& clients : clients_) clients->start();
+  for (const auto& client : bad_clients_) client->start();
+}
+
+// Bad clients begin during the restore, and may end it.
+void ClientPool::start_with_restore(SiteId site) {
+  is_restoring_ = true;
+  const auto start_users = [this] {
+    is_restoring_ = false;
+    if (has_stopped_) return;
+    for (const auto& clients : clients_) clients->start();
+  };
+  restore_ = std::make_unique<RestoredStart>(
+      env_, clients(site), !bad_clients_.empty() || clients(site).is_deceived(), start_users);
+  restore_->start();
+  env_.events.after(kBadClientsAfterRestoreBegins, [this] {
+    if (has_stopped_) return;
+    for (const auto& client : bad_clients_) client->start();
+  });
+}
+
+void ClientPool::stop() {
+  has_stopped_ = true;
+  for (const auto& clients : clients_) clients->stop();
+  for (const auto& client : bad_clients_) client->stop();
+}
+
+bool ClientPool::idle() const {
+  return std::ranges::all_of(clients_,
+                             [](const auto& one) { return one->is_deceived() || one->idle(); });
+}
+
+void ClientPool::connect(const Bytes& server) {
+  connections_[server] = next_connection_;
+  next_connection_ += clients_.size() * processes_;
+  for (const auto& clients : clients_) {
+    if (clients->talks_to(server)) clients->connected(server);
+  }
+}
+
+void ClientPool::disconnect(const Bytes& server) {
+  connections_.erase(server);
+  for (const auto& clients : clients_) {
+    if (clients->talks_to(server)) clients->disconnected(server);
+  }
+}
+
+void ClientPool::reconnect(SiteId site) {
+  for (const auto& [key, connection] : connections_) {
+    if (clients(site).talks_to(key)) clients(site).connected(key);
+  }
+}
+
+void ClientPool::carry_to_server(SiteId site, std::size_t process, const Bytes& server,
+                                 const Frame& frame) {
+  const auto connection = connections_.find(server);
+  if (connection == connections_.end()) return;
+  Machine& to = cluster_.host(server);
+  const ServerId from = clients(site).beside(process);
+  const auto arrival = network_.carry_for_client(from, to.id(), frame->size());
+  if (!arrival) return;
+  env_.events.at(*arrival, [=, this, &to, id = connection->second] {
+    const auto open = connections_.find(to.key());
+    if (open == connections_.end() || open->second != id) return;
+    count_client_hop(from, to.id());
+    env_.trace.add(Trace::Event::kClient);
+    env_.trace.add(*frame);
+    to.receive_from_client(id + std::size_t{site} * processes_ + process,
+                           env_.keys.clients[site]->public_key(), frame);
+  });
+}
+
+void ClientPool::carry_to_client(const Machine& from, const step::ToClient& message) {
+  for (const auto& client : bad_clients_) {
+    if (message.client != client->public_key()) continue;
+    if (!from.is_corrupt()) client->receive(from.id(), message.message.reply());
+    return;
+  }
+  for (SiteId site = 0; site < clients_.size(); ++site) {
+    if (clients(site).talks_to(from.key())) carry_to_site(from, site, message);
+  }
+}
+
+// The message travels only if it is meant for the clients of that site.
+void ClientPool::carry_to_site(const Machine& from, SiteId site, const step::ToClient& message) {
+  const auto connection = connections_.find(from.key());
+  if (connection == connections_.end()) return;
+  const bool to_all = message.connection == 0;
+  if (to_all && message.client != env_.keys.clients[site]->public_key()) return;
+  const step::ConnectionId first = connection->second + std::size_t{site} * processes_;
+  for (std::size_t process = 0; process < processes_; ++process) {
+    const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
+                                 : message.connection == first + process;
+    if (!is_meant) continue;
+    const ServerId to = clients(site).beside(process);
+    const auto arrival = network_.carry_for_client(from.id(), to, message.message.ByteSizeLong());
+    if (!arrival) continue;
+    env_.events.at(*arrival, [=, this, &from, id = connection->second, carried = message.message] {
+      const auto open = connections_.find(from.key());
+      if (open == connections_.end() || open->second != id) return;
+      count_client_hop(from.id(), to);
+      clients(site).receive(process, from.key(), carried);
+    });
+  }
+}
+
+void ClientPool::count_client_hop(ServerId from, ServerId to) {
+  Hops hops = env_.events.hops();
+  hops.wide += network_.is_wide(from, to) ? 1U : 0U;
+  env_.events.set_hops(hops);
+}
+
+}  // namespace steward::sim

@@ -1,0 +1,70 @@
+// ClientPool owns the clients of a simulated run and their connections, and carries the messages
+// between them and the servers. One thread uses it, and it does not move.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "sim/attacks/bad_client.h"
+#include "sim/cluster/cluster.h"
+#include "sim/workloads/lease_users.h"
+#include "sim/workloads/restored_start.h"
+#include "sim/workloads/site_clients.h"
+#include "sim/world_options.h"
+
+namespace steward::sim {
+
+class ClientPool {
+ public:
+  // All references but `options` outlive the pool. No client sends a request before start().
+  ClientPool(const Environment& environment, Network& network, const Cluster& cluster,
+             const WorldOptions& options);
+
+  void start();
+  // This replaces start(): the users start when an operator of this site has restored a snapshot.
+  void start_with_restore(SiteId site);
+  bool is_restoring() const { return is_restoring_; }
+  void stop();        // Requests that are under way go on.
+  bool idle() const;  // It ignores the clients that a Byzantine site deceives.
+
+  SiteClients& clients(SiteId site) const { return *clients_.at(site); }
+  const std::vector<std::unique_ptr<SiteClients>>& all_clients() const { return clients_; }
+  const std::vector<std::unique_ptr<BadClient>>& bad_clients() const { return bad_clients_; }
+  const LeaseUsers& lease_users() const { return lease_users_; }
+
+  // The server with this key has started or stopped. A message in flight is lost with its
+  // connection.
+  void connect(const Bytes& server);
+  void disconnect(const Bytes& server);
+  // The site's clients learn which of the servers that they now talk to are running.
+  void reconnect(SiteId site);
+  step::ConnectionId new_connection() { return next_connection_++; }  // No client uses it.
+  void carry_to_client(const Machine& from, const step::ToClient& message);
+
+ private:
+  void add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
+                      Random random);
+  void carry_to_server(SiteId site, std::size_t process, const Bytes& server, const Frame& frame);
+  void carry_to_site(const Machine& from, SiteId site, const step::ToClient& message);
+  void count_client_hop(ServerId from, ServerId to);
+
+  const Environment& env_;
+  Network& network_;
+  const Cluster& cluster_;
+  const std::uint32_t processes_;  // Each site has this many client processes.
+  LeaseUsers lease_users_;
+  std::vector<std::unique_ptr<SiteClients>> clients_;
+  std::vector<std::unique_ptr<BadClient>> bad_clients_;
+  std::unique_ptr<RestoredStart> restore_;
+  bool is_restoring_ = false;
+  bool has_stopped_ = false;
+  // This maps the key of each running server to the connection of the first site's first process.
+  // The connections of the other processes follow it, and then those of the following sites.
+  std::map<Bytes, step::ConnectionId> connections_;
+  step::ConnectionId next_connection_ = 1;
+};
+
+}  // namespace steward::sim

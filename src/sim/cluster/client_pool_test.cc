@@ -1,0 +1,50 @@
+#include "sim/cluster/client_pool.h"
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+
+#include "sim/testing/clusters.h"
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+TEST(ClientPool, ClientsAreAnsweredOnlyBetweenStartAndStop) {
+  WorldOptions options;
+  options.workload.think = 20ms;
+  options.bad_clients = 1;
+  const auto world = *World::make(test_cluster(1, 4), options);
+  ClientPool& pool = world->client_pool();
+  const auto& answers = pool.clients(0).update_latencies();
+  world->run_for(1s);
+  EXPECT_TRUE(answers.empty());
+  pool.start();
+  world->run_for(1s);
+  EXPECT_FALSE(answers.empty());
+  EXPECT_GT(pool.bad_clients().front()->answered(), 0U);
+  pool.stop();
+  world->run_for(1s);
+  EXPECT_TRUE(pool.idle());
+  const std::size_t answered = answers.size();
+  world->run_for(1s);
+  EXPECT_EQ(answers.size(), answered);
+}
+
+TEST(ClientPool, RequestsWaitForConnections) {
+  WorldOptions options;
+  options.workload.think = 20ms;
+  const auto world = *World::make(test_cluster(1, 4), options);
+  ClientPool& pool = world->client_pool();
+  for (const auto& [key, host] : world->cluster().hosts()) pool.disconnect(key);
+  pool.start();
+  world->run_for(1s);
+  EXPECT_FALSE(pool.idle());
+  EXPECT_EQ(world->checker().updates_executed(), 0U);
+  for (const auto& [key, host] : world->cluster().hosts()) pool.connect(key);
+  world->run_for(2s);
+  EXPECT_FALSE(pool.clients(0).update_latencies().empty());
+}
+
+}  // namespace
+}  // namespace steward::sim

@@ -1,0 +1,97 @@
+// DiskFaults backs up, wipes, damages and rolls back the disks of a simulated run. It tracks which
+// servers have lost state, so that drawn faults stay within what the cluster tolerates. One thread
+// uses it, and it does not move.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "sim/attacks/corruption.h"
+#include "sim/cluster/cluster.h"
+#include "sim/cluster/supervisor.h"
+#include "sim/faults/fault_plan.h"
+
+namespace steward::sim {
+
+// These figures count the disks whose contents were removed, damaged or replaced by older ones.
+struct LostDisks {
+  std::uint32_t wiped = 0;
+  std::uint32_t damaged = 0;
+  std::uint32_t rolled_back = 0;
+  std::uint32_t rotted = 0;  // These disks keep their log.
+};
+
+class DiskFaults {
+ public:
+  enum class Disks { kEmpty, kBackups, kDeclaredBackups };
+
+  // All references outlive it.
+  DiskFaults(const Environment& environment, Random& random, const Cluster& cluster,
+             Supervisor& supervisor, const Corruption& corruption)
+      : env_(environment),
+        random_(random),
+        cluster_(cluster),
+        supervisor_(supervisor),
+        corruption_(corruption) {}
+
+  // sim/faults/fault_plan.h describes these faults. They enter the trace in FaultInjector::inject.
+  void apply(const Backup& fault);
+  void apply(const Wipe& fault);
+  void apply(const Rollback& fault);
+  void apply(const LoseDisk& fault);
+  void apply(const Rot& fault);
+  void apply(const BackUpSite& fault);
+  void apply(const LoseSite& fault);
+
+  // All servers of the site start again at once, on empty disks or on their backups.
+  // `executors_too` is false if only the trusted nodes lose theirs. Virtual time passes meanwhile.
+  void lose_site(SiteId site, Disks disks, bool executors_too = true);
+  // The present members of the site start on clean machines, with their stored key folders. Virtual
+  // time passes meanwhile.
+  void rebuild_site(SiteId site);
+
+  // The fault plan will lose all disks of this site, so its servers lose none on their own.
+  void doom(SiteId site) { doomed_ = Doomed{site}; }
+  bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
+  std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost its disks.
+
+  // The result holds the site's servers that have not yet recovered from state loss, or whose
+  // records are not repaired yet. The call unmarks the servers of any site that have recovered.
+  std::set<ServerId> lost_of(SiteId site);
+  // A marked server has lost state, and may have recovered since.
+  bool is_marked_lost(ServerId server) const { return lost_.contains(server); }
+  // The result lacks the servers of `outside` that must be healthy while others of their site
+  // recover from state loss. At most f servers of a site remain, unless all of them are outside.
+  std::set<ServerId> tolerable(std::set<ServerId> outside);
+  const LostDisks& lost_disks() const { return lost_disks_; }
+
+ private:
+  struct Doomed {
+    SiteId site = 0;
+    Sequence backed_up = 0;
+    bool is_tolerated = false;
+    bool is_lost = false;
+  };
+
+  bool tolerates_loss_of(ServerId server);
+  bool tolerates_loss_of(SiteId site) const;
+  // It compares the faulty members of the same kind as `like` (trusted nodes, executors or servers)
+  // with the number that their site tolerates.
+  bool are_tolerated(const std::set<ServerId>& faulty, ServerId like) const;
+  bool has_silent_site() const;
+  void replace_disks(SiteId site, Disks disks, bool executors_too);
+  void draw_loss_of_chain_file(Machine& host);
+  void reload(ServerId server);
+
+  const Environment& env_;
+  Random& random_;
+  const Cluster& cluster_;
+  Supervisor& supervisor_;
+  const Corruption& corruption_;
+  std::set<ServerId> lost_;
+  std::optional<Doomed> doomed_;
+  LostDisks lost_disks_;
+};
+
+}  // namespace steward::sim

@@ -1,0 +1,195 @@
+#include "sim/faults/fault_injector.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kOperatorPause = 500ms;
+
+}  // namespace
+
+void FaultInjector::inject(const Fault& fault) {
+  env_.trace.add(Trace::Event::kFault);
+  if (env_.tell) env_.tell("FAULT", to_string(fault));
+  std::visit([this](const auto& each) { apply(each); }, fault);
+}
+
+void FaultInjector::schedule(const FaultPlan& plan) {
+  for (const Episode& episode : plan.episodes) {
+    if (const auto* loss = std::get_if<LoseSite>(&episode.fault)) disks_.doom(loss->site);
+    env_.events.after(episode.from, [this, fault = episode.fault] { inject(fault); });
+    const auto end = ended(episode.fault);
+    if (!end || episode.kept) continue;
+    env_.events.after(episode.until, [this, fault = *end] { inject(fault); });
+  }
+}
+
+void FaultInjector::apply(const RestartLoop& fault) {
+  const auto running = loops_.find(fault.server);
+  if (running != loops_.end()) {
+    env_.events.cancel(running->second.next);
+    const bool down = running->second.down;
+    loops_.erase(running);
+    if (down) supervisor_.release(fault.server);
+  }
+  if (!fault.on) return;
+  loops_[fault.server].how = fault;
+  turn_loop(fault.server);
+}
+
+void FaultInjector::turn_loop(ServerId server) {
+  Loop& loop = loops_.at(server);
+  loop.down = !loop.down;
+  // At least some time passes with each turn.
+  const Duration next = std::max(loop.down ? loop.how.down : loop.how.up, Duration(1));
+  loop.next = env_.events.after(next, [this, server] { turn_loop(server); });
+  if (loop.down) {
+    supervisor_.hold(server);
+  } else {
+    supervisor_.release(server);
+  }
+}
+
+void FaultInjector::apply(const Pause& fault) {
+  std::uint32_t& times = paused_[fault.server];
+  if (!fault.on && times == 0) return;
+  times += fault.on ? 1 : -1U;
+  cluster_.machine(fault.server).pause(times > 0);
+}
+
+void FaultInjector::apply(const CutSite& fault) {
+  network_.cut_site(fault.site, fault.cut);
+  if (fault.cut) {
+    cut_sites_.insert(fault.site);
+  } else {
+    cut_sites_.erase(fault.site);
+  }
+}
+
+void FaultInjector::apply(const Block& fault) {
+  for (const ServerId& from : fault.from) {
+    for (const ServerId& to : fault.to) network_.block(from, to, fault.on);
+  }
+}
+
+void FaultInjector::apply(const FailDisk& fault) {
+  const ServerId server = fault.server;
+  if (fault.on) {
+    cluster_.machine(server).fail_disk([this, server] {
+      if (env_.tell) env_.tell("server " + to_string(server), "stops: its disk failed");
+      failed_.insert(server);
+      supervisor_.hold(server);
+    });
+  } else {
+    cluster_.machine(server).mend_disk();
+    if (failed_.erase(server) > 0) supervisor_.release(server);
+  }
+}
+
+void FaultInjector::apply(const RaiseRules& fault) {
+  const auto try_again = [this, fault] {
+    if (env_.checker.rules().is(Rules::newest()) || corruption_.deceives_clients(fault.site)) {
+      return;
+    }
+    env_.events.after(kOperatorPause, [this, fault] { apply(fault); });
+  };
+  if (clients_.is_restoring()) return try_again();  // The raise would end the restore.
+  for (const auto& [key, host] : cluster_.hosts()) host->expect_rules(Rules::newest());
+  clients_.clients(fault.site).raise_rules(Rules::newest(), [try_again](const Result<Bytes>&) {
+    try_again();
+  });
+}
+
+void FaultInjector::apply(const DeclareGone& fault) {
+  const crypto::Signer& key = *env_.keys.clients.front();
+  for (const epochs::Member& member : cluster_.chain().current().members()) {
+    const ServerId id = member.id;
+    Machine& each = cluster_.host(member.key);
+    const bool has_lost_state =
+        disks_.lost_of(id.site).contains(id) || disks_.lost_site() == id.site;
+    if (!each.running() || has_lost_state) continue;
+    const wire::WaitStatus wait = each.server().status().wait();
+    const bool waits = fault.server ? id.site == fault.site &&
+                                          std::ranges::count(wait.servers(), *fault.server) > 0
+                                    : std::ranges::count(wait.sites(), fault.site) > 0;
+    if (!waits) continue;
+    wire::ClientMessage message;
+    wire::GoneRequest& request = *message.mutable_gone_request();
+    request.set_site(fault.site);
+    if (fault.server) request.set_server(*fault.server);
+    request.add_runs(wait.run());
+    const wire::Domain domain =
+        wire::domain_of(*cluster_.chain().epochs()[each.epoch()]->keys, env_.config.epoch);
+    request.set_signature(key.sign(wire::gone_statement(domain, request)));
+    each.receive_from_client(clients_.new_connection(), key.public_key(),
+                             std::make_shared<const Bytes>(message.SerializeAsString()));
+  }
+}
+
+// An operator would repeat the declarations for as long as these servers stay away.
+void FaultInjector::declare_gone_while_outside() {
+  if (outside_.empty()) return;
+  for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
+    const std::vector<ServerId> servers = cluster_.servers_of(site);
+    const auto is_outside = [this](ServerId id) { return outside_.contains(id); };
+    if (std::ranges::all_of(servers, is_outside)) apply(DeclareGone{site});
+    for (const ServerId id : servers) {
+      if (is_outside(id)) apply(DeclareGone{site, id.server});
+    }
+  }
+  env_.events.after(kOperatorPause, [this] { declare_gone_while_outside(); });
+}
+
+void FaultInjector::heal_server(ServerId server) {
+  apply(RestartLoop{server, Duration(0), Duration(0), false});
+  supervisor_.forget_holds(server);
+  failed_.erase(server);
+  paused_.erase(server);
+  cluster_.machine(server).mend();
+  supervisor_.start(cluster_.machine(server));
+}
+
+void FaultInjector::heal() {
+  env_.trace.add(Trace::Event::kFault);
+  if (env_.tell) env_.tell("FAULT", "everything is healed");
+  env_.ambushes.lift_all();
+  network_.heal();
+  cut_sites_.clear();
+  outside_.clear();
+  for (const auto& [id, machine] : cluster_.machines()) heal_server(id);
+  supervisor_.start_others();
+}
+
+void FaultInjector::heal_all_but(const std::set<ServerId>& outside) {
+  env_.trace.add(Trace::Event::kFault);
+  env_.ambushes.lift_all();
+  std::set<ServerId> core;
+  for (const auto& [id, machine] : cluster_.machines()) {
+    if (!outside.contains(id)) core.insert(id);
+  }
+  if (env_.tell) {
+    std::string left;
+    for (const ServerId& each : outside) left += " " + to_string(each);
+    env_.tell("FAULT", "healed are all" + (left.empty() ? left : " but" + left));
+  }
+  std::set<ServerId> spared = core;
+  for (const auto& other : cluster_.others()) {
+    if (!outside.contains(other->id())) spared.insert(other->id());
+  }
+  network_.spare(std::move(spared));
+  supervisor_.start_others();
+  for (const ServerId& server : core) {
+    if (cut_sites_.contains(server.site)) apply(CutSite{server.site, false});
+    heal_server(server);
+  }
+  outside_ = outside;
+  declare_gone_while_outside();
+}
+
+}  // namespace steward::sim

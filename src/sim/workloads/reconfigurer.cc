@@ -1,0 +1,237 @@
+#include "sim/workloads/reconfigurer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+#include "protocol/epochs/link_version.h"
+#include "protocol/epochs/safety.h"
+#include "sim/workloads/changes.h"
+#include "sim/world.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kOperatorTick = 100ms;
+constexpr Duration kPatienceWithSite = 5s;
+constexpr Duration kMarkAgainAfter = 1s;
+constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
+constexpr std::uint64_t kTicksBetweenRaises = 40;
+
+void assign_addresses(ClusterConfig& config) {
+  std::uint16_t port = 1024;
+  for (SiteConfig& site : config.sites) {
+    site.gateway_port = 0;
+    for (ServerConfig& server : site.servers) server = {"127.0.0.1", ++port};
+    for (ServerConfig& executor : site.executors) executor = {"127.0.0.1", ++port};
+  }
+}
+
+// A seed may draw smaller limits than a cluster file allows, and no change could keep those.
+void raise_to_valid_limits(ClusterConfig& config) {
+  constexpr std::uint32_t kLeastBatchBytes = 1 << 10;
+  if (config.ordering.max_batch_bytes < kLeastBatchBytes) {
+    config.ordering.max_batch_bytes = kLeastBatchBytes;
+  }
+  TimeoutConfig& timeouts = config.timeouts;
+  timeouts.view_change =
+      std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});
+  if (timeouts.leader_term != Duration(0)) {
+    timeouts.leader_term = std::max(timeouts.leader_term, timeouts.view_change);
+  }
+}
+
+}  // namespace
+
+Reconfigurer::Reconfigurer(World& world, Random random) : world_(world), random_(random) { tick(); }
+
+void Reconfigurer::tick() {
+  world_.after(kOperatorTick, [this] { tick(); });
+  if (phase_ == Phase::kPending) go_on();
+  if (phase_ == Phase::kSwitching && world_.chain().current().number >= proposal_->next->number) {
+    phase_ = Phase::kIdle;
+    serial_ = 0;
+  }
+  // A change would end a restore.
+  if (phase_ != Phase::kIdle || has_stopped_ || world_.client_pool().is_restoring() ||
+      !world_.checker().rules().has(Feature::kReconfiguration)) {
+    return;
+  }
+  if (!edits_.empty()) {
+    begin(edits_.front());
+    edits_.pop_front();
+    if (phase_ == Phase::kIdle) world_.checker().violation("operator: a change is not valid");
+  } else if (draws_ && random_.below(kTicksBetweenChanges) == 0) {
+    const DrawnChange drawn = draw_change(world_, random_);
+    begin(drawn.edit);
+    if (phase_ != Phase::kIdle) world_.tell("OPERATOR proposes to " + drawn.name);
+  }
+}
+
+// A step whose session has expired is ordered again, and the page shows what became of the first.
+// The command needs the same answer from F+1 sites, so the answer of a lying site alone is ignored.
+void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
+  phase_ = Phase::kOrdering;
+  const std::uint64_t attempt = ++attempt_;
+  const auto done = [this, step, then, attempt](const client::Completion& completion) {
+    if (attempt != attempt_ || world_.corruption().deceives_clients(site_)) return;
+    wire::ChangeResult result;
+    if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
+    ++attempt_;
+    then(result, completion.sequence);
+  };
+  world_.clients(site_).reconfigure(step.SerializeAsString(), done);
+  const auto sites = static_cast<SiteId>(world_.config().sites.size());
+  if (sites == 1) return;
+  world_.after(kPatienceWithSite, [this, step, then = std::move(then), attempt, sites] {
+    if (attempt != attempt_) return;
+    probe<"operator tries another site">();
+    site_ = (site_ + 1) % sites;
+    order(step, then);
+  });
+}
+
+void Reconfigurer::begin(const Edit& edit) {
+  drafted_from_ = world_.chain().epochs().back();
+  epochs::Draft& draft = draft_.emplace(*drafted_from_);
+  new_keys_.clear();
+  site_keys_.clear();
+  edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
+  assign_addresses(draft.config());
+  raise_to_valid_limits(draft.config());
+  const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
+  if (!overlooks_renewals_ && !(draws_ && renews && random_.below(3) == 0)) survey_shares();
+  if (auto proposal = make_proposal({})) propose(std::move(*proposal));
+}
+
+void Reconfigurer::survey_shares() {
+  std::map<SiteId, epochs::RenewedShares> sites;
+  for (const epochs::Member& member : drafted_from_->members()) {
+    Machine& host = world_.cluster().host(member.key);
+    if (!host.running() || host.is_corrupt() || host.epoch() != drafted_from_->number) continue;
+    const auto said = epochs::RenewedShares::in(host.server().status(),
+                                                *drafted_from_->keys->sites[member.id.site].site);
+    sites[member.id.site].differ_from_dealt |= said.differ_from_dealt;
+    sites[member.id.site].have_deals |= said.have_deals;
+  }
+  for (const auto& [site, shares] : sites) draft_->set_shares(site, shares);
+}
+
+std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes>& absent) {
+  const epochs::Chain& chain = world_.chain();
+  draft_->set_absent(absent);
+  const auto next = draft_->finish([this](const ClusterConfig& config, SiteId site, const auto&) {
+    crypto::SitePublicKeyPtr& key = site_keys_[site];
+    if (!key) key = world_.keys().new_site_key(config, site).value();
+    return Result<crypto::SitePublicKeyPtr>(key);
+  });
+  if (!next) return std::nullopt;
+  const auto versioned = epochs::with_version(chain.current(), *next, world_.checker().rules());
+  Bytes change = epochs::encode_change(chain, serial_, &versioned.value(), absent);
+  auto proposal =
+      chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[0]));
+  if (!proposal || !epochs::check_safety(chain, *proposal)) return std::nullopt;
+  return std::move(*proposal);
+}
+
+void Reconfigurer::propose(epochs::Proposal proposal) {
+  proposal_ = std::move(proposal);
+  serial_ = proposal_->serial;
+  wire::ChangeStep step;
+  *step.mutable_propose() = proposal_->signed_change;
+  order(step, [this](const wire::ChangeResult& result, Sequence position) {
+    proposed_at_ = world_.now();
+    for (const auto& key : new_keys_) world_.epoch_driver().invite(key, *proposal_);
+    follow(result, position);
+  });
+}
+
+void Reconfigurer::follow(const wire::ChangeResult& result, Sequence position) {
+  if (result.page().pending().change() != proposal_->encoded()) {
+    world_.checker().violation("operator: the proposed change is not pending: " + result.refusal());
+  }
+  phase_ = Phase::kPending;
+  mark_ = position;
+  marked_at_ = world_.now();
+  replies_.clear();
+}
+
+void Reconfigurer::go_on() {
+  const epochs::Chain& chain = world_.chain();
+  progress_ = epochs::progress_of(chain, *proposal_, mark_, replies_);
+  if (progress_.waiting.empty()) return finish(progress_.ready, false);
+  const auto joins = [&chain](const auto& one) {
+    return !chain.current().has_member(one.member.key);
+  };
+  if (draws_ && !replies_.empty() && std::ranges::all_of(progress_.waiting, joins) &&
+      random_.below(8) == 0) {
+    return finish(progress_.ready, true);
+  }
+  if (draws_ && random_.below(kTicksBetweenRaises) == 0 &&
+      !world_.corruption().deceives_clients(site_))
+    return try_to_raise();
+  const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
+  if (has_stopped_ || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
+  if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
+    return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
+  }
+  wire::EpochRequest request = chain.request();
+  request.set_ready_at(mark_);
+  request.set_rules(world_.checker().rules().number());
+  for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
+    world_.epoch_driver().ask_as_client(
+        site_, member.key, request,
+        [this, key = member.key](auto reply) { replies_[key] = std::move(reply); });
+  }
+}
+
+void Reconfigurer::try_to_raise() {
+  phase_ = Phase::kOrdering;
+  world_.clients(site_).raise_rules(Rules::newest(), [this](const Result<Bytes>& result) {
+    phase_ = Phase::kPending;
+    if (!result || result->empty()) return;
+    world_.checker().violation("epochs: the cluster version is raised while a change is pending");
+  });
+}
+
+void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
+  wire::ChangeStep step;
+  *step.mutable_finish() = ready;
+  order(step, [this, is_early](const wire::ChangeResult& result, Sequence position) {
+    const bool has_ended = result.page().ended_at() > 0 || result.page().serial() == 0;
+    if (has_ended == is_early) {
+      world_.checker().violation(
+          is_early ? "epochs: a change is finished before a new member is ready"
+                   : "operator: the cluster does not finish: " + result.refusal());
+    }
+    if (!has_ended) return follow(result, position);
+    phase_ = Phase::kSwitching;
+  });
+}
+
+// Members that join are never absent, so that each new member can be expected to have a state.
+void Reconfigurer::give_up() {
+  std::set<Bytes> absent = proposal_->absent;
+  for (const epochs::Progress::Waiting& one : progress_.waiting) {
+    if (world_.chain().current().has_member(one.member.key)) absent.insert(one.member.key);
+  }
+  if (!overlooks_renewals_) survey_shares();
+  auto again = has_stopped_ || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
+  if (again) {
+    probe<"change lists a member as absent">();
+    return propose(std::move(*again));
+  }
+  probe<"change withdrawn">();
+  const epochs::Chain& chain = world_.chain();
+  wire::ChangeStep step;
+  *step.mutable_propose() = epochs::sign_change(
+      chain, epochs::encode_change(chain, serial_++, nullptr, {}), *world_.keys().clients[0]);
+  order(step, [this](const wire::ChangeResult& result, Sequence /*position*/) {
+    if (result.page().has_pending())
+      world_.checker().violation("operator: a withdrawal has failed");
+    for (const auto& key : new_keys_) world_.supervisor().dismiss(key->public_key());
+    phase_ = Phase::kIdle;
+  });
+}
+
+}  // namespace steward::sim

@@ -1,0 +1,83 @@
+// An operator who changes the configuration of a simulated cluster, one change after the other, as
+// `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
+// long. Now and then it tries to finish a change early or to raise the cluster version meanwhile,
+// which the cluster has to refuse.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "protocol/epochs/draft.h"
+#include "protocol/epochs/progress.h"
+#include "sim/random.h"
+
+namespace steward::sim {
+
+class World;
+
+class Reconfigurer {
+ public:
+  // Makes the key of a new server or client. Addresses mean nothing here, and are filled in.
+  using NewKey = std::function<Bytes()>;
+  using Edit = std::function<void(epochs::Draft&, const NewKey&)>;
+
+  // It orders its steps through the first site, and moves on to the next site whenever it gets no
+  // answer that it could believe. `world` outlives it.
+  Reconfigurer(World& world, Random random);
+
+  void change(Edit edit) { edits_.push_back(std::move(edit)); }
+  void draw_changes(bool on) { draws_ = on; }  // whenever it has nothing else to do
+  // It begins no further change, and withdraws one that is not finished yet.
+  void stop() { has_stopped_ = true; }
+  void resume() { has_stopped_ = false; }
+  // It drafts changes as if no site had renewed its shares, so the members have to refuse them.
+  void overlook_renewals(bool on) { overlooks_renewals_ = on; }
+  void set_patience(Duration patience) { patience_ = patience; }
+
+  bool is_idle() const { return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_); }
+  const epochs::Progress& progress() const { return progress_; }  // of the pending change
+
+ private:
+  enum class Phase { kIdle, kOrdering, kPending, kSwitching };
+  using Then = std::function<void(const wire::ChangeResult& result, Sequence position)>;
+
+  void tick();
+  void order(const wire::ChangeStep& step, Then then);
+  void begin(const Edit& edit);
+  void survey_shares();
+  std::optional<epochs::Proposal> make_proposal(const std::set<Bytes>& absent);
+  void propose(epochs::Proposal proposal);
+  void follow(const wire::ChangeResult& result, Sequence position);
+  void go_on();
+  void try_to_raise();
+  void finish(const wire::AllReady& ready, bool is_early);
+  void give_up();
+
+  World& world_;
+  SiteId site_ = 0;
+  std::uint64_t attempt_ = 0;  // Only the answer to the latest attempt to order a step counts.
+  Random random_;
+  std::deque<Edit> edits_;
+  bool draws_ = false;
+  bool has_stopped_ = false;
+  bool overlooks_renewals_ = false;
+  Duration patience_ = 3s;
+  Phase phase_ = Phase::kIdle;
+  std::uint64_t serial_ = 0;  // the cluster's
+  epochs::EpochPtr drafted_from_;
+  std::optional<epochs::Draft> draft_;
+  std::map<SiteId, crypto::SitePublicKeyPtr> site_keys_;  // that were dealt for the draft
+  std::vector<std::shared_ptr<const crypto::Signer>> new_keys_;
+  std::optional<epochs::Proposal> proposal_;
+  Duration proposed_at_{0};
+  Duration marked_at_{0};
+  Sequence mark_ = 0;
+  std::map<Bytes, wire::EpochReply> replies_;
+  epochs::Progress progress_;
+};
+
+}  // namespace steward::sim

@@ -1,0 +1,473 @@
+#include "sim/workloads/site_clients.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/cluster_options.h"
+#include "common/probe.h"
+#include "service/kv/kv.pb.h"
+#include "wire/pack.h"
+#include "wire/sessions.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr std::uint64_t kCounters = 8;
+constexpr Duration kPauseAfterFailure{100'000};
+constexpr std::size_t kMostOperators = 8;
+constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
+
+std::uint32_t users_of(SiteId site, std::size_t sites, const Workload& workload) {
+  if (!workload.total_users) return workload.users;
+  return static_cast<std::uint32_t>((*workload.total_users + sites - 1 - site) / sites);
+}
+
+client::Options client_options(SiteId site, const Environment& env, const Workload& workload) {
+  client::Options options = client::options_for(env.config, site);
+  options.client = env.keys.clients[site]->public_key();
+  options.read_receipt = client::receipt_reader(env.config, site, env.keys.directory);
+  options.max_outstanding = users_of(site, env.config.sites.size(), workload) + kMostOperators;
+  if (!workload.as_gateway) options.few_timeout = Duration(0);
+  return options;
+}
+
+Bytes origin_of(std::size_t process) {
+  return Bytes(wire::kOriginBytes, static_cast<char>(process));
+}
+
+SiteClients::Completed with_result(SiteClients::Done done) {
+  return [done = std::move(done)](const client::Completion& one) { done(one.result); };
+}
+
+void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
+  kv::Command& command = *request.add_commands();
+  for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
+}
+
+}  // namespace
+
+SiteClients::SiteClients(SiteId site, const Environment& environment, const Workload& workload,
+                         Carry carry)
+    : site_(site),
+      env_(environment),
+      workload_(workload),
+      carry_(std::move(carry)),
+      watch_(environment.keys.first_epoch(environment.config), environment.config.sites[site].name),
+      users_(users_of(site, environment.config.sites.size(), workload)) {
+  list_servers();
+  for (User& user : users_) user.name = next_name_++;
+  client::Options options = client_options(site, environment, workload);
+  for (std::uint32_t process = 0; process < workload.processes; ++process) {
+    if (workload.processes > 1) options.origin = origin_of(process);
+    if (workload.is_spread) options.sessions_apart = std::uint64_t{process} << 20;
+    clients_.emplace_back(options);
+  }
+}
+
+bool SiteClients::idle() const {
+  return std::all_of(clients_.begin(), clients_.end(),
+                     [](const client::Client& one) { return one.outstanding() == 0; });
+}
+
+ServerId SiteClients::beside(std::size_t process) const {
+  return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
+}
+
+bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
+  return !workload_.is_spread || reply.origin() == wire::owner_of(origin_of(process));
+}
+
+ServerIndex SiteClients::index_of(const Bytes& server) const {
+  return static_cast<ServerIndex>(std::ranges::find(servers_, server) - servers_.begin());
+}
+
+ServerId SiteClients::id_of(const Bytes& server) const {
+  return watch_.chain().current().keys->find_server(server).value();
+}
+
+void SiteClients::list_servers() {
+  const epochs::Epoch& now = watch_.chain().current();
+  servers_.clear();
+  for (const ServerId id : client::servers_for(now.config, watch_.site())) {
+    servers_.push_back(now.member(id).key);
+  }
+}
+
+void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
+  ask_ = std::move(ask);
+  connect_ = std::move(connect);
+  connect_();
+  tick_watch();
+}
+
+void SiteClients::tick_watch() {
+  ask_members(watch_.on_tick());
+  release_answers();
+  for (const Bytes& server : servers_) {
+    const bool is_held = std::ranges::find(held_, server, &Held::from) != held_.end();
+    if (is_held && !watch_.accepts(id_of(server))) send_probe(server);
+  }
+  env_.events.after(client::EpochWatch::kTick, [this] { tick_watch(); });
+}
+
+void SiteClients::ask_members(const std::vector<epochs::Member>& members) {
+  for (const epochs::Member& member : members) ask_(member.key, watch_.chain().request());
+}
+
+void SiteClients::hear(wire::EpochReply reply) {
+  wire::ClientMessage message;
+  *message.mutable_epoch_reply() = std::move(reply);
+  if (!watch_.on_answer(message)) return;
+  list_servers();
+  held_.clear();
+  const epochs::Epoch& now = watch_.chain().current();
+  client::Options cluster = client::options_for(now.config, watch_.site());
+  cluster.read_receipt = client::receipt_reader(now.config, watch_.site(), now.keys);
+  cluster.epoch_start = now.initial_state().position();
+  for (client::Client& client : clients_) client.change_servers(cluster);
+  connect_();
+}
+
+void SiteClients::send_probe(const Bytes& server) {
+  carry_(0, server, std::make_shared<const Bytes>(client::EpochWatch::probe().SerializeAsString()));
+}
+
+void SiteClients::connected(const Bytes& server) {
+  if (ask_) send_probe(server);
+  for (client::Client& client : clients_) {
+    client::Output output;
+    client.connected(index_of(server), output);
+    perform(client, std::move(output));
+  }
+}
+
+void SiteClients::disconnected(const Bytes& server) {
+  watch_.disconnected(id_of(server));
+  std::erase_if(held_, [&server](const Held& one) { return one.from == server; });
+  for (client::Client& client : clients_) {
+    client::Output output;
+    client.disconnected(index_of(server), output);
+    perform(client, std::move(output));
+  }
+  release_answers();
+}
+
+void SiteClients::receive(std::size_t process, const Bytes& from,
+                          const wire::ClientMessage& message) {
+  if (!talks_to(from)) return;
+  if (!ask_) return take(process, from, message);
+  ask_members(watch_.on_message(id_of(from), message));
+  held_.push_back({process, from, message});
+  if (watch_.is_behind(id_of(from))) {
+    std::erase_if(held_, [&from](const Held& one) { return one.from == from; });
+  }
+  release_answers();
+}
+
+void SiteClients::release_answers() {
+  if (held_.empty()) return;
+  if (watch_.is_in_doubt()) return probe<"client holds answers back while its epoch is in doubt">();
+  for (Held& one : std::exchange(held_, {})) {
+    if (watch_.accepts(id_of(one.from))) {
+      take(one.process, one.from, one.message);
+    } else {
+      held_.push_back(std::move(one));
+    }
+  }
+}
+
+void SiteClients::take(std::size_t process, const Bytes& from, const wire::ClientMessage& message) {
+  client::Output output;
+  clients_[process].received(index_of(from), message, output);
+  perform(clients_[process], std::move(output));
+}
+
+void SiteClients::start() {
+  has_started_ = true;
+  stopped_ = false;
+  for (std::size_t user = 0; user < users_.size(); ++user) {
+    const auto place = static_cast<std::int64_t>(user);
+    const Duration begin = workload_.spread * place / static_cast<std::int64_t>(users_.size());
+    if (begin == Duration(0)) {
+      ask(user);
+    } else {
+      env_.events.after(begin, [this, user] { ask(user); });
+    }
+  }
+}
+
+std::optional<Duration> SiteClients::waiting_since() const {
+  std::optional<Duration> since;
+  for (const User& user : users_) {
+    if (user.waiting && (!since || user.asked < *since)) since = user.asked;
+  }
+  return since;
+}
+
+void SiteClients::watch_waits(Duration allowance) {
+  watched_since_ = env_.events.now();
+  allowance_ = allowance;
+  for (User& user : users_) user.longest = Duration(0);
+}
+
+std::vector<Duration> SiteClients::longest_waits() const {
+  std::vector<Duration> waits;
+  for (const User& user : users_) {
+    waits.push_back(user.waiting ? std::max(user.longest, waited(user)) : user.longest);
+  }
+  return waits;
+}
+
+Duration SiteClients::waited(const User& user) const {
+  const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
+  const bool is_excused = user.asked < watched_since_ || wait <= allowance_ + user.extra_delay;
+  return is_excused ? std::min(wait, allowance_) : wait;
+}
+
+void SiteClients::ask(std::size_t index) {
+  if (stopped_) return;
+  User& user = users_[index];
+  user.request = ++requests_ * env_.config.sites.size() + site_;
+  env_.events.set_hops({.request = user.request});
+  user.waiting = true;
+  ++user.operations;
+  user.asked = env_.events.now();
+  // Spread evenly, with no need for chance.
+  user.reading = user.operations * workload_.read_percent / 100 !=
+                 (user.operations - 1) * workload_.read_percent / 100;
+  user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
+                                 !user.reading);
+  user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
+  if (user.packed) {
+    const Bytes read = with_provenance(index, packed_read_payload(user), false);
+    user.payload = wire::pack_of({user.payload, read, user.payload});
+  }
+  client::Client& client = clients_[index % clients_.size()];
+  user.extra_delay = client.extra_delay();
+  client::Output output;
+  if (user.reading) {
+    client.query(user.payload, user.seen, index, workload_.deadline, output);
+  } else {
+    client.submit(user.payload, index, workload_.deadline, output, user.packed);
+  }
+  perform(client, std::move(output));
+}
+
+Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) const {
+  if (!env_.config.accountability.enabled) return payload;
+  return users_[user].provenance.request(std::move(payload), update, audit::VIEW_LIVE,
+                                         "user" + std::to_string(user));
+}
+
+Bytes SiteClients::write_payload(User& user) {
+  if (workload_.update) return workload_.update(next_nonce_++ * env_.config.sites.size() + site_);
+  const std::string key = "u" + std::to_string(site_) + "." + std::to_string(user.name);
+  user.writing = std::to_string(user.operations) + ":";
+  kv::Request request;
+  add_command(request, {"SET", key, user.writing});
+  add_command(request, {"INCR", "c" + std::to_string(user.operations % kCounters)});
+  const std::size_t bytes = request.ByteSizeLong();
+  if (bytes < workload_.payload_bytes) {
+    user.writing.append(workload_.payload_bytes - bytes, 'x');
+    request.mutable_commands(0)->set_args(2, user.writing);
+  }
+  if (workload_.reserves) {
+    add_command(request, {"GET", key});
+    request.set_atomic(true);
+    const bool is_enough = user.operations % 3 != 0;
+    request.set_reserved_bytes(kRoomForWrites + (is_enough ? workload_.payload_bytes : 0));
+  }
+  return request.SerializeAsString();
+}
+
+// Different from every other payload, as it may end up being ordered.
+Bytes SiteClients::read_payload(const User& user) {
+  kv::Request request;
+  add_command(request, {"GET", "u" + std::to_string(site_) + "." + std::to_string(user.name)});
+  add_command(request,
+              {"EXISTS", "r" + std::to_string(site_) + "." + std::to_string(next_nonce_++)});
+  for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
+    add_command(request, {"GET", "c" + std::to_string(i)});
+  }
+  return request.SerializeAsString();
+}
+
+// Every other one reads the counters as alternatives, where that makes a difference.
+Bytes SiteClients::packed_read_payload(const User& user) {
+  if (!env_.config.accountability.enabled || user.operations % 2 == 0 ||
+      !env_.checker.rules().has(Feature::kAlternativeReads)) {
+    return read_payload(user);
+  }
+  kv::Request request;
+  add_command(request, {"GETANY", "c0", "c1", "c2"});
+  return request.SerializeAsString();
+}
+
+void SiteClients::submit(Bytes payload, Done done, bool packed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {payload, true, with_result(std::move(done))};
+  client::Output output;
+  clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::query(Bytes payload, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {payload, false, with_result(std::move(done))};
+  client::Output output;
+  clients_.front().query(std::move(payload), 0, token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::raise_rules(Rules rules, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, with_result(std::move(done))};
+  client::Output output;
+  clients_.front().raise_rules(rules.number(), watch_.chain().current().id(), token,
+                               workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::restore(Bytes step, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, with_result(std::move(done))};
+  client::Output output;
+  clients_.front().restore(std::move(step), token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::reconfigure(Bytes step, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed)};
+  client::Output output;
+  clients_.front().reconfigure(std::move(step), token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::order_completed(const client::Completion& completion) {
+  const auto asked = asked_.extract(completion.token);
+  const Asked& one = asked.mapped();
+  if (one.update && completion.result && !deceived_) {
+    env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
+  }
+  one.completed(completion);
+}
+
+void SiteClients::completed(const client::Completion& completion) {
+  if (completion.token >= users_.size()) return order_completed(completion);
+  User& user = users_[completion.token];
+  user.waiting = false;
+  const Duration latency = env_.events.now() - user.asked;
+  user.longest = std::max(user.longest, waited(user));
+  Duration pause = workload_.think;
+  if (!completion.result) {
+    ++failed_;
+    if (env_.tell) {
+      env_.tell("clients of site " + std::to_string(site_),
+                "give up a request after " + std::to_string(latency.count() / 1000) + " ms");
+    }
+    pause += kPauseAfterFailure;
+    if (!user.reading) {
+      user.name = next_name_++;  // what the old key holds is not known
+      user.stored.clear();
+    }
+  } else if (user.reading) {
+    read_latencies_.push_back(latency);
+    if (!deceived_) check_read(user, *completion.result, completion.sequence);
+  } else {
+    update_latencies_.push_back(latency);
+    if (env_.events.hops().request == user.request) update_hops_.push_back(env_.events.hops());
+    write_completed(user, *completion.result, completion.sequence);
+  }
+  if (completion.result && !user.packed && env_.config.accountability.enabled) {
+    (void)user.provenance.result(*completion.result);
+  }
+  user.seen = std::max(user.seen, completion.sequence);
+  env_.events.after(pause, [this, index = completion.token] { ask(index); });
+}
+
+void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequence) {
+  if (deceived_) return;
+  env_.checker.update_completed(user.payload, result, sequence);
+  const std::vector<BytesView> parts =
+      user.packed ? wire::parts_of(result) : std::vector<BytesView>{result};
+  if (user.packed && env_.config.accountability.enabled) {
+    for (const BytesView part : parts) (void)user.provenance.result(part);
+  }
+  if (workload_.reserves && !parts.empty()) {
+    Bytes inner(parts.front());
+    if (env_.config.accountability.enabled) inner = audit::Provenance().result(inner).value();
+    kv::Response response;
+    if (response.ParseFromString(inner) && response.discarded()) return;
+  }
+  user.stored = user.writing;
+}
+
+void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
+  kv::Response response;
+  Bytes inner = result;
+  if (env_.config.accountability.enabled) {
+    inner = audit::Provenance().result(result).value();
+  }
+  const bool sound = response.ParseFromString(inner) && response.values_size() >= 2;
+  if (!sound || (response.values(0).bulk() != user.stored && !may_lose_writes_)) {
+    env_.checker.violation("reads: a client does not find its own write at sequence " +
+                           std::to_string(sequence));
+  }
+  if (sequence > env_.checker.agreed()) {
+    env_.checker.violation("reads: a client is answered from sequence " + std::to_string(sequence) +
+                           ", which no server has executed");
+  }
+  if (sequence < user.seen) {
+    env_.checker.violation("reads: a client that has seen sequence " + std::to_string(user.seen) +
+                           " was answered from " + std::to_string(sequence));
+  }
+}
+
+void SiteClients::send(std::size_t process, const client::Send& send) {
+  const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
+  if (workload_.is_spread && send.message.has_update() && send.to.size() == 1) {
+    return carry_(process, watch_.chain().current().member(beside(process)).key, frame);
+  }
+  std::vector<Bytes> to;
+  for (const ServerIndex server : send.to) to.push_back(servers_[server]);
+  const auto carry = [this, process, frame, to = std::move(to)] {
+    for (const Bytes& server : to) carry_(process, server, frame);
+  };
+  if (!send.message.has_query() || env_.costs.read == Duration(0)) return carry();
+  env_.events.after(env_.costs.read, carry);
+}
+
+void SiteClients::perform(client::Client& client, client::Output output) {
+  for (const client::Send& one : output.sends) {
+    send(static_cast<std::size_t>(&client - clients_.data()), one);
+  }
+  for (client::SignRequest& request : output.to_sign) {
+    auto update =
+        client::sign_update(env_.domain, *env_.keys.clients[site_], std::move(request.update));
+    env_.events.after(env_.costs.sign,
+                      [this, &client, id = request.request, update = std::move(update)] {
+                        client::Output next;
+                        client.update_signed(id, update, next);
+                        perform(client, std::move(next));
+                      });
+  }
+  for (const client::TimerChange& change : output.timers) {
+    const auto armed = timers_.find({&client, change.timer});
+    if (armed != timers_.end()) {
+      env_.events.cancel(armed->second);
+      timers_.erase(armed);
+    }
+    if (!change.after) continue;
+    timers_[{&client, change.timer}] =
+        env_.events.after(*change.after, [this, &client, timer = change.timer] {
+          timers_.erase({&client, timer});
+          client::Output next;
+          client.timer_fired(timer, next);
+          perform(client, std::move(next));
+        });
+  }
+  for (const client::Completion& completion : output.completions) completed(completion);
+}
+
+}  // namespace steward::sim

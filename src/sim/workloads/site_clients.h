@@ -1,0 +1,175 @@
+// The clients of one site, behind one client key as behind a gateway: users who each wait for the
+// answer before they ask again. They write keys of their own, count shared counters, and read their
+// own writes back. What they are told goes to the checker.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "client/client.h"
+#include "client/epoch_watch.h"
+#include "service/audit/provenance.h"
+#include "sim/cluster/machine.h"
+
+namespace steward::sim {
+
+struct Workload {
+  std::uint32_t users = 4;  // of each site
+  Duration think{0};        // between an answer and the next request
+  Duration spread{0};       // users begin one after the other, all within this time
+  std::uint32_t payload_bytes = 200;
+  std::uint32_t read_percent = 20;
+  Duration deadline{3'600'000'000};  // of a request
+  // That share the key and the users, each with an origin, and all after the same sessions. A
+  // single one has the key to itself.
+  std::uint32_t processes = 1;
+  std::function<Bytes(std::uint64_t number)> update = {};  // for WorldOptions::service
+  bool as_gateway = false;  // writes travel in packs, and reads go to a few servers first
+  // Writes are transactions that return their value, and some reserve too little room for that.
+  bool reserves = false;
+  bool reads_counters = false;  // too, on which servers often disagree
+  // In place of `users`: so many in all, dealt out to the sites in turn.
+  std::optional<std::uint32_t> total_users = {};
+  // Each process stands beside the server of its number and sends it its updates. The processes
+  // behave as if each had a key of its own.
+  bool is_spread = false;
+};
+
+class SiteClients {
+ public:
+  // Carries a message to the server with this key, and a question about epochs.
+  using Carry = std::function<void(std::size_t process, const Bytes& to, const Frame& frame)>;
+  using Ask = std::function<void(const Bytes& member, const wire::EpochRequest& request)>;
+
+  SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry);
+
+  // From now on they watch for changes of the configuration. `connect` tells them which of the
+  // servers that they now talk to are running.
+  void watch_epochs(Ask ask, std::function<void()> connect);
+  void hear(wire::EpochReply reply);
+  std::uint32_t epoch() const { return watch_.chain().current().number; }
+
+  // Connections to the servers of the site, or with cross-site answers to all.
+  bool talks_to(const Bytes& server) const { return std::ranges::count(servers_, server) > 0; }
+  ServerId beside(std::size_t process) const;  // a server in the same place
+  bool is_for(std::size_t process, const wire::Reply& reply) const;
+  void connected(const Bytes& server);
+  void disconnected(const Bytes& server);
+  void receive(std::size_t process, const Bytes& from, const wire::ClientMessage& message);
+
+  void start();
+  void stop() { stopped_ = true; }  // what is under way goes on
+  // From now on what they are told is not held against anybody: their whole site lies.
+  void are_deceived() { deceived_ = true; }
+  bool is_deceived() const { return deceived_; }
+  // From now on they may not find what they wrote: an operator has it taken out of the state.
+  void may_lose_writes() { may_lose_writes_ = true; }
+  bool idle() const;
+  // Whether the users have started, have not been stopped, and can believe their answers.
+  bool are_asking() const { return has_started_ && !stopped_ && !deceived_; }
+
+  // An operator of this site asks or gives an order, whose outcome the checker looks at like all.
+  using Done = std::function<void(const Result<Bytes>& result)>;
+  void submit(Bytes payload, Done done, bool packed = false);
+  void query(Bytes payload, Done done);
+  void raise_rules(Rules rules, Done done);
+  void restore(Bytes step, Done done);
+  using Completed = std::function<void(const client::Completion& completion)>;
+  void reconfigure(Bytes step, Completed completed);
+  std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
+  // The longest wait of each user since watch_waits. A wait counts for at most `allowance` if the
+  // client's own pauses explain the rest: it had asked before, or it had an extra delay.
+  void watch_waits(Duration allowance);
+  std::vector<Duration> longest_waits() const;
+
+  const Bytes& public_key() const { return env_.keys.directory->clients[site_]; }
+  const std::vector<Duration>& update_latencies() const { return update_latencies_; }
+  const std::vector<Duration>& read_latencies() const { return read_latencies_; }
+  // Of those updates that never waited for the work that another request had caused.
+  const std::vector<Hops>& update_hops() const { return update_hops_; }
+  std::size_t users() const { return users_.size(); }
+  std::uint64_t failed() const { return failed_; }
+  const client::Client& client() const { return clients_.front(); }
+
+ private:
+  struct User {
+    std::uint64_t name = 0;  // of its key; a new one after a write of unknown outcome
+    std::uint64_t operations = 0;
+    Bytes stored;  // under its key; empty: nothing yet
+    Bytes writing;
+    Bytes payload;  // under way
+    audit::Provenance provenance;
+    bool reading = false;
+    bool packed = false;
+    bool waiting = false;
+    Duration asked{0};
+    Duration extra_delay{0};  // of its client when it asked
+    Duration longest{0};
+    Sequence seen = 0;
+    std::uint64_t request = 0;  // as in Hops
+  };
+
+  struct Held {
+    std::size_t process = 0;
+    Bytes from;
+    wire::ClientMessage message;
+  };
+
+  ServerIndex index_of(const Bytes& server) const;
+  ServerId id_of(const Bytes& server) const;
+  void list_servers();
+  void ask_members(const std::vector<epochs::Member>& members);
+  void tick_watch();
+  void send_probe(const Bytes& server);
+  void release_answers();
+  void take(std::size_t process, const Bytes& from, const wire::ClientMessage& message);
+  void send(std::size_t process, const client::Send& send);
+  Duration waited(const User& user) const;  // for what it asked last, as far as it counts
+  void ask(std::size_t user);
+  Bytes write_payload(User& user);
+  Bytes read_payload(const User& user);
+  Bytes packed_read_payload(const User& user);
+  Bytes with_provenance(std::size_t user, Bytes payload, bool update) const;
+  void completed(const client::Completion& completion);
+  void write_completed(User& user, const Bytes& result, Sequence sequence);
+  void order_completed(const client::Completion& completion);
+  void check_read(const User& user, const Bytes& result, Sequence sequence);
+  void perform(client::Client& client, client::Output output);
+
+  const SiteId site_;
+  const Environment& env_;
+  const Workload workload_;
+  const Carry carry_;
+  client::EpochWatch watch_;  // All processes share it.
+  std::vector<Held> held_;    // while the epoch is in doubt
+  Ask ask_;
+  std::function<void()> connect_;
+  std::vector<Bytes> servers_;  // their keys, by their index in a client
+  std::vector<client::Client> clients_;
+  std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;
+  std::vector<User> users_;
+  std::uint64_t next_name_ = 0;
+  std::uint64_t next_nonce_ = 0;
+  std::uint64_t requests_ = 0;
+  bool has_started_ = false;
+  bool stopped_ = false;
+  bool deceived_ = false;
+  bool may_lose_writes_ = false;
+  struct Asked {
+    Bytes payload;
+    bool update = false;
+    Completed completed;
+  };
+  std::map<client::Token, Asked> asked_;  // by operators; tokens beyond those of users
+  Duration watched_since_{0};
+  Duration allowance_{0};
+  std::vector<Duration> update_latencies_;
+  std::vector<Duration> read_latencies_;
+  std::vector<Hops> update_hops_;
+  std::uint64_t failed_ = 0;
+};
+
+}  // namespace steward::sim

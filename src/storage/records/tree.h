@@ -1,0 +1,69 @@
+// Records in a Merkle tree over ranges of positions: what steward::Records is. A range is a leaf if
+// its records are few enough (leaf.h), and else is split in four, so the tree and its digest follow
+// from the records alone. A change copies the way from the root to its leaf. Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "storage/records/forest.h"
+#include "storage/records/leaf.h"
+
+namespace steward::records {
+
+class Tree {
+ public:
+  explicit Tree(std::shared_ptr<Forest> forest, Root root = {});
+  Tree(const Tree& other) : Tree(other.forest_, other.root_) {}
+  Tree& operator=(const Tree& other);
+  ~Tree() { forest_->trees_.erase(number_); }
+
+  // --- as in steward::Records
+  std::optional<Bytes> get(RecordKey key) const;
+  std::optional<std::size_t> length(RecordKey key) const;
+  std::uint64_t tag(RecordKey key) const;
+  using Visit = std::function<bool(RecordKey)>;
+  void scan(std::uint64_t from, const Visit& visit) const { scan(root_.link, {}, from, visit); }
+  void put(RecordKey key, BytesView value) { change({key, Change::kPut, value}); }
+  void append(RecordKey key, BytesView suffix) { change({key, Change::kAppend, suffix}); }
+  bool erase(RecordKey key);
+  bool set_tag(RecordKey key, std::uint64_t tag);
+  std::uint64_t size() const { return root_.records; }
+  std::uint64_t bytes() const { return root_.bytes; }
+  std::uint64_t stored_bytes() const { return root_.stored_bytes(); }
+
+  // --- as a whole
+  const Root& write();  // all of it is on the tape then
+  void become(Root root) { root_ = std::move(root); }
+
+  // The link of this range, all above which are branches, to be changed at will (range_fetch.h).
+  Link& graft(Range range, std::size_t bytes);
+  Node& open(Link& link, Range range);  // to be changed; a leaf, where there was nothing
+
+ private:
+  friend class Forest;
+
+  struct Change {
+    RecordKey key;
+    enum { kPut, kAppend, kErase, kTag } kind;
+    BytesView value;
+    std::uint64_t tag = 0;
+  };
+
+  std::shared_ptr<const Node> leaf_of(RecordKey key, Range& range) const;
+  bool scan(const Link& link, Range range, std::uint64_t from, const Visit& visit) const;
+  void change(const Change& change);
+  bool change(Link& link, Range range, const Change& change);
+  void change_leaf(Node& leaf, Range range, const Change& change);
+  void split(Node& leaf, Range range);
+  bool join(Link& link, Range range);
+  void spill();
+  void spill(Link& link, unsigned depth);
+
+  std::shared_ptr<Forest> forest_;
+  std::uint64_t number_;
+  Root root_;
+  std::size_t unwritten_ = 0;  // bytes, about, since the last spill
+};
+
+}  // namespace steward::records
