@@ -1,9 +1,9 @@
 # A status has only keys and values. The list that leads from these back to names, units and help
 # texts is made from the declarations, so that a new counter is exported without a change here.
 # Each folder is paired with the namespace of its counters, which exported names also contain.
-set(folders wire protocol/agreement protocol/site protocol/steward
+set(folders wire protocol/agreement protocol/site protocol/signing protocol/steward
   server/ordering server/state server/trusted server/runtime)
-set(modules wire agreement site hierarchy ordering state trusted runtime)
+set(modules wire agreement site site hierarchy ordering state trusted runtime)
 foreach(folder module IN ZIP_LISTS folders modules)
   set(header ${PROJECT_SOURCE_DIR}/src/${folder}/counters.h)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${header})

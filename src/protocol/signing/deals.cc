@@ -2,7 +2,7 @@
 
 #include "common/check.h"
 #include "crypto/sha256.h"
-#include "protocol/site/counters.h"
+#include "protocol/signing/counters.h"
 
 namespace steward::site {
 

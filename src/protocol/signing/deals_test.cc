@@ -2,8 +2,8 @@
 
 #include "crypto/sha256.h"
 #include "crypto/testing/lying_deal.h"
+#include "protocol/signing/counters.h"
 #include "protocol/signing/testing/dealt_epochs.h"
-#include "protocol/site/counters.h"
 
 namespace steward::site::renewing {
 namespace {

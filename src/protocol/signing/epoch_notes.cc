@@ -1,7 +1,7 @@
 #include "protocol/signing/epoch_notes.h"
 
 #include "crypto/sha256.h"
-#include "protocol/site/counters.h"
+#include "protocol/signing/counters.h"
 
 namespace steward::site {
 

@@ -1,7 +1,7 @@
 #include "protocol/signing/epoch_notes.h"
 
+#include "protocol/signing/counters.h"
 #include "protocol/signing/testing/dealt_epochs.h"
-#include "protocol/site/counters.h"
 
 namespace steward::site::renewing {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "protocol/site/counters.h"
+#include "protocol/signing/counters.h"
 #include "wire/schema.h"
 
 namespace steward::site {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crypto/sha256.h"
+#include "protocol/signing/counters.h"
 
 namespace steward::site {
 namespace {

@@ -11,7 +11,7 @@
 #include "common/features.h"
 #include "common/quorum.h"
 #include "crypto/share_renewal.h"
-#include "protocol/site/counters.h"
+#include "protocol/signing/counters.h"
 #include "steward/state_machine.h"
 #include "wire/site.pb.h"
 

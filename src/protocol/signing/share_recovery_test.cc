@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/signing/counters.h"
 #include "protocol/signing/renewal_slot.h"
 #include "protocol/signing/testing/renewing_site.h"
 #include "wire/agreement.pb.h"
