@@ -11,6 +11,10 @@ from pathlib import Path
 from checks.tree import ROOT, Problems, git_files, lines_of, run_or_die
 
 LAST_UNLINTED_COMMIT = "0e40f3d"
+# Files that moved before this commit and then changed much are linted as new ones, and remain so.
+MOVES_FOLLOWED_SINCE = "201b8b6"
+# Without -l0, git stops looking for renames when many files have moved.
+FIND_RENAMES = ["--find-renames", "-l0"]
 ALONE = ROOT / "build" / "alone"
 # Debian's default version runs every check on the system headers too, which takes most of its time.
 CLANG_TIDY = "clang-tidy-22"
@@ -29,6 +33,24 @@ LINTED_SHELL = ["test", ".ci/run", "tools/package", "tools/sanitize", "packaging
                 "packaging/container/start", "tests/packaging/run", "tests/packaging/*.sh"]
 
 
+def history() -> tuple[list[Path], dict[str, str]]:
+    """Returns the changed files under today's names, the latest first, and a map from the names that
+    files had before a move to today's. A move is a commit that consists mostly of renames. It counts
+    as no change, because its edits only adapt paths."""
+    log = run_or_die(["git", "log", "--topo-order", "--name-status", *FIND_RENAMES, "--format=%x00",
+                      f"{MOVES_FOLLOWED_SINCE}..HEAD"])
+    changed: list[Path] = []
+    today: dict[str, str] = {}
+    for commit in log.split("\0"):
+        entries = [line.split("\t") for line in commit.splitlines() if line]
+        renames = [entry for entry in entries if entry[0].startswith("R")]
+        if 2 * len(renames) > len(entries):
+            today.update({old: today.pop(new, new) for _, old, new in renames})
+        else:
+            changed += [Path(today.get(entry[-1], entry[-1])) for entry in entries]
+    return changed, today
+
+
 def new_files() -> list[Path]:
     """The most recently changed come first. A file that was only moved is not new."""
     if subprocess.run(["git", "cat-file", "-e", LAST_UNLINTED_COMMIT], cwd=ROOT,
@@ -36,11 +58,16 @@ def new_files() -> list[Path]:
         sys.exit(f"check: this clone lacks commit {LAST_UNLINTED_COMMIT}, which tells new files "
                  "from old ones; run 'git fetch --unshallow'")
     untracked = git_files("ls-files", "--others", "--exclude-standard")
-    added = git_files("diff", "--name-only", "--find-renames", "--break-rewrites",
-                      "--diff-filter=A", LAST_UNLINTED_COMMIT)
-    changed = (git_files("diff", "--name-only", "HEAD") +
-               git_files("log", "--name-only", "--format=", f"{LAST_UNLINTED_COMMIT}..HEAD"))
-    return list(dict.fromkeys(untracked + [path for path in changed if path in added] + added))
+    changed, earlier_names = history()
+    old = set(run_or_die(["git", "ls-tree", "-r", "--name-only", LAST_UNLINTED_COMMIT]).splitlines())
+    # A file that has changed much no longer resembles its old self, so its earlier name counts too.
+    moved = {Path(now) for earlier, now in earlier_names.items() if earlier in old}
+    added = [path for path in git_files("diff", "--name-only", *FIND_RENAMES, "--break-rewrites",
+                                        "--diff-filter=A", LAST_UNLINTED_COMMIT)
+             if path not in moved]
+    changed = git_files("diff", "--name-only", "HEAD") + changed
+    new = set(added)
+    return list(dict.fromkeys(untracked + [path for path in changed if path in new] + added))
 
 
 def is_script(path: Path, suffix: str, interpreter: str) -> bool:
