@@ -126,7 +126,10 @@ std::optional<std::vector<ShareEpochs::Step>> Deals::steps_since(crypto::ShareEp
 }
 
 ShareEpochs::Change Deals::outcome() const {
-  return {*steps_since(epochs_.key()->epoch()), next_key_, offers_, done()};
+  std::vector<ShareEpochs::Step> steps;
+  steps.reserve(deals_.size());
+  for (const auto& [dealer, deal] : deals_) steps.push_back({epochs_.next_epoch(), deal});
+  return {std::move(steps), next_key_, offers_, done()};
 }
 
 void Deals::end_attempt() {

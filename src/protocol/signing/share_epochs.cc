@@ -143,7 +143,7 @@ bool ShareEpochs::retract(Rules rules) {
   std::vector<crypto::Deal> deals;
   for (const auto& [epoch, dealer] : to_retract_) {
     const crypto::Deal* deal = find(epoch, dealer);
-    if (deal == nullptr || is_retracted(epoch, dealer)) continue;
+    if (epoch == next_epoch() || deal == nullptr || is_retracted(epoch, dealer)) continue;
     deals.push_back(*deal);
     deals.back().retracted = true;
     steps.push_back({epoch, deals.back()});

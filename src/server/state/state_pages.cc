@@ -11,6 +11,7 @@ constexpr std::size_t kMostMarkedStates = 3;
 }  // namespace
 
 void StatePages::set_rules(Rules rules) {
+  STEWARD_CHECK(rules.is_known());  // The service must not learn of any other version.
   const bool had_records = progress_.rules().has(Feature::kRecords);
   service_.set_rules(rules.number());
   sessions_.set_rules(rules);
