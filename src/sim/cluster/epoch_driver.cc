@@ -168,7 +168,8 @@ bool EpochDriver::servers_are_settled() const {
   const auto holds_for_all = [this](const auto& condition) {
     return std::ranges::all_of(cluster_.hosts(), [&](const auto& entry) {
       Machine& host = *entry.second;
-      return !host.running() || host.is_corrupt() || is_left_behind(host) || condition(host);
+      if (host.is_corrupt() || is_left_behind(host)) return true;
+      return host.running() ? condition(host) : !supervisor_.is_reopening(host.key());
     });
   };
   const auto is_in_last_epoch = [&last](const Machine& host) {

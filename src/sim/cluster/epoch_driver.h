@@ -35,7 +35,8 @@ class EpochDriver {
   Machine* receiver_of(ServerId from, ServerId to, const Bytes& frame);
 
   void supply_chain_files();  // An operator gives the chain to servers that cannot fetch it.
-  // This holds if every correct server that runs is in the last epoch and has executed everything.
+  // This holds if every correct server that runs is in the last epoch and has executed everything,
+  // and none is about to start again by itself.
   bool servers_are_settled() const;
 
   // `hear` is never called if the question or its answer is lost.

@@ -51,7 +51,8 @@ void Supervisor::on_end(Machine& host, step::Then then) {
     if (is_twin) return;  // A twin starts again with the first machine.
     if (then == step::Then::kRetire) gone_.insert(host.key());
     crash(host);
-    events_.after(kReopenTime, [this, &host] {
+    events_.after(kReopenTime, [this, &host, entry = reopening_.insert(host.key())] {
+      reopening_.erase(entry);
       if (!cluster_.holds_seat(host) || holds_[host.id()] == 0) start(host);
     });
   });

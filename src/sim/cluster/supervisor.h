@@ -30,6 +30,8 @@ class Supervisor {
   bool is_gone(const Bytes& key) const { return gone_.contains(key); }
   // A server has ended its own run. It starts again soon, unless it retires or is held.
   void on_end(Machine& host, step::Then then);
+  // Whether the server has ended its own run, and the time for its next start has not come yet.
+  bool is_reopening(const Bytes& key) const { return reopening_.contains(key); }
 
  private:
   EventQueue& events_;
@@ -38,6 +40,7 @@ class Supervisor {
   ClientPool& clients_;
   std::map<ServerId, std::uint32_t> holds_;
   std::set<Bytes> gone_;
+  std::multiset<Bytes> reopening_;
 };
 
 }  // namespace steward::sim

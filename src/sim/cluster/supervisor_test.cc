@@ -33,6 +33,14 @@ TEST(Supervisor, AServerThatEndsItsRunStartsAgainUnlessItIsHeld) {
   EXPECT_FALSE(world->machine({0, 3}).running());
 }
 
+TEST(Supervisor, AClusterIsNotAtRestWhileAServerOpensItsStoreAgain) {
+  const auto world = *World::make(test_cluster(1, 4), {});
+  world->supervisor().on_end(world->machine({0, 2}), step::Then::kReopen);
+  world->run_for(1ms);
+  ASSERT_TRUE(world->settle(10s));
+  EXPECT_TRUE(world->machine({0, 2}).running());
+}
+
 TEST(Supervisor, ARetiredOrDismissedServerNeverStartsAgain) {
   const auto world = *World::make(test_cluster(1, 4), {});
   Supervisor& supervisor = world->supervisor();
