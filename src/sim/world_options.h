@@ -12,6 +12,7 @@
 
 namespace steward::sim {
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): a run has only one.
 struct WorldOptions {
   std::uint64_t seed = 1;
   Crypto crypto = Crypto::kIdeal;

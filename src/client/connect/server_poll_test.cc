@@ -61,7 +61,7 @@ class ServerPollTest : public ::testing::Test {
   }
   // The first server answers on another thread, because ask() blocks.
   ServerPoll::Answers ask_both(std::uint32_t round) {
-    const auto answering = std::async(std::launch::async, [this, round] {
+    [[maybe_unused]] const auto answering = std::async(std::launch::async, [this, round] {
       if (net::eventually([&] { return server_.client_frames().size() == round; })) {
         reply(server_, status(round));
       }

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "wire/agreement.pb.h"
+
 namespace steward::site {
 
 std::set<ServerIndex> signers_of(const wire::LmTimeout& timeout) {

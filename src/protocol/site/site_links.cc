@@ -149,7 +149,7 @@ void SiteLinks::prune(SiteId site, blink::Link& link) {
                            (config_.wide == WideProtocol::kPbft ? 2 : 1);
   // The far site counts as away once more virtual links have failed than may be faulty.
   const std::uint32_t faults = std::max(config_.sites[self_].faults, config_.sites[site].faults);
-  const bool away = link.failures() > 3 * faults;
+  const bool away = link.failures() > std::uint64_t{3} * faults;
   const std::size_t messages = link.unacknowledged().size();
   const bool full = link.queued_bytes() >
                         config_.ordering.link_queue_bytes + (away ? 0 : kMoreWhileAcknowledged) ||

@@ -22,6 +22,7 @@ TEST(TimerOwners, EachOwnerGetsItsOwnNameOfAClass) {
 TEST(TimerOwners, NoMemberRunsTwoOwnersOfOneClass) {
   for (std::uint64_t number = 0; number < 256; ++number) {
     SCOPED_TRACE(number);
+    // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): it tries every number.
     const auto type = static_cast<TimerClass>(number);
     const int server = count_timer_owners<ServerTimer, HandoverTimer>(type);
     const int composed = count_timer_owners<SharedTimer, ComposedTimer>(type);

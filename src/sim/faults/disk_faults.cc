@@ -83,7 +83,7 @@ void DiskFaults::apply(const LoseDisk& fault) {
   if (!tolerates_loss_of(fault.server)) return;
   lost_.insert(fault.server);
   const Disk::Image before = victim.disk().image();
-  const char* what = "";
+  const char* what = nullptr;
   std::uint32_t* count = nullptr;
   switch (fault.how) {
     case LoseDisk::How::kWiped:
