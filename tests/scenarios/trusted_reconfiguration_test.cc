@@ -60,7 +60,7 @@ TEST_F(TrustedReconfiguration, ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIs
 
 TEST_F(TrustedReconfiguration, NewExecutorsJoinAlthoughTheirRelaysAdmitFewQuestionsAtOnce) {
   WorldOptions options;
-  options.admission.emplace().source_bytes = 4 * replica::Admission::kFrameOverhead;
+  options.admission.emplace().source_bytes = 2 * replica::Admission::kFrameOverhead;
   make(test_cluster(3, 3, LocalProtocol::kTrusted), options);
   start();
   world_->reconfigurer().set_patience(30s);

@@ -69,6 +69,20 @@ TEST(CheckpointStore, GivesOlderCheckpointsAfterARestartWhileTheyAreNeeded) {
   expect_given(std::nullopt, {16});
 }
 
+// Nobody asks for it, and it would take the room of a checkpoint.
+TEST(CheckpointStore, KeepsNoSnapshotFromBetweenTwoCheckpointsForOthersAfterARestart) {
+  ClusterConfig config = site::testing::cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kPaxos);
+  config.ordering.checkpoint_interval = 4;
+  testing::StoredState before({0, 0}, config);
+  before.execute_up_to(6);
+  before.checkpoints.store_installed(6, {{1, "machine"}});
+  step::layout::Stored stored = before.on_disk();
+  ASSERT_EQ(stored.snapshot, 6U);
+  testing::StoredState after({0, 0}, config);
+  ASSERT_TRUE(after.snapshots.open(stored));
+  EXPECT_FALSE(after.snapshots.kept(false).contains(6));
+}
+
 // An executor that repairs its records before its start asks for snapshots that are not wide.
 TEST(ExecutorCheckpoints, TheLastTwoAreGivenAfterARestartAsEitherKindOfSnapshot) {
   ClusterConfig config =
