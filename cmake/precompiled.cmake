@@ -10,7 +10,7 @@
 set(_std <algorithm> <array> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <set>
   <span> <string> <string_view> <utility> <variant> <vector>)
 set(_wire "\"wire/agreement.pb.h\"" "\"wire/client.pb.h\"" "\"wire/envelope.pb.h\""
-  "\"wire/hierarchy.pb.h\"" "\"wire/site.pb.h\"" "\"wire/state.pb.h\""
+  "\"wire/hierarchy.pb.h\"" "\"wire/pace.pb.h\"" "\"wire/site.pb.h\"" "\"wire/state.pb.h\""
   "\"wire/trusted.pb.h\"")
 set(_asio <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp>
   <boost/asio/write.hpp>)

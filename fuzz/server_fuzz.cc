@@ -74,7 +74,7 @@ class Run {
   }
 
   void step(Input input) {
-    step::Output output = server_->step(std::move(input));
+    step::Output output = server_->step(std::move(input), now_ += 1ms);
     server_->check_invariants();
     take(std::move(output));
   }
@@ -181,6 +181,7 @@ class Run {
   const verify::Verifier verifier_;
   storage::testing::MemoryStore disk_;
   std::unique_ptr<Server> server_;
+  Duration now_{0};
   std::deque<step::Outgoing> waiting_;
   std::set<step::TimerId> timers_;
   Sequence executed_ = 0;

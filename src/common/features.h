@@ -58,6 +58,7 @@ enum class Feature : std::uint8_t {
   kBoundedOvertaking,
   kCountedStarts,
   kVersionBesideLinks,
+  kPace,
   kCount,
 };
 
@@ -144,6 +145,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A restarted server forwards no messages until it has executed its peers' start events."},
     {Feature::kVersionBesideLinks, 8,
      "Links and key files name the cluster version in a form that clients of release 0.3 ignore."},
+    {Feature::kPace, 8,
+     "Servers replace a leader, a link or a leader site that is slower than a correct one would "
+     "be."},
 }};
 
 // New clusters begin with these rules.

@@ -17,6 +17,9 @@ struct Quorums {
   }
   // At least one correct peer among so many.
   constexpr std::uint32_t one_correct() const { return byzantine ? faults + 1 : 1; }
+  // So many peers must complain of a slow one. Under crash faults a single complaint is honest,
+  // but its sender may be the one that is slow or cut off.
+  constexpr std::uint32_t complainants() const { return byzantine ? one_correct() : quorum(); }
   // So many others that `shared` of them are of any quorum that a peer was part of.
   constexpr std::uint32_t others_sharing(std::uint32_t shared) const {
     return std::min(std::max(peers - quorum() + shared, quorum() - 1), peers - 1);

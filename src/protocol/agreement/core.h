@@ -108,6 +108,10 @@ struct SuspectLeader {
   View view = 0;
 };
 
+// From now on the host judges the leader's speed. The core no longer times single proposals, and
+// behaves as under Options::has_terms. A saved core does not remember this.
+struct HostJudgesSpeed {};
+
 // A core opened with `voting` off may vote from now on; its records are all that it ever promised,
 // or it has left behind what it has forgotten.
 struct StartVoting {};
@@ -124,9 +128,9 @@ struct PeerReborn {
   Birth birth;
 };
 
-using Event =
-    std::variant<Received, Propose, TimerFired, CheckpointTaken, SnapshotInstalled, SnapshotGone,
-                 WorkExpected, LinkSkipped, SuspectLeader, StartVoting, MemoryLost, PeerReborn>;
+using Event = std::variant<Received, Propose, TimerFired, CheckpointTaken, SnapshotInstalled,
+                           SnapshotGone, WorkExpected, LinkSkipped, SuspectLeader, HostJudgesSpeed,
+                           StartVoting, MemoryLost, PeerReborn>;
 
 // Durable state of a core: records under (sequence, kind), a later one replacing an earlier one.
 struct Record {
@@ -234,6 +238,7 @@ struct Progress {
   Sequence stable = 0;     // last stable checkpoint
   std::size_t slots = 0;   // sequences held in memory
   Sequence bound = 0;      // up to here the installed view says what is proposed
+  bool suspects = false;   // Under Options::asks_first, this peer waits for others to suspect too.
 };
 
 class Core {

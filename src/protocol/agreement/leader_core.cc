@@ -56,6 +56,7 @@ void LeaderCore::step(Event event, Actions& actions) {
       [&](SuspectLeader& in) {
         view_changer_.carry_out(suspicion_.on_host_suspects(in.view), actions);
       },
+      [&](HostJudgesSpeed& /*in*/) { suspicion_.leave_speed_to_host(); },
       [&](StartVoting& /*in*/) { start_voting(actions); },
       [&](MemoryLost& in) { lose_state(in.since); },
       [&](PeerReborn& in) { view_changer_.record_incarnation(in.peer, in.birth); }};
@@ -154,8 +155,9 @@ bool LeaderCore::has_unfinished_work() const {
 }
 
 Progress LeaderCore::progress() const {
-  return {view_.number(),   !view_.installed(), view_.proof().view,  view_.leader(),
-          log_.committed(), log_.stable(),      log_.slots().size(), view_.plan().last};
+  return {view_.number(),      !view_.installed(), view_.proof().view,
+          view_.leader(),      log_.committed(),   log_.stable(),
+          log_.slots().size(), view_.plan().last,  suspicion_.suspects()};
 }
 
 std::size_t LeaderCore::bytes_since_checkpoint() const {

@@ -54,6 +54,7 @@ void ProgressWatch::rearm(Waiting waiting, View view, Sequence executed, bool le
     const bool none = waiting == Waiting::kNothing;
     actions.timers.push_back({kTimer, none ? std::nullopt : std::optional(timeout(waiting))});
   }
+  leader_due = leader_due && times_proposals_;
   if (!leader_due) late_ = false;
   if (leader_due != late_armed_) {
     late_armed_ = leader_due;
@@ -69,6 +70,12 @@ bool ProgressWatch::expired() {
 }
 
 void ProgressWatch::late_timer_fired() { late_ = late_armed_; }
+
+void ProgressWatch::leave_speed_to_host() {
+  times_proposals_ = false;
+  history_ = 0;
+  options_.has_terms = true;
+}
 
 bool ProgressWatch::proposal_came() {
   if (!enabled()) return false;

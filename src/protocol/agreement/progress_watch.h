@@ -33,6 +33,9 @@ class ProgressWatch {
   bool expired();
   void late_timer_fired();
 
+  // No proposal counts as late any more, and only an expiry doubles the timeout.
+  void leave_speed_to_host();
+
   // A proposal came. True when the leader has been late too often.
   bool proposal_came();
 
@@ -61,6 +64,7 @@ class ProgressWatch {
   std::uint32_t doublings_ = 0;
   Sequence executed_ = 0;
   Sequence progress_ = 0;  // batches executed since the last doubling or halving
+  bool times_proposals_ = true;
   bool late_armed_ = false;
   bool late_ = false;          // the proposal that is due
   std::uint16_t history_ = 0;  // of the last proposals: a bit for each that came late

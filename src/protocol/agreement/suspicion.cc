@@ -85,9 +85,8 @@ Suspicion::Verdict Suspicion::review() {
   for (const auto& [peer, held] : store_.view_changes()) {
     if (held->body.view() > view_.number()) leaving.insert(peer);
   }
-  const Quorums& quorums = options_.quorums;
-  const std::uint32_t enough = quorums.byzantine ? quorums.one_correct() : quorums.quorum();
-  return leaving.size() >= enough ? Verdict::kLeaveView : Verdict::kNothing;
+  return leaving.size() >= options_.quorums.complainants() ? Verdict::kLeaveView
+                                                           : Verdict::kNothing;
 }
 
 void Suspicion::rearm(Actions& actions) {

@@ -347,6 +347,12 @@ const Bytes* ThresholdSign::signature(const StatementId& id) const {
   return &it->second.signature;
 }
 
+bool ThresholdSign::can_combine(const StatementId& id) const {
+  const auto it = entries_.find(id);
+  if (it == entries_.end()) return false;
+  return !it->second.signature.empty() || it->second.shares.size() >= options_.threshold;
+}
+
 wire::Share ThresholdSign::own_share(const StatementId& id, const Entry& entry) const {
   const PeerShare& own = entry.shares.at(options_.self);
   wire::Share share;

@@ -101,6 +101,9 @@ class ThresholdSign {
   // Null while not combined.
   const Bytes* signature(const StatementId& id) const;
 
+  // Returns whether this server holds the signature, or as many shares as it takes.
+  bool can_combine(const StatementId& id) const;
+
   // Does it claim to be made with a share of the keys that are used here? No other can be judged.
   bool is_of_these_keys(const wire::Share& share) const;
 

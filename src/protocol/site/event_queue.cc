@@ -82,36 +82,48 @@ bool EventQueue::add_update(const UpdateKey& key, Bytes signed_update) {
   client.bytes += size;
   bytes_ += size;
   if (client.stamp == 0) client.stamp = ++last_stamp_;
-  client.waiting.emplace_back(key, std::move(signed_update));
+  client.waiting.push_back({key, std::move(signed_update), clock_()});
   appoint_oldest(client);
   return true;
 }
 
-void EventQueue::hurry_update(const UpdateKey& key, Bytes signed_update) {
+void EventQueue::hurry_update(const UpdateKey& key, Bytes signed_update, ServerIndex by) {
   ClientQueue& client = clients_[key.client];
+  const auto first_undemanded = [&client] {
+    return std::ranges::find_if(client.waiting, [](const auto& one) { return !one.demanded_by; });
+  };
   const auto here = find(client, key);
+  if (here != client.waiting.end() && here->demanded_by) return;
+  const auto is_of_sender = [by](const QueuedUpdate& one) { return one.demanded_by == by; };
+  const auto demanded = std::count_if(client.waiting.begin(), first_undemanded(), is_of_sender);
+  if (static_cast<std::size_t>(demanded) >= kOldest) {
+    add_update(key, std::move(signed_update));
+    return;
+  }
   if (here != client.waiting.end()) {
     take_out(client, here);
     known_updates_.erase(key);
   }
   if (known_updates_.contains(key)) return;  // drawn already
   while (!client.waiting.empty() && !fits(client, signed_update.size())) {
-    known_updates_.erase(client.waiting.back().first);
+    known_updates_.erase(client.waiting.back().key);
     take_out(client, std::prev(client.waiting.end()));
   }
   if (!add_update(key, std::move(signed_update))) return;
-  std::rotate(client.waiting.begin(), std::prev(client.waiting.end()), client.waiting.end());
+  const auto place = first_undemanded();
+  client.waiting.back().demanded_by = by;
+  std::rotate(place, std::prev(client.waiting.end()), client.waiting.end());
 }
 
 EventQueue::WaitingUpdate EventQueue::find(ClientQueue& client, const UpdateKey& key) {
   return std::find_if(client.waiting.begin(), client.waiting.end(),
-                      [&key](const auto& entry) { return entry.first == key; });
+                      [&key](const auto& entry) { return entry.key == key; });
 }
 
 Bytes EventQueue::take_out(ClientQueue& client, WaitingUpdate update) {
   const auto place = static_cast<std::size_t>(update - client.waiting.begin());
   if (place < client.oldest) --client.oldest;
-  Bytes encoded = std::move(update->second);
+  Bytes encoded = std::move(update->encoded);
   client.waiting.erase(update);
   client.bytes -= encoded.size();
   bytes_ -= encoded.size();
@@ -138,7 +150,10 @@ bool EventQueue::add_site_data(std::shared_ptr<const wire::SiteData> data) {
   if (awaited) link.stamp = ++last_stamp_;
   link.bytes += size;
   bytes_ += size;
-  link.waiting.emplace(first, std::move(data));
+  // The data behind a gap has not been waiting for the leader.
+  const Duration now = clock_();
+  auto entry = link.waiting.emplace(first, QueuedData{std::move(data), now}).first;
+  for (; entry != link.waiting.end(); ++entry) entry->second.since = now;
   return true;
 }
 
@@ -154,7 +169,10 @@ bool EventQueue::keep_acknowledgement(LinkQueue& link, const wire::SiteData& dat
   for (const wire::Leaf& leaf : data.leaves()) {
     if (leaf.type() == wire::LEAF_ACK) *alone->add_leaves() = leaf;
   }
-  if (!link.ack_only) link.ack_stamp = ++last_stamp_;
+  if (!link.ack_only) {
+    link.ack_stamp = ++last_stamp_;
+    link.ack_since = clock_();
+  }
   link.newest_ack = number;
   link.ack_only = std::move(alone);
   return true;
@@ -164,13 +182,13 @@ bool EventQueue::add_timeout(wire::LmTimeout timeout) {
   const std::pair key{timeout.timer(), timeout.generation()};
   if (drawn_timeouts_.contains(key)) return false;
   if (timeouts_.contains(key)) return false;
-  timeouts_[key] = {std::move(timeout), ++last_stamp_};
+  timeouts_[key] = {std::move(timeout), ++last_stamp_, clock_()};
   return true;
 }
 
 bool EventQueue::add_renewal(const RenewalSlot& slot, Bytes event, bool watched) {
   if (drawn_renewals_.contains(slot) || renewals_.contains(slot)) return false;
-  renewals_[slot] = {std::move(event), ++last_stamp_, watched};
+  renewals_[slot] = {std::move(event), ++last_stamp_, watched, clock_()};
   return true;
 }
 
@@ -211,30 +229,60 @@ bool EventQueue::has_work() const {
 
 std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) const {
   std::vector<Waiting> out;
+  const auto add = [&out](std::uint64_t stamp, Duration since) -> Waiting& {
+    Waiting& one = out.emplace_back();
+    one.stamp = stamp;
+    one.since = since;
+    return one;
+  };
   for (const auto& [name, client] : clients_) {
-    Waiting one{client.stamp, {}, nullptr, false, client.waiting.empty()};
-    if (!one.dropped) one.first_bytes = client.waiting.front().second.size();
-    for (const auto& [key, update] : client.waiting) {
-      if (one.updates.size() == max_updates) break;
-      one.updates.push_back(update);
-    }
-    out.push_back(std::move(one));
+    const bool dropped = client.waiting.empty();
+    Waiting& one = add(client.stamp, dropped ? Duration(0) : client.waiting.front().since);
+    one.client = name;
+    one.dropped = dropped;
+    one.first_bytes = dropped ? 0 : client.waiting.front().encoded.size();
+    one.updates = updates_until(name, Duration::max(), max_updates);
   }
   for (const auto& [site, link] : links_) {
     if (has_next(link)) {
-      out.push_back({link.stamp, {}, link.waiting.begin()->second, !may_draw(link), false});
+      const QueuedData& next = link.waiting.begin()->second;
+      Waiting& one = add(link.stamp, next.since);
+      one.data = next.data;
+      one.held_back = !may_draw(link);
     }
-    if (link.ack_only) out.push_back({link.ack_stamp, {}, link.ack_only, false, false});
+    if (link.ack_only) add(link.ack_stamp, link.ack_since).data = link.ack_only;
   }
-  // Servers repeat by themselves that one has run out.
   for (const auto& [key, waiting] : timeouts_) {
-    out.push_back({waiting.stamp, {}, nullptr, false, false});
+    add(waiting.stamp, waiting.since).timeout = waiting.timeout.SerializeAsString();
   }
   for (const auto& [slot, waiting] : renewals_) {
-    if (waiting.watched)
-      out.push_back({waiting.stamp, {}, nullptr, false, false, 0, waiting.event});
+    if (waiting.watched) add(waiting.stamp, waiting.since).renewal = waiting.event;
   }
   return out;
+}
+
+std::vector<Bytes> EventQueue::updates_until(const Bytes& client, Duration until,
+                                             std::size_t most) const {
+  std::vector<Bytes> updates;
+  for (const QueuedUpdate& one : clients_.at(client).waiting) {
+    if (updates.size() == most || one.since > until) break;
+    updates.push_back(one.encoded);
+  }
+  return updates;
+}
+
+std::vector<std::shared_ptr<const wire::SiteData>> EventQueue::data_until(SiteId site,
+                                                                          Duration until,
+                                                                          std::size_t most) const {
+  std::vector<std::shared_ptr<const wire::SiteData>> all;
+  const LinkQueue& link = links_.at(site);
+  std::uint64_t next = link.next;
+  for (const auto& [first, one] : link.waiting) {
+    if (all.size() == most || first > next || one.since > until) break;
+    next = std::max(next, link_range(*one.data).second + 1);
+    all.push_back(one.data);
+  }
+  return all;
 }
 
 bool EventQueue::has_next(const LinkQueue& link) {
@@ -242,18 +290,19 @@ bool EventQueue::has_next(const LinkQueue& link) {
 }
 
 bool EventQueue::is_ready(const LinkQueue& link) const {
-  return !ready_ || ready_(*link.waiting.begin()->second);
+  return !ready_ || ready_(*link.waiting.begin()->second.data);
 }
 
 bool EventQueue::may_draw(const LinkQueue& link) const {
   if (!has_next(link)) return false;
-  return link_range(*link.waiting.begin()->second).second <= link.let_through || is_ready(link);
+  return link_range(*link.waiting.begin()->second.data).second <= link.let_through ||
+         is_ready(link);
 }
 
 void EventQueue::let_through(const std::function<bool(const wire::SiteData&)>& may) {
   for (auto& [site, link] : links_) {
     if (!has_next(link) || may_draw(link)) continue;
-    const wire::SiteData& next = *link.waiting.begin()->second;
+    const wire::SiteData& next = *link.waiting.begin()->second.data;
     if (may(next)) link.let_through = link_range(next).second;
   }
 }
@@ -263,10 +312,10 @@ void EventQueue::let_through_to(const std::function<bool(const wire::SiteData&)>
     if (!has_next(link) || may_draw(link)) continue;
     std::uint64_t next = link.next;
     std::size_t left = kLookAhead;
-    for (const auto& [first, data] : link.waiting) {
+    for (const auto& [first, one] : link.waiting) {
       if (first > next || left-- == 0) break;
-      next = std::max(next, link_range(*data).second + 1);
-      if (!awaited(*data)) continue;
+      next = std::max(next, link_range(*one.data).second + 1);
+      if (!awaited(*one.data)) continue;
       link.let_through = next - 1;
       break;
     }
@@ -343,13 +392,14 @@ void EventQueue::draw_timeouts(Drawer& drawer, std::optional<std::uint64_t> only
 }
 
 bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
-  while (!link.waiting.empty() && link_range(*link.waiting.begin()->second).second < link.next) {
+  while (!link.waiting.empty() &&
+         link_range(*link.waiting.begin()->second.data).second < link.next) {
     drop_site_data(link, link.waiting.begin());
   }
   if (drawer.full()) return false;
   std::shared_ptr<const wire::SiteData> data;
   if (may_draw(link)) {
-    data = link.waiting.begin()->second;
+    data = link.waiting.begin()->second.data;
     link.next = link_range(*data).second + 1;
     drop_site_data(link, link.waiting.begin());
   } else if (link.ack_only) {
@@ -370,8 +420,8 @@ EventQueue::WaitingUpdate EventQueue::first_with_room(ClientQueue& client, Drawe
   auto next = client.waiting.begin();
   for (std::size_t i = 0; i < UpdateWindow::kLookAhead && next != client.waiting.end();
        ++i, ++next) {
-    if (drawer.window->take(next->first, next->second.size())) return next;
-    if (!drawer.window->rests(next->first.client)) drawer.turn_stays = true;
+    if (drawer.window->take(next->key, next->encoded.size())) return next;
+    if (!drawer.window->rests(next->key.client)) drawer.turn_stays = true;
   }
   drawer.without_room.insert(&client);
   return client.waiting.end();
@@ -388,10 +438,9 @@ bool EventQueue::draw_client(ClientQueue& client, Drawer& drawer) {
   return true;
 }
 
-void EventQueue::drop_site_data(
-    LinkQueue& link,
-    std::map<std::uint64_t, std::shared_ptr<const wire::SiteData>>::iterator entry) {
-  const std::size_t size = entry->second->ByteSizeLong();
+void EventQueue::drop_site_data(LinkQueue& link,
+                                std::map<std::uint64_t, QueuedData>::iterator entry) {
+  const std::size_t size = entry->second.data->ByteSizeLong();
   link.bytes -= size;
   bytes_ -= size;
   link.waiting.erase(entry);
@@ -434,8 +483,8 @@ void EventQueue::forget_timeouts_unless(
 void EventQueue::forget_updates_if(const std::function<bool(const UpdateKey&)>& settled) {
   std::vector<UpdateKey> gone;
   for (const auto& [name, client] : clients_) {
-    for (const auto& [key, update] : client.waiting) {
-      if (settled(key)) gone.push_back(key);
+    for (const QueuedUpdate& one : client.waiting) {
+      if (settled(one.key)) gone.push_back(one.key);
     }
   }
   for (const UpdateKey& key : gone) drop_update(key);
@@ -443,14 +492,21 @@ void EventQueue::forget_updates_if(const std::function<bool(const UpdateKey&)>& 
 
 void EventQueue::forget_site_data(SiteId site, std::uint64_t next_in, std::uint64_t ack_number) {
   LinkQueue& link = links_[site];
+  const bool had_next = has_next(link);
   if (next_in > link.next) link.stamp = ++last_stamp_;
-  if (ack_number > link.drawn_ack) link.ack_stamp = ++last_stamp_;
+  if (ack_number > link.drawn_ack) {
+    link.ack_stamp = ++last_stamp_;
+    link.ack_since = clock_();
+  }
   link.next = std::max(link.next, next_in);
   link.drawn_ack = std::max(link.drawn_ack, ack_number);
   if (link.ack_only && link.newest_ack <= link.drawn_ack) link.ack_only = nullptr;
-  while (!link.waiting.empty() && link_range(*link.waiting.begin()->second).second < link.next) {
+  while (!link.waiting.empty() &&
+         link_range(*link.waiting.begin()->second.data).second < link.next) {
     drop_site_data(link, link.waiting.begin());
   }
+  if (had_next || !has_next(link)) return;
+  for (auto& [first, one] : link.waiting) one.since = clock_();  // The batch has closed a gap.
 }
 
 void EventQueue::forget_drawn() {
@@ -458,7 +514,7 @@ void EventQueue::forget_drawn() {
   drawn_renewals_.clear();
   known_updates_.clear();
   for (const auto& [name, client] : clients_) {
-    for (const auto& [key, update] : client.waiting) known_updates_.insert(key);
+    for (const QueuedUpdate& one : client.waiting) known_updates_.insert(one.key);
   }
   for (auto& [site, link] : links_) {
     link.next = 1;

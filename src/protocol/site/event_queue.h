@@ -19,6 +19,7 @@
 
 #include "common/bytes.h"
 #include "common/ids.h"
+#include "common/time.h"
 #include "protocol/signing/renewal_slot.h"
 #include "protocol/site/application.h"
 #include "protocol/site/update_window.h"
@@ -41,9 +42,10 @@ class EventQueue {
 
   // False when it is already waiting or does not fit.
   bool add_update(const UpdateKey& key, Bytes signed_update);
-  // For the leader, of whom another server demands it: this update goes before all others of its
-  // client, and where its client has filled the queue, in the place of the newest.
-  void hurry_update(const UpdateKey& key, Bytes signed_update);
+  // Server `by` demands this update of the leader. It goes before all others of its client that
+  // nobody has demanded, and takes the place of the newest if the queue is full. Each server may
+  // demand kOldest updates of a client at a time, so that none can displace the demands of others.
+  void hurry_update(const UpdateKey& key, Bytes signed_update, ServerIndex by);
   bool add_site_data(std::shared_ptr<const wire::SiteData> data);
   bool add_timeout(wire::LmTimeout timeout);
   // A message or an order of a key renewal, as an encoded LmEvent. The leader is held to it only if
@@ -81,6 +83,9 @@ class EventQueue {
   // So is all of it up to the first that is `awaited`, if that waits here, too.
   void let_through_to(const std::function<bool(const wire::SiteData&)>& awaited);
 
+  // Each event that begins to wait is marked with the result of this function, which never falls.
+  void mark_arrivals_with(std::function<Duration()> clock) { clock_ = std::move(clock); }
+
   // The logical machine has executed this: it need not be ordered (again), and its client was
   // served, unless others of its updates wait here since long before.
   void forget_update(const UpdateKey& key);
@@ -109,9 +114,17 @@ class EventQueue {
     bool dropped = false;         // nothing waits, but what came next would have waited before
     std::size_t first_bytes = 0;  // of the update that comes next
     Bytes renewal = {};
+    Bytes timeout = {};  // This is an encoded LmTimeout.
+    Bytes client = {};   // It is empty for all other queues.
+    Duration since{0};   // The oldest event has this mark.
   };
   // With at most so many updates of each client.
   std::vector<Waiting> waiting(std::size_t max_updates) const;
+  // Returns the first updates of this client, up to the first that is marked later than `until`.
+  std::vector<Bytes> updates_until(const Bytes& client, Duration until, std::size_t most) const;
+  // Returns the data of this link that could be drawn in order, with the same two limits.
+  std::vector<std::shared_ptr<const wire::SiteData>> data_until(SiteId site, Duration until,
+                                                                std::size_t most) const;
 
   // Everything from `site` below link sequence `next_in`, and acks up to `ack_number`.
   void forget_site_data(SiteId site, std::uint64_t next_in, std::uint64_t ack_number);
@@ -125,15 +138,25 @@ class EventQueue {
   void forget_drawn();
 
  private:
+  struct QueuedUpdate {
+    UpdateKey key;
+    Bytes encoded;
+    Duration since{0};
+    std::optional<ServerIndex> demanded_by = {};
+  };
+  struct QueuedData {
+    std::shared_ptr<const wire::SiteData> data;
+    Duration since{0};  // Nothing before it on its link has been missing since then.
+  };
   struct ClientQueue {
-    std::deque<std::pair<UpdateKey, Bytes>> waiting;
+    std::deque<QueuedUpdate> waiting;
     std::size_t bytes = 0;
     std::uint64_t stamp = 0;
     std::size_t oldest = 0;  // so many from the front have the stamp; some, if any wait
   };
   struct LinkQueue {
-    std::map<std::uint64_t, std::shared_ptr<const wire::SiteData>> waiting;  // by first sequence
-    std::size_t bytes = 0;                                                   // of those
+    std::map<std::uint64_t, QueuedData> waiting;  // by first sequence
+    std::size_t bytes = 0;                        // of those
     // The newest, also that of data: a leader might order the one without the other.
     std::shared_ptr<const wire::SiteData> ack_only;
     std::uint64_t next = 1;        // first link sequence not yet drawn
@@ -141,11 +164,12 @@ class EventQueue {
     std::uint64_t newest_ack = 0;  // highest ack number waiting in ack_only
     std::uint64_t stamp = 0;       // of the data
     std::uint64_t ack_stamp = 0;
+    Duration ack_since{0};
     std::uint64_t let_through = 0;  // up to this link sequence, ready or not
   };
 
   bool fits(const ClientQueue& client, std::size_t size) const;
-  using WaitingUpdate = std::deque<std::pair<UpdateKey, Bytes>>::iterator;
+  using WaitingUpdate = std::deque<QueuedUpdate>::iterator;
   Bytes take_out(ClientQueue& client, WaitingUpdate update);
   static WaitingUpdate find(ClientQueue& client, const UpdateKey& key);
   // When the oldest are gone it is the turn of the next.
@@ -165,18 +189,18 @@ class EventQueue {
   bool may_draw(const LinkQueue& link) const;  // what comes next
   // False when it is old.
   bool keep_acknowledgement(LinkQueue& link, const wire::SiteData& data);
-  void drop_site_data(
-      LinkQueue& link,
-      std::map<std::uint64_t, std::shared_ptr<const wire::SiteData>>::iterator entry);
+  void drop_site_data(LinkQueue& link, std::map<std::uint64_t, QueuedData>::iterator entry);
 
   const Limits limits_;
   const SiteId self_;
   std::function<bool(const wire::SiteData&)> ready_;
+  std::function<Duration()> clock_ = [] { return Duration(0); };
   std::map<Bytes, ClientQueue> clients_;
   std::map<SiteId, LinkQueue> links_;
   struct WaitingTimeout {
     wire::LmTimeout timeout;
     std::uint64_t stamp = 0;
+    Duration since{0};
   };
   std::map<std::pair<std::uint64_t, std::uint64_t>, WaitingTimeout> timeouts_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> drawn_timeouts_;
@@ -184,6 +208,7 @@ class EventQueue {
     Bytes event;
     std::uint64_t stamp = 0;
     bool watched = false;
+    Duration since{0};
   };
   std::map<RenewalSlot, WaitingRenewal> renewals_;
   std::map<RenewalSlot, Bytes> drawn_renewals_;

@@ -449,12 +449,12 @@ TEST(EventQueueWaiting, WhatIsOverdueGoesBeforeOthersOfItsClient) {
   EventQueue queue(limits);
   const auto update = [](std::uint64_t i) { return "a" + std::to_string(i) + Bytes(8, '.'); };
   for (std::uint64_t i = 1; i <= 3; ++i) queue.add_update(key("a", i), update(i));
-  queue.hurry_update(key("a", 3), update(3));
-  queue.hurry_update(key("a", 4), update(4));  // in the place of the newest, 2
+  queue.hurry_update(key("a", 3), update(3), 1);
+  queue.hurry_update(key("a", 4), update(4), 1);  // in the place of the newest, 2
   queue.add_update(key("b"), "b");
-  EXPECT_EQ(drawn(queue), (Drawn{"u:a4......", "u:b"}));
-  queue.hurry_update(key("a", 4), update(4));
-  EXPECT_EQ(drawn(queue), (Drawn{"u:a3......", "u:a1......"}));
+  EXPECT_EQ(drawn(queue), (Drawn{"u:a3......", "u:b"}));
+  queue.hurry_update(key("a", 3), update(3), 1);
+  EXPECT_EQ(drawn(queue), (Drawn{"u:a4......", "u:a1......"}));
   EXPECT_TRUE(queue.add_update(key("a", 2), "a2")) << "it may come again";
   EXPECT_EQ(drawn(queue), Drawn{"u:a2"});
   EXPECT_EQ(queue.bytes(), 0U);

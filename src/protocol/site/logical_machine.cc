@@ -51,8 +51,12 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
       rejections_.increment(counters::kBadEvent);
       continue;
     }
+    const std::size_t taken = out.updates.size() + out.taken.size();
     if (event.has_client_update()) wide_.on_client_update(event.client_update(), out);
     if (event.has_site_data()) on_site_data(event.site_data(), out);
+    if (out.updates.size() + out.taken.size() > taken) {
+      (event.has_site_data() ? out.taken_bytes : out.update_bytes.emplace_back()) += item.size();
+    }
     if (event.has_timeout()) on_timeout(event.timeout(), out);
     if (event.has_refresh() || event.has_refresh_order()) {
       out.renews = true;
@@ -124,6 +128,7 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
   }
   if (vote == SiteVote::kCheckpoint) return !links().empty() || has_executors;
   if (vote == SiteVote::kDigest) return has_executors;
+  if (vote == SiteVote::kSlowLeaderSite) return !links().empty();
   return timer == kAckTimer || timer == kPendingTimer || is_state_vote(timer);
 }
 
@@ -135,6 +140,7 @@ bool LogicalMachine::armed(LmTimerId timer, std::uint64_t generation) const {
            wide_.may_propose() && generation == wide().committed + 1;
   }
   if (vote == SiteVote::kDigest) return wide_.awaits_digest(generation);
+  if (vote == SiteVote::kSlowLeaderSite) return wide_.slowness_vote() == generation;
   return timers_.is_armed(timer, generation);
 }
 
@@ -183,6 +189,8 @@ void LogicalMachine::on_vote(SiteVote vote, const wire::LmTimeout& timeout, LmOu
       return wide_.propose_up_to_checkpoint(out);
     case SiteVote::kDigest:
       return wide_.on_digest_vote(timeout, out);
+    case SiteVote::kSlowLeaderSite:
+      return wide_.step(agreement::SuspectLeader{wide().view}, out);
     case SiteVote::kStateHeld:
     case SiteVote::kStateGone:
       if (!wide_.on_state_vote(vote, out)) return;

@@ -1,6 +1,7 @@
 // The result of a logical machine's step. Its parts add to it, and the server acts on it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -36,13 +37,15 @@ struct LmOutputs {
   std::vector<LmTimerArm> timers;
   // These links have something new to send, were acknowledged, or were rerouted.
   std::set<SiteId> changed_links;
-  std::vector<UpdateKey> updates;   // These client updates were new to the site.
-  std::vector<UpdateKey> repeated;  // The site knew these, or had executed them.
+  std::vector<UpdateKey> updates;         // These client updates were new to the site.
+  std::vector<std::size_t> update_bytes;  // These are the sizes of their events.
+  std::vector<UpdateKey> repeated;        // The site knew these, or had executed them.
   // These timeouts were among the events. Each has its generation.
   std::vector<std::pair<LmTimerId, std::uint64_t>> timeouts;
   std::set<SiteId> heard_from;  // Data of these sites was among the events.
   // The site took the messages of other sites that have these link sequences.
   std::vector<std::pair<SiteId, std::uint64_t>> taken;
+  std::size_t taken_bytes = 0;      // The events that held them have this size.
   std::vector<RenewalSlot> filled;  // Events of a key renewal filled these slots.
   bool renews = false;              // A message or command of a key renewal was among the events.
   std::set<SiteId> not_taken;       // Messages of these sites came while this one did not listen.

@@ -17,7 +17,7 @@
 
 namespace steward::site {
 
-// The upper half of a timer's number is its kind. Kinds 7, 8, 10 and 11 belong to site_vote.h.
+// The upper half of a timer's number is its kind. Kinds 7, 8 and 10 to 12 belong to site_vote.h.
 inline constexpr LmTimerId kWideTimer = 1ULL << 32;  // The lower half is the core's own number.
 inline constexpr std::uint32_t kMaxWideTimer = 15;
 inline constexpr LmTimerId kAckTimer = 2ULL << 32;

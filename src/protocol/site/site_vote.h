@@ -26,14 +26,18 @@ enum class SiteVote : std::uint64_t {
   // Enough executors have given this trusted node the same digest of a checkpoint. Only a site with
   // executors has this vote, and its generation is the checkpoint's global sequence number.
   kDigest = 11ULL << 32,
+  // The server finds the leader site too slow. WideAgreement::slowness_vote() says when the vote is
+  // open, and with which generation.
+  kSlowLeaderSite = 12ULL << 32,
 };
 
 constexpr std::uint64_t timer_of(SiteVote vote) { return static_cast<std::uint64_t>(vote); }
 
 // Returns nullopt for a timer that measures time, and for an unknown number.
 constexpr std::optional<SiteVote> vote_of(std::uint64_t timer) {
-  for (const SiteVote vote : {SiteVote::kStateHeld, SiteVote::kStateGone, SiteVote::kStart,
-                              SiteVote::kCheckpoint, SiteVote::kDigest}) {
+  for (const SiteVote vote :
+       {SiteVote::kStateHeld, SiteVote::kStateGone, SiteVote::kStart, SiteVote::kCheckpoint,
+        SiteVote::kDigest, SiteVote::kSlowLeaderSite}) {
     if (timer_of(vote) == timer) return vote;
   }
   return std::nullopt;

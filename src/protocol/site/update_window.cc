@@ -16,6 +16,18 @@ bool UpdateWindow::take(const UpdateKey& key, std::size_t bytes) {
   return true;
 }
 
+void UpdateWindow::count(const UpdateKey& key, std::size_t bytes) {
+  std::size_t& own = own_[key.client];
+  const bool fits_own = own + bytes <= kOwnBytes;
+  if (taken_.emplace(key, Taken{bytes, fits_own}).second) (fits_own ? own : shared_) += bytes;
+}
+
+bool UpdateWindow::may_lack_room(const Bytes& client, std::size_t bytes) const {
+  if (!closed_ && shared_ < most_shared_ / 4 * 3) return false;
+  const auto own = own_.find(client);
+  return (own == own_.end() ? 0 : own->second) + bytes > kOwnBytes / 2;
+}
+
 void UpdateWindow::forget(const UpdateKey& key) {
   held_since_.erase(key);
   const auto taken = taken_.find(key);

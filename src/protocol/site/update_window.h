@@ -33,9 +33,18 @@ class UpdateWindow {
   void new_leader();  // nothing is under way, and nothing has been held back
   void pass(Duration time) { now_ += time; }
 
-  // These clients have no room at all, until others are named.
-  void rest(std::set<Bytes> clients) { resting_ = std::move(clients); }
+  // A follower counts each update that the leader has proposed, so that its window fills like the
+  // leader's. The answer errs towards true, because the leader is some batches ahead.
+  void count(const UpdateKey& key, std::size_t bytes);
+  bool may_lack_room(const Bytes& client, std::size_t bytes) const;
+
+  // Until the next call, `clients` have no room at all, and `liable` may have none at the leader.
+  void rest(std::set<Bytes> clients, std::set<Bytes> liable = {}) {
+    resting_ = std::move(clients);
+    liable_ = std::move(liable);
+  }
   bool rests(const Bytes& client) const { return resting_.contains(client); }
+  bool may_rest(const Bytes& client) const { return rests(client) || liable_.contains(client); }
   void close_shared(bool closed) { closed_ = closed; }
 
   bool is_shared_closed() const { return closed_; }
@@ -53,6 +62,7 @@ class UpdateWindow {
   Duration now_{0};
   bool closed_ = false;
   std::set<Bytes> resting_;
+  std::set<Bytes> liable_;
   std::map<UpdateKey, Duration> held_since_;
   std::map<UpdateKey, Taken> taken_;
   std::map<Bytes, std::size_t> own_;  // bytes, by client

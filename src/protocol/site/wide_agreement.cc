@@ -251,7 +251,27 @@ void WideAgreement::on_client_update(const Bytes& signed_update, LmOutputs& out)
 void WideAgreement::on_site_update(SiteId from, const Bytes& signed_update) {
   const auto key = update_key(signed_update);
   if (!key) return rejections_.increment(counters::kBadUpdate);
+  const bool was_known = pending_.knows(*key);
   add_pending(*key, signed_update, from, true);
+  // This site's servers time the update from now on, and a Byzantine sender may have kept it from
+  // the leader site.
+  const SiteId leader = progress().leader;
+  const bool is_timed = judges_leader_site(config_, application_.rules()) && leader != self_ &&
+                        !was_known && pending_.knows(*key) &&
+                        signed_update.size() < wire::kBulkBytes;
+  if (is_timed && leader != from) links_.send(leader, wire::LEAF_UPDATE, signed_update);
+}
+
+// The generation changes with the view, and long before a suspicion lapses, so that old votes
+// cannot be used again.
+std::optional<std::uint64_t> WideAgreement::slowness_vote() const {
+  constexpr Sequence kBatchesPerGeneration = 256;
+  const agreement::Progress wide = progress();
+  if (!judges_leader_site(config_, application_.rules()) || is_held() || wide.changing ||
+      wide.leader == self_ || wide.suspects) {
+    return std::nullopt;
+  }
+  return (wide.view << 32U) + wide.committed / kBatchesPerGeneration + 1;
 }
 
 void WideAgreement::add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late) {

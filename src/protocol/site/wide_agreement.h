@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "common/metrics.h"
 #include "protocol/agreement/core.h"
@@ -25,6 +26,11 @@
 #include "wire/site.pb.h"
 
 namespace steward::site {
+
+// Only a Byzantine site can delay updates without a slow leader or link that would be replaced.
+inline bool judges_leader_site(const ClusterConfig& config, Rules rules) {
+  return rules.has(Feature::kPace) && config.wide == WideProtocol::kPbft && config.site_faults > 0;
+}
 
 class WideAgreement {
  public:
@@ -43,6 +49,8 @@ class WideAgreement {
   bool may_propose() const { return !is_held() && core_->can_propose(); }
   bool has_reached(Sequence checkpoint) const;
   bool awaits_digest(Sequence checkpoint) const;
+  // Returns the generation of SiteVote::kSlowLeaderSite, or nullopt if that vote is not open.
+  std::optional<std::uint64_t> slowness_vote() const;
   // Returns whether the core can use all of this data now. It would lose a message for a view that
   // is not installed here yet, or for a sequence number beyond the window.
   Readiness readiness(const wire::SiteData& data) const;

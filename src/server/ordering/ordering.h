@@ -64,8 +64,9 @@ class Ordering {
   // Takes an operator's command to renew the key shares, and returns their present epoch.
   virtual std::uint64_t renew_keys(const Bytes& command) = 0;
   virtual void declare_gone(const wire::GoneRequest& statement) = 0;
-  // While it leads, this server holds back the updates of these clients.
-  virtual void throttle(std::set<Bytes> clients) = 0;
+  // While it leads, this server holds back the updates of `clients`. While it follows, it
+  // allows for a leader that holds back those of `liable`.
+  virtual void throttle(std::set<Bytes> clients, std::set<Bytes> liable) = 0;
   // The store is marked for this cluster version, so other sites may have raised it.
   virtual void expect_rules(Rules rules) = 0;
 

@@ -27,6 +27,7 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_STATE:
     case wire::KIND_PROPOSALS:
     case wire::KIND_RENEWAL_EVENT:
+    case wire::KIND_PACE:
       return Binding::kNever;
     default:
       return Binding::kAlways;  // nobody has decided

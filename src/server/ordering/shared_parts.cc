@@ -18,7 +18,11 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       flow(epoch.cluster, window),
       empty_batches(empty_batch_options, box),
       term(epoch.cluster, box),
-      last_leaders(epoch, stored.leaders, box) {}
+      last_leaders(epoch, stored.leaders, box),
+      beats(epoch, box),
+      site_echoes(epoch, beats, box),
+      impatience(epoch.site().quorums(), box),
+      site_(epoch.self.site) {}
 
 void SharedParts::on_timer(step::TimerClass timer_class) {
   using Own = step::SharedTimer;
@@ -35,7 +39,24 @@ void SharedParts::on_timer(step::TimerClass timer_class) {
       return start_wait.on_timer();
     case Own::kTerm:
       return term.on_timer();
+    case Own::kSynced:
+      return beats.on_synced();
+    case Own::kSiteEcho:
+      return site_echoes.on_timer();
   }
+}
+
+void SharedParts::on_pace_message(ServerId from, const wire::PaceMessage& message) {
+  if (message.has_echo()) beats.answer(from, message.echo());
+  if (message.has_impatient()) impatience.on_message(from.server, message.impatient());
+  if (!message.has_echo_answer()) return;
+  if (from.site == site_) return beats.on_answer(from.server, message.echo_answer());
+  site_echoes.on_answer(from, message.echo_answer());
+}
+
+void SharedParts::add_status(wire::PaceStatus& status) const {
+  status.set_beat_us(static_cast<std::uint64_t>(beats.length().count()));
+  slow_holders.add_status(status);
 }
 
 void SharedParts::check_invariants() const {

@@ -11,6 +11,10 @@
 #include "server/ordering/flow_control.h"
 #include "server/ordering/last_leaders.h"
 #include "server/ordering/leader_term.h"
+#include "server/ordering/pace/beats.h"
+#include "server/ordering/pace/impatience.h"
+#include "server/ordering/pace/site_echoes.h"
+#include "server/ordering/pace/slow_holders.h"
 #include "server/ordering/recovery/start_wait.h"
 #include "server/ordering/recovery/voting_gate.h"
 #include "server/ordering/site_signer.h"
@@ -30,6 +34,9 @@ struct SharedParts {
 
   // The class must be one of step::SharedTimer.
   void on_timer(step::TimerClass timer_class);
+  // Takes echoes, their answers and complaints, and ignores the other contents.
+  void on_pace_message(ServerId from, const wire::PaceMessage& message);
+  void add_status(wire::PaceStatus& status) const;
   void check_invariants() const;
 
   Transit transit;
@@ -43,6 +50,13 @@ struct SharedParts {
   EmptyBatches empty_batches;
   LeaderTerm term;
   LastLeaders last_leaders;
+  Beats beats;
+  SiteEchoes site_echoes;
+  Impatience impatience;
+  SlowHolders slow_holders;
+
+ private:
+  const SiteId site_;
 };
 
 }  // namespace steward::ordering

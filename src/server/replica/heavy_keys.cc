@@ -51,9 +51,21 @@ void HeavyKeys::after_step(const step::Output& output, Duration now) {
     }
     for (const auto& [client, weight] : weights) {
       if (weight > kLightWeight) keys_[client].heavy_at = now;
+      if (now - keys_[client].heavy_at > longest_pause_ / 2) light_at_ = now;
       if (throttled_.contains(client)) throttle_.heavy_ended(now);
     }
     for (const site::UpdateKey& update : updates) executed(update, now);
+  }
+  if (!output.executed.empty()) find_liable(now);
+}
+
+// A leader sees requests that this server does not, but both execute the same batches. It can
+// throttle only a key that was heavy while another was light, and only for the longest pause.
+void HeavyKeys::find_liable(Duration now) {
+  liable_.clear();
+  if (now - light_at_ > longest_pause_) return;
+  for (const auto& [client, key] : keys_) {
+    if (now - key.heavy_at <= 2 * longest_pause_) liable_.insert(client);
   }
 }
 
@@ -73,13 +85,13 @@ void HeavyKeys::executed(const site::UpdateKey& update, Duration now) {
 
 std::optional<Resting> HeavyKeys::take_change(Duration now) {
   if (now >= throttle_.until()) throttled_.clear();
-  if (throttled_ == told_) return std::nullopt;
-  if (told_.empty()) {
+  if (throttled_ == told_.clients && liable_ == told_.liable) return std::nullopt;
+  if (told_.clients.empty() && !throttled_.empty()) {
     probe<"heavy key is throttled">();
     ++pauses_;
   }
-  told_ = throttled_;
-  return Resting{told_};
+  told_ = {throttled_, liable_};
+  return told_;
 }
 
 }  // namespace steward::replica

@@ -22,7 +22,7 @@ class HeavyKeys {
   void before_step(const Input& input, Duration now);
   void after_step(const step::Output& output, Duration now);
 
-  // Returns the server's next input if the set of throttled keys has changed. The caller asks after
+  // Returns the server's next input if either of its sets has changed. The caller asks after
   // each step, and again at `pause_ends()`.
   std::optional<Resting> take_change(Duration now);
   Duration pause_ends() const { return throttle_.until(); }
@@ -42,13 +42,16 @@ class HeavyKeys {
   };
 
   void asked(const verify::CheckedUpdate& update, Duration now);
+  void find_liable(Duration now);
   void executed(const site::UpdateKey& update, Duration now);
 
   const Duration longest_pause_;
   Throttle throttle_;
   std::map<Bytes, Key> keys_;
   std::set<Bytes> throttled_;
-  std::set<Bytes> told_;
+  Duration light_at_ = kLongAgo;  // An update of a light key was last executed then.
+  std::set<Bytes> liable_;
+  Resting told_;
   std::uint64_t pauses_ = 0;
 };
 

@@ -46,7 +46,7 @@ class WiredServer final : public Server {
   Status open(ordering::Ordering::Options options, const storage::Store& store);
 
   step::Output start() override;
-  step::Output step(Input input) override;
+  step::Output step(Input input, Duration now) override;
   Status replay_only() override;
   crypto::Digest state_digest() override { return execution_.digest(); }
   Sequence executed() const override { return is_loaded_ ? execution_.position() : 0; }
@@ -256,7 +256,8 @@ void WiredServer::fetch_newer_snapshot(const FromServer& input) {
 
 // --- inputs
 
-step::Output WiredServer::step(Input input) try {
+step::Output WiredServer::step(Input input, Duration now) try {
+  box_.set_time(now);
   if (forks_.has_stopped()) {
     step_while_stopped(input);
     return std::exchange(box_.output(), {});
@@ -266,7 +267,7 @@ step::Output WiredServer::step(Input input) try {
       [&](FromClient& in) { on_client_message(in); },
       [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer), in.clock); },
       [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
-      [&](Resting& in) { ordering_->throttle(std::move(in.clients)); },
+      [&](Resting& in) { ordering_->throttle(std::move(in.clients), std::move(in.liable)); },
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);
   return finish_step();

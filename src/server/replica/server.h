@@ -42,6 +42,8 @@ struct SigningDone {
 // From now on this server, if it leads, holds back the updates of these clients (heavy_keys.h).
 struct Resting {
   std::set<Bytes> clients;
+  std::set<Bytes> liable =
+      {};  // Another server, if it leads, may have a reason to hold these back.
 };
 // The answer to a step::Question. The host passes on at most one for each.
 struct Answered {
@@ -78,7 +80,8 @@ class Server {
 
   // First call, once.
   virtual step::Output start() = 0;
-  virtual step::Output step(Input input) = 0;
+  // `now` is the host's monotonic time, since any fixed instant.
+  virtual step::Output step(Input input, Duration now) = 0;
   // Instead of both, for tools that read a stopped server's state: executes the stored log on the
   // service, and needs no key share.
   virtual Status replay_only() = 0;

@@ -325,8 +325,9 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 void ServerHost::step(replica::Input input) {
   if (failed_ || has_ended_) return;
   operators_.before_step();
-  heavy_keys_.before_step(input, steady_time());
-  step::Output output = server_->step(std::move(input));
+  const Duration now = steady_time();
+  heavy_keys_.before_step(input, now);
+  step::Output output = server_->step(std::move(input), now);
   heavy_keys_.after_step(output, steady_time());
   perform(std::move(output));
   if (failed_) return;

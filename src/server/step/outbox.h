@@ -49,6 +49,11 @@ enum class TimerClass : std::uint64_t {
   kFinalStateStored,
   kEpochRelay,
   kClock,
+  kSynced,
+  kSiteEcho,
+  kLeaderPace,
+  kLinkPace,
+  kLeaderSitePace,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;
@@ -61,6 +66,10 @@ class Outbox {
 
   Output& output() { return out_; }
   ServerId self() const { return self_; }
+  // The time of this step, which the host environment measures from any fixed instant. It never
+  // goes back, and nothing that is replicated or stored may depend on it.
+  Duration now() const { return now_; }
+  void set_time(Duration now) { now_ = now; }
 
   template <class Message>
   void send(std::vector<ServerId> to, wire::Kind kind, const Message& message);
@@ -75,6 +84,7 @@ class Outbox {
 
  private:
   const ServerId self_;
+  Duration now_{0};
   Output out_;
   const std::size_t servers_;
   metrics::Counters counters_;

@@ -44,7 +44,7 @@ enum class NodeTimer {
 enum class ExecutorTimer { kSupply, kPosition };
 
 // ordering::SharedParts handles these for both architectures.
-enum class SharedTimer { kSigning, kEvidence, kTransit, kStartWait, kTerm };
+enum class SharedTimer { kSigning, kEvidence, kTransit, kStartWait, kTerm, kSynced, kSiteEcho };
 
 // ordering::ComposedOrdering handles these itself.
 enum class ComposedTimer {
@@ -59,11 +59,14 @@ enum class ComposedTimer {
   kLate,
   kWatch,
   kIdle,
-  kIntroduce
+  kIntroduce,
+  kLeaderPace,
+  kLinkPace,
+  kLeaderSitePace
 };
 
 // ordering::IntegratedOrdering handles these itself.
-enum class IntegratedTimer { kCore, kLate, kForward, kIdle, kIntroduce };
+enum class IntegratedTimer { kCore, kLate, kForward, kIdle, kIntroduce, kLeaderPace };
 
 // Returns the argument whose type is `Own`, if there is one.
 template <class Own, class First, class... Others>
@@ -122,6 +125,11 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kFinalStateStored: return among<Own>(HandoverTimer::kFinalStateStored);
     case kEpochRelay: return among<Own>(NodeTimer::kEpochRelay);
     case kClock: return among<Own>(ServerTimer::kClock);
+    case kSynced: return among<Own>(SharedTimer::kSynced);
+    case kSiteEcho: return among<Own>(SharedTimer::kSiteEcho);
+    case kLeaderPace: return among<Own>(ComposedTimer::kLeaderPace, IntegratedTimer::kLeaderPace);
+    case kLinkPace: return among<Own>(ComposedTimer::kLinkPace);
+    case kLeaderSitePace: return among<Own>(ComposedTimer::kLeaderSitePace);
   }
   // clang-format on
   return std::nullopt;

@@ -29,7 +29,7 @@ class Node final : public replica::Server {
   Status open(const step::layout::Stored& stored);
 
   step::Output start() override;
-  step::Output step(replica::Input input) override;
+  step::Output step(replica::Input input, Duration now) override;
   Status replay_only() override { return bad_input("a trusted node holds no data of the service"); }
   crypto::Digest state_digest() override { return table_.checkpoint(); }
   Sequence executed() const override { return table_.position(); }
@@ -55,6 +55,7 @@ class Node final : public replica::Server {
   void on_timer(step::TimerName timer);
   void follow_change();
   void follow_executors();
+  void throttle();
   void confirm_checkpoint();
   wire::Reads reads() const;
   step::Output finish_step();
@@ -72,10 +73,10 @@ class Node final : public replica::Server {
   Pace pace_;
   LogCheck log_check_;
   replica::EpochExchange exchange_;
-  std::set<Bytes> heavy_keys_;  // as the host has named them
-  bool holds_back_ = false;     // the updates of all clients
-  Sequence voted_for_ = 0;      // the checkpoint, since the last position timer
-  Sequence compared_ = 0;       // the last checkpoint that `forks_` was given
+  replica::Resting heavy_keys_;  // as the host has named them
+  bool holds_back_ = false;      // the updates of all clients
+  Sequence voted_for_ = 0;       // the checkpoint, since the last position timer
+  Sequence compared_ = 0;        // the last checkpoint that `forks_` was given
 };
 
 Node::Node(Options& options, const step::layout::Stored& stored)
@@ -118,7 +119,8 @@ step::Output Node::start() {
 
 // --- inputs
 
-step::Output Node::step(replica::Input input) {
+step::Output Node::step(replica::Input input, Duration now) {
+  box_.set_time(now);
   if (forks_.has_stopped()) {
     step_while_stopped(input);
     return std::exchange(box_.output(), {});
@@ -129,8 +131,8 @@ step::Output Node::step(replica::Input input) {
       [&](replica::TimerFired& in) { on_timer(step::TimerName::of(in.timer)); },
       [&](replica::SigningDone& in) { ordering_.on_signing_result(in.result); },
       [&](replica::Resting& in) {
-        heavy_keys_ = std::move(in.clients);
-        if (!holds_back_) ordering_.throttle(heavy_keys_);
+        heavy_keys_ = std::move(in);
+        throttle();
       },
       [&](replica::Answered& in) { on_answer(in); }};
   std::visit(take, input);
@@ -318,9 +320,13 @@ void Node::follow_executors() {
   const bool wants_wide = reports_.want_checkpoint(ordered() / interval * interval);
   snapshots_.set_wishes({log_check_.is_behind(ordered()), log_check_.has_passed() && wants_wide});
   const bool holds_back = pace_.holds_back(ordered(), reports_.executed());
-  if (holds_back == std::exchange(holds_back_, holds_back)) return;
+  if (holds_back != std::exchange(holds_back_, holds_back)) throttle();
+}
+
+void Node::throttle() {
   const std::vector<Bytes>& all = epoch_.keys->clients;
-  ordering_.throttle(holds_back ? std::set<Bytes>(all.begin(), all.end()) : heavy_keys_);
+  ordering_.throttle(holds_back_ ? std::set<Bytes>(all.begin(), all.end()) : heavy_keys_.clients,
+                     heavy_keys_.liable);
 }
 
 void Node::confirm_checkpoint() {

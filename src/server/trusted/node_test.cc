@@ -34,7 +34,7 @@ class NodeTest : public NodePartTest {
         if (!message.to_self) continue;
         auto own = verifier_.from_self(frame(epoch_.self, message));
         ASSERT_TRUE(own.ok()) << own.error().message;
-        outputs.push_back(node_->step(replica::FromServer{epoch_.self, std::move(*own)}));
+        outputs.push_back(node_->step(replica::FromServer{epoch_.self, std::move(*own)}, 0s));
       }
     }
   }
@@ -46,7 +46,7 @@ class NodeTest : public NodePartTest {
     verify::Work work;
     auto checked = verifier_.from_server(from, frame(from, message), work);
     ASSERT_TRUE(checked.ok()) << checked.error().message;
-    perform(node_->step(replica::FromServer{from, std::move(*checked)}));
+    perform(node_->step(replica::FromServer{from, std::move(*checked)}, 0s));
   }
   // Two executors say this, and that they have no receipt.
   void report(const wire::ExecutorReport& report) {
@@ -62,7 +62,7 @@ class NodeTest : public NodePartTest {
     auto checked =
         verifier_.from_client(keys_.client->public_key(), message.SerializeAsString(), work);
     ASSERT_TRUE(checked.ok()) << checked.error().message;
-    perform(node_->step(replica::FromClient{1, std::move(*checked)}));
+    perform(node_->step(replica::FromClient{1, std::move(*checked)}, 0s));
   }
 
   storage::testing::MemoryStore store_;

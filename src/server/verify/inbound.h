@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "protocol/steward/messages.h"
 #include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
+#include "wire/pace.pb.h"
 #include "wire/receipt.h"
 #include "wire/site.pb.h"
 #include "wire/state.pb.h"
@@ -38,6 +40,10 @@ struct ExpiredTimer {
   std::uint64_t timer = 0;
   std::uint64_t generation = 0;
   Bytes proof;  // the SignedHeader
+};
+// Another server of the site shows the votes for a timeout, each with the server that signed it.
+struct TimeoutShown {
+  std::vector<std::pair<ServerIndex, ExpiredTimer>> votes;
 };
 struct SiteDataReceived {
   std::shared_ptr<const wire::SiteData> data;
@@ -108,11 +114,11 @@ struct Reported {
 // The sender is in an earlier or a later epoch, so its message means nothing here.
 struct OtherEpoch {};
 
-using Inbound =
-    std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest, SiteDataReceived,
-                 ForwardedUpdates, wire::StateRequest, wire::StateAnswer, RefreshReceived,
-                 Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived,
-                 Delivered, Reported, wire::TrustedSiteMessage, OtherEpoch>;
+using Inbound = std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest,
+                             SiteDataReceived, ForwardedUpdates, wire::StateRequest,
+                             wire::StateAnswer, RefreshReceived, Accusation, ProposalsShown,
+                             Introduced, HierarchyMessage, SiteWordReceived, Delivered, Reported,
+                             wire::TrustedSiteMessage, OtherEpoch, wire::PaceMessage, TimeoutShown>;
 
 // An operator's order to renew the site's key shares, as the event to be ordered.
 struct RefreshOrdered {

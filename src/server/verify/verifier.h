@@ -99,6 +99,8 @@ class Verifier {
   Status check_for_whom(ServerId from, bool shared) const;
   Result<Inbound> take_share(const Arrival& in) const;
   Result<Inbound> take_share_request(const Arrival& in) const;
+  Result<Inbound> take_pace(const Arrival& in) const;
+  Result<Inbound> take_shown_timeout(const Arrival& in) const;
   Result<Inbound> take_refresh(const Arrival& in) const;
   Result<Inbound> take_renewal_event(const Arrival& in) const;
   Result<Inbound> take_accusation(const Arrival& in) const;

@@ -131,6 +131,7 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
   using A = wire::AgreementMessage;
   using E = wire::LmEvent;
   using I = wire::Introduction;
+  using P = wire::PaceMessage;
   using R = wire::RefreshMessage;
   using S = wire::hierarchy::ServerMessage;
   using T = wire::TrustedSiteMessage;
@@ -199,6 +200,14 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
        &V::take_renewal_event},
       {KIND_RENEWAL_EVENT, E::kRefreshOrder, kComposed, kSite, kNot, kNothing, kLittle,
        &V::take_renewal_event},
+      // The speed of leaders and links.
+      {KIND_PACE, P::kEcho, kAll, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kEchoAnswer, kAll, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kImpatient, kAll, kSite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kLinkQuestion, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kLinkAnswer, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kTimeout, kComposed, kSite, kNot, kNothing, kCertificate,
+       &V::take_shown_timeout},
       // In all compositions.
       {KIND_SHARE, 0, kAll, kSite, kLater, kNothing, kShare, &V::take_share},
       {KIND_SHARE_REQUEST, 0, kAll, kSite, kNot, kNothing, kLittle, &V::take_share_request},

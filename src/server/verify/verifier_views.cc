@@ -82,6 +82,28 @@ Result<Inbound> Verifier::take_introduction(const Arrival& in) const {
   return Inbound(Introduced{std::move(*body), in.header});
 }
 
+Result<Inbound> Verifier::take_pace(const Arrival& in) const {
+  auto body = wire::read<wire::PaceMessage>(in.envelope.body(), "pace message");
+  if (!body) return body.error();
+  return Inbound(std::move(*body));
+}
+
+Result<Inbound> Verifier::take_shown_timeout(const Arrival& in) const {
+  const auto body = wire::read<wire::PaceMessage>(in.envelope.body(), "pace message");
+  if (!body) return body.error();
+  const auto timeout = wire::read<wire::LmTimeout>(body->timeout(), "timeout");
+  if (!timeout) return timeout.error();
+  if (const Status status = check_timeout(*timeout, in.work); !status) return status.error();
+  TimeoutShown shown;
+  for (const Bytes& proof : timeout->proofs()) {
+    const auto header = wire::read<wire::SignedHeader>(proof, "timer proof");
+    if (!header) return header.error();
+    shown.votes.emplace_back(header->server(),
+                             ExpiredTimer{timeout->timer(), timeout->generation(), proof});
+  }
+  return Inbound(std::move(shown));
+}
+
 // A prepared certificate: the leader's PrePrepare, and Prepares of quorum - 1 others.
 Status Verifier::check_candidate(const wire::Candidate& candidate, Work& work) const {
   const Quorums quorums = config_.sites[self_.site].quorums();

@@ -74,9 +74,7 @@ class AnythingAsAnything final : public Strategy {
       if (fields > 0) change_field(message.body, turn % fields, scene.random);
     }
     if (how >= 2) {
-      const bool has_executors = scene.config.sites[scene.self.site].has_executors();
-      const wire::Kind last = has_executors ? wire::Kind_MAX : wire::KIND_RENEWAL_EVENT;
-      message.kind = static_cast<wire::Kind>(take(static_cast<std::uint64_t>(last) + 1));
+      message.kind = static_cast<wire::Kind>(take(std::uint64_t{wire::Kind_MAX} + 1));
       message.sign = take(2) == 0;
     }
     return message;

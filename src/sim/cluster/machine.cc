@@ -285,7 +285,7 @@ void Machine::step(Slot input, std::function<Duration()> prepare) {
 Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (abandoned_) return Duration(0);
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
-  output = server_->step(std::move(input));
+  output = server_->step(std::move(input), env_.events.now());
   if (abandons(output)) return Duration(0);
   abandoned_ = output.then != step::Then::kGoOn;
   if (heavy_keys_) heavy_keys_->after_step(output, env_.events.now());
@@ -302,7 +302,9 @@ void Machine::throttle() {
       throttle();
     });
   }
-  if (auto change = heavy_keys_->take_change(env_.events.now())) rest(std::move(change->clients));
+  if (auto change = heavy_keys_->take_change(env_.events.now())) {
+    step(std::make_shared<std::optional<replica::Input>>(std::move(*change)));
+  }
 }
 
 // The order of things: see replica::Server.

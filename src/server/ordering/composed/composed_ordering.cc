@@ -74,7 +74,11 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
       proposer_(epoch, queue_, window_, flow_, box),
       monitor_(epoch, queue_, transit_, box),
       local_proposals_(false, epoch.site().servers.size(), evidence_, box),
-      wide_proposals_(true, epoch.cluster.sites.size(), evidence_, box) {
+      wide_proposals_(true, epoch.cluster.sites.size(), evidence_, box),
+      leader_pace_(epoch, queue_, shared_, box),
+      arrivals_(machine_, shared_.beats, box),
+      link_pace_(epoch, machine_, shared_, votes_, box),
+      leader_site_pace_(epoch, machine_, state.order, shared_, router_, box) {
   evidence_.load(stored.evidence);
 }
 
@@ -127,10 +131,12 @@ void ComposedOrdering::receive(ServerId from, const verify::Inbound& message) {
                         [&](const verify::ForwardedUpdates& in) {
                           router_.on_forwarded(from, in, agreement_.progress().leader);
                         },
-                        [&](const verify::ExpiredTimer& in) {
-                          if (auto timeout = votes_.on_vote(from, in))
-                            queue_.add_timeout(std::move(*timeout));
+                        [&](const verify::ExpiredTimer& in) { on_vote(from, in); },
+                        [&](const verify::TimeoutShown& in) {
+                          for (const auto& [voter, vote] : in.votes)
+                            on_vote(box_.in_site(voter), vote);
                         },
+                        [&](const wire::PaceMessage& in) { on_pace_message(from, in); },
                         [&](const verify::ShareReceived& in) { signer_.on_share(from, in); },
                         [&](const wire::ShareRequest& in) { signer_.on_request(from, in); },
                         [&](const verify::RefreshReceived& in) { renewal_.on_message(from, in); },
@@ -140,6 +146,18 @@ void ComposedOrdering::receive(ServerId from, const verify::Inbound& message) {
                         },
                         [&](const auto& /*other*/) { box_.count(counters::kOtherComposition); }};
   std::visit(take, message);
+}
+
+void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
+  if (auto timeout = votes_.on_vote(from, in)) queue_.add_timeout(std::move(*timeout));
+}
+
+// A server that lags may lack messages that its site has long had.
+void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& in) {
+  if (!is_paced()) return;
+  shared_.on_pace_message(from, in);
+  if (in.has_link_answer()) link_pace_.on_answer(from, in.link_answer());
+  if (in.has_link_question() && is_current()) arrivals_.answer(from, in.link_question());
 }
 
 void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement& in) {
@@ -185,6 +203,7 @@ void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceive
   const wire::SiteData& data = *in.data;
   // The receiving end of a virtual link passes everything on to its site.
   if (from.site != epoch_.self.site) box_.send(box_.others(), wire::KIND_SITE_DATA, data);
+  arrivals_.on_site_data(data);
   if (!recovery_.on_site_data(from, data)) return box_.count(counters::kSiteNotStarted);
   const std::uint64_t last = site::link_range(data).second;
   if (last != 0 && last < machine_.links().at(data.site()).next_in()) {
@@ -235,6 +254,12 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
       return empty_batches_.on_timer(position_of(now, epoch_, voting()));
     case Own::kIntroduce:
       return follow_gate(gate_.on_timer());
+    case Own::kLeaderPace:
+      return leader_pace_.on_timer();
+    case Own::kLinkPace:
+      return link_pace_.on_timer();
+    case Own::kLeaderSitePace:
+      return leader_site_pace_.on_timer({is_current(), now.leader, sender_.extra_delay()});
   }
 }
 
@@ -248,7 +273,7 @@ void ComposedOrdering::on_watch_timer() {
     return router_.where(key) < UpdateRouter::Place::kQueued;
   });
   const agreement::Progress now = agreement_.progress();
-  if (monitor_.on_timer(now, sender_.extra_delay(), catch_up_.lags())) {
+  if (monitor_.on_timer(now, sender_.extra_delay(), !is_paced() && !catch_up_.lags())) {
     executor_.step(agreement::SuspectLeader{now.view});
   }
 }
@@ -294,8 +319,10 @@ void ComposedOrdering::finish_step() {
   }
   recovery_.follow_other_sites();
 
-  // 2. The end of a term can change the view. Waiting updates then move to their new leaders.
+  // 2. A slow leader or the end of a term can change the view. Waiting updates then move to their
+  // new leaders.
   follow_last_leaders();
+  judge_speed();
   follow_term();
   follow_view();
   router_.follow_leader_site(agreement_.progress().leader);
@@ -341,9 +368,29 @@ void ComposedOrdering::follow_last_leaders() {
   votes_.on_timer(timer);
 }
 
+void ComposedOrdering::judge_speed() {
+  const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
+  if (!is_paced()) return;
+  if (!std::exchange(core_is_paced_, true)) executor_.step(agreement::HostJudgesSpeed{});
+  const LeaderPace::Position now{agreement_.progress(), voting(), is_current(),
+                                 machine_.leader_site() == epoch_.self.site};
+  for (const site::LmOutputs& outputs : ordered) {
+    leader_pace_.on_ordered(outputs, now);
+    if (outputs.signing) link_pace_.on_signing(outputs.signing->batch);
+  }
+  if (leader_pace_.is_pressing()) {
+    router_.forget_settled();
+    renewal_.forget_useless();
+  }
+  if (leader_pace_.finish_step(now)) executor_.step(agreement::SuspectLeader{now.local.view});
+  arrivals_.follow_machine();
+  link_pace_.finish_step(is_current() && voting());
+  leader_site_pace_.finish_step();
+}
+
 // A server cannot return to a view that it has left, so all have to agree on what is progress.
 void ComposedOrdering::follow_term() {
-  if (!term_.is_enabled()) return;
+  if (!term_.is_enabled() || is_paced()) return;
   const agreement::Progress now = agreement_.progress();
   if (now.changing) return;
   term_.follow(now.view, now.committed);
@@ -354,9 +401,11 @@ void ComposedOrdering::follow_term() {
 
 void ComposedOrdering::follow_view() {
   const agreement::Progress now = agreement_.progress();
-  if (now.changing || now.view == view_) return;
+  if (now.changing) return;
+  if (now.view == view_) return router_.take_back(agreement_.take_released());
   view_ = now.view;
   proposer_.on_new_view();
+  router_.take_back(agreement_.take_released());
   for (const auto& [site, link] : machine_.links()) {
     forget_executed_site_data(site, machine_, queue_);
   }
@@ -408,6 +457,7 @@ void ComposedOrdering::expect_work() {
 
 void ComposedOrdering::seal_output() {
   gate_.seal_output(voting());
+  if (is_paced()) shared_.beats.time_sync();
   transit_.finish(box_.output());
 }
 
@@ -425,6 +475,12 @@ void ComposedOrdering::add_status(wire::StatusReply& reply) const {
   renewal_.add_status(reply);
   recovery_.add_status(reply);
   router_.add_status(reply);
+  if (!is_paced()) return;
+  wire::PaceStatus& pace = *reply.mutable_pace();
+  shared_.add_status(pace);
+  leader_pace_.add_status(pace);
+  link_pace_.add_status(pace);
+  leader_site_pace_.add_status(pace);
 }
 
 void ComposedOrdering::add_core_counters(wire::StatusReply& reply) const {

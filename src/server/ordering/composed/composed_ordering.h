@@ -9,6 +9,10 @@
 #include "server/ordering/composed/early_votes.h"
 #include "server/ordering/composed/event_executor.h"
 #include "server/ordering/composed/leader_monitor.h"
+#include "server/ordering/composed/leader_pace.h"
+#include "server/ordering/composed/leader_site_pace.h"
+#include "server/ordering/composed/link_arrivals.h"
+#include "server/ordering/composed/link_pace.h"
 #include "server/ordering/composed/proposal_watch.h"
 #include "server/ordering/composed/proposer.h"
 #include "server/ordering/composed/update_router.h"
@@ -37,7 +41,9 @@ class ComposedOrdering final : public Ordering {
   void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
   std::uint64_t renew_keys(const Bytes& command) override;
   void declare_gone(const wire::GoneRequest& statement) override;
-  void throttle(std::set<Bytes> clients) override { window_.rest(std::move(clients)); }
+  void throttle(std::set<Bytes> clients, std::set<Bytes> liable) override {
+    window_.rest(std::move(clients), std::move(liable));
+  }
   void expect_rules(Rules rules) override { recovery_.expect_rules(rules); }
   void finish_step() override;
   void seal_output() override;
@@ -62,6 +68,8 @@ class ComposedOrdering final : public Ordering {
   void on_agreement(ServerId from, const verify::LocalAgreement& in);
   void on_site_data(ServerId from, const verify::SiteDataReceived& in);
   void on_introduction(ServerId from, const verify::Introduced& in);
+  void on_pace_message(ServerId from, const wire::PaceMessage& in);
+  void on_vote(ServerId from, const verify::ExpiredTimer& in);
   void on_watch_timer();
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();
@@ -70,6 +78,9 @@ class ComposedOrdering final : public Ordering {
   void ask_for_checkpoints();
   void propose();
   void expect_work();
+  void judge_speed();
+  bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
+  bool is_current() const { return !catch_up_.lags() && !recovery_.is_unsure(); }
 
   const EpochConfig& epoch_;
   const step::ReplicatedState state_;
@@ -108,10 +119,17 @@ class ComposedOrdering final : public Ordering {
   ProposalWatch local_proposals_;
   ProposalWatch wide_proposals_;
 
+  // The speed of leaders and links.
+  LeaderPace leader_pace_;
+  LinkArrivals arrivals_;
+  LinkPace link_pace_;
+  LeaderSitePace leader_site_pace_;
+
   View view_ = 0;  // the last that the parts were told of
   // The wide view, and whether it was changing, in which this server last voted to skip a site.
   std::optional<std::pair<View, bool>> skipped_in_;
   bool work_expected_ = false;  // as the core was last told
+  bool core_is_paced_ = false;  // The core was told that this server judges the leader's speed.
 };
 
 }  // namespace steward::ordering

@@ -69,7 +69,7 @@ void EventExecutor::execute(const agreement::Commit& commit) {
   site::LmOutputs outputs;
   parts_.machine.execute(local, *commit.batch, outputs);
   STEWARD_CHECK(waits_for_state || !outputs.installed);
-  out.ordered.push_back({local, commit.batch, std::move(outputs.taken)});
+  out.ordered.push_back({local, commit.batch, outputs.taken});
   state_.checkpoints.keep_wide();
   for (const auto& [client, share_epoch] : outputs.renewals) {
     out.orders.push_back("order of " + to_hex(client) + " at event " + std::to_string(local) +
@@ -83,7 +83,10 @@ void EventExecutor::execute(const agreement::Commit& commit) {
     store_wide();
   }
   forget_ordered(outputs);
-  if (!replaying_) act_on(outputs);
+  if (!replaying_) {
+    act_on(outputs);
+    outputs_.push_back(std::move(outputs));
+  }
   if (local % epoch_.cluster.ordering.checkpoint_interval == 0) {
     unreported_.push_back({local, state_.checkpoints.take(local, changed_pages(), replaying_)});
     store_wide();

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <deque>
+#include <utility>
+#include <vector>
 
 #include "server/ordering/composed/renewal_driver.h"
 #include "server/ordering/composed/site_agreement.h"
@@ -40,6 +42,8 @@ class EventExecutor {
 
   void step(agreement::Event event);
   void on_fetched(const step::Fetched& fetched);
+  // Returns the outputs of the batches that were executed since the last call, replays excepted.
+  std::vector<site::LmOutputs> take_outputs() { return std::exchange(outputs_, {}); }
   void check_invariants() const;
 
  private:
@@ -61,6 +65,7 @@ class EventExecutor {
   step::Outbox& box_;
   bool replaying_ = false;
   std::deque<agreement::CheckpointTaken> unreported_;
+  std::vector<site::LmOutputs> outputs_;
 };
 
 // Drops from `queue` what the machine has already taken from this link.

@@ -10,6 +10,16 @@
 
 namespace steward::ordering {
 
+void show_events(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
+                 bool overdue, step::Outbox& box) {
+  if (waiting.data) box.send(to, wire::KIND_SITE_DATA, *waiting.data);
+  send_updates(to, waiting.updates, box, overdue);
+  if (wire::LmEvent event; !waiting.renewal.empty() && event.ParseFromString(waiting.renewal)) {
+    probe<"renewal message passed on">();
+    box.send(to, wire::KIND_RENEWAL_EVENT, event);
+  }
+}
+
 LeaderMonitor::LeaderMonitor(const EpochConfig& epoch, const site::EventQueue& queue,
                              const Transit& transit, step::Outbox& box)
     : epoch_(epoch),
@@ -23,7 +33,7 @@ void LeaderMonitor::finish_step(bool holds_back) {
   if (!timer_.is_running() && !queue_.empty() && (!is_alone || holds_back)) timer_.start(tick());
 }
 
-bool LeaderMonitor::on_timer(const agreement::Progress& now, Duration extra_delay, bool lags) {
+bool LeaderMonitor::on_timer(const agreement::Progress& now, Duration extra_delay, bool judges) {
   timer_.on_fired();
   bool is_starved = false;
   std::map<std::uint64_t, Watched> watched;
@@ -47,7 +57,7 @@ bool LeaderMonitor::on_timer(const agreement::Progress& now, Duration extra_dela
   }
   watched_ = std::move(watched);
   share_with_site(to_share);
-  if (!is_starved || now.changing || now.leader == epoch_.self.server || lags) return false;
+  if (!is_starved || now.changing || now.leader == epoch_.self.server || !judges) return false;
   probe<"local leader suspected of censoring">();
   box_.count(counters::kLeaderCensors);
   watched_.clear();
@@ -72,24 +82,14 @@ void LeaderMonitor::on_new_view(ServerIndex leader) {
   watched_.clear();
   if (leader == epoch_.self.server) return;
   for (const site::EventQueue::Waiting& one : queue_.waiting(limits::kMaxForwardUpdates)) {
-    share(one, {box_.in_site(leader)}, false);
+    show_events(one, {box_.in_site(leader)}, false, box_);
   }
 }
 
 void LeaderMonitor::share_with_site(const std::set<std::uint64_t>& stamps) {
   if (stamps.empty()) return;
   for (const site::EventQueue::Waiting& one : queue_.waiting(site::EventQueue::kOldest)) {
-    if (stamps.contains(one.stamp)) share(one, box_.others(), true);
-  }
-}
-
-void LeaderMonitor::share(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
-                          bool overdue) {
-  if (waiting.data) box_.send(to, wire::KIND_SITE_DATA, *waiting.data);
-  send_updates(to, waiting.updates, box_, overdue);
-  if (wire::LmEvent event; !waiting.renewal.empty() && event.ParseFromString(waiting.renewal)) {
-    probe<"renewal message passed on">();
-    box_.send(to, wire::KIND_RENEWAL_EVENT, event);
+    if (stamps.contains(one.stamp)) show_events(one, box_.others(), true, box_);
   }
 }
 

@@ -1,6 +1,6 @@
-// Times each queue of events that waits to be ordered. It tells the whole site of those that wait
-// long, and notices a leader that passes over a client or a link
-// (docs/protocols/agreement.md#view-changes). Not thread-safe.
+// Times each queue of events that waits to be ordered, and tells the whole site of those that wait
+// long (docs/protocols/agreement.md#view-changes). In cluster versions without LeaderPace, it also
+// notices a leader that passes over a client or a link. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -16,6 +16,10 @@
 
 namespace steward::ordering {
 
+// Sends these servers the events of one queue. With `overdue`, the leader orders its updates first.
+void show_events(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
+                 bool overdue, step::Outbox& box);
+
 class LeaderMonitor {
  public:
   // All references outlive this object.
@@ -29,9 +33,9 @@ class LeaderMonitor {
   // Starts the timer if something waits. `holds_back` says whether the leader's window does.
   void finish_step(bool holds_back);
   // Returns true if this server has to suspect the leader. `extra_delay` is that of slow links, and
-  // a server that `lags` suspects nobody.
+  // the server suspects nobody unless it `judges`.
   [[nodiscard]] bool on_timer(const agreement::Progress& now, Duration extra_delay,
-                              bool lags);  // TimerClass::kWatch
+                              bool judges);  // TimerClass::kWatch
   // Gives the new leader all that waits here, and begins all times anew.
   void on_new_view(ServerIndex leader);
   void check_invariants() const;
@@ -45,8 +49,6 @@ class LeaderMonitor {
 
   bool should_share(const site::EventQueue::Waiting& waiting, const Watched& watched,
                     Sequence committed, Duration extra_delay) const;
-  void share(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
-             bool overdue);
   void share_with_site(const std::set<std::uint64_t>& stamps);
 
   const EpochConfig& epoch_;

@@ -15,7 +15,7 @@ class LeaderMonitorTest : public ComposedPartTest {
 
   bool tick(bool others_are_served, bool lags = false) {
     if (others_are_served) ++now_.committed;
-    const bool suspects = monitor_.on_timer(now_, 0ms, lags);
+    const bool suspects = monitor_.on_timer(now_, 0ms, !lags);
     monitor_.finish_step(false);
     monitor_.check_invariants();
     return suspects;

@@ -13,6 +13,8 @@ namespace {
 // is alive by an empty batch, after this part of their timeout.
 constexpr int kSignOfLifePart = 8;
 
+}  // namespace
+
 // Each site stores and forwards a whole batch. If a batch takes long on a link, the clients that it
 // answers form the next one, and the link stands idle while the sites verify it. A batch therefore
 // holds about as many small updates as a link carries in 50 ms.
@@ -25,8 +27,6 @@ std::size_t local_batch_items(const ClusterConfig& config) {
   return std::min<std::uint64_t>(config.ordering.max_batch_items,
                                  std::max(rate / kBitsPerSecondForEachItem, kLeastItems));
 }
-
-}  // namespace
 
 site::EventQueue make_event_queue(const EpochConfig& epoch) {
   const ClusterConfig& config = epoch.cluster;

@@ -9,6 +9,8 @@
 
 namespace steward::ordering {
 
+// A local batch is full with so many events.
+std::size_t local_batch_items(const ClusterConfig& config);
 site::EventQueue make_event_queue(const EpochConfig& epoch);
 
 class Proposer {

@@ -65,6 +65,7 @@ SiteAgreement::Decisions SiteAgreement::perform(agreement::Actions actions) {
   write_log(actions.appends, actions.truncate, box_);
   for (agreement::Send& one : actions.sends) send(std::move(one));
   change_core_timers(actions.timers, box_);
+  released_.insert(released_.end(), actions.released.begin(), actions.released.end());
   return {std::move(actions.commits), std::move(actions.fetch)};
 }
 

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "protocol/agreement/core.h"
@@ -32,6 +33,9 @@ class SiteAgreement {
   // Makes the peers answer with their stable checkpoint, if that is above `stored`.
   void ask_for_certificate(Sequence stored);
 
+  // Returns the proposed batches that the core has given up since the last call.
+  agreement::Released take_released() { return std::exchange(released_, {}); }
+
   // Under other protocols than PBFT, it stays empty.
   CheckpointVotes& checkpoint_votes() { return checkpoint_votes_; }
   const CheckpointVotes& checkpoint_votes() const { return checkpoint_votes_; }
@@ -52,6 +56,7 @@ class SiteAgreement {
   step::Outbox& box_;
   std::unique_ptr<agreement::Core> core_;
   CheckpointVotes checkpoint_votes_;
+  agreement::Released released_;
 };
 
 }  // namespace steward::ordering

@@ -1,5 +1,6 @@
 #include "server/ordering/composed/timeout_votes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -108,8 +109,11 @@ std::optional<wire::LmTimeout> TimeoutVotes::on_vote(ServerId from,
   const Quorums quorums = epoch_.site().quorums();
   std::uint32_t needed = site::is_state_vote(in.timer) ? quorums.quorum() : quorums.one_correct();
   if (machine_.site_links().lacks_forwarder(timeout)) {
-    // A forwarder that is up will have voted by the time that this server repeats its vote.
-    if (votes[epoch_.self.server].times < 2) return std::nullopt;
+    // A forwarder that is up will have voted by the time that a server repeats its vote.
+    const auto is_repeated = [&in](const auto& entry) {
+      return entry.second.generation == in.generation && entry.second.times > 1;
+    };
+    if (std::ranges::none_of(votes, is_repeated)) return std::nullopt;
     needed = quorums.quorum();
   }
   if (static_cast<std::uint32_t>(timeout.proofs_size()) < needed) return std::nullopt;

@@ -92,7 +92,8 @@ bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
   const std::size_t room = room_of(update);
   std::size_t& of_client = bytes_by_client_[update.client];
   if (of_client + room > std::min(kMaxBytesOfClient, kMaxBytes - bytes_)) return false;
-  if (!kept_.emplace(key_of(update), Kept{update, shift_of(update.client)}).second) return true;
+  if (!kept_.emplace(key_of(update), Kept{update, shift_of(update.client), box_.now()}).second)
+    return true;
   of_client += room;
   bytes_ += room;
   late_timer_.start(epoch_.cluster.timeouts.client_retry / kTicksInT0);
@@ -155,6 +156,42 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
   return late;
 }
 
+bool UpdateForwarder::can_be_timed(const site::UpdateKey& key, const Kept& one) const {
+  return one.update.encoded.size() < wire::kBulkBytes && !order_.has_reply(key, one.update.origin);
+}
+
+bool UpdateForwarder::reroute_overdue(Duration before, Leaders leaders, const Filter& is_timed) {
+  bool is_overdue = false;
+  std::size_t rerouted = 0;
+  for (const auto& [key, one] : kept_) rerouted += one.rerouted ? 1 : 0;
+  for (auto& [key, one] : kept_) {
+    if (one.since >= before || !is_timed(key) || !can_be_timed(key, one)) continue;
+    is_overdue = true;
+    if (rerouted >= kMaxLate) break;
+    if (std::exchange(one.rerouted, true)) continue;
+    ++rerouted;
+    avoid_receiver_of(one);
+    one.shift = shift_of(key.client);
+    one.sent = one.age;
+    gathered_.push_back(one.update.encoded);
+  }
+  if (!gather_timer_.is_running()) flush(leaders);
+  return is_overdue;
+}
+
+std::optional<verify::CheckedUpdate> UpdateForwarder::mark_newest_late(const Filter& is_timed) {
+  Kept* newest = nullptr;
+  for (auto& [key, one] : kept_) {
+    const bool is_newer = newest == nullptr || one.since > newest->since;
+    if ((!is_newer && !one.late) || !is_timed(key) || !can_be_timed(key, one)) continue;
+    if (one.late) return std::nullopt;
+    newest = &one;
+  }
+  if (newest == nullptr) return std::nullopt;
+  newest->late = true;
+  return newest->update;
+}
+
 std::vector<verify::CheckedUpdate> UpdateForwarder::take_all() {
   std::vector<verify::CheckedUpdate> updates;
   for (auto& [key, one] : std::exchange(kept_, {})) updates.push_back(std::move(one.update));
@@ -168,6 +205,7 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
   for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
   for (auto& [key, one] : kept_) {
     one.age = one.sent = Duration(0);
+    one.rerouted = false;
     one.late = is_ordered_here(key);
     // Only the server that the client asks first sends the update, so that one copy crosses the
     // wide area. If that server fails, the update becomes late again.

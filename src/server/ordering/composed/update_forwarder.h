@@ -46,6 +46,15 @@ class UpdateForwarder {
       Leaders leaders, Duration extra_delay);
   void forget(const site::UpdateKey& key);
 
+  // --- For LeaderSitePace, whose filter says which updates it times. Large ones are left out.
+
+  using Filter = std::function<bool(const site::UpdateKey&)>;
+  // Returns whether an update was forwarded before this time and is not executed. Its receiver may
+  // be at fault, so the update is sent once more, to the next one.
+  bool reroute_overdue(Duration before, Leaders leaders, const Filter& is_timed);
+  // Marks the newest update as late and returns it, unless one is late already.
+  std::optional<verify::CheckedUpdate> mark_newest_late(const Filter& is_timed);
+
   // --- When the leader site changes:
 
   // This site leads now, and orders these itself.
@@ -56,6 +65,7 @@ class UpdateForwarder {
   void resend(std::vector<Bytes> handed_over, Leaders leaders,
               const std::function<bool(const site::UpdateKey&)>& is_ordered_here);
 
+  bool empty() const { return kept_.empty(); }
   bool knows(const site::UpdateKey& key) const { return kept_.contains(key); }
   // Whether a client waits for one of the updates that are not late.
   bool has_awaited_update() const;
@@ -65,12 +75,15 @@ class UpdateForwarder {
   struct Kept {
     verify::CheckedUpdate update;
     std::uint32_t shift = 0;  // of its client, when it was last sent
+    Duration since{0};        // the time of the step in which it was kept
     Duration sent{0};         // its age at that time
     Duration age{0};
     bool late = false;
+    bool rerouted = false;
   };
 
   bool keep(const verify::CheckedUpdate& update);  // false if its client has too many
+  bool can_be_timed(const site::UpdateKey& key, const Kept& one) const;
   void flush(Leaders leaders);
   std::uint32_t shift_of(const Bytes& client) const;
   void avoid_receiver_of(const Kept& one);

@@ -33,7 +33,7 @@ void UpdateRouter::on_client_update(const verify::CheckedUpdate& update, ServerI
 void UpdateRouter::on_forwarded(ServerId from, const verify::ForwardedUpdates& in,
                                 ServerIndex leader) {
   const bool is_near = from.site == epoch_.self.site;
-  if (in.overdue && is_near && leader == epoch_.self.server) return hurry(in.updates);
+  if (in.overdue && is_near && leader == epoch_.self.server) return hurry(in.updates, from.server);
   // An update crosses the wide area once, so only the leader site takes those of other sites.
   if (!site_leads() && !is_near) return box_.count(counters::kNotLeaderSite);
   for (const verify::CheckedUpdate& update : in.updates) {
@@ -72,13 +72,12 @@ void UpdateRouter::order_late(const verify::CheckedUpdate& update) {
 }
 
 // A peer holds that this server, as the leader, passes over these.
-void UpdateRouter::hurry(const std::vector<verify::CheckedUpdate>& updates) {
+void UpdateRouter::hurry(const std::vector<verify::CheckedUpdate>& updates, ServerIndex by) {
   if (updates.size() > site::EventQueue::kOldest) return box_.count(counters::kTooManyOverdue);
-  // Each goes to the front of its queue, so the last one goes first.
-  for (std::size_t i = updates.size(); i-- > 0;) {
-    const site::UpdateKey key = key_of(updates[i]);
+  for (const verify::CheckedUpdate& update : updates) {
+    const site::UpdateKey key = key_of(update);
     if (!machine_.pending_updates().knows(key) && !order_.settled(key))
-      queue_.hurry_update(key, updates[i].encoded);
+      queue_.hurry_update(key, update.encoded, by);
   }
 }
 
@@ -100,6 +99,21 @@ void UpdateRouter::on_late_timer(ServerIndex leader, Duration extra_delay) {
 void UpdateRouter::declare_late(const verify::CheckedUpdate& update, ServerIndex leader) {
   order_late(update);
   if (leader != epoch_.self.server) send_updates({box_.in_site(leader)}, {update.encoded}, box_);
+}
+
+void UpdateRouter::declare_newest_late(ServerIndex leader,
+                                       const UpdateForwarder::Filter& is_timed) {
+  if (const auto update = forwarder_.mark_newest_late(is_timed)) declare_late(*update, leader);
+}
+
+void UpdateRouter::take_back(const agreement::Released& batches) {
+  for (const wire::BatchPtr& batch : batches) {
+    for (const Bytes& item : batch->items) {
+      wire::LmEvent event;
+      if (!event.ParseFromString(item) || !event.has_client_update()) continue;
+      if (const auto update = queued_update(event.client_update())) order_late(*update);
+    }
+  }
 }
 
 void UpdateRouter::follow_leader_site(ServerIndex leader) {

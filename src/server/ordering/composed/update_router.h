@@ -25,6 +25,15 @@ class UpdateRouter {
   void on_late_timer(ServerIndex leader, Duration extra_delay);  // TimerClass::kLate
   // Has this site order an update that it has forwarded, so that all sites hear of it.
   void declare_late(const verify::CheckedUpdate& update, ServerIndex leader);
+  // These two are for LeaderSitePace, and UpdateForwarder describes them.
+  bool reroute_overdue(Duration before, ServerIndex leader,
+                       const UpdateForwarder::Filter& is_timed) {
+    return forwarder_.reroute_overdue(before, leaders(leader), is_timed);
+  }
+  void declare_newest_late(ServerIndex leader, const UpdateForwarder::Filter& is_timed);
+  // Queues the updates of batches that were proposed and will not be committed. Their clients would
+  // otherwise have to repeat those that only the former leader knew.
+  void take_back(const agreement::Released& batches);
   // Moves the waiting updates if the leader site has changed.
   void follow_leader_site(ServerIndex leader);
   void on_answered(const site::UpdateKey& key) { forwarder_.forget(key); }
@@ -33,6 +42,7 @@ class UpdateRouter {
 
   // The furthest that this update has come, unless it has been executed.
   Place where(const site::UpdateKey& key) const;
+  bool has_forwarded() const { return !forwarder_.empty(); }
   void add_status(wire::StatusReply& reply) const;
   void check_invariants() const { forwarder_.check_invariants(); }
 
@@ -43,7 +53,7 @@ class UpdateRouter {
   }
   void accept(const verify::CheckedUpdate& update, ServerIndex leader, bool pass_on);
   void order_late(const verify::CheckedUpdate& update);
-  void hurry(const std::vector<verify::CheckedUpdate>& updates);
+  void hurry(const std::vector<verify::CheckedUpdate>& updates, ServerIndex by);
   std::vector<Bytes> hand_over();
 
   const EpochConfig& epoch_;

@@ -42,7 +42,7 @@ class ExecutorOrdering final : public ordering::Ordering {
   void on_signing_result(const site::SigningResult& /*result*/) override {}
   std::uint64_t renew_keys(const Bytes& /*command*/) override { return 0; }
   void declare_gone(const wire::GoneRequest& /*statement*/) override {}
-  void throttle(std::set<Bytes> /*clients*/) override {}
+  void throttle(std::set<Bytes> /*clients*/, std::set<Bytes> /*liable*/) override {}
   void expect_rules(Rules /*rules*/) override {}
   void seal_output() override {}
   bool is_spare(const wire::AgreementMessage& /*vote*/) const override { return false; }

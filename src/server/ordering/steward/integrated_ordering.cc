@@ -161,6 +161,8 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
       return empty_batches_.on_timer(position());
     case Own::kIntroduce:
       return follow_gate(gate_.on_timer());
+    case Own::kLeaderPace:
+      return;
   }
 }
 

@@ -31,7 +31,9 @@ class IntegratedOrdering final : public Ordering {
   void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
   std::uint64_t renew_keys(const Bytes& command) override;
   void declare_gone(const wire::GoneRequest& statement) override;
-  void throttle(std::set<Bytes> clients) override { window_.rest(std::move(clients)); }
+  void throttle(std::set<Bytes> clients, std::set<Bytes> liable) override {
+    window_.rest(std::move(clients), std::move(liable));
+  }
   void expect_rules(Rules rules) override { guard_.expect_rules(rules); }
   void finish_step() override;
   void seal_output() override;

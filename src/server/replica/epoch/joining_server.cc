@@ -21,7 +21,7 @@ class JoiningServer final : public Outsider {
   explicit JoiningServer(Options& options);
   Status open(const storage::Store& store);
 
-  step::Output step(Input input) override;
+  step::Output step(Input input, Duration now) override;
   wire::StatusReply status() override;
 
  private:
@@ -65,8 +65,8 @@ Status JoiningServer::open(const storage::Store& store) {
   return {};
 }
 
-step::Output JoiningServer::step(Input input) try {
-  return Outsider::step(std::move(input));
+step::Output JoiningServer::step(Input input, Duration now) try {
+  return Outsider::step(std::move(input), now);
 } catch (const records::Unreadable& failure) {
   step::Output& out = box().output() = {};
   // The state stays. The note makes the next fetch, or the server's first start, fill the hole.

@@ -59,7 +59,7 @@ step::Output Outsider::start() {
   return finish_step();
 }
 
-step::Output Outsider::step(Input input) {
+step::Output Outsider::step(Input input, Duration /*now*/) {
   const Overloaded take{
       [&](FromClient& in) { on_client_message(in.connection, *in.message); },
       [&](Answered& in) {

@@ -21,7 +21,7 @@ class Outsider : public Server {
   explicit Outsider(Options& options);
 
   step::Output start() override;
-  step::Output step(Input input) override;
+  step::Output step(Input input, Duration now) override;
   Status replay_only() override { return bad_input("this server is no member of the cluster"); }
   crypto::Digest state_digest() override { return {}; }
   Sequence executed() const override { return 0; }

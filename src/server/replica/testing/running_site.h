@@ -126,7 +126,7 @@ class RunningSite {
     return step::make_frame(message, keys_.domain, {0, from}, *keys_.servers.at({0, from}));
   }
   void step(ServerIndex server, Input input) {
-    perform(server, nodes_[server]->server->step(std::move(input)));
+    perform(server, nodes_[server]->server->step(std::move(input), now_));
   }
   void perform(ServerIndex server, step::Output output) {
     if (watch) watch(server, output);

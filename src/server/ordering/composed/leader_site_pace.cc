@@ -1,0 +1,121 @@
+#include "server/ordering/composed/leader_site_pace.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "common/probe.h"
+#include "server/ordering/composed/timeout_votes.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kLookAtLeaderSiteEvery = 20ms;
+constexpr Duration kLookAtStalledLeaderSiteEvery = 250ms;
+constexpr std::size_t kMostTimedLateUpdates = 1024;
+
+}  // namespace
+
+LeaderSitePace::LeaderSitePace(const EpochConfig& epoch, const site::LogicalMachine& machine,
+                               const step::OrderState& order, SharedParts& shared,
+                               UpdateRouter& router, step::Outbox& box)
+    : epoch_(epoch),
+      machine_(machine),
+      order_(order),
+      shared_(shared),
+      router_(router),
+      box_(box),
+      timer_(step::TimerClass::kLeaderSitePace, box),
+      debt_({wide_view_change(epoch.cluster), epoch.cluster.timeouts.wide_view_change_cap,
+             static_cast<std::uint32_t>(epoch.cluster.sites.size())}) {}
+
+bool LeaderSitePace::is_judged() const {
+  const agreement::Progress wide = machine_.wide();
+  return site::judges_leader_site(epoch_.cluster, order_.rules()) && !wide.changing &&
+         wide.leader != epoch_.self.site && !machine_.wide_agreement().is_held();
+}
+
+// The leader site cannot execute an update out of its turn, and may hold back a heavy client's.
+bool LeaderSitePace::is_timed(const site::UpdateKey& key) const {
+  return order_.due(key) && !shared_.window.may_rest(key.client);
+}
+
+// Servers reach the budget at different moments, so half of it shows that slowness was the reason.
+void LeaderSitePace::finish_step() {
+  const View old = std::exchange(view_, machine_.wide().installed);
+  if (old != view_) {
+    const bool was_slow = debt_.amount() > debt_.budget() / 2;
+    if (was_slow) {
+      probe<"slow leader site replaced">();
+      const auto site = static_cast<SiteId>(old % epoch_.cluster.sites.size());
+      shared_.slow_holders.count(wire::ROLE_LEADER_SITE, site);
+    }
+    debt_.on_replaced(was_slow);
+    excused_at_ = box_.now();
+  }
+  if (timer_.is_running() || !is_judged()) return;
+  if (!router_.has_forwarded() && machine_.pending_updates().empty()) return;
+  const bool is_calm = debt_.is_impatient() || !shared_.site_echoes.with_quorum(kAllowance);
+  period_ = is_calm ? kLookAtStalledLeaderSiteEvery : kLookAtLeaderSiteEvery;
+  timer_.start(period_);
+}
+
+// A leader site that executes a full batch within each allowance is saturated, and not slow.
+void LeaderSitePace::follow_load() {
+  if (order_.updates() - executed_updates_ < epoch_.cluster.ordering.max_batch_items) return;
+  executed_updates_ = order_.updates();
+  excused_at_ = box_.now();
+}
+
+void LeaderSitePace::on_timer(const Position& now) {
+  timer_.on_fired();
+  const Duration passed = box_.now() - std::exchange(looked_at_, box_.now());
+  shared_.site_echoes.keep_fresh();
+  follow_load();
+  const auto usual = shared_.site_echoes.with_quorum(kAllowance);
+  if (!is_judged() || !now.is_current || !usual) {
+    excused_at_ = box_.now();
+    return debt_.pass(passed, Duration(0));
+  }
+  const Transit& transit = shared_.transit;
+  const Duration allowance =
+      *usual + now.extra_delay + transit.times().across(transit.expected_bytes());
+  const Duration before = box_.now() - allowance;
+  const auto is_timed = [this](const site::UpdateKey& key) { return this->is_timed(key); };
+  bool is_overdue = has_overdue_late_update(before);
+  if (excused_at_ < before) {
+    is_overdue = router_.reroute_overdue(before, now.local_leader, is_timed) || is_overdue;
+  }
+  debt_.pass(passed, is_overdue && excused_at_ < before ? period_ : Duration(0));
+  // The other sites may have no updates of their own, or may be served well.
+  if (debt_.amount() > debt_.budget() / 2) router_.declare_newest_late(now.local_leader, is_timed);
+  if (debt_.is_impatient()) vote();
+}
+
+bool LeaderSitePace::has_overdue_late_update(Duration overdue_if_before) {
+  const std::map<site::UpdateKey, Duration> known = std::exchange(late_since_, {});
+  bool is_overdue = false;
+  (void)machine_.pending_updates().has_update([&](const site::UpdateKey& key) {
+    if (!is_timed(key)) return false;
+    const auto found = known.find(key);
+    const Duration since = late_since_[key] = found == known.end() ? box_.now() : found->second;
+    is_overdue = is_overdue || since < overdue_if_before;
+    return late_since_.size() == kMostTimedLateUpdates;
+  });
+  return is_overdue;
+}
+
+void LeaderSitePace::vote() {
+  const auto generation = machine_.wide_agreement().slowness_vote();
+  if (!generation) return;
+  wire::TimerExpired vote;
+  vote.set_timer(site::timer_of(site::SiteVote::kSlowLeaderSite));
+  vote.set_generation(*generation);
+  vote_for_expiry(vote, box_);
+}
+
+void LeaderSitePace::add_status(wire::PaceStatus& status) const {
+  if (is_judged()) add_debt(wire::ROLE_LEADER_SITE, machine_.leader_site(), debt_, status);
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,165 @@
+#include "server/ordering/composed/link_pace.h"
+
+#include <algorithm>
+#include <functional>
+#include <tuple>
+#include <utility>
+
+#include "common/probe.h"
+#include "crypto/sha256.h"
+#include "protocol/site/machine_timers.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
+
+// Returns between 75 and 125 percent of the period. Nobody can foresee that without the nonce, so a
+// faulty server cannot be punctual only at the moments that are sampled.
+Duration varied_period(Duration period, std::uint64_t nonce, std::uint64_t round) {
+  Bytes seed;
+  append_u64(seed, nonce);
+  append_u64(seed, round);
+  const auto draw = static_cast<unsigned char>(crypto::sha256(seed).view().front());
+  return period * 3 / 4 + period * draw / 512;
+}
+
+}  // namespace
+
+LinkPace::LinkPace(const EpochConfig& epoch, const site::LogicalMachine& machine,
+                   SharedParts& shared, TimeoutVotes& votes, step::Outbox& box)
+    : epoch_(epoch),
+      machine_(machine),
+      shared_(shared),
+      votes_(votes),
+      box_(box),
+      period_(wide_question_period(epoch.cluster)),
+      timer_(step::TimerClass::kLinkPace, box) {
+  const TimeoutConfig& timeouts = epoch.cluster.timeouts;
+  for (const auto& [site, link] : machine.links()) {
+    const ServerIndex pairs = std::max(epoch.servers_of(epoch.self.site), epoch.servers_of(site));
+    if (pairs == 1) continue;
+    const Witness witness{Debt({timeouts.view_change, timeouts.view_change_cap, pairs})};
+    links_.emplace(site, Outgoing{LinkSchedule(epoch.cluster, site),
+                                  std::vector(epoch.servers_of(site), witness)});
+  }
+}
+
+void LinkPace::on_signing(site::BatchNumber batch) {
+  if (timed_batch_ && *timed_batch_ >= machine_.first_needed_batch()) return;
+  timed_batch_ = batch;
+  signing_since_ = box_.now();
+}
+
+void LinkPace::finish_step(bool is_current) {
+  if (timed_batch_ && shared_.signing.can_combine(*timed_batch_)) {
+    timed_batch_.reset();
+    signing_time_ = std::min(box_.now() - signing_since_, kLongestBeat);
+  }
+  // The forwarder also has to combine the shares, which costs about as much as making them.
+  const Duration grace = kBeatsOfForwarder * shared_.beats.length() + 2 * signing_time_;
+  for (auto& [site, link] : links_) {
+    follow_pair(site, link);
+    const site::blink::Link& state = machine_.links().at(site);
+    if (!is_current || state.silent() || machine_.memory().closed(site)) {
+      link.schedule = LinkSchedule(epoch_.cluster, site);
+      continue;
+    }
+    link.schedule.follow({state, machine_.latest_ack(), shared_.signing, box_.now(), grace});
+    if (!timer_.is_running() && link.schedule.has_work_since(box_.now() - covered_time(site))) {
+      timer_.start(varied_period(period_, epoch_.nonce, rounds_));
+    }
+    vote(site, link);
+  }
+}
+
+// Servers reach the budget at different moments, so half of it shows that slowness was the reason.
+void LinkPace::follow_pair(SiteId site, Outgoing& link) {
+  const site::blink::Replaced& replaced = machine_.links().at(site).replaced();
+  if (replaced == link.replaced) return;
+  const Debt& debt = confirmed_debt(site, link);
+  const bool was_slow = debt.amount() > debt.budget() / 2;
+  if (was_slow) {
+    probe<"slow link replaced">();
+    const auto pair =
+        site::blink::virtual_link(epoch_.site(), epoch_.cluster.sites[site], link.replaced);
+    shared_.slow_holders.count(wire::ROLE_LINK, site, pair.forwarder, pair.peer);
+  }
+  link.replaced = replaced;
+  link.schedule = LinkSchedule(epoch_.cluster, site);
+  for (Witness& witness : link.witnesses) {
+    witness.debt.on_replaced(was_slow);
+    witness.asked = 0;
+  }
+}
+
+Duration LinkPace::covered_time(SiteId site) const {
+  return std::min(period_ * epoch_.servers_of(site), kLongestCoveredTime);
+}
+
+void LinkPace::on_timer() {
+  timer_.on_fired();
+  ++rounds_;
+  for (auto& [site, link] : links_) {
+    if (link.schedule.has_work_since(box_.now() - covered_time(site))) ask(site, link);
+  }
+}
+
+// A question concerns only the past, so it is too late for a faulty server to hurry when it sees
+// one.
+void LinkPace::ask(SiteId site, Outgoing& link) {
+  const auto turn =
+      static_cast<ServerIndex>((epoch_.self.server + rounds_) % link.witnesses.size());
+  Witness& witness = link.witnesses[turn];
+  witness.asked = rounds_;
+  witness.span = box_.now() - std::exchange(witness.asked_at, box_.now());
+  witness.step = std::min(witness.span, kLongestCoveredTime) / kSamples;
+  wire::PaceMessage message;
+  wire::LinkQuestion& question = *message.mutable_link_question();
+  question.set_id(rounds_);
+  question.set_step_us(static_cast<std::uint32_t>(witness.step.count()));
+  for (int i = 1; i <= kSamples; ++i)
+    link.schedule.add_sample(box_.now() - i * witness.step, question);
+  box_.send({{site, turn}}, wire::KIND_PACE, message);
+}
+
+void LinkPace::on_answer(ServerId from, const wire::LinkAnswer& answer) {
+  const auto link = links_.find(from.site);
+  if (link == links_.end() || from.server >= link->second.witnesses.size()) return;
+  Witness& witness = link->second.witnesses[from.server];
+  if (answer.id() == 0 || answer.id() != witness.asked) return;
+  witness.asked = 0;
+  witness.debt.pass(witness.span,
+                    std::min<std::uint32_t>(answer.missed(), kSamples) * witness.step);
+}
+
+const Debt& LinkPace::confirmed_debt(SiteId site, const Outgoing& link) const {
+  std::vector<const Debt*> debts;
+  debts.reserve(link.witnesses.size());
+  for (const Witness& witness : link.witnesses) debts.push_back(&witness.debt);
+  std::ranges::sort(debts, std::greater(), [](const Debt* debt) {
+    return std::tuple(debt->is_impatient(), debt->amount());
+  });
+  return *debts.at(epoch_.cluster.sites[site].quorums().complainants() - 1);
+}
+
+// Each acknowledgement may begin a new generation of the link's timer, which needs a new vote.
+void LinkPace::vote(SiteId site, Outgoing& link) {
+  const auto impatient = std::ranges::count_if(
+      link.witnesses, [](const Witness& witness) { return witness.debt.is_impatient(); });
+  if (std::cmp_less(impatient, epoch_.cluster.sites[site].quorums().complainants())) return;
+  const site::LmTimerId timer = site::kLinkTimer | site;
+  const auto generation = votes_.generation_of(timer);
+  if (!generation || std::exchange(link.voted_generation, *generation) == *generation) return;
+  votes_.on_timer(timer);
+  // Between sites that only crash, a repeated vote says that the forwarder's is not to be awaited.
+  if (site::blink::benign(epoch_.site(), epoch_.cluster.sites[site])) votes_.on_timer(timer);
+}
+
+void LinkPace::add_status(wire::PaceStatus& status) const {
+  for (const auto& [site, link] : links_) {
+    add_debt(wire::ROLE_LINK, site, confirmed_debt(site, link), status);
+  }
+}
+
+}  // namespace steward::ordering

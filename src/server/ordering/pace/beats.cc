@@ -1,0 +1,143 @@
+#include "server/ordering/pace/beats.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/probe.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kEchoAtLeastEvery = 250ms;
+constexpr Duration kRepeatEchoAfter = 200ms;
+constexpr std::size_t kEchoesInMedian = 5;
+// A server needs no longer than this to verify and execute one event.
+constexpr Duration kWorkOfEvent = 100us;
+
+// An id that began at 0 in each run could be confused with that of an earlier run.
+std::uint64_t echo_id(const EpochConfig& epoch, std::uint64_t number) {
+  return (epoch.nonce << 48U >> 16U) + number;
+}
+
+std::uint32_t capped_microseconds(Duration time) {
+  return static_cast<std::uint32_t>(std::min(time, kLongestBeat).count());
+}
+
+}  // namespace
+
+void Beats::RecentPeak::add(Duration value, Duration now) {
+  const std::int64_t second = now / 1s;
+  if (second != second_) peaks_ = {Duration(0), second == second_ + 1 ? peaks_[0] : Duration(0)};
+  second_ = second;
+  peaks_[0] = std::max(peaks_[0], value);
+}
+
+Duration Beats::RecentPeak::at(Duration now) const {
+  const std::int64_t age = now / 1s - second_;
+  if (age > 1) return Duration(0);
+  return age == 1 ? peaks_[0] : std::max(peaks_[0], peaks_[1]);
+}
+
+Duration Beats::now() const {
+  Duration end = std::min(box_.now(), stops_at_.value_or(Duration::max()));
+  if (question_) end = std::min(end, question_->began + length_);
+  return counted_ + from_real(std::max(end - counted_at_, Duration(0)));
+}
+
+// This precedes every change of what now() depends on.
+void Beats::settle() {
+  counted_ = now();
+  counted_at_ = box_.now();
+}
+
+bool Beats::is_stalled() const {
+  return question_ && box_.now() - question_->began >= std::max(kRepeatEchoAfter, 2 * length_);
+}
+
+void Beats::stop_at(std::optional<Duration> time) {
+  settle();
+  stops_at_ = time;
+}
+
+void Beats::echo() {
+  if (epoch_.site().servers.size() == 1) return adapt_length();
+  if (question_ && (!is_stalled() || box_.now() - question_->repeated < kRepeatEchoAfter)) return;
+  if (!question_) {
+    adapt_length();
+    ++echoes_;
+    question_ = Question{box_.now(), box_.now(), {epoch_.self.server}};
+  }
+  echoed_at_ = question_->repeated = box_.now();
+  wire::PaceMessage message;
+  message.mutable_echo()->set_id(echo_id(epoch_, echoes_));
+  box_.send(box_.others(), wire::KIND_PACE, message);
+}
+
+void Beats::on_ordered(std::size_t events) {
+  most_work_.add(kWorkOfEvent * static_cast<std::int64_t>(events), box_.now());
+  if (!echoed_at_ || box_.now() - *echoed_at_ >= kEchoAtLeastEvery) echo();
+}
+
+void Beats::answer(ServerId to, const wire::Echo& echo) {
+  wire::PaceMessage message;
+  wire::EchoAnswer& answer = *message.mutable_echo_answer();
+  answer.set_id(echo.id());
+  answer.set_sync_us(capped_microseconds(own_sync()));
+  answer.set_beat_us(capped_microseconds(length_));
+  box_.send({to}, wire::KIND_PACE, message);
+}
+
+void Beats::on_answer(ServerIndex from, const wire::EchoAnswer& answer) {
+  if (answer.id() != echo_id(epoch_, echoes_)) return;
+  peer_syncs_[from] = {echoes_, std::min(Duration(answer.sync_us()), kLongestBeat)};
+  if (question_) question_->answered.insert(from);
+  if (question_ && question_->answered.size() >= epoch_.site().quorums().quorum()) {
+    settle();
+    const Duration took = std::min(box_.now() - question_->began, kLongestBeat);
+    question_.reset();
+    longest_echo_.add(took, box_.now());
+    last_echoes_.push_back(took);
+    if (last_echoes_.size() > kEchoesInMedian) last_echoes_.pop_front();
+  }
+  adapt_length();
+}
+
+// A saturated leader works while its followers idle, so most echoes are short then, and the longest
+// one shows the work. It counts only as far as new events explain it. Otherwise one burst of junk
+// in each second would buy time.
+void Beats::adapt_length() {
+  settle();
+  std::vector<Duration> echoes(last_echoes_.begin(), last_echoes_.end());
+  std::ranges::sort(echoes);
+  const Duration usual = echoes.empty() ? Duration(0) : echoes[(echoes.size() - 1) / 2];
+  const Duration saturated = std::min(longest_echo_.at(box_.now()), most_work_.at(box_.now())) / 4;
+  length_ = std::max({kBeat, usual + sync_of_quorum() * 2 / 3, saturated});
+  if (length_ >= 4 * kBeat) probe<"beats stretch with slow servers">();
+}
+
+Duration Beats::own_sync() const {
+  return std::max(last_sync_, syncs_since_ ? box_.now() - *syncs_since_ : Duration(0));
+}
+
+// Only the peers that answered one of the last two echoes count, because the others may be down.
+Duration Beats::sync_of_quorum() const {
+  std::vector<Duration> times{std::min(own_sync(), kLongestBeat)};
+  for (const auto& [peer, sync] : peer_syncs_) {
+    if (sync.echo + 1 >= echoes_) times.push_back(sync.time);
+  }
+  std::ranges::sort(times);
+  return times[std::min<std::size_t>(times.size(), epoch_.site().quorums().quorum()) - 1];
+}
+
+void Beats::time_sync() {
+  if (syncs_since_ || !box_.output().sync) return;
+  syncs_since_ = box_.now();
+  box_.output().when_durable.push_back(step::timer_id(step::TimerClass::kSynced));
+}
+
+void Beats::on_synced() {
+  if (syncs_since_) last_sync_ = box_.now() - *syncs_since_;
+  syncs_since_.reset();
+}
+
+}  // namespace steward::ordering

@@ -1,0 +1,100 @@
+// Beats is the clock by which a server times its leader (docs/protocols/pace.md#beats). It slows
+// down with the site's network, disks and processors, and stands still while a quorum does not
+// answer an echo. It is not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "common/time.h"
+#include "server/ordering/epoch_config.h"
+#include "server/step/outbox.h"
+#include "wire/pace.pb.h"
+
+namespace steward::ordering {
+
+// One beat lasts so long on fast machines. The clock advances by this much in every beat.
+inline constexpr Duration kBeat = 2ms;
+// No claim of another server makes a beat, or a disk sync, count as longer than this.
+inline constexpr Duration kLongestBeat = 10s;
+
+class Beats {
+ public:
+  // Both references outlive this object.
+  Beats(const EpochConfig& epoch, step::Outbox& box) : epoch_(epoch), box_(box) {}
+
+  Duration now() const;
+  // This is the real time that one beat takes at present.
+  Duration length() const { return length_; }
+  // These convert a span on this clock into real time and back, at the present length.
+  Duration to_real(Duration span) const { return span * length_.count() / kBeat.count(); }
+  Duration from_real(Duration time) const { return time * kBeat.count() / length_.count(); }
+  // Returns whether the clock has stood still for so long that an echo may have been lost.
+  bool is_stalled() const;
+
+  // The clock stops at this real time, at which the caller's timer is due. A server that is busy or
+  // paused beyond it thus blames nobody for that.
+  void stop_at(std::optional<Duration> time);
+  // Sends an echo, or repeats one that may have been lost. The caller does this while it waits.
+  void echo();
+  // The site has ordered so many new events in one batch. This also keeps the length up to date
+  // with an occasional echo.
+  void on_ordered(std::size_t events);
+
+  void answer(ServerId to, const wire::Echo& echo);
+  void on_answer(ServerIndex from, const wire::EchoAnswer& answer);
+  // Times the step's disk sync. The owner calls it after everything that may ask for one.
+  void time_sync();
+  void on_synced();  // TimerClass::kSynced
+
+ private:
+  // This is the largest value of the last one or two seconds.
+  class RecentPeak {
+   public:
+    void add(Duration value, Duration now);
+    Duration at(Duration now) const;
+
+   private:
+    std::int64_t second_ = 0;
+    std::array<Duration, 2> peaks_{};  // The first belongs to `second_`.
+  };
+  struct Question {
+    Duration began{0};
+    Duration repeated{0};
+    std::set<ServerIndex> answered;
+  };
+  struct PeerSync {
+    std::uint64_t echo = 0;  // The peer last answered this one.
+    Duration time{0};
+  };
+
+  void settle();
+  void adapt_length();
+  Duration own_sync() const;
+  Duration sync_of_quorum() const;
+
+  const EpochConfig& epoch_;
+  step::Outbox& box_;
+  Duration length_ = kBeat;
+  Duration counted_{0};  // The clock showed this at the real time `counted_at_`.
+  Duration counted_at_{0};
+  std::optional<Duration> stops_at_;
+
+  std::uint64_t echoes_ = 0;
+  std::optional<Duration> echoed_at_;
+  std::optional<Question> question_;
+  std::deque<Duration> last_echoes_;
+  RecentPeak longest_echo_;
+  RecentPeak most_work_;  // The events of one batch may take so long.
+
+  std::optional<Duration> syncs_since_;
+  Duration last_sync_{0};
+  std::map<ServerIndex, PeerSync> peer_syncs_;
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,63 @@
+#include "server/ordering/pace/impatience.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kRepeatComplaintAfter = 250ms;
+constexpr Duration kComplaintLasts = 4 * kRepeatComplaintAfter;
+
+}  // namespace
+
+void Impatience::follow(View view, bool votes) {
+  votes_ = votes;
+  if (std::exchange(view_, view) == view) return;
+  agrees_ = false;
+  spoke_at_.reset();
+}
+
+void Impatience::complain() {
+  if (!votes_) return;
+  heard_[box_.self().server] = {view_, agrees_, box_.now()};
+  speak();
+}
+
+void Impatience::on_message(ServerIndex from, const wire::Impatient& message) {
+  heard_[from] = {message.view(), message.agrees(), box_.now()};
+  if (votes_ && message.view() == view_ && (agrees_ || has_enough_complaints())) speak();
+}
+
+bool Impatience::has_enough_complaints() const {
+  const auto complains = [this](const auto& entry) {
+    const Heard& one = entry.second;
+    return one.view == view_ && (one.agrees || box_.now() - one.at < kComplaintLasts);
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(heard_, complains), quorums_.complainants());
+}
+
+// A server that agrees repeats that whenever it hears a complaint, which repairs lost messages.
+void Impatience::speak() {
+  const bool is_news = !agrees_ && has_enough_complaints();
+  if (is_news) {
+    agrees_ = true;
+    heard_[box_.self().server] = {view_, true, box_.now()};
+  }
+  if (!is_news && spoke_at_ && box_.now() - *spoke_at_ < kRepeatComplaintAfter) return;
+  spoke_at_ = box_.now();
+  wire::PaceMessage message;
+  message.mutable_impatient()->set_view(view_);
+  message.mutable_impatient()->set_agrees(agrees_);
+  box_.send(box_.others(), wire::KIND_PACE, message);
+}
+
+bool Impatience::should_leave() const {
+  const auto agrees = [this](const auto& entry) {
+    return entry.second.view == view_ && entry.second.agrees;
+  };
+  return agrees_ &&
+         std::cmp_greater_equal(std::ranges::count_if(heard_, agrees), quorums_.quorum());
+}
+
+}  // namespace steward::ordering

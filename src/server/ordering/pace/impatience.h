@@ -1,0 +1,52 @@
+// Impatience lets the servers of a site leave a slow leader together
+// (docs/protocols/pace.md#leaving-a-leader-together). A server that leaves its view cannot return,
+// so Byzantine servers must not be able to make one leave alone. It is not thread-safe.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "common/ids.h"
+#include "common/quorum.h"
+#include "common/time.h"
+#include "server/step/outbox.h"
+#include "wire/pace.pb.h"
+
+namespace steward::ordering {
+
+class Impatience {
+ public:
+  // `box` outlives this object.
+  Impatience(const Quorums& quorums, step::Outbox& box) : quorums_(quorums), box_(box) {}
+
+  // This is the last view that the server has installed. It says nothing unless it `votes`.
+  void follow(View view, bool votes);
+  // The server finds the leader too slow. That lapses unless the owner repeats it.
+  void complain();
+  void on_message(ServerIndex from, const wire::Impatient& message);
+
+  // Enough servers have complained of this view's leader.
+  bool agrees() const { return agrees_; }
+  // A quorum agrees, so all correct servers will.
+  bool should_leave() const;
+
+ private:
+  struct Heard {
+    View view = 0;
+    bool agrees = false;
+    Duration at{0};
+  };
+
+  bool has_enough_complaints() const;
+  void speak();
+
+  const Quorums quorums_;
+  step::Outbox& box_;
+  View view_ = 0;
+  bool votes_ = false;
+  bool agrees_ = false;
+  std::optional<Duration> spoke_at_;
+  std::map<ServerIndex, Heard> heard_;  // It includes this server.
+};
+
+}  // namespace steward::ordering
