@@ -8,6 +8,7 @@ after a restart. A snapshot that the release took is restored into a new cluster
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -19,6 +20,8 @@ from release_cluster import FIXTURES, ReleaseCluster, ReplyError, Writer, connec
 
 # From these rules on, what a user writes after reading a tainted value is labelled "exposed".
 EXPOSURE_RULES = 6
+CLOCK_REPORTS = "server.clock: reported"
+MOST_STARTS = 10
 OWN_NETWORK = "STEWARD_TEST_HAS_OWN_NETWORK"
 
 
@@ -90,12 +93,28 @@ class Snapshot(FixtureCase):
 
 class StoredData(FixtureCase):
     def start(self, state):
-        """Starts all processes. Every server must reach exactly this state."""
-        self.cluster.start_servers()
-        self.cluster.wait_connected()
-        for report in self.cluster.wait_equal(state["sequence"]).values():
-            self.assert_same(report, state)
-        self.cluster.start_gateways()
+        """Starts all processes. Every server must reach exactly this state.
+
+        A server that catches up may pass through a state with a key whose deadline is long past.
+        It then reports its clock, and the cluster orders that report sooner or later. Such a start
+        is repeated from the same files."""
+        directory, copy = self.cluster.directory, self.new_directory() / "copy"
+        shutil.copytree(directory, copy)
+        for _ in range(MOST_STARTS):
+            self.cluster.start_servers()
+            self.cluster.wait_connected()
+            reports = self.cluster.wait_equal(state["sequence"]).values()
+            clock_reports = sum(one["counters"].get(CLOCK_REPORTS, 0) for one in reports)
+            for report in reports:
+                if not 0 < report["updates_executed"] - state["updates_executed"] <= clock_reports:
+                    self.assert_same(report, state)
+            if clock_reports == 0:
+                self.cluster.start_gateways()
+                return
+            self.cluster.stop()
+            shutil.rmtree(directory)
+            shutil.copytree(copy, directory)
+        self.fail(f"a server reported its clock in each of {MOST_STARTS} starts")
 
     def account(self):
         return answers.account(self.cluster, list(self.record["account"]["explain"]))
