@@ -55,5 +55,23 @@ TEST_F(RouterOfAnotherSite, TakesNoUpdateOfAThirdSite) {
   EXPECT_EQ(box_.counters().value(counters::kNotLeaderSite), 1U);
 }
 
+TEST_F(UpdateRouterTest, TakesBackTheUpdatesOfADroppedProposalThatAreStillNeeded) {
+  const auto event = [this](std::uint64_t session) {
+    return site::testing::event_of_update(update(session).encoded);
+  };
+  execute({event(1)});
+  state_.application.expire(key_of(update(2)));
+  router_.take_back({wire::make_batch({event(1), event(2), site::testing::event_of_timeout(1, 1)}),
+                     wire::make_batch({"junk", event(3), event(3)})});
+  EXPECT_EQ(place_of(3), Place::kQueued);
+  EXPECT_EQ(queue_.size(), 1U);
+}
+
+TEST_F(UpdateRouterTest, TakesNothingBackWhileOlderProgramsMayRun) {
+  state_.application.set_rules(7);
+  router_.take_back({wire::make_batch({site::testing::event_of_update(update(1).encoded)})});
+  EXPECT_EQ(place_of(1), Place::kNowhere);
+}
+
 }  // namespace
 }  // namespace steward::ordering
