@@ -259,7 +259,8 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
     case Own::kLinkPace:
       return link_pace_.on_timer();
     case Own::kLeaderSitePace:
-      return leader_site_pace_.on_timer({is_current(), now.leader, sender_.extra_delay()});
+      return leader_site_pace_.on_timer(
+          {is_current() && voting(), now.leader, sender_.extra_delay()});
   }
 }
 
