@@ -1,6 +1,7 @@
 #include "protocol/site/logical_machine.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "common/check.h"
@@ -19,6 +20,15 @@ constexpr PageKey kLinkPages = 1 << 19;
 
 bool is_signed_by_quorum(const wire::LmTimeout& timeout, const SiteConfig& site) {
   return signers_of(timeout).size() >= site.quorums().quorum();
+}
+
+void count_new_bytes(const wire::LmEvent& event, const Bytes& item, LmOutputs& out) {
+  (event.has_site_data() ? out.taken_bytes : out.update_bytes.emplace_back()) += item.size();
+}
+
+void note_renewal(const std::optional<RenewalSlot>& slot, LmOutputs& out) {
+  out.renews = true;
+  if (slot) out.filled.push_back(*slot);
 }
 
 }  // namespace
@@ -54,14 +64,9 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
     const std::size_t taken = out.updates.size() + out.taken.size();
     if (event.has_client_update()) wide_.on_client_update(event.client_update(), out);
     if (event.has_site_data()) on_site_data(event.site_data(), out);
-    if (out.updates.size() + out.taken.size() > taken) {
-      (event.has_site_data() ? out.taken_bytes : out.update_bytes.emplace_back()) += item.size();
-    }
+    if (out.updates.size() + out.taken.size() > taken) count_new_bytes(event, item, out);
     if (event.has_timeout()) on_timeout(event.timeout(), out);
-    if (event.has_refresh() || event.has_refresh_order()) {
-      out.renews = true;
-      if (const auto slot = renewal_slot(item)) out.filled.push_back(*slot);
-    }
+    if (event.has_refresh() || event.has_refresh_order()) note_renewal(renewal_slot(item), out);
     if (event.has_refresh()) on_renewal_message(event.refresh(), out);
     if (event.has_refresh_order()) on_renewal_command(event.refresh_order(), out);
   }

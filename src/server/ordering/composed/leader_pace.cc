@@ -54,6 +54,13 @@ std::size_t bytes_of_head(const WaitingQueue& queue) {
   return queue.data ? queue.data->ByteSizeLong() : queue.first_bytes;
 }
 
+void show_timeout(const WaitingQueue& queue, step::Outbox& box) {
+  if (queue.timeout.empty()) return;
+  wire::PaceMessage message;
+  message.set_timeout(queue.timeout);
+  box.send(box.others(), wire::KIND_PACE, message);
+}
+
 }  // namespace
 
 LeaderPace::LeaderPace(const EpochConfig& epoch, site::EventQueue& queue, SharedParts& shared,
@@ -261,16 +268,13 @@ void LeaderPace::show() {
     if (planned == to_show_.end()) continue;
     std::erase_if(queue.updates, is_large);
     show_events(queue, box_.others(), true, box_);
-    if (!queue.timeout.empty()) {
-      wire::PaceMessage message;
-      message.set_timeout(queue.timeout);
-      box_.send(box_.others(), wire::KIND_PACE, message);
-    }
-    if (planned->second && !queue.client.empty()) {
+    show_timeout(queue, box_);
+    if (!planned->second) continue;
+    if (!queue.client.empty()) {
       std::vector<Bytes> updates = queue_.updates_until(queue.client, until, share);
       std::erase_if(updates, is_large);
       if (updates.size() > queue.updates.size()) send_updates(box_.others(), updates, box_);
-    } else if (planned->second && queue.data) {
+    } else if (queue.data) {
       for (const auto& data : queue_.data_until(queue.data->site(), until, share)) {
         if (data != queue.data) box_.send(box_.others(), wire::KIND_SITE_DATA, *data);
       }
