@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "crypto/merkle.h"
 #include "wire/client.pb.h"
+#include "wire/pace.pb.h"
 
 namespace steward::fuzz {
 namespace {
@@ -82,6 +83,16 @@ bool HostilePeer::mend(wire::Envelope& envelope) const {
     if (!parse(envelope.body(), forward)) return false;
     for (Bytes& update : *forward.mutable_updates()) update = mend_update(update);
     envelope.set_body(forward.SerializeAsString());
+  }
+  if (envelope.kind() == wire::KIND_PACE) {
+    wire::PaceMessage message;
+    wire::LmTimeout timeout;
+    if (!parse(envelope.body(), message) || !parse(message.timeout(), timeout)) return false;
+    // Proofs that the input brings stay as they are, so that bad ones are tried too.
+    if (!message.has_timeout() || !timeout.proofs().empty()) return true;
+    mend_timeout(timeout);
+    message.set_timeout(timeout.SerializeAsString());
+    envelope.set_body(message.SerializeAsString());
   }
   return true;
 }

@@ -15,10 +15,12 @@
 #include "fuzz/make_corpus_steward.h"
 #include "net/frame.h"
 #include "protocol/agreement/ordered_log.h"
+#include "protocol/site/site_vote.h"
 #include "server/state/page_set.h"
 #include "server/step/store_layout.h"
 #include "service/kv/kv.pb.h"
 #include "service/kv/kv_store.h"
+#include "wire/pace.pb.h"
 
 namespace steward::fuzz {
 namespace {
@@ -183,6 +185,36 @@ std::vector<std::pair<std::string, Bytes>> frames() {
   return out;
 }
 
+// The last one says that its sender agrees to leave the first view.
+std::vector<std::pair<std::string, Bytes>> pace_frames() {
+  std::vector<std::pair<std::string, Bytes>> out;
+  wire::PaceMessage message;
+  const auto add = [&](const char* name) {
+    out.emplace_back(name, envelope(wire::KIND_PACE, message));
+  };
+  message.mutable_echo()->set_id(1);
+  add("echo");
+  message.mutable_echo_answer()->set_id(1);
+  message.mutable_echo_answer()->set_sync_us(5000);
+  message.mutable_echo_answer()->set_beat_us(5000);
+  add("echo_answer");
+  message.mutable_link_question()->set_step_us(30'000);
+  message.mutable_link_question()->add_messages(1);
+  message.mutable_link_question()->add_acknowledgements(1);
+  add("link_question");
+  message.mutable_link_answer()->set_id(1);
+  message.mutable_link_answer()->set_missed(16);
+  add("link_answer");
+  wire::LmTimeout timeout;
+  timeout.set_timer(site::timer_of(site::SiteVote::kSlowLeaderSite));
+  timeout.set_generation(1);
+  message.set_timeout(timeout.SerializeAsString());
+  add("shown_timeout");
+  message.mutable_impatient()->set_agrees(true);
+  add("impatient");
+  return out;
+}
+
 std::vector<std::pair<std::string, Bytes>> client_frames() {
   wire::ClientMessage updating;
   (void)updating.mutable_update()->ParseFromString(update(1, set_request()));
@@ -204,6 +236,7 @@ void make_verifier(const fs::path& root) {
     if (name == "proposal" || name == "accept")
       folder.add(name + "_paxos", one(2 << 2 | 2) + bytes);
   }
+  for (const auto& [name, bytes] : pace_frames()) folder.add(name, one(2 << 2) + bytes);
   folder.add("site_data_raw", one(1 << 2) + peer().frames(frames()[12].second, true)[0]);
   for (const auto& [name, bytes] : client_frames()) folder.add(name, one(5 << 2) + bytes);
 }
@@ -216,6 +249,15 @@ void make_server(const fs::path& root) {
   for (Sequence n = 1; n <= 5; ++n) run += one(0) + framed(proposal(n)) + one(5) + one(13);
   folder.add("ordering", run);
   folder.add("restart", run + one(7) + one(0) + framed(proposal(6)));
+  // Both liars send each message of pace. Then timers fire, and server 1.3 agrees to leave too.
+  Bytes paced = one(0) + framed(proposal(1));
+  for (const auto& [name, bytes] : pace_frames()) {
+    paced += one(0) + framed(bytes) + one(3) + framed(bytes);
+  }
+  for (std::uint8_t i = 0; i < 32; ++i) paced += one(static_cast<std::uint8_t>(8 * i + 5));
+  wire::Envelope agrees;
+  STEWARD_CHECK(agrees.ParseFromString(pace_frames().back().second));
+  folder.add("pace", paced + one(6 + 8 + 3 * 32) + framed(peer().frame({1, 3}, agrees, false)));
   folder.add("timers", one(4) + framed(client_frames()[0].second) + one(5) + one(13) + one(21) +
                            one(3) + framed(frames()[12].second) + one(5) + one(5));
 }

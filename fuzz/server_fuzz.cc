@@ -2,7 +2,9 @@
 // site lies, and its two honest neighbours, which vote as it does and give right signature shares.
 // The input says what the liars and clients send, which timers fire and when the server restarts.
 // Whatever comes, its invariants hold and its state is never asked to go back.
+#include <algorithm>
 #include <deque>
+#include <map>
 
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
@@ -10,6 +12,7 @@
 #include "service/kv/kv_store.h"
 #include "storage/testing/memory_store.h"
 #include "wire/client.pb.h"
+#include "wire/pace.pb.h"
 
 using namespace steward;
 using namespace steward::replica;
@@ -24,6 +27,28 @@ constexpr ServerIndex kHonest[] = {1, 3};
 const fuzz::HostilePeer& liars() {
   static const fuzz::HostilePeer kLiars(LocalProtocol::kPbft, WideProtocol::kPbft);
   return kLiars;
+}
+
+// Returns the body of a neighbour's answer, which is empty if the message needs none.
+Bytes unsigned_answer(const step::Outgoing& sent) {
+  if (sent.kind == wire::KIND_PACE) {
+    wire::PaceMessage question;
+    STEWARD_CHECK(question.ParseFromString(sent.body));
+    wire::PaceMessage answer;
+    if (question.has_echo()) answer.mutable_echo_answer()->set_id(question.echo().id());
+    return answer.SerializeAsString();
+  }
+  if (sent.kind != wire::KIND_INTRODUCTION) return {};
+  wire::Introduction question;
+  STEWARD_CHECK(question.ParseFromString(sent.body));
+  wire::Introduction answer;
+  // A server that nobody assures orders no updates and judges nobody's speed.
+  if (question.has_doubt()) answer.mutable_sure()->set_nonce(question.doubt().nonce());
+  if (question.has_hello()) {
+    answer.mutable_answer()->set_nonce(question.hello().life().nonce());
+    *answer.mutable_answer()->mutable_known() = question.hello().life();
+  }
+  return answer.SerializeAsString();
 }
 
 class Run {
@@ -83,7 +108,7 @@ class Run {
     STEWARD_CHECK(disk_.write(output.write, output.sync).ok());
     for (const step::TimerChange& change : output.timers) {
       if (change.after) {
-        timers_.insert(change.timer);
+        timers_[change.timer] = now_ + *change.after;
       } else {
         timers_.erase(change.timer);
       }
@@ -99,6 +124,7 @@ class Run {
       append_u64(entropy, ++jobs_);
       step(SigningDone{site::run_signing_job(job, entropy)});
     }
+    for (const step::TimerId timer : output.when_durable) step(replica::TimerFired{timer});
   }
 
   void from_server(ServerId from, BytesView frame) {
@@ -122,7 +148,8 @@ class Run {
   void fire(std::size_t which) {
     if (timers_.empty()) return;
     const auto timer = std::next(timers_.begin(), static_cast<long>(which % timers_.size()));
-    const step::TimerId id = *timer;
+    const auto [id, due] = *timer;
+    now_ = std::max(now_, due);
     timers_.erase(timer);
     step(replica::TimerFired{id});
   }
@@ -163,18 +190,12 @@ class Run {
       share.set_share(liars().keys().shares[neighbour.site][neighbour.server]->share(statement));
       share.clear_proof();
       envelope.set_body(share.SerializeAsString());
-    } else if (sent.kind == wire::KIND_INTRODUCTION) {
-      wire::Introduction hello;
-      STEWARD_CHECK(hello.ParseFromString(sent.body));
-      if (!hello.has_hello()) return;
-      wire::Introduction answer;
-      answer.mutable_answer()->set_nonce(hello.hello().life().nonce());
-      *answer.mutable_answer()->mutable_known() = hello.hello().life();
-      envelope.set_body(answer.SerializeAsString());
     } else {
-      return;
+      const Bytes body = unsigned_answer(sent);
+      if (body.empty()) return;
+      envelope.set_body(body);
     }
-    const bool sign = sent.kind != wire::KIND_INTRODUCTION;
+    const bool sign = sent.kind == wire::KIND_AGREEMENT || sent.kind == wire::KIND_SHARE;
     from_server(neighbour, liars().frame(neighbour, std::move(envelope), sign));
   }
 
@@ -183,7 +204,7 @@ class Run {
   std::unique_ptr<Server> server_;
   Duration now_{0};
   std::deque<step::Outgoing> waiting_;
-  std::set<step::TimerId> timers_;
+  std::map<step::TimerId, Duration> timers_;  // Each has the time at which it is due.
   Sequence executed_ = 0;
   crypto::SiteKeySharePtr share_ = liars().keys().shares[fuzz::kSelf.site][fuzz::kSelf.server];
   std::uint64_t jobs_ = 0;

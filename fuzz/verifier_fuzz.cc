@@ -89,6 +89,18 @@ struct Check {
     envelope.set_signature(header.signature());
     STEWARD_CHECK(scene.accepts({header.site(), header.server()}, envelope));
   }
+  void operator()(const verify::TimeoutShown& in) const {
+    STEWARD_CHECK(from.site == fuzz::kSelf.site);
+    for (const auto& [voter, vote] : in.votes) {
+      wire::SignedHeader header;
+      STEWARD_CHECK(header.ParseFromString(vote.proof));
+      STEWARD_CHECK(header.site() == from.site && header.server() == voter);
+      (*this)(vote);
+    }
+  }
+  void operator()(const wire::PaceMessage& in) const {
+    STEWARD_CHECK(!in.has_timeout() && (from.site == fuzz::kSelf.site || !in.has_impatient()));
+  }
   void operator()(const verify::SiteDataReceived& in) const {
     const wire::SiteData& data = *in.data;
     STEWARD_CHECK(data.site() != fuzz::kSelf.site && !data.leaves().empty());
