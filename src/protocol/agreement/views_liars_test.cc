@@ -383,6 +383,37 @@ TEST(PbftViews, ALeaderThatIsLateAgainAndAgainIsLeft) {
   EXPECT_TRUE(peer.core().progress().changing);
 }
 
+TEST(PbftViews, AHostThatJudgesSpeedDecidesAloneAboutALateLeader) {
+  Driver peer(Protocol::kPbft, four(2));
+  peer.step(WorkExpected{true});
+  peer.step(HostJudgesSpeed{});
+  for (Sequence n = 1; n <= 12; ++n) {
+    peer.step(TimerFired{ProgressWatch::kLateTimer});
+    peer.receive(0, pre_prepare(0, n, kA), kA);
+    for (const PeerId from : {1U, 2U, 3U}) peer.receive(from, prepare(0, n, kA));
+    for (const PeerId from : {0U, 1U, 3U}) peer.receive(from, commit(0, n, kA));
+  }
+  EXPECT_EQ(peer.core().progress().view, 0U);
+  peer.step(SuspectLeader{0});
+  EXPECT_EQ(peer.core().progress().view, 1U);
+}
+
+TEST(ProgressWatch, OnlyAnExpiryDoublesTheTimeoutOnceTheHostJudgesSpeed) {
+  const Options options = four(2);
+  ProgressWatch watch(options);
+  watch.leave_speed_to_host();
+  const auto timeout_in = [&](View view) {
+    Actions actions;
+    watch.changing();
+    watch.rearm(ProgressWatch::Waiting::kProgress, view, 0, true, actions);
+    EXPECT_EQ(actions.timers.size(), 1U);
+    return actions.timers.at(0).after;
+  };
+  EXPECT_EQ(timeout_in(1), options.view_change_timeout);
+  EXPECT_TRUE(watch.expired());
+  EXPECT_EQ(timeout_in(2), 2 * options.view_change_timeout);
+}
+
 // Where each leader is as slow as the one before, they get more time, up to the whole time-out.
 TEST(ProgressWatch, LearnsHowSlowLeadersAre) {
   Options options = four(2);

@@ -513,5 +513,75 @@ TEST(EventQueueWaiting, WhatIsSettledOtherwiseIsForgotten) {
   EXPECT_EQ(queue.bytes(), 0U);
 }
 
+TEST(EventQueueWaiting, AServerDemandsOnlyAFewUpdatesAndOvertakesNoOtherDemand) {
+  EventQueue queue(small_batches(100));
+  queue.add_update(key("a", 100), "plain");
+  queue.hurry_update(key("a", 101), "first", 2);
+  for (std::uint64_t i = 0; i < EventQueue::kOldest; ++i)
+    queue.hurry_update(key("a", i), "many", 1);
+  queue.hurry_update(key("a", 102), "excess", 1);
+  queue.hurry_update(key("a", 103), "last", 3);
+  queue.hurry_update(key("a", 101), "first", 3);
+  Drawn expected{"u:first"};
+  expected.insert(expected.end(), EventQueue::kOldest, "u:many");
+  expected.insert(expected.end(), {"u:last", "u:plain", "u:excess"});
+  EXPECT_EQ(drawn(queue), expected);
+  queue.add_update(key("a", 104), "plain");
+  queue.hurry_update(key("a", 105), "again", 1);
+  EXPECT_EQ(drawn(queue), (Drawn{"u:again", "u:plain"}));
+}
+
+class EventQueueMarks : public ::testing::Test {
+ protected:
+  using Marks = std::vector<Duration>;
+
+  EventQueueMarks() {
+    queue_.mark_arrivals_with([this] { return now_; });
+  }
+  Marks marks() const {
+    Marks all;
+    for (const EventQueue::Waiting& one : queue_.waiting(0)) all.push_back(one.since);
+    return all;
+  }
+
+  Duration now_ = 1ms;
+  EventQueue queue_{small_batches(100)};
+};
+
+TEST_F(EventQueueMarks, NeitherARepeatNorProgressRenewsTheMarkOfAnUpdate) {
+  for (std::uint64_t i = 1; i <= 3; ++i, now_ += 1ms) queue_.add_update(key("a", i), "update");
+  queue_.add_update(key("a", 1), "update");
+  EXPECT_EQ(marks(), Marks{1ms});
+  EXPECT_EQ(queue_.updates_until("a", 2ms, 9).size(), 2U);
+  EXPECT_EQ(queue_.updates_until("a", 2ms, 1).size(), 1U);
+  queue_.forget_update(key("a", 1));
+  EXPECT_EQ(marks(), Marks{2ms});
+}
+
+TEST_F(EventQueueMarks, DataWaitsFromWhenNothingBeforeItIsMissing) {
+  for (const std::uint64_t n : {2U, 4U}) queue_.add_site_data(messages(1, n, n));
+  EXPECT_EQ(marks(), Marks{});
+  now_ = 2ms;
+  queue_.add_site_data(messages(1, 1, 1));
+  EXPECT_EQ(queue_.data_until(1, 1ms, 9).size(), 0U);
+  EXPECT_EQ(queue_.data_until(1, 2ms, 9).size(), 2U);
+  now_ = 3ms;
+  queue_.forget_site_data(1, 2, 0);
+  EXPECT_EQ(marks(), Marks{2ms});
+  queue_.forget_site_data(1, 3, 0);
+  now_ = 4ms;
+  queue_.forget_site_data(1, 4, 0);  // The leader had the message that was missing here.
+  EXPECT_EQ(marks(), Marks{4ms});
+}
+
+TEST_F(EventQueueMarks, ANewerAcknowledgementOrARepeatedTimeoutKeepsTheOldMark) {
+  for (std::uint64_t number = 1; number <= 2; ++number, now_ += 1ms) {
+    queue_.add_site_data(ack(1, number));
+    queue_.add_timeout(timeout(7, 1));
+  }
+  EXPECT_EQ(marks(), (Marks{1ms, 1ms}));
+  EXPECT_EQ(queue_.waiting(0).back().timeout, timeout(7, 1).SerializeAsString());
+}
+
 }  // namespace
 }  // namespace steward::site

@@ -13,6 +13,7 @@ TEST(SiteVote, KeepsTheNumbersOfEarlierReleases) {
   EXPECT_EQ(vote_of(0x800000000), SiteVote::kStart);
   EXPECT_EQ(vote_of(0xa00000000), SiteVote::kCheckpoint);
   EXPECT_EQ(vote_of(0xb00000000), SiteVote::kDigest);
+  EXPECT_EQ(vote_of(0xc00000000), SiteVote::kSlowLeaderSite);
 }
 
 TEST(SiteVote, NoOtherNumberIsAVote) {

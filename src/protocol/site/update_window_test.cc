@@ -63,5 +63,30 @@ TEST(UpdateWindow, NoLineIsSoLongThatAnotherClientIsNotFound) {
   EXPECT_EQ(pending.take(10, 1000, &window), std::vector<Bytes>{"b"});
 }
 
+TEST(UpdateWindow, AFollowerExpectsAFullWindowBeforeTheLeaderHasOne) {
+  constexpr std::size_t kHalfOwn = UpdateWindow::kOwnBytes / 2;
+  UpdateWindow window(kWindowBytes, 5s);
+  window.count({"a", 1, 1}, kWindowBytes / 2);
+  window.count({"a", 1, 1}, kWindowBytes / 2);
+  EXPECT_FALSE(window.may_lack_room("a", kWindowBytes));
+  window.count({"a", 2, 1}, kWindowBytes / 4);
+  EXPECT_TRUE(window.may_lack_room("b", kHalfOwn + 1));
+  EXPECT_FALSE(window.may_lack_room("b", kHalfOwn));
+  window.count({"b", 1, 1}, 1);
+  EXPECT_TRUE(window.may_lack_room("b", kHalfOwn));
+  window.forget({"a", 2, 1});
+  EXPECT_FALSE(window.may_lack_room("b", kHalfOwn));
+  window.close_shared(true);
+  EXPECT_TRUE(window.may_lack_room("b", kHalfOwn));
+}
+
+TEST(UpdateWindow, ALiableClientIsNotHeldBackHere) {
+  UpdateWindow window(kWindowBytes, 5s);
+  window.rest({"a"}, {"b"});
+  EXPECT_TRUE(window.may_rest("a") && window.may_rest("b"));
+  EXPECT_FALSE(window.may_rest("c"));
+  EXPECT_TRUE(window.take({"b", 1, 1}, 1));
+}
+
 }  // namespace
 }  // namespace steward::site

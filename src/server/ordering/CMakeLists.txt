@@ -28,4 +28,8 @@ steward_test(ordering
     composed/timeout_votes_test.cc composed/update_forwarder_test.cc composed/update_router_test.cc
     steward/batch_executor_test.cc steward/late_notices_test.cc steward/promise_guard_test.cc
     steward/site_messages_test.cc steward/update_pool_test.cc shared_parts_test.cc
+    pace/beats_test.cc pace/debt_test.cc pace/impatience_test.cc pace/overtaking_test.cc
+    pace/site_echoes_test.cc pace/slow_holders_test.cc pace/timeline_test.cc
+    composed/leader_pace_test.cc composed/leader_site_pace_test.cc composed/link_arrivals_test.cc
+    composed/link_pace_test.cc composed/link_schedule_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

@@ -84,6 +84,21 @@ TEST_F(HeavyKeysTest, AnUpdateThatIsOrderedTwiceIsTimedOnce) {
   EXPECT_FALSE(throttles(2, 50ms));
 }
 
+TEST_F(HeavyKeysTest, AHeavyKeyIsLiableOnlyWhileALightOneIsActive) {
+  const auto& key = *keys_.other_client;
+  const Bytes heavy = site::testing::signed_update(keys_, key, 1, 1, Bytes(20'000, 'x'));
+  const auto liable = [this] { return heavy_keys_.take_change(now_).value().liable; };
+  execute(1ms, {heavy});
+  EXPECT_EQ(liable(), std::set{key.public_key()});
+  EXPECT_EQ(heavy_keys_.pauses(), 0U);
+  execute(3s, {heavy});
+  EXPECT_TRUE(liable().empty());
+  execute(1s, {light(3)});
+  EXPECT_EQ(liable(), std::set{key.public_key()});
+  execute(4s, {light(4)});
+  EXPECT_TRUE(liable().empty());
+}
+
 }  // namespace
 }  // namespace replica
 }  // namespace steward

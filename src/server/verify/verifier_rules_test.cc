@@ -59,6 +59,13 @@ class EdgeTable : public VerifierTest {
     wire::StateAnswer answers;
     answers.set_wide(true);
     say(wire::KIND_STATE, answers, false, true);
+    wire::PaceMessage pace;
+    pace.mutable_echo()->set_id(1);
+    say(wire::KIND_PACE, pace, false, true);
+    pace.mutable_echo_answer()->set_id(1);
+    say(wire::KIND_PACE, pace, false, true);
+    pace.mutable_impatient()->set_view(1);
+    say(wire::KIND_PACE, pace);
   }
   void say_introductions(bool signs, bool awaited_anywhere) {
     wire::Introduction hello;
@@ -111,6 +118,26 @@ class EdgeTable : public VerifierTest {
     proposals.set_of_site(true);
     proposals.add_shown(wide_proof(2, vote("pre_prepare", digest_)));
     say(wire::KIND_PROPOSALS, proposals, false, true);
+    wire::PaceMessage pace;
+    pace.mutable_link_question()->add_messages(1);
+    say(wire::KIND_PACE, pace, false, true);
+    pace.mutable_link_answer()->set_id(1);
+    say(wire::KIND_PACE, pace, false, true);
+    say(wire::KIND_PACE, shown_timeout({timer_vote({0, 2}), timer_vote({0, 3})}));
+  }
+  Bytes timer_vote(ServerId from, std::uint64_t generation = 9,
+                   wire::Kind kind = wire::KIND_TIMER_EXPIRED) {
+    wire::TimerExpired timer;
+    timer.set_generation(generation);
+    return header(from, kind, timer.SerializeAsString());
+  }
+  static wire::PaceMessage shown_timeout(const std::vector<Bytes>& proofs) {
+    wire::LmTimeout timeout;
+    timeout.set_generation(9);
+    for (const Bytes& proof : proofs) timeout.add_proofs(proof);
+    wire::PaceMessage message;
+    message.set_timeout(timeout.SerializeAsString());
+    return message;
   }
 
   // Under every kind, signed and not, from inside and outside: nothing is taken but what was said
@@ -163,7 +190,8 @@ class EdgeTable : public VerifierTest {
   static bool has_choice(wire::Kind kind) {
     return kind == wire::KIND_AGREEMENT || kind == wire::KIND_VIEW_CHANGE ||
            kind == wire::KIND_INTRODUCTION || kind == wire::KIND_REFRESH ||
-           kind == wire::KIND_HIERARCHY || kind == wire::KIND_RENEWAL_EVENT;
+           kind == wire::KIND_HIERARCHY || kind == wire::KIND_RENEWAL_EVENT ||
+           kind == wire::KIND_PACE;
   }
 
   const crypto::Digest digest_ = wire::make_batch({})->digest;
@@ -217,7 +245,36 @@ TEST_F(PbftEdge, EachContentHasItsKind) {
                                         {"proposal", "accept"});
   expect_all_of<wire::Introduction>({wire::KIND_INTRODUCTION}, {});
   expect_all_of<wire::RefreshMessage>({wire::KIND_REFRESH}, {});
+  expect_all_of<wire::PaceMessage>({wire::KIND_PACE}, {});
   expect_nothing_else();
+}
+
+TEST_F(PbftEdge, AShownTimeoutCountsOnlyIfEachVoteHolds) {
+  const auto shown_with = [this](const Bytes& proof) {
+    return frame({0, 1}, wire::KIND_PACE, shown_timeout({timer_vote({0, 2}), proof}));
+  };
+  const auto result = receive({0, 1}, shown_with(timer_vote({0, 3})));
+  ASSERT_TRUE(result.ok()) << result.error().message;
+  const auto& [voter, said] = std::get<TimeoutShown>(**result).votes.at(1);
+  EXPECT_EQ(voter, 3U);
+  EXPECT_EQ(said.generation, 9U);
+  EXPECT_EQ(said.proof, timer_vote({0, 3}));
+  for (const auto& [proof, why] : std::map<Bytes, std::string>{
+           {timer_vote({0, 3}, 9, wire::KIND_SHARE), "a server's signature does not hold"},
+           {timer_vote({0, 3}, 8), "a proof of another timer"},
+           {timer_vote({1, 3}), "a signature of an unknown server"},
+           {timer_vote({0, 2}), "a timer proof twice"}}) {
+    EXPECT_EQ(refusal({0, 1}, shown_with(proof)), why);
+  }
+  EXPECT_EQ(refusal({0, 1}, frame({0, 1}, wire::KIND_PACE, shown_timeout({timer_vote({0, 2})}))),
+            "too few timer proofs");
+}
+
+TEST_F(PbftEdge, ALinkQuestionHasFewSamples) {
+  wire::PaceMessage message;
+  for (int i = 0; i < 1024; ++i) message.mutable_link_question()->add_messages(1);
+  EXPECT_EQ(refusal({1, 1}, frame({1, 1}, wire::KIND_PACE, message)),
+            "a message too large for its kind");
 }
 
 // Each of them as nobody of ours encodes it, also where its sender has signed it so.

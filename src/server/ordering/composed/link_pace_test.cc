@@ -1,0 +1,113 @@
+#include "server/ordering/composed/link_pace.h"
+
+#include <algorithm>
+#include <set>
+
+#include "protocol/site/machine_timers.h"
+#include "server/ordering/testing/pace_part_test.h"
+
+namespace steward::ordering {
+namespace {
+
+class LinkPaceTest : public PacePartTest {
+ protected:
+  static constexpr site::LmTimerId kTimerOfLink = site::kLinkTimer | 1;
+
+  void on_timer(step::TimerClass timer_class) override {
+    if (timer_class == step::TimerClass::kLinkPace) pace_.on_timer();
+  }
+  void finish_step() override {
+    pace_.finish_step(is_current_);
+    for (const auto& [to, message] : take_pace()) {
+      const wire::LinkQuestion& question = message.link_question();
+      if (to.site == 1) asked_.emplace_back(to.server, box_.now());
+      const auto due = question.messages_size() - std::ranges::count(question.messages(), 0U);
+      if (lying_.contains(to)) answer(to, question.id(), ~0U);
+      answer(to, question.id(), lacking_.contains(to) ? static_cast<std::uint32_t>(due) : 0);
+    }
+  }
+
+  void answer(ServerId from, std::uint64_t id, std::uint32_t missed) {
+    wire::LinkAnswer message;
+    message.set_id(id);
+    message.set_missed(missed);
+    pace_.on_answer(from, message);
+  }
+  // The site signs a proposal, which no other site acknowledges.
+  void propose() {
+    receive_shares(execute({site::testing::event_of_update(update(1).encoded)}).signing.value());
+  }
+
+  LinkPace pace_{epoch_, machine_, shared_, votes_, box_};
+  bool is_current_ = true;
+  std::set<ServerId> lacking_;  // These servers have received nothing.
+  std::set<ServerId> lying_;
+  std::vector<std::pair<ServerIndex, Duration>> asked_;  // in site 1
+};
+
+TEST_F(LinkPaceTest, AsksEachReceiverInTurnAtIrregularMoments) {
+  propose();
+  run(5s);
+  std::set<Duration> pauses;
+  for (std::size_t i = 1; i < asked_.size(); ++i) {
+    EXPECT_EQ(asked_[i].first, (asked_[i - 1].first + 1) % 4);
+    pauses.insert(asked_[i].second - asked_[i - 1].second);
+  }
+  ASSERT_GT(pauses.size(), 8U);
+  EXPECT_GT(*pauses.begin(), 180ms);
+  EXPECT_LT(*pauses.rbegin(), 320ms);
+  EXPECT_EQ(debt_of(pace_), 0ms);
+}
+
+TEST_F(LinkPaceTest, AsksNothingWhileTheLinkIsIdleOrThisServerLags) {
+  run(1s);
+  propose();
+  is_current_ = false;
+  run(1s);
+  EXPECT_TRUE(asked_.empty());
+}
+
+TEST_F(LinkPaceTest, VotesOnceWhenTwoReceiversHaveWaitedForAWholeBudget) {
+  lacking_ = {{1, 0}, {1, 3}};
+  propose();
+  run(1900ms);
+  EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+  run(2s);
+  const auto votes = take_sent(wire::KIND_TIMER_EXPIRED);
+  ASSERT_EQ(votes.size(), 1U);
+  const auto vote = body_of<wire::TimerExpired>(votes[0]);
+  EXPECT_EQ(vote.timer(), kTimerOfLink);
+
+  execute({site::testing::event_of_timeout(vote.timer(), vote.generation())});
+  lacking_.clear();
+  run(2s);
+  EXPECT_EQ(debt_of(pace_), 0ms);
+  EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+  const wire::SlowHolder slow = shared_status().replaced().at(0);
+  EXPECT_EQ(std::tuple(slow.role(), slow.site(), slow.server(), slow.peer()),
+            std::tuple(wire::ROLE_LINK, 1U, 0U, 0U));
+}
+
+TEST_F(LinkPaceTest, NeitherOneReceiverOfEachSiteNorUnaskedAnswersCauseDebt) {
+  lying_ = {{1, 0}, {2, 1}};
+  propose();
+  run(5s);
+  for (const ServerId from : {ServerId{1, 2}, ServerId{1, 99}, ServerId{0, 2}}) {
+    for (std::uint64_t id = 0; id < 40; ++id) answer(from, id, LinkPace::kSamples);
+  }
+  run(1ms);
+  EXPECT_EQ(debt_of(pace_), 0ms);
+  EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+}
+
+TEST_F(LinkPaceTest, APairThatATimeoutReplacesIsNotCalledSlow) {
+  propose();
+  run(1s);
+  execute({site::testing::event_of_timeout(kTimerOfLink, *votes_.generation_of(kTimerOfLink))});
+  run(1ms);
+  EXPECT_EQ(machine_.links().at(1).replaced().links, 1U);
+  EXPECT_EQ(shared_status().replaced_size(), 0);
+}
+
+}  // namespace
+}  // namespace steward::ordering
