@@ -158,8 +158,10 @@ class ThreeSites(DashboardCase):
         state["sites"][0]["servers"][0].update(failure=MARKUP, report={
             "sequence": 2**64 - 1, "resident_bytes": 0,
             "transfer": {"pages": 8, "fetched_pages": 2, "all_known": True, "fetched_bytes": 3000}})
+        state["slowness"] = [MARKUP]
         self.show(state)
         self.see("#problems", re.escape(MARKUP))
+        self.see("#slowness", re.escape(MARKUP) + r"\s+Check the disk")
         self.see("#evidence", "unconfirmed A claim against server 0.1")
         self.see("#transfers", r"Server 0.0 says it has fetched 2 of 8 pages \(3 kB\)")
         self.assertEqual(self.browser.count("img"), 0)

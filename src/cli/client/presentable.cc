@@ -1,6 +1,9 @@
 #include "cli/client/presentable.h"
 
+#include <cstdint>
 #include <set>
+#include <tuple>
+#include <utility>
 
 #include "net/link_word.h"
 
@@ -11,6 +14,8 @@ namespace {
 constexpr std::size_t kMostSaidBytes = 512;
 constexpr std::size_t kMostReleaseBytes = 24;
 constexpr int kMostSaidItems = 4096;
+constexpr std::uint64_t kMostSaidReplacements = 1ULL << 32;
+constexpr std::uint64_t kMostSaidMicroseconds = 1ULL << 50;
 
 // `check` may change an item, and says whether it stays.
 template <class List, class Check>
@@ -20,6 +25,35 @@ void sift(List& list, const Check& check) {
     if (check(list[i])) list.SwapElements(kept++, i);
   }
   list.erase(list.begin() + kept, list.end());
+}
+
+bool is_possible_role(const ClusterConfig& config, ServerId id, wire::Role role, SiteId site) {
+  if (!wire::Role_IsValid(role) || site >= config.sites.size()) return false;
+  return role != wire::ROLE_LINK || site != id.site;
+}
+
+// Claims are counted, so each must remain only once. The fields that a role does not use get fixed
+// values, because they could otherwise make one claim look like several.
+void sift_pace(const ClusterConfig& config, ServerId id, wire::PaceStatus& pace) {
+  if (pace.beat_us() > kMostSaidMicroseconds) pace.clear_beat_us();
+  std::set<std::pair<wire::Role, SiteId>> debtors;
+  sift(*pace.mutable_debts(), [&](wire::RoleDebt& one) {
+    if (one.role() == wire::ROLE_LEADER) one.set_site(id.site);
+    return is_possible_role(config, id, one.role(), one.site()) && one.budget_us() > 0 &&
+           one.budget_us() <= kMostSaidMicroseconds && one.debt_us() <= one.budget_us() &&
+           debtors.emplace(one.role(), one.site()).second;
+  });
+  std::set<std::tuple<wire::Role, SiteId, ServerIndex, ServerIndex>> holders;
+  sift(*pace.mutable_replaced(), [&](wire::SlowHolder& one) {
+    if (one.role() == wire::ROLE_LEADER) one.set_site(id.site);
+    if (one.role() == wire::ROLE_LEADER_SITE) one.clear_server();
+    if (one.role() != wire::ROLE_LINK) one.clear_peer();
+    return is_possible_role(config, id, one.role(), one.site()) &&
+           one.server() < config.sites[id.site].servers.size() &&
+           one.peer() < config.sites[one.site()].servers.size() && one.times() > 0 &&
+           one.times() <= kMostSaidReplacements &&
+           holders.emplace(one.role(), one.site(), one.server(), one.peer()).second;
+  });
 }
 
 }  // namespace
@@ -54,6 +88,8 @@ void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusRepl
          [&](ServerIndex server) { return exists(id.site, server); });
   }
   if (status.has_fork()) sift(*status.mutable_fork()->mutable_sites(), exists);
+  if (config.sites[id.site].is_executor(id.server)) status.clear_pace();
+  if (status.has_pace()) sift_pace(config, id, *status.mutable_pace());
   std::set<ServerId> named;  // each once: opinions of a peer are counted
   sift(*status.mutable_peers(), [&](wire::PeerStatus& one) {
     sift(*one.mutable_differs(), as_text);

@@ -9,6 +9,7 @@
 #include "cli/client/presentable.h"
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
+#include "cli/status/slowness.h"
 #include "server/runtime/counters.h"
 #include "wire/offence.h"
 #include "wire/status_counters.h"
@@ -262,6 +263,7 @@ ClusterView view_cluster(const ClusterConfig& config, Statuses statuses) {
     view.sites.push_back(view_site(found, site, view.links));
   }
   view.accusations = find_accusations(found);
+  view.slowness = describe_slowness(config, statuses);
   summarize(found, view);
   return view;
 }

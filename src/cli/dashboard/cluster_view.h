@@ -74,6 +74,7 @@ struct ClusterView {
   std::vector<SiteView> sites;
   std::vector<LinkView> links;
   std::vector<Accusation> accusations;
+  std::vector<std::string> slowness;  // the lines of cli/status/slowness.h
 };
 
 // `statuses` are presentable (presentable.h).

@@ -27,6 +27,17 @@ TEST(ClusterView, ShowsAHealthyCluster) {
   EXPECT_FALSE(view.links[2].delay) << "servers of earlier releases do not measure it";
 }
 
+TEST(ClusterView, AReplacementForSlownessIsShownAndIsNoProblem) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (auto& [id, status] : statuses) status.mutable_pace()->add_replaced()->set_times(2);
+  const ClusterView view = view_cluster(config, statuses);
+  ASSERT_EQ(view.slowness.size(), 1U);
+  EXPECT_EQ(view.slowness[0], "leader 0.0 of site a was replaced 2 times for being slow");
+  EXPECT_EQ(view.condition.level, Level::kGood);
+  EXPECT_TRUE(view.problems.empty());
+}
+
 TEST(ClusterView, ShowsNothingAsKnownWhenNoServerAnswers) {
   const ClusterView view = view_cluster(pbft_sites(3), {});
   EXPECT_EQ(view.condition.text, "does not answer");

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/status/reach.h"
+#include "wire/slow_holder.h"
 
 namespace steward::cli::dashboard {
 namespace {
@@ -140,6 +141,8 @@ std::string state_json(const State& state) {
               {"condition", condition_json(view.condition)},
               {"outlook", view.outlook},
               {"problems", view.problems},
+              {"slowness", view.slowness},
+              {"remedy_for_slowness", wire::kRemedyForSlowness},
               {"leader", leader_json(view.leader)},
               {"accountability", accountability_json(state.accountability)}};
   for (const char* name : {"sites", "links", "accusations", "history", "events"}) {

@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/status/health.h"
 #include "cli/status/record_status.h"
+#include "cli/status/slowness.h"
 #include "cli/status/stored.h"
 #include "common/bytes.h"
 #include "process/exit_code.h"
@@ -15,6 +16,7 @@
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/site_silence.h"
+#include "wire/slow_holder.h"
 
 namespace steward::cli {
 namespace {
@@ -66,6 +68,24 @@ nlohmann::json to_json(const wire::TransferStatus& transfer) {
           {"given_bytes", transfer.given_bytes()}};
 }
 
+nlohmann::json peers_of(const wire::StatusReply& status) {
+  nlohmann::json peers = nlohmann::json::array();
+  for (const wire::PeerStatus& peer : status.peers()) {
+    peers.push_back(
+        {{"site", peer.site()},
+         {"server", peer.server()},
+         {"connected", peer.connected()},
+         {"bytes_in", peer.bytes_in()},
+         {"bytes_out", peer.bytes_out()},
+         {"queue_bytes", peer.queue_bytes()},
+         {"hears", peer.hears()},
+         {"silence_s", seconds(peer.silence_us())},
+         {"twin", peer.twin()},
+         {"differs", std::vector<std::string>(peer.differs().begin(), peer.differs().end())}});
+  }
+  return peers;
+}
+
 nlohmann::json links_of(const wire::StatusReply& status) {
   nlohmann::json links = nlohmann::json::array();
   for (const wire::LinkStatus& link : status.links()) {
@@ -78,6 +98,35 @@ nlohmann::json links_of(const wire::StatusReply& status) {
                      {"failures", link.failures()}});
   }
   return links;
+}
+
+nlohmann::json to_json(SiteId reporter, const wire::SlowHolder& holder) {
+  nlohmann::json out = {
+      {"role", wire::to_string(holder.role())}, {"site", holder.site()}, {"times", holder.times()}};
+  if (holder.role() != wire::ROLE_LEADER_SITE) out["server"] = holder.server();
+  if (holder.role() == wire::ROLE_LINK) {
+    out["site"] = reporter;
+    out["peer_site"] = holder.site();
+    out["peer"] = holder.peer();
+  }
+  return out;
+}
+
+nlohmann::json pace_of(const wire::StatusReply& status) {
+  if (!status.has_pace()) return nullptr;
+  nlohmann::json out = {{"beat_s", seconds(status.pace().beat_us())},
+                        {"debts", nlohmann::json::array()},
+                        {"replaced", nlohmann::json::array()}};
+  for (const wire::RoleDebt& debt : status.pace().debts()) {
+    out["debts"].push_back({{"role", wire::to_string(debt.role())},
+                            {debt.role() == wire::ROLE_LINK ? "peer_site" : "site", debt.site()},
+                            {"debt_s", seconds(debt.debt_us())},
+                            {"budget_s", seconds(debt.budget_us())}});
+  }
+  for (const wire::SlowHolder& holder : status.pace().replaced()) {
+    out["replaced"].push_back(to_json(status.site(), holder));
+  }
+  return out;
 }
 
 nlohmann::json to_json(const wire::StatusReply& status) {
@@ -117,21 +166,9 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   out["fork"] = {{"sites", as_json(status.fork().sites())},
                  {"sequence", status.fork().sequence()},
                  {"stopped", status.fork().stopped()}};
-  out["peers"] = nlohmann::json::array();
-  for (const wire::PeerStatus& peer : status.peers()) {
-    out["peers"].push_back(
-        {{"site", peer.site()},
-         {"server", peer.server()},
-         {"connected", peer.connected()},
-         {"bytes_in", peer.bytes_in()},
-         {"bytes_out", peer.bytes_out()},
-         {"queue_bytes", peer.queue_bytes()},
-         {"hears", peer.hears()},
-         {"silence_s", seconds(peer.silence_us())},
-         {"twin", peer.twin()},
-         {"differs", std::vector<std::string>(peer.differs().begin(), peer.differs().end())}});
-  }
+  out["peers"] = peers_of(status);
   out["links"] = links_of(status);
+  out["pace"] = pace_of(status);
   out["site_key"] = {{"scheme", status.site_key_scheme()},
                      {"share_epoch", status.share_epoch()},
                      {"own_share_epoch", status.own_share_epoch()},
@@ -191,6 +228,10 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
   const MemoryFigures memory = believed_memory(config, statuses);
   out["memory"] = {
       {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
+  out["replaced_for_slowness"] = nlohmann::json::array();
+  for (const Replacement& one : confirmed_replacements(config, statuses)) {
+    out["replaced_for_slowness"].push_back(to_json(one.reporter, one.holder));
+  }
   out["servers"] = nlohmann::json::array();
   for (const ServerId id : all_servers(config)) {
     const auto status = statuses.find(id);
@@ -329,6 +370,9 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
+  const std::vector<std::string> slowness = describe_slowness(config, statuses);
+  for (const std::string& line : slowness) fmt::print("{}\n", line);
+  if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
   for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);

@@ -127,6 +127,13 @@ export function showTrouble(state) {
   fill("events", list(events, "Nothing has changed since the dashboard started."));
 }
 
+/** @param {State} state */
+export function showSlowness({slowness, remedy_for_slowness}) {
+  for (const id of ["slowness-title", "slowness"]) byId(id).hidden = slowness.length === 0;
+  fill("slowness", list(slowness.map((text) => html("li", "warning", capitalized(text))), "None."),
+       html("p", "note", remedy_for_slowness));
+}
+
 /**
  * @param {State} state
  * @param {Taint} taint

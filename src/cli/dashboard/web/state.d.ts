@@ -63,6 +63,8 @@ interface State {
   condition: Condition;
   outlook: string;
   problems: string[];
+  slowness: string[];
+  remedy_for_slowness: string;
   leader: Leader | null;
   sites: Site[];
   links: Link[];
