@@ -196,6 +196,25 @@ groups:
             Run `steward status`, which shows a state transfer and its progress. If there is none,
             check the server's links, disk and processor load.
 
+      # This rests on the word of one site, so the alert is about that site. A link raises one for
+      # each of its ends.
+      - alert: StewardReplacedForSlowness
+        expr: |
+          max by (cluster, site, held_role, peer, peer_site) (
+            count by (cluster, site, role, held_role, peer, peer_site) (
+              max by (cluster, site, role, instance, held_role, peer, peer_site) (
+                increase(steward_pace_replacements_total{role!="gateway"}[15m]) > 0)
+            ) >= on (cluster, site, role) group_left steward:group:witnesses)
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Site {{ $labels.site }} has seen {{ $labels.held_role }}
+            {{ or $labels.peer $labels.peer_site }} replaced for being slow.
+          description: >-
+            Check its disk, load and network, and whether it is compromised. Either end of a link may
+            be at fault, and a crash or a restart can be counted too. See
+            docs/operations.md#slow-servers-and-links.
+
       - alert: StewardTargetMislabelled
         expr: |
           max by (cluster, site, role, server, instance) (

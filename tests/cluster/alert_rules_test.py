@@ -141,6 +141,16 @@ def availability_cases():
         "ServerBehind 0.3"]
     yield "a server is scraped earlier", Model().set("0.0 0.1 0.2", "sequence", "54+9x14").set(
         "0.3", "sequence", "50+9x14"), []
+    replaced = "pace_replacements_total", "0x12 1 1"
+    yield "a slow leader", Model().set("0.1 0.2", *replaced, held_role="leader", peer="0.0"), [
+        "ReplacedForSlowness a"]
+    yield "a trusted node saw it", Model().set("2.1", *replaced, held_role="peer", peer="0.0"), [
+        "ReplacedForSlowness c"]
+    yield "claims about different leaders", Model().set(
+        "0.1", *replaced, held_role="leader", peer="0.0").set(
+        "0.2", *replaced, held_role="leader", peer="0.3"), []
+    yield "a replacement long ago", Model().set(
+        "0.1 0.2", "pace_replacements_total", 1, held_role="leader", peer="0.0"), []
     swapped = Model()
     swapped.series["0.1"] = {series.replace('own_server="0.1"', 'own_server="0.2"'): values
                              for series, values in swapped.series["0.1"].items()}

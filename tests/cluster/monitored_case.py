@@ -125,13 +125,16 @@ class MonitoredCase(HttpCase):
 
     def firing(self):
         """Each as its name and its instance, site or cluster. The alerts about disks are left out
-        unless `watched_disks` names the server, because they depend on this machine."""
+        unless `watched_disks` names the server, because they depend on this machine. So does the
+        alert about slowness, which is always left out."""
         alerts = set()
         for alert in self.api("alerts")["alerts"]:
             labels = alert["labels"]
             name = labels["alertname"].removeprefix("Steward")
             about = labels.get("instance") or labels.get("site") or labels["cluster"]
             self.assertNotRegex(str(alert["annotations"]), "no value|error expanding")
+            if name == "ReplacedForSlowness":
+                continue
             if alert["state"] == "firing" and ("Disk" not in name or about in self.watched_disks):
                 alerts.add(f"{name} {about}")
         return alerts

@@ -90,6 +90,19 @@ inline constexpr metrics::Gauge kEvidenceAgainstSite{{
 inline constexpr metrics::Gauge kSiteStateDiffers{{
     "site_state_differs", kBoolean, "",
     "Whether another site holds a different state at the same checkpoint."}};
+inline constexpr metrics::Counter kPaceReplacements{{
+    "pace_replacements", kEvents, "",
+    "How often the peer, or the leader site, was replaced for being slow in this epoch. "
+    "A link counts for its forwarder and for its peer."}};
+inline constexpr metrics::Gauge kPaceDebt{{
+    "pace_debt", kMicroseconds, "",
+    "The lateness that this server holds against the present holder of the role."}};
+inline constexpr metrics::Gauge kPaceBudget{{
+    "pace_budget", kMicroseconds, "",
+    "The debt at which this server asks for another holder of the role."}};
+inline constexpr metrics::Gauge kPaceBeat{{
+    "pace_beat", kMicroseconds, "",
+    "The length of a beat, in which allowances are counted. It grows on slow or busy machines."}};
 inline constexpr metrics::Gauge kHearsSiteQuorum{{
     "hears_site_quorum", kBoolean, "",
     "Whether the sites that this server hears, with its own, are a quorum."}};

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "process/monitor/counters.h"
 #include "process/monitor/status_counters.h"
 #include "wire/site_silence.h"
+#include "wire/slow_holder.h"
 
 namespace steward::monitor {
 namespace {
@@ -125,6 +127,48 @@ void add_ordering(const ClusterConfig& config, const StatusReply& status, Sample
   samples.add_flag(counters::kHearsSiteQuorum, hears_site_quorum(config, status));
 }
 
+// Every possible holder has a series from the start, so that its first replacement shows in a rate.
+// A link counts for each of its ends, because large sites have too many pairs for that.
+void add_replacements(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+  std::map<ServerId, std::uint64_t> leaders;
+  std::map<ServerId, std::uint64_t> link_ends;
+  std::map<SiteId, std::uint64_t> leader_sites;
+  for (const wire::SlowHolder& one : status.pace().replaced()) {
+    if (one.role() == wire::ROLE_LEADER) leaders[{status.site(), one.server()}] += one.times();
+    if (one.role() == wire::ROLE_LEADER_SITE) leader_sites[one.site()] += one.times();
+    if (one.role() != wire::ROLE_LINK) continue;
+    link_ends[{status.site(), one.server()}] += one.times();
+    link_ends[{one.site(), one.peer()}] += one.times();
+  }
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    const std::string& name = config.sites[site].name;
+    const bool is_own = site == status.site();
+    const auto add_servers = [&](const char* role, std::map<ServerId, std::uint64_t>& times) {
+      for (ServerId id{site, 0}; id.server < config.sites[site].servers.size(); ++id.server) {
+        samples.add(counters::kPaceReplacements, times[id],
+                    {{"held_role", role}, {"peer", to_string(id)}, {"peer_site", name}});
+      }
+    };
+    if (is_own) add_servers(wire::to_string(wire::ROLE_LEADER), leaders);
+    if (config.sites.size() == 1) return;
+    add_servers(is_own ? "forwarder" : "peer", link_ends);
+    samples.add(counters::kPaceReplacements, leader_sites[site],
+                {{"held_role", wire::to_string(wire::ROLE_LEADER_SITE)}, {"peer_site", name}});
+  }
+}
+
+void add_pace(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+  if (!status.has_pace()) return;
+  samples.add(counters::kPaceBeat, status.pace().beat_us());
+  for (const wire::RoleDebt& debt : status.pace().debts()) {
+    const metrics::Labels labels = {{"held_role", wire::to_string(debt.role())},
+                                    {"peer_site", config.sites[debt.site()].name}};
+    samples.add(counters::kPaceDebt, debt.debt_us(), labels);
+    samples.add(counters::kPaceBudget, debt.budget_us(), labels);
+  }
+  add_replacements(config, status, samples);
+}
+
 void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kKeys, status.keys());
   samples.add(counters::kStored, status.stored_bytes());
@@ -163,6 +207,7 @@ Report server_report(const ClusterConfig& config, const StatusReply& status, Sam
   if (!site.is_executor(status.server())) {
     add_ordering(config, status, samples);
     add_accusations(config, status, samples);
+    add_pace(config, status, samples);
   }
   add_peers(config, status, samples);
   add_config(config, samples);

@@ -117,6 +117,43 @@ TEST_F(ServerReport, LabelsComeOnlyFromTheClusterFile) {
   EXPECT_FALSE(exports("chosen"));
 }
 
+TEST_F(ServerReport, CountsReplacementsFromZeroAndALinkForBothEnds) {
+  become({1, 0}, {});
+  EXPECT_FALSE(exports("steward_pace"));
+  const auto count = [this](wire::Role role, SiteId site, ServerIndex peer, std::uint64_t times) {
+    wire::SlowHolder& holder = *status_.mutable_pace()->add_replaced();
+    holder.set_role(role);
+    holder.set_site(site);
+    holder.set_server(3);
+    holder.set_peer(peer);
+    holder.set_times(times);
+  };
+  count(wire::ROLE_LEADER, 1, 0, 1);
+  count(wire::ROLE_LINK, 0, 1, 2);
+  count(wire::ROLE_LINK, 2, 2, 3);
+  count(wire::ROLE_LEADER_SITE, 0, 0, 4);
+  for (const std::string series :
+       {R"("leader",peer="1.3",peer_site="b"} 1)", R"("leader",peer="1.0",peer_site="b"} 0)",
+        R"("forwarder",peer="1.3",peer_site="b"} 5)", R"("peer",peer="0.1",peer_site="a"} 2)",
+        R"("peer",peer="2.2",peer_site="c"} 3)", R"("leader_site",peer_site="a"} 4)"}) {
+    EXPECT_TRUE(exports("steward_pace_replacements_total{held_role=" + series + "\n")) << series;
+  }
+  EXPECT_FALSE(exports("peer=\"2.3\"")) << "an executor holds no role";
+}
+
+TEST_F(ServerReport, ExportsDebtsAndTheBeatInSeconds) {
+  become({0, 0}, {});
+  status_.mutable_pace()->set_beat_us(250'000);
+  wire::RoleDebt& debt = *status_.mutable_pace()->add_debts();
+  debt.set_role(wire::ROLE_LINK);
+  debt.set_site(1);
+  debt.set_debt_us(500'000);
+  debt.set_budget_us(2'000'000);
+  EXPECT_TRUE(exports("\nsteward_pace_beat_seconds 0.25\n"));
+  EXPECT_TRUE(exports("steward_pace_debt_seconds{held_role=\"link\",peer_site=\"b\"} 0.5\n"));
+  EXPECT_TRUE(exports("steward_pace_budget_seconds{held_role=\"link\",peer_site=\"b\"} 2\n"));
+}
+
 TEST_F(ServerReport, HasADigestOnlyIfTheStatusHas) {
   become({0, 0}, {});
   EXPECT_FALSE(exports("steward_state_digest"));

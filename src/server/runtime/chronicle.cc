@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <utility>
+
 #include "wire/record_health.h"
 #include "wire/site_silence.h"
+#include "wire/slow_holder.h"
 
 namespace steward::runtime {
 
@@ -27,6 +30,17 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
     if (now[i] != last_[i]) lines.push_back(now[i]);
   }
   last_ = now;
+  return lines;
+}
+
+std::vector<std::string> Chronicle::new_replacements(const wire::StatusReply& status) {
+  std::vector<std::string> lines;
+  for (const wire::SlowHolder& one : status.pace().replaced()) {
+    std::uint64_t& known = replaced_[{one.role(), one.site(), one.server(), one.peer()}];
+    if (std::exchange(known, one.times()) == one.times()) continue;
+    lines.push_back(fmt::format("{}. {}", wire::describe_replacement(config_, status.site(), one),
+                                wire::kRemedyForSlowness));
+  }
   return lines;
 }
 

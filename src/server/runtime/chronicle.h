@@ -5,9 +5,13 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
+#include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
+#include "common/ids.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
 
@@ -20,6 +24,8 @@ class Chronicle {
 
   // A line for each thing that is not as it was; at first, for what a healthy server would not say.
   std::vector<std::string> look(const wire::StatusReply& status);
+  // Returns a warning for each holder that was replaced for being slow since the last call.
+  std::vector<std::string> new_replacements(const wire::StatusReply& status);
 
  private:
   static constexpr const char* kNoWait = "this server no longer waits for silent peers";
@@ -40,6 +46,7 @@ class Chronicle {
                                       "no stored records are known to be damaged",
                                       kNoWait,
                                       kNoFork};
+  std::map<std::tuple<wire::Role, SiteId, ServerIndex, ServerIndex>, std::uint64_t> replaced_;
 };
 
 }  // namespace steward::runtime

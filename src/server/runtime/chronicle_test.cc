@@ -55,6 +55,32 @@ TEST(Chronicle, SaysWhatAServerLacksAndWhenItHasIt) {
   EXPECT_EQ(chronicle.look(status), (Lines{"this server votes", "this server has the state"}));
 }
 
+TEST(Chronicle, WarnsOnceOfEachReplacementForSlowness) {
+  const ClusterConfig config = cluster();
+  Chronicle chronicle(config);
+  wire::StatusReply status;
+  EXPECT_EQ(chronicle.new_replacements(status), Lines{});
+  wire::SlowHolder& leader = *status.mutable_pace()->add_replaced();
+  leader.set_server(2);
+  leader.set_times(1);
+  Lines lines = chronicle.new_replacements(status);
+  ASSERT_EQ(lines.size(), 1U);
+  EXPECT_TRUE(
+      lines[0].starts_with("leader 0.2 of site here was replaced once for being slow. Check"));
+  EXPECT_EQ(chronicle.new_replacements(status), Lines{});
+
+  leader.set_times(2);
+  wire::SlowHolder& link = *status.mutable_pace()->add_replaced();
+  link.set_role(wire::ROLE_LINK);
+  link.set_site(1);
+  link.set_peer(3);
+  link.set_times(1);
+  lines = chronicle.new_replacements(status);
+  ASSERT_EQ(lines.size(), 2U);
+  EXPECT_TRUE(lines[0].starts_with("leader 0.2 of site here was replaced 2 times"));
+  EXPECT_TRUE(lines[1].starts_with("the link from 0.0 in here to 1.3 in there was replaced once"));
+}
+
 TEST(Chronicle, NobodyLeadsWhereThereIsNoChoice) {
   ClusterConfig config = cluster();
   config.sites.resize(1);

@@ -89,6 +89,7 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   last_look_ = now;
   standstill_.look(status, now);
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+  for (const std::string& line : chronicle_.new_replacements(status)) log::warning("{}", line);
   add_earlier_runs(status, now);
 }
 
