@@ -184,7 +184,12 @@ void Client::send_update(RequestId id, Request& request, Output& out) {
   ServerList to = servers_.all_connected();
   const bool heavy = request.patience > 0;
   const bool to_one = !request.refuser && (request.attempts == 0 || heavy);
-  request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
+  if (to_one && !request.was_sent) {
+    servers_.end_update(id, false);  // in an earlier session
+    request.chosen = servers_.begin_update(id, request.session, request.payload.size());
+  } else {
+    request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
+  }
   if (request.chosen) to = {*request.tried.insert(*request.chosen).first};
   if (request.chosen && options_.trust.site_of(*request.chosen) != 0 &&
       !std::exchange(will_forgive_, true)) {
@@ -224,6 +229,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
     return complete(id, executed ? gone : unknown("the session expired"), 0, out);
   }
   if (!request.signed_message) return;
+  servers_.end_update(id, request.patience > 0);  // The server of a light one fails instead.
   ++request.waits;
   request.waited += request.patience > 0 ? 1 : 1U << std::min(request.attempts, kMaxDoublings);
   weigh(request);
@@ -510,6 +516,7 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   if (!result && !found->second.is_query) sessions_.erase(found->second.session);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), std::nullopt});
+  servers_.end_update(id, static_cast<bool>(result));
   seen_ = std::max(seen_, sequence);
   out.completions.push_back({found->second.token, std::move(result), sequence});
   payload_bytes_ -= found->second.payload.size();

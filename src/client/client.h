@@ -115,6 +115,12 @@ class Client {
   void probe(Output& out);
   Rules rules() const { return believed_rules_; }
 
+  // The host's monotonic time, from any start. The host tells it before update_signed, received,
+  // timer_fired and connected. If it never does, no server is found slow.
+  void set_time(Duration now) { servers_.set_time(now); }
+  // Whether it avoids the server at this time, because updates through it were slow.
+  bool finds_slow(ServerIndex server, Duration now) const { return servers_.is_slow(server, now); }
+
   void update_signed(RequestId request, wire::SignedUpdate update, Output& out);
   void received(ServerIndex from, const wire::ClientMessage& message, Output& out);
   void timer_fired(TimerId timer, Output& out);

@@ -4,11 +4,31 @@
 #include <tuple>
 
 namespace steward::client {
+namespace {
 
-Servers::Servers(Trust trust) : trust_(std::move(trust)), servers_(trust_.servers()) {
+// A failure is taken to cost the default of T0.
+constexpr Duration kLossByFailure = 2s;
+
+EntryPace pace_of(const SiteTrust& site) {
+  const std::uint32_t entries = site.trusted_nodes > 0 ? site.trusted_nodes : site.servers;
+  return {site.servers + site.trusted_nodes, entries / 2};
+}
+
+}  // namespace
+
+Servers::Servers(Trust trust)
+    : trust_(std::move(trust)), servers_(trust_.servers()), pace_(pace_of(trust_.sites().front())) {
   for (ServerIndex server = 0; server < servers_.size(); ++server) {
     if (trust_.takes_updates(server)) ++entries_;
   }
+}
+
+// A client of several sites returns to its own through forgive_own_site().
+void Servers::set_time(Duration time) {
+  time_ = time;
+  if (trust_.sites().size() > 1) return;
+  std::erase_if(avoided_,
+                [this](ServerIndex one) { return !servers_[one].after_failure.lasts(time_); });
 }
 
 bool Servers::connect(ServerIndex server) {
@@ -29,6 +49,8 @@ void Servers::heard(ServerIndex server) {
 // Where many fail it is not their fault, and a liar must not be the only one that is left.
 void Servers::failed(ServerIndex server) {
   await(server);
+  Avoidance& avoidance = servers_[server].after_failure;
+  if (!avoidance.lasts(time_)) avoidance.add(kLossByFailure, time_);
   std::erase(avoided_, server);
   avoided_.push_back(server);
   if (avoided_.size() > entries_ / 2) avoided_.erase(avoided_.begin());
@@ -40,6 +62,24 @@ void Servers::forgive_own_site() {
 
 std::optional<ServerIndex> Servers::best(std::uint64_t turn,
                                          const std::set<ServerIndex>& but) const {
+  const ServerList equals = all_best(turn, but);
+  return equals.empty() ? std::nullopt : std::optional(usual(turn, equals));
+}
+
+std::optional<ServerIndex> Servers::begin_update(std::uint64_t update, std::uint64_t turn,
+                                                 std::size_t bytes) {
+  const ServerList equals = all_best(turn, {});
+  if (equals.empty()) return std::nullopt;
+  return pace_.begin(update, bytes, usual(turn, equals), equals, time_);
+}
+
+// The turns of a server that is left out are spread over the others.
+ServerIndex Servers::usual(std::uint64_t turn, const ServerList& equals) const {
+  if (equals.front() == turn % servers_.size()) return equals.front();
+  return equals[turn / trust_.sites().front().servers % equals.size()];
+}
+
+ServerList Servers::all_best(std::uint64_t turn, const std::set<ServerIndex>& but) const {
   // A whole site is suspect if more of its servers have failed than may be Byzantine.
   std::vector<std::uint32_t> failed(trust_.sites().size());
   std::vector<std::uint32_t> tried(failed.size());
@@ -50,13 +90,14 @@ std::optional<ServerIndex> Servers::best(std::uint64_t turn,
     const std::size_t site = trust_.site_of(one);
     const bool is_suspect = failed[site] >= trust_.sites()[site].thresholds.one_correct;
     return std::tuple(std::ranges::count(avoided_, one), is_suspect, tried[site], site != 0,
-                      servers_[one].silent);
+                      is_slow(one, time_), servers_[one].silent);
   };
-  std::optional<ServerIndex> found;
+  ServerList found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     const auto one = static_cast<ServerIndex>((turn + i) % servers_.size());
     if (!connected_.contains(one) || but.contains(one) || !trust_.takes_updates(one)) continue;
-    if (!found || rank(one) < rank(*found)) found = one;
+    if (!found.empty() && rank(one) < rank(found.front())) found.clear();
+    if (found.empty() || rank(one) == rank(found.front())) found.push_back(one);
   }
   return found;
 }

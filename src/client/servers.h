@@ -1,15 +1,19 @@
-// What a client knows of the servers: who is connected, who answers, and who was given
+// What a client knows of the servers: who is connected, who answers, who is slow, and who was given
 // an update in vain. Decides whom to ask, never what to believe. Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "client/avoidance.h"
+#include "client/entry_pace.h"
 #include "client/trust.h"
 #include "common/ids.h"
+#include "common/time.h"
 
 namespace steward::client {
 
@@ -18,6 +22,8 @@ class Servers {
   using Moment = std::uint64_t;  // counts events here
 
   explicit Servers(Trust trust);
+
+  void set_time(Duration time);  // of the host's monotonic clock
 
   // False: that is no news.
   bool connect(ServerIndex server);
@@ -41,6 +47,12 @@ class Servers {
   // The best one for an update outside `but`; `turn` spreads requests over those that are as good.
   std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
 
+  // The server for the first copy of an update, which is timed until end_update().
+  std::optional<ServerIndex> begin_update(std::uint64_t update, std::uint64_t turn,
+                                          std::size_t bytes);
+  void end_update(std::uint64_t update, bool counts) { pace_.end(update, counts, time_); }
+  bool is_slow(ServerIndex server, Duration time) const { return pace_.is_slow(server, time); }
+
   // Whom the next read goes to first: the quickest of the last that went to all. None: to all, as
   // now and then, and for a while after a few were not enough.
   std::vector<ServerIndex> next_readers();
@@ -51,7 +63,12 @@ class Servers {
   struct Server {
     Moment heard = 0;
     bool silent = false;
+    Avoidance after_failure;
   };
+
+  // Those that are equally good, in the order of their indices from `turn` on.
+  ServerList all_best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
+  ServerIndex usual(std::uint64_t turn, const ServerList& equals) const;
 
   Trust trust_;
   std::vector<Server> servers_;
@@ -59,6 +76,8 @@ class Servers {
   std::set<ServerIndex> connected_;
   std::set<ServerIndex> answering_;  // of these
   Moment now_ = 0;
+  Duration time_{0};
+  EntryPace pace_;  // of its own site
   // The last to have failed; also over a new connection, which costs a liar nothing.
   std::vector<ServerIndex> avoided_;
   std::vector<ServerIndex> readers_;

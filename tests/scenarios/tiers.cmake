@@ -34,6 +34,9 @@ set(ci_scenarios
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
   Milliseconds/OneKnowsBetter.*
+  Milliseconds/PaceOfEntryAtDelay.*/?0
+  Milliseconds/PaceOfEntryAtDelay.*/300
+  PaceOfEntry.*
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <map>
 #include <random>
 #include <set>
@@ -23,6 +24,10 @@ namespace steward::connect {
 namespace {
 
 constexpr std::size_t kMostHeldBytes = 4 << 20;  // of one server's answers
+
+Duration monotonic_time() {
+  return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+}
 
 ClusterBackendOptions with_chain(ClusterBackendOptions options) {
   if (!options.chain) options.chain.emplace(options.config, options.directory);
@@ -177,6 +182,7 @@ Status ClusterBackend::Impl::connect() {
       note_reach(server, true, "");
       client::Output out;
       out.sends.push_back({{server}, client::EpochWatch::probe()});
+      client_.set_time(monotonic_time());
       client_.connected(server, out);
       perform(std::move(out));
     };
@@ -228,6 +234,7 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
 void ClusterBackend::Impl::release_answers() {
   if (held_.empty() || watch_.is_in_doubt()) return;
   client::Output out;
+  client_.set_time(monotonic_time());
   for (auto& [server, held] : std::exchange(held_, {})) {
     if (!watch_.accepts(servers_[server])) {
       held_[server] = std::move(held);
@@ -298,6 +305,7 @@ void ClusterBackend::Impl::perform(client::Output out) {
     for (client::Completion& completion : out.completions) complete(std::move(completion));
     if (out.to_sign.empty()) return;
     client::Output next;
+    client_.set_time(monotonic_time());
     for (client::SignRequest& request : out.to_sign) {
       client_.update_signed(
           request.request,
@@ -326,6 +334,7 @@ void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
     if (error || self.expired()) return;
     timers_.erase(id);
     client::Output out;
+    client_.set_time(monotonic_time());
     client_.timer_fired(id, out);
     perform(std::move(out));
   });
@@ -374,6 +383,7 @@ void ClusterBackend::Impl::measure(metrics::Samples& samples) const {
   for (const auto& [server, channel] : channels_) {
     const metrics::Labels labels = {{"peer", to_string(servers_[server])}};
     samples.add_flag(counters::kServerUp, channel->connected(), labels);
+    samples.add_flag(counters::kServerSlow, client_.finds_slow(server, monotonic_time()), labels);
     samples.add(counters::kWrongAnswers, client_.lies().at(server), labels);
   }
   samples.add(counters::kMalformedFrames, malformed_);

@@ -17,6 +17,9 @@ inline constexpr metrics::Counter kFailedRequests{{
 inline constexpr metrics::Gauge kServerUp{{
     "gateway_server_up", kBoolean, "",
     "Whether the gateway is connected to the server."}};
+inline constexpr metrics::Gauge kServerSlow{{
+    "gateway_server_slow", kBoolean, "",
+    "Whether the gateway avoids the server, because updates through it were slow."}};
 inline constexpr metrics::Counter kWrongAnswers{{
     "gateway_wrong_answers", kMessages, "",
     "An answer of the server differed from the accepted one."}};

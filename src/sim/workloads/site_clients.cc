@@ -136,6 +136,7 @@ void SiteClients::connected(const Bytes& server) {
   if (ask_) send_probe(server);
   for (client::Client& client : clients_) {
     client::Output output;
+    client.set_time(env_.events.now());
     client.connected(index_of(server), output);
     perform(client, std::move(output));
   }
@@ -178,6 +179,7 @@ void SiteClients::release_answers() {
 
 void SiteClients::take(std::size_t process, const Bytes& from, const wire::ClientMessage& message) {
   client::Output output;
+  clients_[process].set_time(env_.events.now());
   clients_[process].received(index_of(from), message, output);
   perform(clients_[process], std::move(output));
 }
@@ -448,6 +450,7 @@ void SiteClients::perform(client::Client& client, client::Output output) {
     env_.events.after(env_.costs.sign,
                       [this, &client, id = request.request, update = std::move(update)] {
                         client::Output next;
+                        client.set_time(env_.events.now());
                         client.update_signed(id, update, next);
                         perform(client, std::move(next));
                       });
@@ -463,6 +466,7 @@ void SiteClients::perform(client::Client& client, client::Output output) {
         env_.events.after(*change.after, [this, &client, timer = change.timer] {
           timers_.erase({&client, timer});
           client::Output next;
+          client.set_time(env_.events.now());
           client.timer_fired(timer, next);
           perform(client, std::move(next));
         });

@@ -207,8 +207,8 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
     one.age = one.sent = Duration(0);
     one.rerouted = false;
     one.late = is_ordered_here(key);
-    // Only the server that the client asks first sends the update, so that one copy crosses the
-    // wide area. If that server fails, the update becomes late again.
+    // One server sends the update, so that one copy crosses the wide area. It is the one that the
+    // client usually asks first. If it fails or lacks the update, the update becomes late again.
     if (key.session % epoch_.site().servers.size() != epoch_.self.server) continue;
     one.shift = shift_of(key.client);
     gathered_.push_back(one.update.encoded);
