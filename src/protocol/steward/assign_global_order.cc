@@ -15,14 +15,24 @@ std::optional<proto::ServerMessage> show_ordered(const History& history, Sequenc
 }
 
 // A word of the own site goes from its representative to those of the others; one of another site,
-// from whoever got it there to the servers here.
+// from whoever got it there to the servers here. The representative does not rely on a peer for
+// that, because a faulty one may have told nobody else.
 void AssignGlobalOrder::carry(ServerId from, const SiteWordPtr& word) {
   if (word->site == context_.options.self.site) {
     if (!context_.is_representative()) return;
     context_.send_to_representatives(word);
     context_.spread(word);
-  } else if (from.site != context_.options.self.site) {
+  } else if (from.site != context_.options.self.site || context_.is_representative()) {
     context_.spread(word);
+  }
+}
+
+void AssignGlobalOrder::carry_accepts_in(const Message& ordered) {
+  const Sequence n = ordered.sites.front()->body.proposal().sequence();
+  const History::Slot* slot = context_.history.find(n);
+  if (!context_.is_representative() || slot == nullptr || !slot->proposal || slot->ordered) return;
+  for (const SiteWordPtr& word : ordered.sites) {
+    if (word->body.has_accept()) carry(ordered.from, word);
   }
 }
 

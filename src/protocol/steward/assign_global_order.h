@@ -25,6 +25,9 @@ class AssignGlobalOrder {
 
   void on_proposal(ServerId from, const SiteWordPtr& word);
   void on_accept(ServerId from, const SiteWordPtr& word);
+  // The Accepts in an `Ordered` may overtake those that the representative has to deliver. This
+  // call precedes the ordering of the batch, after which it would drop them.
+  void carry_accepts_in(const Message& ordered);
   // Signs again what was about to be signed when this server stopped.
   void resume();
   // Sees to it that the oldest Proposal gets this site's Accept, or in the leader site theirs.

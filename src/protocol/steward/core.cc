@@ -201,7 +201,10 @@ void StewardCore::receive(const std::shared_ptr<const Message>& message) {
     return reconciliation_.on_standing(message->from, body.standing());
   }
   if (body.has_global_view_proof()) return global_leader_election_.on_proof(message->sites);
-  if (body.has_ordered()) return reconciliation_.on_ordered(*message);
+  if (body.has_ordered()) {
+    assign_global_order_.carry_accepts_in(*message);
+    return reconciliation_.on_ordered(*message);
+  }
   if (body.has_fetch_payload())
     return reconciliation_.on_fetch(message->from, body.fetch_payload());
   if (body.has_payload()) return reconciliation_.on_payload(*message);

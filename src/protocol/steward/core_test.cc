@@ -27,6 +27,30 @@ TEST(StewardCore, CrossesTheWideAreaAsOftenAsItMust) {
   EXPECT_EQ(sites.wide_words("accept"), 10u * 4 * 4);
 }
 
+// The leader site and the followers hear of no Accept but through this representative.
+TEST(StewardCore, ARepresentativeDistributesWhatAFollowerHasShownItAlone) {
+  SitesOptions options;
+  options.liars = {{1, 3}, {2, 0}};
+  Sites sites(options);
+  sites.set_word_mask([](ServerId, ServerId, const SiteWord&) { return false; });
+  SiteWordPtr proposal;
+  sites.on_word([&](const SiteWordPtr& word) {
+    if (word->body.has_proposal()) {
+      proposal = word;
+      sites.send_word_as({1, 3}, {1, 0}, word);
+    } else if (word->body.has_accept() && word->site == 1) {
+      proto::ServerMessage message;
+      message.mutable_ordered()->set_proposal(proposal->certificate);
+      message.mutable_ordered()->add_accepts(word->certificate);
+      sites.send_as({1, 3}, {1, 0}, message, proposal->batch);
+    }
+  });
+  sites.ask(1);
+  sites.run_for(4 * options.wide_delay);  // Reconciliation takes longer.
+  EXPECT_EQ(sites.executed({1, 1}), 1U);
+  EXPECT_EQ(sites.executed({0, 1}), 1U);
+}
+
 TEST(StewardCore, ADeadRepresentativeIsReplacedAnywhere) {
   for (SiteId site = 0; site < 3; ++site) {
     Sites sites({});
