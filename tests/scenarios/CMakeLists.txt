@@ -14,6 +14,7 @@ steward_test(scenarios
     lagging_voter_test.cc initial_state_test.cc stable_checkpoint_test.cc epoch_memory_test.cc
     uniform_sessions_test.cc renewal_and_change_test.cc change_route_test.cc
     pace_entry_test.cc
+    pace_steward_test.cc
     upgraded_change_test.cc
     lost_chain_test.cc link_version_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})

@@ -203,7 +203,8 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       // The speed of leaders and links.
       {KIND_PACE, P::kEcho, kAll, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kEchoAnswer, kAll, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
-      {KIND_PACE, P::kImpatient, kAll, kSite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kImpatient, kComposed, kSite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kImpatient, kSteward, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kLinkQuestion, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kLinkAnswer, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kTimeout, kComposed, kSite, kNot, kNothing, kCertificate,

@@ -1,5 +1,8 @@
 #include "server/ordering/steward/batch_executor.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <numeric>
 #include <utility>
 
 #include "common/check.h"
@@ -131,7 +134,9 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
   bool served = false;
   for (const auto& [sequence, batch] : commits) {
     if (sequence <= state_.order.executed()) continue;  // The snapshot already holds it.
+    const std::uint64_t before_batch = state_.order.updates();
     state_.application.execute(sequence, batch);
+    count_new_updates(*batch, state_.order.updates() - before_batch);
     if (parts_.pool.on_executed(*batch)) served = true;
     if (!replaying_) parts_.transit.committed(*batch);
     parts_.flow.on_ordered(sequence, *batch);
@@ -143,6 +148,21 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
   if (!replaying_ && (state_.order.updates() > updates_before || served)) {
     unreported_.emplace_back(hierarchy::Progressed{state_.order.updates(), served});
   }
+}
+
+// The new items are taken to be the smallest ones, so that padding cannot add to their bytes.
+void BatchExecutor::count_new_updates(const wire::Batch& batch, std::uint64_t updates) {
+  if (replaying_ || updates == 0) return;
+  std::vector<std::size_t> sizes;
+  sizes.reserve(batch.items.size());
+  for (const Bytes& item : batch.items) sizes.push_back(item.size());
+  if (updates < sizes.size()) {
+    std::ranges::sort(sizes);
+    sizes.resize(updates);
+  }
+  ++new_updates_.batches;
+  new_updates_.updates += updates;
+  new_updates_.bytes = std::accumulate(sizes.begin(), sizes.end(), new_updates_.bytes);
 }
 
 // What the own site has certified belongs to this server's history, even during a fork.

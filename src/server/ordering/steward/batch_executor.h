@@ -2,8 +2,10 @@
 // batches that it orders. It also takes and installs snapshots. Not thread-safe.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "server/ordering/flow_control.h"
@@ -26,6 +28,13 @@ class BatchExecutor {
     UpdatePool& pool;
   };
 
+  // These count the updates that were executed for the first time, and the batches that held any.
+  struct NewUpdates {
+    std::uint64_t batches = 0;
+    std::uint64_t updates = 0;
+    std::uint64_t bytes = 0;
+  };
+
   BatchExecutor(const EpochConfig& epoch, Parts parts, step::ReplicatedState state,
                 step::Outbox& box)
       : epoch_(epoch), parts_(parts), state_(state), box_(box) {}
@@ -38,6 +47,8 @@ class BatchExecutor {
 
   void step(hierarchy::Event event);
   void on_fetched(const step::Fetched& fetched);
+  // Returns what has been executed since the last call, apart from replays.
+  NewUpdates take_new_updates() { return std::exchange(new_updates_, {}); }
 
   const hierarchy::Core& core() const { return *core_; }
   void check_invariants() const;
@@ -48,6 +59,7 @@ class BatchExecutor {
   void send(hierarchy::Send send);
   void send(const hierarchy::SendWord& send);
   void execute(const std::vector<agreement::Commit>& commits);
+  void count_new_updates(const wire::Batch& batch, std::uint64_t updates);
   bool wants(const hierarchy::SiteWord& checkpoint) const;
 
   const EpochConfig& epoch_;
@@ -56,6 +68,7 @@ class BatchExecutor {
   step::Outbox& box_;
   std::unique_ptr<hierarchy::Core> core_;
   bool replaying_ = false;
+  NewUpdates new_updates_;
   std::deque<hierarchy::Event> unreported_;  // checkpoints and progress
 };
 

@@ -36,7 +36,9 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       guard_(epoch, state.order, gate_, start_wait_, box),
       messages_(epoch, signing_, signer_, box),
       pool_(epoch, state.order, window_, transit_, box),
-      executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box) {
+      executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box),
+      waits_(epoch, state.order, pool_, window_, box),
+      pace_(epoch, waits_, shared_, box) {
   evidence_.load(stored.evidence);
 }
 
@@ -92,6 +94,7 @@ std::optional<wire::StableCheckpoint> IntegratedOrdering::certificate_in(
 
 bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
   pool_.on_client_update(update, progress().leader);
+  if (is_paced()) pace_.on_client_update(update);
   return pool_.knows(key_of(update));
 }
 
@@ -100,7 +103,10 @@ void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) 
       [&](const verify::HierarchyMessage& in) { on_server_message(from, in); },
       [&](const verify::SiteWordReceived& in) { on_site_message(from, in); },
       [&](const verify::Introduced& in) { on_introduction(from, in); },
-      [&](const verify::ForwardedUpdates& in) { pool_.on_forwarded(from, in, progress()); },
+      [&](const verify::ForwardedUpdates& in) { on_forwarded(from, in); },
+      [&](const wire::PaceMessage& in) {
+        if (is_paced()) pace_.on_message(from, in, progress());
+      },
       [&](const verify::ShareReceived& in) {
         if (is_current(from, in.life)) signer_.on_share(from, in);
       },
@@ -110,10 +116,19 @@ void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) 
   std::visit(take, message);
 }
 
+// The leader is sent what its followers time, and need not time that again.
+void IntegratedOrdering::on_forwarded(ServerId from, const verify::ForwardedUpdates& in) {
+  const hierarchy::Progress now = progress();
+  pool_.on_forwarded(from, in, now);
+  const bool is_shown = in.overdue && from.site == epoch_.self.site && now.leader != epoch_.self;
+  if (is_shown && is_paced()) waits_.on_shown(from.server, in, now.leader);
+}
+
 void IntegratedOrdering::on_server_message(ServerId from, const verify::HierarchyMessage& in) {
   if (!is_current(from, in.life)) return;
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
+  if (body.has_standing()) pace_.on_standing(from, body.standing().aru());
   executor_.step(hierarchy::Received{in.message});
 }
 
@@ -126,6 +141,7 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
   executor_.step(hierarchy::Heard{from, in.word});
+  if (is_paced()) pace_.on_site_message(message, progress());
 }
 
 bool IntegratedOrdering::is_current(ServerId from, const std::optional<wire::Life>& life) {
@@ -162,7 +178,7 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kIntroduce:
       return follow_gate(gate_.on_timer());
     case Own::kLeaderPace:
-      return;
+      return pace_.on_timer(pace_position());
   }
 }
 
@@ -214,7 +230,8 @@ void IntegratedOrdering::finish_step() {
     messages_.drop_delayed();
   }
 
-  // 2. The end of a term can change the views. Waiting updates then move to their new leader.
+  // 2. Slowness or the end of a term can change the views. Waiting updates then move to their new
+  // leader.
   follow_last_leaders();
   follow_term();
   if (pool_.follow_leader(progress())) messages_.on_new_views();
@@ -261,11 +278,23 @@ bool IntegratedOrdering::skips_leaders() const {
          guard_.promises(progress()) == Promises::kAllowed;
 }
 
-void IntegratedOrdering::follow_term() {
-  if (!term_.is_enabled()) return;
+RepresentativePace::Position IntegratedOrdering::pace_position() const {
+  const hierarchy::Progress now = progress();
+  return {now, guard_.promises(now) == Promises::kAllowed};
+}
+
+bool IntegratedOrdering::has_term_expired() {
+  if (!term_.is_enabled()) return false;
   const hierarchy::Progress now = progress();
   term_.follow(now.view.local, now.aru);
-  const bool is_over = term_.has_expired() && term_.is_busy();
+  return term_.has_expired() && term_.is_busy();
+}
+
+// Under pace, a term has no fixed length, and ends when the site finds its representative slow.
+void IntegratedOrdering::follow_term() {
+  const BatchExecutor::NewUpdates executed = executor_.take_new_updates();
+  if (is_paced()) pace_.on_executed(executed);
+  const bool is_over = is_paced() ? pace_.finish_step(pace_position()) : has_term_expired();
   if (is_over != std::exchange(is_term_over_, is_over)) {
     executor_.step(hierarchy::TermOver{is_over});
   }
@@ -315,6 +344,7 @@ void IntegratedOrdering::expect_work() {
 
 void IntegratedOrdering::seal_output() {
   gate_.seal_output(guard_.promises(progress()) == Promises::kAllowed);
+  if (is_paced()) shared_.beats.time_sync();
   transit_.finish(box_.output());
 }
 
@@ -340,6 +370,9 @@ void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   gate_.add_status(reply);
   guard_.add_status(reply);
   pool_.add_status(reply);
+  if (!is_paced()) return;
+  shared_.add_status(*reply.mutable_pace());
+  pace_.add_status(*reply.mutable_pace());
 }
 
 void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {

@@ -8,6 +8,8 @@
 #include "server/ordering/ordering.h"
 #include "server/ordering/shared_parts.h"
 #include "server/ordering/steward/batch_executor.h"
+#include "server/ordering/steward/representative_pace.h"
+#include "server/ordering/steward/update_waits.h"
 
 namespace steward::ordering {
 
@@ -49,7 +51,10 @@ class IntegratedOrdering final : public Ordering {
 
  private:
   hierarchy::Progress progress() const { return executor_.core().progress(); }
+  bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
   EmptyBatches::Position position() const;
+  RepresentativePace::Position pace_position() const;
+  void on_forwarded(ServerId from, const verify::ForwardedUpdates& in);
   void on_server_message(ServerId from, const verify::HierarchyMessage& in);
   void on_site_message(ServerId from, const verify::SiteWordReceived& in);
   void on_introduction(ServerId from, const verify::Introduced& in);
@@ -58,6 +63,7 @@ class IntegratedOrdering final : public Ordering {
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();
   bool skips_leaders() const;
+  bool has_term_expired();
   void follow_term();
   void ask_for_checkpoint();
   void propose();
@@ -86,6 +92,8 @@ class IntegratedOrdering final : public Ordering {
   SiteMessages messages_;
   UpdatePool pool_;
   BatchExecutor executor_;
+  UpdateWaits waits_;
+  RepresentativePace pace_;
 
   // As the core was last told:
   bool work_expected_ = false;
