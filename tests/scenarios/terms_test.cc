@@ -1,4 +1,5 @@
-// The servers of a site take turns as its leader (docs/protocols/agreement.md#leader-terms).
+// Up to cluster version 7, the servers of a site can take turns as its leader
+// (docs/changing.md#releases-and-cluster-versions).
 #include <gtest/gtest.h>
 
 #include "sim/attacks/steady_attack.h"
@@ -9,13 +10,23 @@ namespace {
 
 constexpr Duration kTerm = 10s;
 
-class Terms : public WorldCase, public testing::WithParamInterface<NamedCluster> {
+class TermsCase : public WorldCase {
  protected:
-  void begin(Duration term) {
-    ClusterConfig config = GetParam().config;
-    config.timeouts.leader_term = term;
-    make(config, 1, 50ms);
+  void begin_with(ClusterConfig config, Duration term, Duration think) {
+    config_ = std::move(config);
+    config_.timeouts.leader_term = term;
+    WorldOptions options;
+    options.rules = 7;
+    options.workload.users = 1;
+    options.workload.think = think;
+    world_ = *World::make(config_, options);
+    world_->start_clients();
   }
+};
+
+class TermsOfVersion7 : public TermsCase, public testing::WithParamInterface<NamedCluster> {
+ protected:
+  void begin(Duration term) { begin_with(GetParam().config, term, 50ms); }
 
   std::uint64_t updates_in(Duration time) {
     const std::uint64_t before = updates();
@@ -28,7 +39,7 @@ class Terms : public WorldCase, public testing::WithParamInterface<NamedCluster>
   }
 };
 
-TEST_P(Terms, LeaveASlowLeaderOnlyItsShareOfTheTime) {
+TEST_P(TermsOfVersion7, LeaveASlowLeaderOnlyItsShareOfTheTime) {
   begin(kTerm);
   const std::uint64_t undisturbed = updates_in(4s);
   begin(kTerm);
@@ -38,7 +49,7 @@ TEST_P(Terms, LeaveASlowLeaderOnlyItsShareOfTheTime) {
   EXPECT_GT(updates_in(40s), half_the_usual);
 }
 
-TEST_P(Terms, DoNotEndInAnIdleSite) {
+TEST_P(TermsOfVersion7, DoNotEndInAnIdleSite) {
   begin(2s);
   world_->run_for(7s);
   world_->inject(Crash{{0, 2}});
@@ -56,16 +67,12 @@ TEST_P(Terms, DoNotEndInAnIdleSite) {
   }
 }
 
-class TermsInOneSite : public WorldCase {
+class TermsOfVersion7InOneSite : public TermsCase {
  protected:
-  void begin(Duration term, Duration think) {
-    ClusterConfig config = test_cluster(1, 4);
-    config.timeouts.leader_term = term;
-    make(config, 1, think);
-  }
+  void begin(Duration term, Duration think) { begin_with(test_cluster(1, 4), term, think); }
 };
 
-TEST_F(TermsInOneSite, DoNotLengthenAFailoverUnderLightLoad) {
+TEST_F(TermsOfVersion7InOneSite, DoNotLengthenAFailoverUnderLightLoad) {
   begin(4s, 1s);
   world_->run_for(61s);
   const View view = status({0, 0}).local_view();
@@ -78,7 +85,7 @@ TEST_F(TermsInOneSite, DoNotLengthenAFailoverUnderLightLoad) {
   EXPECT_GT(updates(), before);
 }
 
-TEST_F(TermsInOneSite, EndThoughTheyExpiredWhileServersCouldNotVote) {
+TEST_F(TermsOfVersion7InOneSite, EndThoughTheyExpiredWhileServersCouldNotVote) {
   begin(10s, 100ms);
   world_->run_for(2s);
   for (ServerIndex i = 0; i < 4; ++i) world_->inject(Crash{{0, i}});
@@ -89,7 +96,7 @@ TEST_F(TermsInOneSite, EndThoughTheyExpiredWhileServersCouldNotVote) {
   EXPECT_EQ(status({0, 3}).local_view(), 1U) << where_they_are();
 }
 
-INSTANTIATE_TEST_SUITE_P(Compositions, Terms,
+INSTANTIATE_TEST_SUITE_P(Compositions, TermsOfVersion7,
                          testing::Values(NamedCluster{"PaxosOverPbft", test_cluster(3, 4)},
                                          NamedCluster{"Steward",
                                                       test_cluster(3, 4, LocalProtocol::kPbft,

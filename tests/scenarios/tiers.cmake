@@ -18,7 +18,7 @@ set(ci_scenarios
   Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeader/PaxosOverPbft
   Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/PaxosOverPbft
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
-  Compositions/Terms.LeaveASlowLeaderOnlyItsShareOfTheTime/*
+  Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/*
   CrashOnly/StableCheckpointAfterMerge.*
   Determinism.OtherSeedsGiveOtherTraces
   DrawnRot.DamagesRecordsAndMakesServersAbandonSteps

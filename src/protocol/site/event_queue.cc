@@ -1,6 +1,7 @@
 #include "protocol/site/event_queue.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/site/blink/acknowledgement.h"
 #include "wire/limits.h"
@@ -106,6 +107,7 @@ void EventQueue::hurry_update(const UpdateKey& key, Bytes signed_update, ServerI
   }
   if (known_updates_.contains(key)) return;  // drawn already
   while (!client.waiting.empty() && !fits(client, signed_update.size())) {
+    if (client.waiting.back().demanded_by.value_or(by) != by) return;
     known_updates_.erase(client.waiting.back().key);
     take_out(client, std::prev(client.waiting.end()));
   }
@@ -169,13 +171,16 @@ bool EventQueue::keep_acknowledgement(LinkQueue& link, const wire::SiteData& dat
   for (const wire::Leaf& leaf : data.leaves()) {
     if (leaf.type() == wire::LEAF_ACK) *alone->add_leaves() = leaf;
   }
-  if (!link.ack_only) {
-    link.ack_stamp = ++last_stamp_;
-    link.ack_since = clock_();
-  }
   link.newest_ack = number;
-  link.ack_only = std::move(alone);
+  if (!std::exchange(link.ack_only, std::move(alone))) stamp_acknowledgement(link);
   return true;
+}
+
+// A leader does not serve this queue by ordering acknowledgements that were already old.
+void EventQueue::stamp_acknowledgement(LinkQueue& link) {
+  link.ack_stamp = ++last_stamp_;
+  link.ack_since = clock_();
+  link.stamped_ack = link.newest_ack;
 }
 
 bool EventQueue::add_timeout(wire::LmTimeout timeout) {
@@ -494,10 +499,7 @@ void EventQueue::forget_site_data(SiteId site, std::uint64_t next_in, std::uint6
   LinkQueue& link = links_[site];
   const bool had_next = has_next(link);
   if (next_in > link.next) link.stamp = ++last_stamp_;
-  if (ack_number > link.drawn_ack) {
-    link.ack_stamp = ++last_stamp_;
-    link.ack_since = clock_();
-  }
+  if (ack_number > link.drawn_ack && ack_number >= link.stamped_ack) stamp_acknowledgement(link);
   link.next = std::max(link.next, next_in);
   link.drawn_ack = std::max(link.drawn_ack, ack_number);
   if (link.ack_only && link.newest_ack <= link.drawn_ack) link.ack_only = nullptr;

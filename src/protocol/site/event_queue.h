@@ -165,6 +165,7 @@ class EventQueue {
     std::uint64_t stamp = 0;       // of the data
     std::uint64_t ack_stamp = 0;
     Duration ack_since{0};
+    std::uint64_t stamped_ack = 0;  // This was the newest when it got that stamp and mark.
     std::uint64_t let_through = 0;  // up to this link sequence, ready or not
   };
 
@@ -187,6 +188,7 @@ class EventQueue {
   static bool has_next(const LinkQueue& link);
   bool is_ready(const LinkQueue& link) const;
   bool may_draw(const LinkQueue& link) const;  // what comes next
+  void stamp_acknowledgement(LinkQueue& link);
   // False when it is old.
   bool keep_acknowledgement(LinkQueue& link, const wire::SiteData& data);
   void drop_site_data(LinkQueue& link, std::map<std::uint64_t, QueuedData>::iterator entry);

@@ -178,9 +178,10 @@ TEST_P(BothProtocols, ASiteThatIsAloneBetweenViewsTellsOthersOfItsUpdates) {
       return message.type == wire::LEAF_UPDATE;
     });
   };
-  EXPECT_EQ(told(0), 0);
+  const int relayed = GetParam() == WideProtocol::kPbft ? 1 : 0;  // while site 0 led
+  EXPECT_EQ(told(0), relayed);
   sites.execute(1, {testing::event_of_update(sites.update(2))});
-  EXPECT_EQ(told(0), 1);
+  EXPECT_EQ(told(0), relayed + 1);
   EXPECT_EQ(told(2), 1);
 }
 

@@ -1,5 +1,5 @@
 // Times the term of a site's leader, so that a Byzantine leader which stays below every timeout
-// leads only for its share of the time (docs/protocols/agreement.md#leader-terms). Not thread-safe.
+// leads only for its share of the time (cluster versions up to 7). Not thread-safe.
 #pragma once
 
 #include <optional>

@@ -128,10 +128,13 @@ bool LeaderPace::finish_step(const Position& now) {
   }
   if (judges(now) && !timer_.is_running() && !queue_.empty()) {
     const bool is_calm = beats_.is_stalled() || usual_.debt.is_impatient();
-    const Duration period = std::max(beats_.to_real(kLookEvery), is_calm ? kLookRarelyEvery : 0us);
+    const Duration period =
+        is_calm ? kLookRarelyEvery : std::min(beats_.to_real(kLookEvery), kLookRarelyEvery);
     timer_.start(period);
     beats_.stop_at(box_.now() + period);
   }
+  // The others may have missed that this server agrees, and it would then stay alone.
+  if (now.local.changing && shared_.impatience.agrees()) shared_.impatience.complain();
   return now.votes && !now.local.changing && shared_.impatience.should_leave();
 }
 

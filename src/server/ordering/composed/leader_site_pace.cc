@@ -51,7 +51,7 @@ void LeaderSitePace::finish_step() {
       shared_.slow_holders.count(wire::ROLE_LEADER_SITE, site);
     }
     debt_.on_replaced(was_slow);
-    excused_at_ = box_.now();
+    excused_at_ = charged_until_ = box_.now();
   }
   if (timer_.is_running() || !is_judged()) return;
   if (!router_.has_forwarded() && machine_.pending_updates().empty()) return;
@@ -86,7 +86,9 @@ void LeaderSitePace::on_timer(const Position& now) {
   if (excused_at_ < before) {
     is_overdue = router_.reroute_overdue(before, now.local_leader, is_timed) || is_overdue;
   }
-  debt_.pass(passed, is_overdue && excused_at_ < before ? period_ : Duration(0));
+  // An overdue update also costs its allowance, or a moderate delay would take many budgets to end.
+  if (is_overdue && excused_at_ < before) charged_until_ = box_.now() + *usual;
+  debt_.pass(passed, box_.now() < charged_until_ ? period_ : Duration(0));
   // The other sites may have no updates of their own, or may be served well.
   if (debt_.amount() > debt_.budget() / 2) router_.declare_newest_late(now.local_leader, is_timed);
   if (debt_.is_impatient()) vote();

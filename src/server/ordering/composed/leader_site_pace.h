@@ -55,6 +55,7 @@ class LeaderSitePace {
   View view_ = 0;
   Duration looked_at_{0};
   Duration excused_at_{0};  // All waits began anew then.
+  Duration charged_until_{0};
   std::uint64_t executed_updates_ = 0;
   std::map<site::UpdateKey, Duration> late_since_;
 };

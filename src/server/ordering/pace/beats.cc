@@ -11,6 +11,7 @@ namespace {
 constexpr Duration kEchoAtLeastEvery = 250ms;
 constexpr Duration kRepeatEchoAfter = 200ms;
 constexpr std::size_t kEchoesInMedian = 5;
+constexpr Duration kSlowSync = 60ms;
 // A server needs no longer than this to verify and execute one event.
 constexpr Duration kWorkOfEvent = 100us;
 
@@ -120,13 +121,18 @@ Duration Beats::own_sync() const {
 }
 
 // Only the peers that answered one of the last two echoes count, because the others may be down.
+// With no answer to spare, the highest claim may be a lie, and counts only for a slow disk's worth.
 Duration Beats::sync_of_quorum() const {
   std::vector<Duration> times{std::min(own_sync(), kLongestBeat)};
   for (const auto& [peer, sync] : peer_syncs_) {
     if (sync.echo + 1 >= echoes_) times.push_back(sync.time);
   }
   std::ranges::sort(times);
-  return times[std::min<std::size_t>(times.size(), epoch_.site().quorums().quorum()) - 1];
+  const Quorums quorums = epoch_.site().quorums();
+  const Duration claimed = times[std::min<std::size_t>(times.size(), quorums.quorum()) - 1];
+  if (times.size() < quorums.one_correct())
+    return std::min(claimed, std::max(own_sync(), kSlowSync));
+  return std::min(claimed, std::max(times[times.size() - quorums.one_correct()], kSlowSync));
 }
 
 void Beats::time_sync() {
