@@ -8,7 +8,8 @@
 namespace steward::ordering {
 namespace {
 
-constexpr Duration kEchoAtLeastEvery = 250ms;
+// More frequent echoes would slow down machines that are short of processors.
+constexpr Duration kEchoAtLeastEvery = 1s;
 constexpr Duration kRepeatEchoAfter = 200ms;
 constexpr std::size_t kEchoesInMedian = 5;
 constexpr Duration kSlowSync = 60ms;
