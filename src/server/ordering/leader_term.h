@@ -21,6 +21,7 @@ class LeaderTerm {
   void on_timer();  // TimerClass::kTerm
 
   bool has_expired() const { return has_expired_; }
+  bool has_expired_in(View view) const { return has_expired_ && view_ == view; }
   // True from a batch in this view until the timer has run once without another one.
   bool is_busy() const { return is_busy_; }
 

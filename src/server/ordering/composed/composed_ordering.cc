@@ -391,9 +391,14 @@ void ComposedOrdering::judge_speed() {
 
 // A server cannot return to a view that it has left, so all have to agree on what is progress.
 void ComposedOrdering::follow_term() {
-  if (!term_.is_enabled() || is_paced()) return;
+  if (!term_.is_enabled()) return;
   const agreement::Progress now = agreement_.progress();
   if (now.changing) return;
+  // The term in which pace began still ends, because a peer may already have left that view.
+  if (is_paced()) {
+    if (term_.has_expired_in(now.view)) shared_.impatience.complain();
+    return;
+  }
   term_.follow(now.view, now.committed);
   if (term_.has_expired() && now.committed > now.bound) {
     executor_.step(agreement::SuspectLeader{now.view});
