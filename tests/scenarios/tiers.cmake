@@ -37,6 +37,21 @@ set(ci_scenarios
   Milliseconds/PaceOfEntryAtDelay.*/?0
   Milliseconds/PaceOfEntryAtDelay.*/300
   PaceOfEntry.*
+  PaceEdge/*
+  PaceFromVersion7.ReplacesSlowLeadersAfterARollingRestartAndTheRaise
+  PaceIsCalm.BesideSlanderingFollowers
+  PaceIsCalm.WhileALeaderThrottlesAHeavyClientInOneSite
+  PaceIsCalm.WithAThousandClientsInOneSite
+  PaceIsCalm.WithLargeUpdatesInOneSite
+  PaceIsCalm.WithPausesInOneSite
+  PaceIsCalm.WithSlowDisksInThreeSites
+  PaceOfLeaderSite.IsNotBlamedForOneSlowReceiver
+  PaceOfLeaders.CountsMoreThanTheOldestEightUpdates
+  PaceOfLeaders.DoesNotCountPaddingAsLoad
+  PaceOfLeaders.MakesNoClientOfThreeSitesRepeatAnUpdate
+  PaceOfLinks.*BetweenTrustedSites
+  PaceOfLinks.ReplacesAForwarderThatDelaysOnlyAcknowledgements
+  PaceOfLinks.ReplacesASlowPeer
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks
@@ -106,6 +121,17 @@ set(soak_scenarios
   Load.MemoryStaysBounded
   LostSite.DoesNotGoOnWithAnotherThatMissedWhatItForgot
   LostSite.SignsWithSharesThatWereRenewedAndRenewsThemAgain
+  PaceIsCalm.WhileALeaderThrottlesAHeavyClientInThreeSites
+  PaceIsCalm.WhileSlowUpdatesKeepTheReceiversOfLinksBusy
+  PaceIsCalm.WithAThousandClientsInThreeSites
+  PaceIsCalm.WithAThousandClientsOnTwoCores
+  PaceIsCalm.WithLargeUpdatesInThreeSites
+  PaceIsCalm.WithPausesInThreeSites
+  PaceIsCalm.WithTwelveServersOnTwoCoresForAMinute
+  PaceOfLeaderSite.IsNotBlamedForSlowEntryServers
+  PaceOfLeaderSite.ReplacesAPbftSiteThatDelaysEveryone
+  PaceOfLeaders.GivesAnAttackerOnlyOneBudgetAfterAllLeadersWereSlow
+  PaceSweep/*
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
   Refresh.AServerThatMissedRenewalsSignsAgain
   Refresh.CrashesDuringRenewalsLeaveUsableShares
