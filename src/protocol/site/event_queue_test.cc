@@ -574,6 +574,18 @@ TEST_F(EventQueueMarks, DataWaitsFromWhenNothingBeforeItIsMissing) {
   EXPECT_EQ(marks(), Marks{4ms});
 }
 
+TEST_F(EventQueueMarks, OrderingAStaleAcknowledgementKeepsTheMark) {
+  for (std::uint64_t number = 1; number <= 5; ++number) queue_.add_site_data(ack(1, number));
+  now_ = 2ms;
+  queue_.forget_site_data(1, 1, 1);
+  queue_.add_site_data(ack(1, 6));
+  now_ = 3ms;
+  queue_.forget_site_data(1, 1, 4);
+  EXPECT_EQ(marks(), Marks{2ms});
+  queue_.forget_site_data(1, 1, 5);
+  EXPECT_EQ(marks(), Marks{3ms});
+}
+
 TEST_F(EventQueueMarks, ANewerAcknowledgementOrARepeatedTimeoutKeepsTheOldMark) {
   for (std::uint64_t number = 1; number <= 2; ++number, now_ += 1ms) {
     queue_.add_site_data(ack(1, number));

@@ -257,7 +257,7 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
     case Own::kLeaderPace:
       return leader_pace_.on_timer();
     case Own::kLinkPace:
-      return link_pace_.on_timer();
+      return number == LinkArrivals::kTimerNumber ? arrivals_.on_timer() : link_pace_.on_timer();
     case Own::kLeaderSitePace:
       return leader_site_pace_.on_timer(
           {is_current() && voting(), now.leader, sender_.extra_delay()});
@@ -385,6 +385,8 @@ void ComposedOrdering::judge_speed() {
   }
   if (leader_pace_.finish_step(now)) executor_.step(agreement::SuspectLeader{now.local.view});
   arrivals_.follow_machine();
+  const Sequence executed = state_.order.executed();
+  if (std::exchange(executed_, executed) < executed) arrivals_.on_executed();
   link_pace_.finish_step(is_current() && voting());
   leader_site_pace_.finish_step();
 }

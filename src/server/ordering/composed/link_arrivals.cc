@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <utility>
 
 #include "protocol/site/blink/acknowledgement.h"
 #include "protocol/site/event_queue.h"
@@ -52,6 +53,24 @@ void LinkArrivals::advance(Incoming& link, std::uint64_t last) {
   link.messages.add({box_.now(), last}, box_.now());
 }
 
+void LinkArrivals::on_executed() {
+  if (executes_since_ || links_.empty()) return;
+  executes_since_ = box_.now();
+  box_.set_timer(step::timer_id(step::TimerClass::kLinkPace, kTimerNumber), Duration(0));
+}
+
+void LinkArrivals::on_timer() {
+  const Duration began = std::exchange(executes_since_, std::nullopt).value_or(box_.now());
+  if (box_.now() - began <= 2 * kBeat) return;
+  executions_.add({began, static_cast<std::uint64_t>(box_.now().count())}, box_.now());
+}
+
+// The peer executes the same batches, and passes nothing on meanwhile.
+bool LinkArrivals::was_executing(Duration time) const {
+  const auto execution = executions_.at(time);
+  return execution && time <= Duration(execution->value) + kBeatsOfPeer * beats_.length();
+}
+
 // The question has crossed the same network as the messages, so its latency cancels out.
 void LinkArrivals::answer(ServerId to, const wire::LinkQuestion& question) {
   const auto found = links_.find(to.site);
@@ -62,7 +81,7 @@ void LinkArrivals::answer(ServerId to, const wire::LinkQuestion& question) {
   for (int i = 0; i < samples; ++i) {
     const Duration due =
         box_.now() - (i + 1) * Duration(question.step_us()) + kBeatsOfPeer * beats_.length();
-    if (due > box_.now()) continue;
+    if (due > box_.now() || was_executing(due)) continue;
     if (lacked(link.messages, due, question.messages(i)) ||
         lacked(link.acknowledgements, due, question.acknowledgements(i))) {
       ++missed;

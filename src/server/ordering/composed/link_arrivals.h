@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "protocol/site/logical_machine.h"
 #include "server/ordering/pace/beats.h"
@@ -17,6 +18,7 @@ class LinkArrivals {
  public:
   // The peer may take so many of this server's beats to pass a message on.
   static constexpr std::uint32_t kBeatsOfPeer = 12;
+  static constexpr std::uint64_t kTimerNumber = 1;
 
   // All references outlive this object.
   LinkArrivals(const site::LogicalMachine& machine, const Beats& beats, step::Outbox& box)
@@ -25,6 +27,9 @@ class LinkArrivals {
   void on_site_data(const wire::SiteData& data);
   // A message may also reach this server in a batch that its site has ordered.
   void follow_machine();
+  // This step has executed a batch. The server measures how long that keeps it busy.
+  void on_executed();
+  void on_timer();  // TimerClass::kLinkPace with the number kTimerNumber
   void answer(ServerId to, const wire::LinkQuestion& question);
 
  private:
@@ -34,12 +39,15 @@ class LinkArrivals {
     std::map<std::uint64_t, std::uint64_t> beyond_gap;  // from first to last link sequence
   };
 
+  bool was_executing(Duration time) const;
   void advance(Incoming& link, std::uint64_t last);
 
   const site::LogicalMachine& machine_;
   const Beats& beats_;
   step::Outbox& box_;
   std::map<SiteId, Incoming> links_;
+  std::optional<Duration> executes_since_;
+  Timeline executions_;  // Each point has the beginning of a long one, and its end in microseconds.
 };
 
 }  // namespace steward::ordering
