@@ -13,6 +13,7 @@ steward_library(sim
     faults/lost_voter.cc workloads/grown_cluster.cc feature_pairs.cc faults/initial_damage.cc
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
+    attacks/attacks_pace.cc checks/pace_bound.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim
@@ -23,5 +24,6 @@ steward_test(sim
     swarm_test.cc cluster/client_pool_test.cc cluster/cluster_test.cc attacks/corruption_test.cc
     faults/disk_faults_test.cc cluster/epoch_driver_test.cc faults/fault_injector_test.cc
     cluster/supervisor_test.cc
+    attacks/attacks_pace_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

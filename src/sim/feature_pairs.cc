@@ -48,6 +48,14 @@ bool has_attacking_server(const RunFacts& run) {
   return run.report.has_lying_server && !run.report.byzantine.empty();
 }
 
+// Each role has a probe with such a name.
+bool has_replaced_slow_holder(const RunFacts& run) {
+  return std::ranges::any_of(run.probes, [](const auto& probe) {
+    const std::string_view name = probe.first;
+    return probe.second > 0 && name.starts_with("slow ") && name.ends_with(" replaced");
+  });
+}
+
 struct PairedFeature {
   std::string name;
   FeatureTest is_in;
@@ -82,6 +90,7 @@ std::vector<PairedFeature> paired_features() {
       {"declared restore of a disk", reached_probe("restore of a disk is declared")},
       {"lost chain file", reached_probe("machine loses its chain file")},
       {"lost site", reached_probe("whole site loses its disks")},
+      {"replacement by pace", has_replaced_slow_holder},
   };
 }
 

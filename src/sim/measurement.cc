@@ -13,8 +13,7 @@ constexpr Duration kPollStep = 10ms;
 constexpr Duration kStartUp = 1s;
 constexpr Duration kLongestPhase = 120s;
 constexpr std::uint32_t kWarmUpRounds = 2;
-// Servers judge a leader by its last 16 proposals, and links may be replaced several times.
-constexpr std::uint32_t kWarmUpRoundsUnderAttack = 24;
+// By then, an attacker has lost its role, or has found the delay at which its debt stays constant.
 constexpr Duration kWarmUpUnderAttack = 10s;
 
 // The counters of a world at one instant.
@@ -148,6 +147,24 @@ View count_view_changes(World& world) {
   return wide;
 }
 
+// All sites count the leader site, and each counts its own leaders and links.
+std::uint64_t count_slow_holders(World& world) {
+  std::map<std::pair<wire::Role, SiteId>, std::uint64_t> most;
+  for (const auto& [id, machine] : world.machines()) {
+    if (!machine->running() || world.checker().distrusts(id)) continue;
+    const wire::StatusReply status = machine->server().status();
+    std::map<wire::Role, std::uint64_t> seen;
+    for (const wire::SlowHolder& one : status.pace().replaced()) seen[one.role()] += one.times();
+    for (const auto& [role, times] : seen) {
+      std::uint64_t& count = most[{role, role == wire::ROLE_LEADER_SITE ? 0 : id.site}];
+      count = std::max(count, times);
+    }
+  }
+  std::uint64_t sum = 0;
+  for (const auto& [holder, count] : most) sum += count;
+  return sum;
+}
+
 }  // namespace
 
 Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& options) {
@@ -159,11 +176,8 @@ Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& o
     if (Status begun = begin_steady_attack(world, options.attack); !begun) return begun.error();
   }
   world.start_clients();
-  if (options.attack.empty()) {
-    run_rounds(world, kWarmUpRounds, options.world.workload.spread);
-  } else {
-    run_rounds(world, kWarmUpRoundsUnderAttack, kWarmUpUnderAttack);
-  }
+  run_rounds(world, kWarmUpRounds,
+             options.attack.empty() ? options.world.workload.spread : kWarmUpUnderAttack);
   const Reading begin(world);
   run_rounds(world, options.rounds, options.duration);
   const Reading end(world);
@@ -175,6 +189,7 @@ Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& o
   if (options.world.workload.total_users == 1U) out.rounds = count_rounds(world, begin);
   add_loads(begin, end, out);
   out.view_changes = count_view_changes(world);
+  out.replaced_for_slowness = count_slow_holders(world);
   out.violations = world.checker().violations();
   return out;
 }

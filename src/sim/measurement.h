@@ -51,6 +51,7 @@ struct Measurement {
   double link_load = 0;
   double processor_load = 0;
   View view_changes = 0;  // since the start: of the leader site, and of all sites' leaders
+  std::uint64_t replaced_for_slowness = 0;  // These leaders, links and leader sites lost a role.
   std::vector<std::string> violations;
 };
 

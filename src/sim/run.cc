@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "sim/checks/liveness.h"
+#include "sim/checks/pace_bound.h"
 #include "sim/faults/initial_damage.h"
 #include "sim/swarm.h"
 
@@ -60,6 +61,7 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
     return;
   }
   if (drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
+  if (drawn.pace && world.checker().violations().empty()) demand_pace(world, *drawn.pace, bound);
 }
 
 }  // namespace

@@ -84,6 +84,7 @@ class MechanismDraw {
     if (run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3)) {
       run_.config.cross_site_answers = true;
     }
+    // Terms end only below the version of pace, but later versions must still accept the setting.
     if (chosen("leaders take turns", 8)) {
       run_.config.timeouts.leader_term = run_.config.timeouts.view_change * power_of_two(3);
     }
@@ -121,6 +122,7 @@ class MechanismDraw {
     draw_renewal();
     draw_outages();
     draw_damage();
+    draw_pace();
   }
 
  private:
@@ -267,6 +269,10 @@ class MechanismDraw {
   }
 
   std::optional<Rules> draw_older_rules() {
+    const bool has_terms = run_.config.timeouts.leader_term != Duration(0);
+    if (has_terms && chosen("the rules are raised to those of pace", 2)) {
+      return Rules(Rules::first_with(Feature::kPace).number() - 1);
+    }
     if (chosen("the rules are raised from 0", 8)) return Rules::oldest();
     if (chosen("the rules are raised by one", odds(3, 16))) return Rules(kNewestRules - 1);
     if (!chosen("the rules are raised from any version", odds(8, 32))) return std::nullopt;
@@ -337,6 +343,23 @@ class MechanismDraw {
     }
     if (options_.reconfigure && options_.faults.rot && chosen("a quiet epoch is damaged", 3)) {
       run_.initial_damage = random_;
+    }
+  }
+
+  // The first server of a site leads and forwards at the start. The last phase knows the roles only
+  // of the first epoch, and needs a session for each of its streams.
+  void draw_pace() {
+    if (options_.faults.slow_disks && options_.faults.slow_cpus &&
+        chosen("the first leader and forwarder of a site is slow", 8)) {
+      const ServerId first{some_site(), 0};
+      const bool is_disk = random_.below(2) == 0;
+      const std::uint32_t times = 64 * power_of_two(is_disk ? 5 : 2);
+      const Fault fault = is_disk ? Fault(SlowDisk{first, times}) : Fault(SlowCpu{first, times});
+      run_.episodes.push_back({some_moment() / 4, options_.duration, false, fault});
+    }
+    const bool has_sessions = run_.world.table.sessions == state::ClientTable::Limits().sessions;
+    if (!options_.reconfigure && has_sessions && chosen("pace is demanded at the end", 3)) {
+      run_.pace = random_;
     }
   }
 

@@ -28,6 +28,7 @@ struct DrawnRun {
   bool first_site_lies = false;
   std::vector<Episode> outages = {};  // No other episode ends one of these early.
   Duration extra_time{0};             // under faults, for a long outage
+  std::optional<Random> pace = {};    // The run ends with the phase of checks/pace_bound.h.
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

@@ -124,6 +124,7 @@ void print_as_json(const sim::Measurement& found) {
                               {"processor_load", found.processor_load},
                               {"bottleneck", bottleneck_of(found)},
                               {"view_changes", found.view_changes},
+                              {"replaced_for_slowness", found.replaced_for_slowness},
                               {"violations", found.violations},
                               {"per_update",
                                {{"signatures", each.signatures},
@@ -152,6 +153,9 @@ void print_rate(const char* what, double rate, const sim::Latency& latency) {
 void print_as_text(const sim::Measurement& found) {
   fmt::print("Measured for {:.1f} simulated seconds; view changes: {}\n",
              to_ms(found.measured) / 1e3, found.view_changes);
+  if (found.replaced_for_slowness > 0) {
+    fmt::print("Leaders and links replaced for being slow: {}\n", found.replaced_for_slowness);
+  }
   if (found.updates.count + found.reads.count == 0) fmt::print("No request was answered.\n");
   print_rate("Updates", found.updates_per_s, found.updates);
   print_rate("Reads", found.reads_per_s, found.reads);
@@ -200,7 +204,8 @@ void add_load_options(process::Verb verb, MeasureFlags& flags) {
       .show_default();
   verb.add_option("--attack", flags.attack,
                   "Measure under this attack, by as many servers or sites as the\n"
-                  "cluster tolerates")
+                  "cluster tolerates. It begins 10 s before the measurement:" +
+                      sim::describe_steady_attacks())
       .one_of(sim::steady_attack_names());
   verb.add_option("--duration", flags.duration_s,
                   "Least seconds of virtual time to measure, after the warm-up")

@@ -1,15 +1,26 @@
 #include "sim/attacks/corruption.h"
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "common/check.h"
+#include "sim/attacks/attacks_pace.h"
 
 namespace steward::sim {
 namespace {
 
 // Adversaries have a generator of their own, so that a run without them is otherwise the same.
 constexpr std::uint64_t kAdversarySeed = 0xadce54a21eULL;
+
+Insight insight_into(const Cluster& cluster, EventQueue& events) {
+  return {cluster, [&events](Duration delay, std::function<void()> work) {
+            events.after(delay, std::move(work));
+          }};
+}
+
+// This leaves the numbers of `random` as they are.
+Random apart_for_timing(Random random) { return Random(random.next() ^ 0x9aceULL); }
 
 }  // namespace
 
@@ -83,6 +94,8 @@ std::vector<std::string> Corruption::corrupt_sites_at_random(bool first_site) {
         static_cast<SiteId>(first_site ? 0 : (first + left) % env_.config.sites.size());
     std::vector<StrategyPtr> strategies;
     strategies.push_back(draw_site_strategy(seal_of(site), env_.config, random_));
+    draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, true,
+                           apart_for_timing(random_), strategies);
     if (env_.config.cross_site_answers) {
       strategies.push_back(deceive_clients(static_cast<Deceit>(random_.below(4))));
     }
@@ -109,9 +122,13 @@ std::vector<ServerId> Corruption::draw_servers(SiteId site) {
 }
 
 std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& servers) {
-  const auto draw =
-      cluster_.machine(servers.front()).is_executor() ? draw_executor_strategies : draw_strategies;
+  const bool is_executor = cluster_.machine(servers.front()).is_executor();
+  const auto draw = is_executor ? draw_executor_strategies : draw_strategies;
   auto strategies = draw(env_.config, *env_.keys.directory, random_);
+  if (!is_executor) {
+    draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, false,
+                           apart_for_timing(random_), strategies);
+  }
   std::string line = "byzantine:";
   for (const ServerId server : servers) line += " " + to_string(server);
   for (const StrategyPtr& strategy : strategies) line += ", " + strategy->name();

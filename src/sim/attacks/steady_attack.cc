@@ -1,31 +1,19 @@
 #include "sim/attacks/steady_attack.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <utility>
+
+#include "sim/attacks/attacks_pace.h"
 
 namespace steward::sim {
 namespace {
 
-// A leader counts as late after this part of its timeout
-// (docs/protocols/agreement.md#view-changes).
-constexpr int kLateAfterPart = 4;
 constexpr std::uint32_t kFloodCopies = 8;
-
-class DelaySiteData final : public Strategy {
- public:
-  explicit DelaySiteData(Duration delay) : delay_(delay) {}
-  std::string name() const override { return "delay site data"; }
-
-  void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
-    if (parcel.to.site != scene.self.site) parcel.delay += delay_;
-    out.push_back(std::move(parcel));
-  }
-
- private:
-  const Duration delay_;
-};
-
-Duration just_in_time(Duration timeout) { return timeout / kLateAfterPart * 9 / 10; }
+constexpr std::uint32_t kFailingDiskTimes = 300;
 
 bool runs_steward(const World& world) { return world.config().wide == WideProtocol::kSteward; }
 
@@ -68,12 +56,6 @@ bool forward_nothing(World& world) {
                          runs_steward(world) ? silent_representative() : withhold_site_data());
 }
 
-bool lead_slowly(World& world) {
-  const Duration delay = just_in_time(world.config().timeouts.view_change);
-  return corrupt_servers(world,
-                         runs_steward(world) ? slow_representative(delay) : delay_proposals(delay));
-}
-
 bool flood_peers(World& world) { return corrupt_servers(world, flood(kFloodCopies)); }
 
 bool equivocate_as_site(World& world) {
@@ -81,31 +63,137 @@ bool equivocate_as_site(World& world) {
       world, [&](SiteId site) { return equivocating_site(world.corruption().seal_of(site)); });
 }
 
+Insight insight_of(World& world) {
+  return {world.cluster(), [&world](Duration delay, std::function<void()> work) {
+            world.after(delay, std::move(work));
+          }};
+}
+
+// An attacker is either steered within its allowance, or stays just within its timeout.
+enum class Lateness { kSteered, kExceeding };
+
+StrategyPtr slow_in(World& world, Tactic tactic, Lateness lateness) {
+  Timing timing{tactic};
+  if (lateness == Lateness::kExceeding) {
+    timing.delay = timeout_against(tactic, world.config()) * 4 / 5;
+  }
+  return work_slowly(insight_of(world), {timing});
+}
+
+// Late Commits cost no more than late proposals, but give away a leader that also forwards.
+Tactic tactic_of_leader(const World& world) {
+  return runs_steward(world) ? Tactic::kRepresentative : Tactic::kProposals;
+}
+
+bool has_links(const World& world) {
+  return !runs_steward(world) && world.config().sites.size() > 1;
+}
+
+// The last servers of a site hold no role at the start.
+bool corrupt_followers(World& world, StrategyPtr strategy) {
+  std::vector<ServerId> servers = first_servers(world, true);
+  for (ServerId& id : servers) {
+    const SiteConfig& site = world.config().sites[id.site];
+    id.server = site.members() - 1 - (id.server - site.first_holder());
+  }
+  world.corrupt(servers, std::move(strategy));
+  return !servers.empty();
+}
+
+template <Lateness kHow>
+bool lead_slowly(World& world) {
+  return corrupt_servers(world, slow_in(world, tactic_of_leader(world), kHow));
+}
+
+template <Lateness kHow>
+bool forward_slowly(World& world) {
+  return has_links(world) && corrupt_servers(world, slow_in(world, Tactic::kForwarder, kHow));
+}
+
+template <Lateness kHow>
+bool enter_slowly(World& world) {
+  return corrupt_followers(world, slow_in(world, Tactic::kEntry, kHow));
+}
+
+template <Lateness kHow>
 bool lead_slowly_as_site(World& world) {
-  const Duration delay = just_in_time(wide_view_change(world.config()));
-  return corrupt_sites(world, [delay](SiteId) { return std::make_unique<DelaySiteData>(delay); });
+  return corrupt_sites(world, [&](SiteId) { return slow_in(world, Tactic::kLeaderSite, kHow); });
+}
+
+bool hold_all_roles_slowly(World& world) {
+  const bool has_site = lead_slowly_as_site<Lateness::kSteered>(world);
+  std::vector<ServerId> servers = first_servers(world, true);
+  std::erase_if(servers, [&](ServerId id) { return world.corruption().is_byzantine(id.site); });
+  world.corrupt(servers,
+                work_slowly(insight_of(world),
+                            {{tactic_of_leader(world)}, {Tactic::kForwarder}, {Tactic::kEntry}}));
+  return has_site || !servers.empty();
+}
+
+bool complain_falsely(World& world) {
+  return corrupt_followers(world, raise_false_alarms(insight_of(world)));
+}
+
+bool fail_disks_of_leaders(World& world) {
+  bool has_any = false;
+  for (SiteId site = 0; site < world.config().sites.size(); ++site) {
+    if (world.config().sites[site].faults == 0) continue;
+    world.inject(SlowDisk{{site, 0}, kFailingDiskTimes});
+    has_any = true;
+  }
+  return has_any;
 }
 
 struct SteadyAttack {
   const char* name;
   bool (*begin)(World&);  // False: the cluster does not tolerate it.
   const char* needs;
+  const char* effect;
 };
 
+constexpr const char* kCrashingServers = "a site that tolerates a crash";
 constexpr const char* kByzantineServers = "a pbft site that tolerates a Byzantine server";
+constexpr const char* kByzantineLinks =
+    "several sites under wide paxos or pbft, of which one tolerates a Byzantine server";
 constexpr const char* kByzantineSites = "wide pbft that tolerates a Byzantine site";
 
-constexpr std::array<SteadyAttack, 7> kSteadyAttacks{{
-    {"crashed", crash_servers, "a site that tolerates a crash"},
-    {"wrong-shares", send_wrong_shares, kByzantineServers},
-    {"silent-forwarder", forward_nothing, kByzantineServers},
-    {"flood", flood_peers, kByzantineServers},
-    {"slow-leader", lead_slowly, kByzantineServers},
-    {"byzantine-site", equivocate_as_site, kByzantineSites},
-    {"slow-site", lead_slowly_as_site, kByzantineSites},
-}};
+constexpr auto kSteadyAttacks = std::to_array<SteadyAttack>({
+    {"crashed", crash_servers, kCrashingServers, "servers crash"},
+    {"wrong-shares", send_wrong_shares, kByzantineServers, "servers send wrong signature shares"},
+    {"silent-forwarder", forward_nothing, kByzantineServers, "forwarders drop all messages"},
+    {"flood", flood_peers, kByzantineServers, "servers send useless messages"},
+    {"byzantine-site", equivocate_as_site, kByzantineSites, "the leader site equivocates"},
+    {"slow-leader", lead_slowly<Lateness::kSteered>, kByzantineServers,
+     "leaders are as slow as pace allows"},
+    {"slow-link", forward_slowly<Lateness::kSteered>, kByzantineLinks,
+     "forwarders are as slow as pace allows"},
+    {"slow-entry", enter_slowly<Lateness::kSteered>, kByzantineServers,
+     "entry servers are as slow as clients allow"},
+    {"slow-site", lead_slowly_as_site<Lateness::kSteered>, kByzantineSites,
+     "the leader site is as slow as pace allows"},
+    {"slow-all", hold_all_roles_slowly, "a cluster that tolerates a Byzantine server or site",
+     "those of the last four that apply, together"},
+    {"stalling-leader", lead_slowly<Lateness::kExceeding>, kByzantineServers,
+     "leaders use most of their timeout"},
+    {"stalling-link", forward_slowly<Lateness::kExceeding>, kByzantineLinks,
+     "forwarders use most of their timeout"},
+    {"stalling-entry", enter_slowly<Lateness::kExceeding>, kByzantineServers,
+     "entry servers use most of their timeout"},
+    {"stalling-site", lead_slowly_as_site<Lateness::kExceeding>, kByzantineSites,
+     "the leader site uses most of its timeout"},
+    {"slow-disk", fail_disks_of_leaders, kCrashingServers, "leaders' disks are 300 times slower"},
+    {"false-alarms", complain_falsely, kByzantineServers, "followers accuse correct holders"},
+});
 
 }  // namespace
+
+std::string describe_steady_attacks() {
+  std::string lines;
+  for (const SteadyAttack& attack : kSteadyAttacks) {
+    lines += fmt::format("\n  {}: {}", attack.name, attack.effect);
+  }
+  return lines;
+}
 
 std::vector<std::string> steady_attack_names() {
   std::vector<std::string> names;

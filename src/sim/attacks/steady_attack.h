@@ -10,6 +10,8 @@
 namespace steward::sim {
 
 std::vector<std::string> steady_attack_names();
+// Each attack has a line with its name and effect, and each line begins with a line break.
+std::string describe_steady_attacks();
 
 // Fails if there is no such attack, or if the cluster does not tolerate it.
 Status begin_steady_attack(World& world, const std::string& name);
