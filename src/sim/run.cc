@@ -61,7 +61,7 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
     return;
   }
   if (drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
-  if (drawn.pace && world.checker().violations().empty()) demand_pace(world, *drawn.pace, bound);
+  if (drawn.pace && world.checker().violations().empty()) demand_pace(world, *drawn.pace);
 }
 
 }  // namespace

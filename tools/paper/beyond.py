@@ -1,6 +1,7 @@
 """Experiments that the papers did not make. They use today's costs, and sites of four servers or,
 under Paxos, of three."""
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from paper.figures import LATENCY, LINK_LIMIT, PROCESSOR, RATE, Curve, Experiment, Mark, Panel
@@ -17,42 +18,59 @@ SYSTEMS = {
     "flat PBFT": replace(STEWARD, wide="pbft", local="single", sites=4, servers=1,
                          cross_site_answers=True),
 }
-TERM_S = 15
-REMEDIES = {"": (), "300 ms": ('view_change = "300ms"', 'idle_status_interval = "300ms"'),
-            "terms": (f'leader_term = "{TERM_S}s"',)}
+ATTACKED = SYSTEMS | {
+    "Paxos over trusted": replace(STEWARD, wide="paxos", local="trusted", servers=3, executors=3),
+    "one site": replace(STEWARD, wide="paxos", sites=1, latency_ms=0, duration_s=0.5),
+}
+ATTACKS = {
+    "Within the allowances": ["slow-leader", "slow-link", "slow-entry", "slow-site", "slow-all"],
+    "Beyond the allowances": ["stalling-leader", "stalling-link", "stalling-entry", "stalling-site",
+                              "slow-disk"],
+    "Other faults": ["crashed", "wrong-shares", "silent-forwarder", "flood", "false-alarms",
+                     "byzantine-site"],
+}
 
 
-def applies(system: Point, attack: str, remedy: str) -> bool:
+def applies(system: Point, attack: str) -> bool:
+    """The leaders and forwarders of trusted sites only crash, and their executors may lie."""
     if attack.endswith("-site"):
         return system.wide == "pbft"
-    return system.servers > 1 if (attack, remedy) == ("crashed", "") else system.local == "pbft"
+    if attack in ("crashed", "slow-disk"):
+        return system.servers > 1
+    if attack == "slow-all":
+        return system.wide == "pbft" or system.local in ("pbft", "trusted")
+    if attack.endswith("-entry"):
+        return system.local in ("pbft", "trusted")
+    if attack.endswith("-link") and system.wide == "steward":
+        return False
+    needs_links = attack.endswith(("-link", "-forwarder")) or attack == "wrong-shares"
+    return system.local == "pbft" and (system.sites > 1 or not needs_links)
 
 
-def attack_on(point: Point, attack: str, remedy: str) -> Point:
-    """With terms, the measurement lasts until each server has had its turn."""
-    duration_s = point.servers * TERM_S if remedy == "terms" else point.duration_s
-    return replace(point, attack=attack, timeouts=REMEDIES[remedy], duration_s=duration_s)
+def with_few_clients(system: Point) -> Point:
+    return replace(system, clients=12, duration_s=2 * system.duration_s)
+
+
+def near_saturation(system: Point) -> Point:
+    """These clients keep the busiest link or processor in use for most of the time."""
+    return replace(system, clients=200 if system.sites == 1 else 300 * system.sites)
 
 
 def attacks(quick: bool) -> Experiment:
-    names = ["crashed", "wrong-shares", "silent-forwarder", "flood", "byzantine-site", "slow-leader",
-             "slow-site"]
-    cases = [(name, "") for name in names]
-    cases += [] if quick else [("slow-leader", "300 ms"), ("slow-site", "300 ms"),
-                               ("slow-leader", "terms"), ("crashed", "terms")]
-    curves = []
-    for colour, (label, system) in enumerate(SYSTEMS.items()):
-        if quick and label not in ("Steward", "Paxos over PBFT", "flat PBFT"):
-            continue
-        loaded = replace(system, clients=12, duration_s=4)
-        attacked: dict[float, Point] = {x: attack_on(loaded, *case) for x, case in enumerate(cases)
-                                        if applies(system, *case)}
-        curves.append(Curve(label, colour, attacked, dict.fromkeys(attacked, loaded)))
-    labels = [f"{attack}-{remedy}".strip("-").replace("-", "\n") for attack, remedy in cases]
-    panels = [Panel("Throughput", "", RATE, curves, categories=labels, y_label="ratio to no attack"),
-              Panel("Latency", "", LATENCY, curves, categories=labels, y_label="ratio to no attack",
-                    marks=[Mark(-1, 1, label="no attack")])]
-    return Experiment("Under attack, 12 clients", 1, panels)
+    """Each point simulates ten seconds before it measures, which is costly near saturation."""
+    def panel(title: str, names: list[str], load: Callable[[Point], Point]) -> Panel:
+        curves = []
+        for colour, (label, system) in enumerate(ATTACKED.items()):
+            attacked: dict[float, Point] = {x: replace(load(system), attack=name)
+                                            for x, name in enumerate(names) if applies(system, name)}
+            if attacked and (not quick or label in ("Paxos over PBFT", "flat PBFT")):
+                curves.append(Curve(label, colour, attacked, dict.fromkeys(attacked, load(system))))
+        return Panel(title, "", RATE, curves, categories=names, y_label="ratio to no attack",
+                     marks=[Mark(-1, 1, label="no attack")])
+
+    panels = [panel(title, names, with_few_clients) for title, names in ATTACKS.items()]
+    panels += [] if quick else [panel("Near saturation", ["slow-all"], near_saturation)]
+    return Experiment("Throughput under attack", 1, panels, prints_table=True)
 
 
 def with_limits(curves: list[Curve]) -> list[Curve]:

@@ -76,6 +76,7 @@ class Experiment:
     title: str
     columns: int
     panels: list[Panel]
+    prints_table: bool = False  # Its panels must have categories then.
 
     def points(self) -> list[Point]:
         curves = [curve for panel in self.panels for curve in panel.curves]

@@ -9,8 +9,9 @@ from paper.figures import LATENCY, RATE, Experiment, Panel, link_limit
 from paper.points import BenchError, Figures, Point
 
 # Okabe and Ito's colours, which readers with any kind of colour vision can tell apart.
-COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555"]
-SYMBOLS = [7, 5, 9, 11, 13, 15, 3]
+COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#F0E442", "#000000",
+           "#555555"]
+SYMBOLS = [7, 5, 9, 11, 13, 15, 1, 2, 3]
 PANEL_WIDTH, PANEL_HEIGHT, LEGEND_LINE = 440, 300, 20
 SETTINGS = ["wide", "local", "sites", "servers", "form", "costs", "testbed", "latency_ms",
             "rate_mbit", "clients", "reads", "payload", "pause_s", "attack"]
@@ -37,6 +38,23 @@ def write_csv(experiment: Experiment, results: dict[Point, Figures], path: Path)
         writer = csv.DictWriter(file, list(rows[0]), lineterminator="\n")
         writer.writeheader()
         writer.writerows(rows)
+
+
+def markdown_table(experiment: Experiment, results: dict[Point, Figures]) -> str:
+    """Each category has a row, and each curve a column. A star says that pace replaced somebody."""
+    curves = sorted((curve for panel in experiment.panels for curve in panel.curves),
+                    key=lambda curve: curve.colour)
+    labels = list(dict.fromkeys(curve.label for curve in curves))
+    rows = [["", *labels]]
+    for panel in experiment.panels:
+        rows.append([f"**{panel.title}**", *[""] * len(labels)])
+        cells = {(curve.label, x): f"{value:.2f}"
+                 + ("\\*" if results[curve.points[x]]["replaced_for_slowness"] else "")
+                 for curve in panel.curves for x, value in panel.values(curve, results).items()}
+        rows += [[f"`{name}`", *(cells.get((label, x), "") for label in labels)]
+                 for x, name in enumerate(panel.categories)]
+    lines = ["| " + " | ".join(row) + " |" for row in rows]
+    return "\n".join([lines[0], "|---" * len(rows[0]) + "|", *lines[1:]])
 
 
 def quoted(text: str) -> str:

@@ -42,3 +42,5 @@ def run(runner: Runner, names: list[str], quick: bool, directory: Path) -> None:
         output.write_csv(experiment, results, directory / f"{name}.csv")
         output.write_svg(experiment, results, directory / f"{name}.svg")
         print(f"{experiment.title}: {directory / name}.svg and .csv", flush=True)
+        if experiment.prints_table:
+            print(output.markdown_table(experiment, results), flush=True)

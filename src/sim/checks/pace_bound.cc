@@ -16,8 +16,10 @@
 #include <utility>
 #include <vector>
 
+#include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
+#include "sim/checks/liveness.h"
 
 namespace steward::sim {
 namespace {
@@ -71,17 +73,22 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   void send(Stream stream) {
     if (has_stopped_ || world_.corruption().is_byzantine(stream.first)) return;
+    const auto done = [self = shared_from_this(), stream,
+                       sent = world_.now()](const Result<Bytes>& result) {
+      if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
+      self->world_.after(kPauseOfStream, [self, stream] { self->send(stream); });
+    };
+    world_.clients(stream.first).submit(next_payload(), done);
+  }
+
+  Bytes next_payload() {
     kv::Request request;
     kv::Command& command = *request.add_commands();
     command.add_args("SET");
     command.add_args("pace");
     command.add_args(std::to_string(++sent_));
-    world_.clients(stream.first)
-        .submit(request.SerializeAsString(), [self = shared_from_this(), stream,
-                                              sent = world_.now()](const Result<Bytes>& result) {
-          if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
-          self->world_.after(kPauseOfStream, [self, stream] { self->send(stream); });
-        });
+    if (!world_.config().accountability.enabled) return request.SerializeAsString();
+    return audit::Provenance().request(request.SerializeAsString(), true, audit::VIEW_LIVE, "pace");
   }
 
   void count(Stream stream, Duration sent) {
@@ -197,7 +204,7 @@ Duration allowance_of_path(const ClusterConfig& config, bool has_byzantine_site)
   return path * 17 / 16;
 }
 
-void demand_pace(World& world, Random random, Duration bound) {
+void demand_pace(World& world, Random random) {
   if (!world.checker().rules().has(Feature::kPace)) return;
   const auto streams = std::make_shared<UpdateStreams>(world);
   streams->start();
@@ -206,7 +213,7 @@ void demand_pace(World& world, Random random, Duration bound) {
   streams->forget();
   const Duration allowance =
       allowance_of_path(world.config(), world.corruption().has_byzantine_site());
-  const Duration patience = bound + time_for_budgets(world.config());
+  const Duration patience = fairness_allowance(world.config()) + time_for_budgets(world.config());
   const Duration end = world.now() + patience;
   for (SiteId site = 0; site < world.config().sites.size(); ++site) {
     if (world.corruption().is_byzantine(site)) continue;
