@@ -358,8 +358,13 @@ class MechanismDraw {
       run_.episodes.push_back({some_moment() / 4, options_.duration, false, fault});
     }
     const bool has_sessions = run_.world.table.sessions == state::ClientTable::Limits().sessions;
-    if (!options_.reconfigure && has_sessions && chosen("pace is demanded at the end", 3)) {
-      run_.pace = random_;
+    if (options_.reconfigure || !has_sessions || !chosen("pace is demanded at the end", 3)) return;
+    run_.pace = random_;
+    // With a longer time, the leader's debt nearly always replaces it first.
+    TimeoutConfig& timeouts = run_.config.timeouts;
+    if (begins_with(Feature::kPace) && timeouts.view_change >= 1s &&
+        chosen("a queue may starve for only one budget", 2)) {
+      timeouts.fair = std::min(timeouts.fair, timeouts.view_change);
     }
   }
 

@@ -41,8 +41,8 @@ constexpr Duration kDebtsAreWatchedFor = 1s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
 
-// Each site sends 2f+1 streams of updates. They use different sessions, so one of them avoids the
-// faulty entry servers of its own site and of the leader site, whatever the client chooses.
+// Each site sends 2f+1 streams of updates. They use different sessions, and thus begin at different
+// entry servers. The fastest stream counts, so the client's choice of server is not under test.
 class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
  public:
   explicit UpdateStreams(World& world) : world_(world) {}
@@ -57,8 +57,10 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
     }
   }
   void stop() { has_stopped_ = true; }
-  // From now on, only the updates that are sent later count.
-  void forget() {
+  // From now on, only the updates that are sent later count. A site stops when it has reached the
+  // goal, because one that lags may not catch up under load (docs/protocols/storage.md).
+  void aim_at(Duration goal) {
+    goal_ = goal;
     counts_from_ = world_.now();
     latencies_.clear();
     best_.clear();
@@ -73,6 +75,7 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   void send(Stream stream) {
     if (has_stopped_ || world_.corruption().is_byzantine(stream.first)) return;
+    if (best_mean(stream.first) <= goal_) return;
     const auto done = [self = shared_from_this(), stream,
                        sent = world_.now()](const Result<Bytes>& result) {
       if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
@@ -105,6 +108,7 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
   bool has_stopped_ = false;
   std::uint64_t sent_ = 0;
   Duration counts_from_{0};
+  Duration goal_{0};
   std::map<Stream, std::deque<Duration>> latencies_;
   std::map<SiteId, Duration> best_;
 };
@@ -144,13 +148,25 @@ bool has_faulty_server(const World& world, std::optional<SiteId> site = {}) {
   });
 }
 
-// The delay is far beyond the allowance, and too short for a timeout.
+// A server or site that has lost its state counts as faulty until it votes again.
+bool all_correct_servers_vote(const World& world) {
+  return std::ranges::all_of(world.machines(), [&](const auto& entry) {
+    if (!entry.second->running()) return false;
+    if (world.checker().distrusts(entry.first) || entry.second->is_executor()) return true;
+    const wire::StatusReply status = entry.second->server().status();
+    return status.silent().empty() && status.site_silence() == wire::SITE_VOTES;
+  });
+}
+
+// The delay is far beyond the allowance, and too short for a timeout. No timeout ends while the
+// leader serves the other followers.
 StrategyPtr too_slow(World& world, Tactic tactic) {
   const Insight insight{world.cluster(), [&world](Duration delay, std::function<void()> work) {
                           world.after(delay, std::move(work));
                         }};
-  StrategyPtr strategy =
-      work_slowly(insight, {{tactic, timeout_against(tactic, world.config()) * 2 / 5}});
+  const Duration timeout = timeout_against(tactic, world.config());
+  const Duration delay = tactic == Tactic::kOneFollower ? 2 * timeout : timeout * 2 / 5;
+  StrategyPtr strategy = work_slowly(insight, {{tactic, delay}});
   world.tell("FAULT a holder begins to " + strategy->name());
   return strategy;
 }
@@ -158,7 +174,6 @@ StrategyPtr too_slow(World& world, Tactic tactic) {
 void slow_down_a_holder(World& world, Random& random) {
   const ClusterConfig& config = world.config();
   const auto site = static_cast<SiteId>(random.below(config.sites.size()));
-  if (!world.machine({site, 0}).running()) return;
   const wire::StatusReply status = world.machine({site, 0}).server().status();
   const bool tolerates_site = config.wide == WideProtocol::kPbft && config.site_faults > 0 &&
                               !world.corruption().has_byzantine_site();
@@ -176,7 +191,10 @@ void slow_down_a_holder(World& world, Random& random) {
   }
   const ServerId leader{site, status.local_leader()};
   if (!may_lie || random.below(4) == 0) return world.inject(SlowDisk{leader, kSlowDiskTimes});
-  world.corrupt({leader}, too_slow(world, is_steward ? Tactic::kRepresentative : Tactic::kCommits));
+  if (is_steward) return world.corrupt({leader}, too_slow(world, Tactic::kRepresentative));
+  if (random.below(2) == 0) return world.corrupt({leader}, too_slow(world, Tactic::kCommits));
+  world.corrupt({leader}, too_slow(world, Tactic::kOneFollower));
+  world.run_for(config.timeouts.view_change + kPauseOfStream);  // The other streams overtake one.
 }
 
 // A link may have to try 2f pairs, and each holder may have the largest budget.
@@ -209,10 +227,10 @@ void demand_pace(World& world, Random random) {
   const auto streams = std::make_shared<UpdateStreams>(world);
   streams->start();
   if (!has_faulty_server(world)) demand_no_new_debt(world);
-  slow_down_a_holder(world, random);
-  streams->forget();
+  if (all_correct_servers_vote(world)) slow_down_a_holder(world, random);
   const Duration allowance =
       allowance_of_path(world.config(), world.corruption().has_byzantine_site());
+  streams->aim_at(allowance);
   const Duration patience = fairness_allowance(world.config()) + time_for_budgets(world.config());
   const Duration end = world.now() + patience;
   for (SiteId site = 0; site < world.config().sites.size(); ++site) {
