@@ -47,7 +47,8 @@ void SharedParts::on_timer(step::TimerClass timer_class) {
 }
 
 void SharedParts::on_pace_message(ServerId from, const wire::PaceMessage& message) {
-  if (message.has_echo()) beats.answer(from, message.echo());
+  // An answer stands for a vote that would come as quickly.
+  if (message.has_echo() && gate.voting()) beats.answer(from, message.echo());
   if (message.has_impatient()) impatience.on_message(from.server, message.impatient());
   if (!message.has_echo_answer()) return;
   if (from.site == site_) return beats.on_answer(from.server, message.echo_answer());

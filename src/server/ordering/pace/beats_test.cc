@@ -66,6 +66,11 @@ TEST_F(BeatsTest, AllowForTheDisksOfAQuorumWhateverOneServerClaims) {
   }
 }
 
+TEST_F(BeatsTest, AClaimThatNobodyConfirmsCountsLittle) {
+  answer_echo({0, 0}, echo(), ~0U);
+  EXPECT_EQ(beats_.length(), 40ms);
+}
+
 TEST_F(BeatsTest, TheLongestEchoCountsOnlyAsFarAsRecentEventsExplainIt) {
   for (const Duration time : {0ms, 0ms, 0ms, 80ms}) complete_echo(time);
   EXPECT_EQ(beats_.length(), 2ms);
@@ -79,9 +84,9 @@ TEST_F(BeatsTest, TheLongestEchoCountsOnlyAsFarAsRecentEventsExplainIt) {
   EXPECT_EQ(beats_.length(), 2ms);
 }
 
-TEST_F(BeatsTest, OrderedBatchesCauseFourEchoesInASecond) {
+TEST_F(BeatsTest, OrderedBatchesCauseOneEchoInASecond) {
   int echoes = 0;
-  for (int i = 0; i < 100; ++i, pass(10ms)) {
+  for (int i = 0; i < 400; ++i, pass(10ms)) {
     beats_.on_ordered(1);
     for (const auto& [to, message] : take_pace()) {
       ++echoes;
