@@ -219,6 +219,37 @@ TEST_F(PaceIsCalm, BesideASlanderingFollowerWithSlowDisks) {
   expect_calm();
 }
 
+TEST_F(PaceIsCalm, BesideAFollowerThatKeepsLargeUpdatesFromTheLeader) {
+  WorldOptions options = with_users(2);
+  options.workload.think = 20ms;
+  options.bad_clients = 1;
+  begin_idle(test_cluster(1, 4), options);
+  world_->clients(0).start();
+  const crypto::Signer& key = borrow_key();
+  wire::Update update;
+  update.set_client(key.public_key());
+  update.set_timestamp(1);
+  update.set_payload(Bytes(64 << 10, 'x'));
+  corrupt({{0, 3}}, [this, &key, update, next = Duration(0)](const Scene& scene, Parcel parcel,
+                                                             std::vector<Parcel>& out) mutable {
+    out.push_back(std::move(parcel));
+    if (scene.now < next) return;
+    next = scene.now + 1300ms;
+    update.set_session(update.session() + 1);
+    const wire::Domain domain = world_->corruption().seal_of(0).domain;
+    wire::Forward forward;
+    forward.add_updates(
+        client::sign_update(domain, key, update.SerializeAsString()).SerializeAsString());
+    for (const ServerIndex to : {1U, 2U}) {
+      Parcel& hidden = out.emplace_back(Parcel{{0, to}, {}});
+      hidden.message.kind = wire::KIND_FORWARD;
+      hidden.message.body = forward.SerializeAsString();
+    }
+  });
+  run(4s);
+  expect_calm();
+}
+
 // Server 1 hears of each batch late, so it alone is impatient. Server 3 agrees with it in private.
 TEST_F(PaceIsCalm, WhenAByzantineServerUrgesOneImpatientServerToLeave) {
   begin(test_cluster(1, 4), with_users(4));

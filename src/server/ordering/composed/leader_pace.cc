@@ -188,7 +188,11 @@ void LeaderPace::look(const Position& now) {
         now.site_leads && shared_.window.may_rest(queue.client) ? throttled_ : usual_;
     account.deadline =
         std::min(account.deadline.value_or(Duration::max()), *since + kAllowance + travel);
-    if (!is_large) plan_showing(watched, *since, account.debt);
+    if (!is_large) {
+      plan_showing(watched, *since, account.debt);
+    } else if (beats_.now() - *since >= kShowAfter + travel / 2) {
+      show_large(queue, watched.head, now.local.leader);
+    }
   }
   unwatched_ = Duration(0);
   if (needs_echo) beats_.echo();
@@ -257,6 +261,17 @@ void LeaderPace::plan_showing(Watched& watched, Duration since, const Debt& debt
   }
   head.shown = now;
   to_show_.try_emplace(head.stamp, false);
+}
+
+// A Byzantine peer may have kept the event from the leader. Copies are costly, so only the leader
+// gets one, and LeaderMonitor repeats it.
+void LeaderPace::show_large(WaitingQueue queue, Head& head, ServerIndex leader) {
+  if (head.shown_large && queue.since <= *head.shown_large) return;
+  head.shown_large = beats_.now();
+  if (!queue.client.empty()) {
+    queue.updates = queue_.updates_until(queue.client, Duration::max(), site::EventQueue::kOldest);
+  }
+  show_events(queue, {box_.in_site(leader)}, true, box_);
 }
 
 // All followers together show no more than one batch.

@@ -52,6 +52,7 @@ class LeaderPace {
     Duration real_wait{0};
     Sequence committed = 0;
     std::optional<Duration> shown = {};
+    std::optional<Duration> shown_large = {};
     std::uint64_t batches_when_shown = 0;
     std::uint64_t first_turn = 0;  // From this turn on, the leader must know of it.
   };
@@ -76,6 +77,7 @@ class LeaderPace {
                                 const Position& now);
   bool is_overtaken(Head& head) const;
   void plan_showing(Watched& watched, Duration since, const Debt& debt);
+  void show_large(site::EventQueue::Waiting queue, Head& head, ServerIndex leader);
   void show();
 
   const EpochConfig& epoch_;
