@@ -112,6 +112,21 @@ TEST_F(PaceOfLinks, ReplacesASlowPeerBetweenTrustedSites) {
   expect_peer_replaced(test_cluster(3, 3, LocalProtocol::kTrusted));
 }
 
+// A round trip lasts longer than the pause between two questions to the only receiver.
+TEST_F(PaceOfLinks, ReplacesASlowForwarderToASingleServerThatIsFarAway) {
+  ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+  config.sites[0] = test_cluster(3, 4).sites[0];
+  config.topology.wide.latency = 170ms;
+  begin(config);
+  delay_messages([](ServerId from, ServerId to, const wire::Envelope& message) {
+    const bool is_meant = from == ServerId{0, 0} && to.site != 0;
+    return is_meant && message.kind() == wire::KIND_SITE_DATA ? 600ms : 0ms;
+  });
+  const Holders guilty{"link 0.0 to 1.0", "link 0.0 to 2.0"};
+  run_until_replaced(guilty, 10s);
+  EXPECT_EQ(replaced(), guilty);
+}
+
 // Late acknowledgements make the reverse links look slow, but those must keep their pairs.
 TEST_F(PaceOfLinks, ReplacesAForwarderThatDelaysOnlyAcknowledgements) {
   begin(test_cluster(3, 4));
@@ -215,6 +230,17 @@ class PaceOfLeaderSite : public PaceCase {
 
 TEST_F(PaceOfLeaderSite, ReplacesASingleServerThatDelaysEveryone) {
   expect_replaced(LocalProtocol::kSingle);
+}
+
+// A round trip lasts longer than the pause between two echoes to the same server.
+TEST_F(PaceOfLeaderSite, ReplacesASingleServerThatIsFarAway) {
+  ClusterConfig config = test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft);
+  config.topology.wide.latency = 140ms;
+  begin(config);
+  run(1s);
+  slow_down_site(1800ms, {1, 2, 3});
+  run_until_replaced({"site 0"}, 15s);
+  EXPECT_EQ(replaced(), Holders{"site 0"});
 }
 
 TEST_F(PaceOfLeaderSite, ReplacesAPbftSiteThatDelaysEveryone) {

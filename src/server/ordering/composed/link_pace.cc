@@ -13,6 +13,8 @@ namespace steward::ordering {
 namespace {
 
 constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
+// The turns of a small site come faster than the answers of a distant one.
+constexpr Duration kAnswerIsAwaitedFor = 1s;
 
 // Returns between 75 and 125 percent of the period. Nobody can foresee that without the nonce, so a
 // faulty server cannot be punctual only at the moments that are sampled.
@@ -111,6 +113,7 @@ void LinkPace::ask(SiteId site, Outgoing& link) {
   const auto turn =
       static_cast<ServerIndex>((epoch_.self.server + rounds_) % link.witnesses.size());
   Witness& witness = link.witnesses[turn];
+  if (witness.asked != 0 && box_.now() - witness.asked_at < kAnswerIsAwaitedFor) return;
   witness.asked = rounds_;
   witness.span = box_.now() - std::exchange(witness.asked_at, box_.now());
   witness.step = std::min(witness.span, kLongestCoveredTime) / kSamples;

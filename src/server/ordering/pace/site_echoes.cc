@@ -9,6 +9,9 @@
 namespace steward::ordering {
 namespace {
 
+// The turns of a small site come faster than the answers of a distant one.
+constexpr Duration kEchoIsAwaitedFor = 1s;
+
 std::optional<Duration> nth_shortest(std::vector<Duration> times, std::size_t n) {
   if (times.size() < n) return std::nullopt;
   std::ranges::sort(times);
@@ -30,7 +33,7 @@ Duration wide_question_period(const ClusterConfig& config) {
   return std::max(kShortest, Duration(100 * bits * 1'000'000 / rate));
 }
 
-// A server that has not answered by its next turn counts as down.
+// A server counts as down if its turn comes when its answer is no longer awaited.
 void SiteEchoes::keep_fresh() {
   if (timer_.is_running()) return;
   timer_.start(wide_question_period(epoch_.cluster));
@@ -41,6 +44,7 @@ void SiteEchoes::keep_fresh() {
     const auto turn = (epoch_.self.server + rounds_) % epoch_.servers_of(site);
     const ServerId to{site, static_cast<ServerIndex>(turn)};
     Peer& peer = peers_[to];
+    if (peer.asked != 0 && box_.now() - peer.asked_at < kEchoIsAwaitedFor) continue;
     if (peer.asked != 0) peer.round_trip.reset();
     peer.asked = rounds_;
     peer.asked_at = box_.now();

@@ -1,6 +1,8 @@
 #include "server/ordering/pace/site_echoes.h"
 
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "server/ordering/testing/pace_part_test.h"
 
@@ -23,6 +25,7 @@ class SiteEchoesTest : public PacePartTest {
         const std::uint64_t id = message.echo().id() + (wrong_.contains(to) ? 1 : 0);
         answer_echo(to, id, 0, to.server == 0 ? ~0U : beat_us);
       }
+      pass(220ms);
       echoes_.on_timer();
     }
   }
@@ -54,6 +57,19 @@ TEST_F(SiteEchoesTest, ASiteWithoutAQuorumOfAnswersDropsOut) {
   wrong_.insert({1, 3});
   ask(8);
   EXPECT_EQ(echoes_.with_quorum({1, 0}), 30ms);
+}
+
+TEST_F(SiteEchoesTest, AwaitsAnAnswerBeyondTheServersNextTurn) {
+  std::vector<std::pair<ServerId, wire::PaceMessage>> sent;
+  for (int round = 0; round < 8; ++round) {
+    echoes_.keep_fresh();
+    for (auto& echo : take_pace()) sent.push_back(std::move(echo));
+    echoes_.on_timer();
+  }
+  pass(300ms);
+  ASSERT_EQ(sent.size(), 12U);
+  for (const auto& [to, message] : sent) answer_echo(to, message.echo().id());
+  EXPECT_EQ(echoes_.with_quorum({1, 0}), 300ms);
 }
 
 TEST(WideQuestionPeriod, GrowsOnASlowNetwork) {
