@@ -262,6 +262,15 @@ TEST_F(PaceOfLeaderSite, IsNotBlamedForOneSlowReceiver) {
   });
 }
 
+// The bad client sends updates out of turn, which the leader site orders in vain.
+TEST_F(PaceOfLeaderSite, IsNotBlamedForUpdatesThatCameOutOfTurn) {
+  WorldOptions options = with_users(8);
+  options.bad_clients = 1;
+  begin(test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft), options);
+  run(8s);
+  expect_calm();
+}
+
 class PaceOfDelayedSites : public PaceOfLeaderSite, public testing::WithParamInterface<int> {
  protected:
   void expect_half_of_the_throughput(const std::set<SiteId>& victims) {

@@ -14,6 +14,8 @@ namespace {
 constexpr int kTicksInT0 = 4;
 // An update is dropped after this multiple of the time after which it is late.
 constexpr int kForgetAfter = 8;
+// The wait of an update that is out of turn has not begun.
+constexpr Duration kNotBegun = Duration::max();
 
 std::size_t room_of(const verify::CheckedUpdate& update) {
   constexpr std::size_t kOverhead = 1 << 10;
@@ -165,10 +167,16 @@ bool UpdateForwarder::reroute_overdue(Duration before, Leaders leaders, const Fi
   std::size_t rerouted = 0;
   for (const auto& [key, one] : kept_) rerouted += one.rerouted ? 1 : 0;
   for (auto& [key, one] : kept_) {
+    // The leader site may have ordered it in vain, and then owes nothing until it gets a new copy.
+    if (!order_.due(key)) {
+      one.since = kNotBegun;
+    } else if (one.since == kNotBegun && can_be_timed(key, one)) {
+      one.since = box_.now();
+      gathered_.push_back(one.update.encoded);
+    }
     if (one.since >= before || !is_timed(key) || !can_be_timed(key, one)) continue;
     is_overdue = true;
-    if (rerouted >= kMaxLate) break;
-    if (std::exchange(one.rerouted, true)) continue;
+    if (rerouted >= kMaxLate || std::exchange(one.rerouted, true)) continue;
     ++rerouted;
     avoid_receiver_of(one);
     one.shift = shift_of(key.client);
