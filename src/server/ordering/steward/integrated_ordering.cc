@@ -141,7 +141,8 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
   executor_.step(hierarchy::Heard{from, in.word});
-  if (is_paced()) pace_.on_site_message(message, progress());
+  // A site's view is proved only once, which may be before pace begins.
+  if (is_paced() || message.body.has_local_view_proof()) pace_.on_site_message(message, progress());
 }
 
 bool IntegratedOrdering::is_current(ServerId from, const std::optional<wire::Life>& life) {
