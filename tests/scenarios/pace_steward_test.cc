@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "pace_case.h"
 #include "sim/attacks/adversary.h"
 #include "sim/testing/world_case.h"
 #include "wire/hierarchy.pb.h"
@@ -177,6 +178,45 @@ TEST_F(StewardPace, RepresentativesFromBeforePaceAreReplacedForTheirAccepts) {
   delay({{1, 1}, {2, 1}}, leaves_site, 300ms);
   EXPECT_GT(share_of_usual_rate_after(5s), 0.9);
   EXPECT_EQ(views(), (Views{leader, 2, 2}));
+}
+
+using StewardPaceWithABadClient = PaceCase;
+
+// Follower 1.3 keeps showing a session's second update, and submits the first only after the leader
+// has ordered the second out of turn.
+TEST_F(StewardPaceWithABadClient, AnUpdateThatIsShownAgainIsForwardedAgain) {
+  WorldOptions options = with_users(3);
+  options.bad_clients = 1;
+  begin_idle(test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward), options);
+  const crypto::Signer& key = borrow_key();
+  const ServerId faulty{1, 3};
+  wire::Envelope forward;
+  delay_messages([&](ServerId from, ServerId /*to*/, const wire::Envelope& message) {
+    if (from == faulty && message.kind() == wire::KIND_FORWARD) forward = message;
+    return Duration(0);
+  });
+  give(faulty, key, 0, {});
+  run(500ms);
+  for (std::uint64_t session = 1; session <= 8; ++session) {
+    wire::Update second;
+    second.set_client(key.public_key());
+    second.set_session((1ULL << 50) + session);
+    second.set_timestamp(2);
+    const wire::Domain& domain = world_->corruption().seal_of(0).domain;
+    wire::Forward shown;
+    shown.set_overdue(true);
+    shown.add_updates(
+        client::sign_update(domain, key, second.SerializeAsString()).SerializeAsString());
+    forward.set_body(shown.SerializeAsString());
+    const auto frame = std::make_shared<const Bytes>(forward.SerializeAsString());
+    for (int repeat = 0; repeat < 75; ++repeat) {
+      for (ServerIndex to = 0; to < 3; ++to) world_->network().send(faulty, {1, to}, frame);
+      world_->run_for(2ms);
+    }
+    give(faulty, key, session, {});
+    run(600ms);
+  }
+  expect_calm();
 }
 
 }  // namespace

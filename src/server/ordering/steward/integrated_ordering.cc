@@ -119,6 +119,7 @@ void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) 
 // The leader is sent what its followers time, and need not time that again.
 void IntegratedOrdering::on_forwarded(ServerId from, const verify::ForwardedUpdates& in) {
   const hierarchy::Progress now = progress();
+  waits_.forget_ordered_among(in);
   pool_.on_forwarded(from, in, now);
   const bool is_shown = in.overdue && from.site == epoch_.self.site && now.leader != epoch_.self;
   if (is_shown && is_paced()) waits_.on_shown(from.server, in, now.leader);

@@ -49,14 +49,30 @@ Bytes UpdateWaits::take_to_show(Wait& wait) {
   return std::exchange(wait.update, {});
 }
 
+void UpdateWaits::release(const Wait& wait) {
+  bytes_ -= wait.update.size();
+  if (wait.update.empty()) --shown_[wait.source];
+}
+
 void UpdateWaits::forget_ordered() {
   std::erase_if(waits_, [this](const auto& entry) {
     const auto& [key, wait] = entry;
     if (pool_.knows(key)) return false;
-    bytes_ -= wait.update.size();
-    if (wait.update.empty()) --shown_[wait.source];
+    release(wait);
     return true;
   });
+}
+
+// An update that was ordered out of turn can return to the pool. The leader has forgotten it by
+// then, so its old wait must not go on.
+void UpdateWaits::forget_ordered_among(const verify::ForwardedUpdates& in) {
+  if (waits_.empty()) return;
+  for (const verify::CheckedUpdate& update : in.updates) {
+    const auto found = waits_.find(key_of(update));
+    if (found == waits_.end() || pool_.knows(found->first)) continue;
+    release(found->second);
+    waits_.erase(found);
+  }
 }
 
 // An update cannot be executed out of its turn, and the leader may hold back a heavy client's.

@@ -34,6 +34,8 @@ class UpdateWaits {
   void on_batches(std::uint64_t batches) { batches_ += batches; }
 
   void forget_ordered();
+  // This call precedes giving the updates to the pool.
+  void forget_ordered_among(const verify::ForwardedUpdates& in);
   // Returns whether an update is overdue, and shows the site those that are.
   bool show_overdue(const Deadlines& deadlines);
   bool empty() const { return waits_.empty(); }
@@ -48,6 +50,7 @@ class UpdateWaits {
 
   bool is_timed(const site::UpdateKey& key) const;
   Bytes take_to_show(Wait& wait);
+  void release(const Wait& wait);
 
   const EpochConfig& epoch_;
   const step::OrderState& order_;
