@@ -1,6 +1,7 @@
 #include "server/replica/heavy_keys.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -50,8 +51,9 @@ void HeavyKeys::after_step(const step::Output& output, Duration now) {
       updates.push_back(std::move(*update));
     }
     for (const auto& [client, weight] : weights) {
-      if (weight > kLightWeight) keys_[client].heavy_at = now;
-      if (now - keys_[client].heavy_at > longest_pause_ / 2) light_at_ = now;
+      Key& key = keys_[client];
+      if (weight > kLightWeight) key.heavy_at = now;
+      if (now - key.heavy_at > longest_pause_ / 2) key.light_at = now;
       if (throttled_.contains(client)) throttle_.heavy_ended(now);
     }
     for (const site::UpdateKey& update : updates) executed(update, now);
@@ -63,9 +65,11 @@ void HeavyKeys::after_step(const step::Output& output, Duration now) {
 // throttle only a key that was heavy while another was light, and only for the longest pause.
 void HeavyKeys::find_liable(Duration now) {
   liable_.clear();
-  if (now - light_at_ > longest_pause_) return;
+  const auto is_light = [&](const Key& key) { return now - key.light_at <= longest_pause_; };
+  const auto light_keys = std::ranges::count_if(std::views::values(keys_), is_light);
   for (const auto& [client, key] : keys_) {
-    if (now - key.heavy_at <= 2 * longest_pause_) liable_.insert(client);
+    const bool is_another_light = light_keys > (is_light(key) ? 1 : 0);
+    if (is_another_light && now - key.heavy_at <= 2 * longest_pause_) liable_.insert(client);
   }
 }
 

@@ -38,6 +38,7 @@ class HeavyKeys {
   struct Key {
     std::map<std::uint64_t, Session> sessions;
     Duration heavy_at = kLongAgo;
+    Duration light_at = kLongAgo;  // One of its updates was last executed then while it was light.
     Throttle::Baseline baseline;
   };
 
@@ -49,7 +50,6 @@ class HeavyKeys {
   Throttle throttle_;
   std::map<Bytes, Key> keys_;
   std::set<Bytes> throttled_;
-  Duration light_at_ = kLongAgo;  // An update of a light key was last executed then.
   std::set<Bytes> liable_;
   Resting told_;
   std::uint64_t pauses_ = 0;

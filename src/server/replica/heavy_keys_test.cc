@@ -99,6 +99,12 @@ TEST_F(HeavyKeysTest, AHeavyKeyIsLiableOnlyWhileALightOneIsActive) {
   EXPECT_TRUE(liable().empty());
 }
 
+TEST_F(HeavyKeysTest, AKeyIsNotLiableForItsOwnLightUpdates) {
+  execute(3s, {site::testing::signed_update(keys_, *keys_.client, 1, 1, Bytes(20'000, 'x'))});
+  execute(1100ms, {light(3)});
+  EXPECT_FALSE(heavy_keys_.take_change(now_).has_value());
+}
+
 }  // namespace
 }  // namespace replica
 }  // namespace steward
