@@ -157,6 +157,15 @@ TEST_F(PaceIsCalm, WithSlowDisksInThreeSites) {
   expect_the_rate_of_version_7(test_cluster(3, 4), with_slow_disks(), 10s);
 }
 
+// Only a forwarder combines shares, so its signing thread is the first to be saturated.
+TEST_F(PaceIsCalm, WithSlowThresholdSignatures) {
+  ClusterConfig config = test_cluster(3, 4);
+  config.crypto.scheme = "rsa-shoup";
+  begin(config, with_users(48));
+  run(14s);
+  expect_calm();
+}
+
 TEST_F(PaceIsCalm, WithTwelveServersOnTwoCores) {
   expect_the_rate_of_version_7(test_cluster(3, 4), on_two_cores(3), 6s);
 }

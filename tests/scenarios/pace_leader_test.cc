@@ -270,6 +270,49 @@ TEST_F(PaceOfLeaders, IsNotRelaxedByBurstsOfJunk) {
   expect_first_leaders_replaced(200ms, 200ms);
 }
 
+// The leader answers no echo, so each one needs the follower that is busy when a batch is ordered.
+TEST_F(PaceOfLeaders, IsNotRelaxedByJunkThatComesWithEachBatch) {
+  begin_in_one_site(LocalProtocol::kPbft, 2);
+  corrupt({{0, 0}}, [this](const Scene& /*scene*/, Parcel parcel, std::vector<Parcel>& out) {
+    if (parcel.message.kind == wire::KIND_PACE) return;
+    const auto body = agreement_in(parcel.message);
+    if (body && body->has_pre_prepare()) parcel.delay = 400ms;
+    if (parcel.delay > 0ms && parcel.to.server == 3) {
+      out.push_back(junk_for(parcel.to, *world_));
+      out.back().delay = parcel.delay - 5ms;
+    }
+    out.push_back(std::move(parcel));
+  });
+  run_until_replaced(first_leaders(), 10s);
+  EXPECT_EQ(replaced(), first_leaders());
+}
+
+// Two followers commit on time, but a signature needs the share of the third or of the leader.
+TEST_F(PaceOfLeaders, EndsTheRoleOfALeaderThatStarvesASignerAndWithholdsItsShares) {
+  begin(test_cluster(3, 4));
+  measure_baseline(500ms);
+  cover_up({{0, 0}});
+  delay_messages([](ServerId from, ServerId to, const wire::Envelope& message) {
+    const bool is_late = message.kind() == wire::KIND_SHARE ||
+                         (message.kind() == wire::KIND_AGREEMENT && to.server == 3);
+    return from == ServerId{0, 0} && is_late ? 400ms : 0ms;
+  });
+  run_until_replaced({"leader 0.0"}, 8s);
+  EXPECT_TRUE(replaced().contains("leader 0.0"));
+  run(3s);
+  EXPECT_GE(ratio_in(1s), 0.9);
+}
+
+TEST_F(PaceOfLeaders, IsNotRelaxedByUpdatesThatTakeLongToExecute) {
+  WorldOptions options = with_users(4);
+  options.costs.execute = 20ms;
+  begin(test_cluster(1, 4), options);
+  run(1s);
+  slow_down_first_leaders(380ms);
+  run_until_replaced(first_leaders(), 10s);
+  EXPECT_EQ(replaced(), first_leaders());
+}
+
 TEST_F(PaceOfLeaders, IsStrictAgainWhenAnOverloadEnds) {
   begin_in_one_site();
   for (const auto& [id, machine] : world_->machines()) world_->inject(SlowCpu{id, 100});

@@ -48,6 +48,8 @@ set(ci_scenarios
   PaceOfLeaderSite.IsNotBlamedForOneSlowReceiver
   PaceOfLeaders.CountsMoreThanTheOldestEightUpdates
   PaceOfLeaders.DoesNotCountPaddingAsLoad
+  PaceOfLeaders.EndsTheRoleOfALeaderThatStarves*
+  PaceIsCalm.WithSlowThresholdSignatures
   PaceOfLeaders.MakesNoClientOfThreeSitesRepeatAnUpdate
   PaceOfLinks.*BetweenTrustedSites
   PaceOfLinks.ReplacesAForwarderThatDelaysOnlyAcknowledgements

@@ -350,7 +350,11 @@ const Bytes* ThresholdSign::signature(const StatementId& id) const {
 bool ThresholdSign::can_combine(const StatementId& id) const {
   const auto it = entries_.find(id);
   if (it == entries_.end()) return false;
-  return !it->second.signature.empty() || it->second.shares.size() >= options_.threshold;
+  const auto is_usable = [this](const auto& entry) {
+    return entry.second.proven || !guilty_.contains(entry.first);
+  };
+  return !it->second.signature.empty() ||
+         std::ranges::count_if(it->second.shares, is_usable) >= options_.threshold;
 }
 
 wire::Share ThresholdSign::own_share(const StatementId& id, const Entry& entry) const {

@@ -24,9 +24,9 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       impatience(epoch.site().quorums(), box),
       site_(epoch.self.site) {}
 
-void SharedParts::on_timer(step::TimerClass timer_class) {
+void SharedParts::on_timer(step::TimerName timer) {
   using Own = step::SharedTimer;
-  const auto own = step::timer_of<Own>(timer_class);
+  const auto own = step::timer_of<Own>(timer.timer_class);
   STEWARD_CHECK(own.has_value());
   switch (*own) {
     case Own::kSigning:
@@ -40,7 +40,7 @@ void SharedParts::on_timer(step::TimerClass timer_class) {
     case Own::kTerm:
       return term.on_timer();
     case Own::kSynced:
-      return beats.on_synced();
+      return beats.on_timer(timer.number);
     case Own::kSiteEcho:
       return site_echoes.on_timer();
   }

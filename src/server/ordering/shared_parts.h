@@ -21,6 +21,7 @@
 #include "server/ordering/transit.h"
 #include "server/step/outbox.h"
 #include "server/step/store_layout.h"
+#include "server/step/timer.h"
 
 namespace steward::ordering {
 
@@ -33,7 +34,7 @@ struct SharedParts {
   SharedParts& operator=(const SharedParts&) = delete;
 
   // The class must be one of step::SharedTimer.
-  void on_timer(step::TimerClass timer_class);
+  void on_timer(step::TimerName timer);
   // Takes echoes, their answers and complaints, and ignores the other contents.
   void on_pace_message(ServerId from, const wire::PaceMessage& message);
   void add_status(wire::PaceStatus& status) const;

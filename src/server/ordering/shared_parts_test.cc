@@ -20,9 +20,9 @@ TEST_F(SharedPartsTest, AFullLogClosesTheWindowOfTheSameParts) {
 }
 
 TEST_F(SharedPartsTest, ATimerReachesOnlyThePartThatOwnsIt) {
-  parts_.on_timer(step::TimerClass::kTransit);
+  parts_.on_timer({step::TimerClass::kTransit});
   EXPECT_FALSE(parts_.term.has_expired());
-  parts_.on_timer(step::TimerClass::kTerm);
+  parts_.on_timer({step::TimerClass::kTerm});
   EXPECT_TRUE(parts_.term.has_expired());
 }
 

@@ -139,11 +139,11 @@ class Steering {
   Duration delay_{0};
 };
 
-// A client has no debts to read. It leaves a server that is slower than the best by a quarter and
-// 5 ms, and no update is faster than its crossings of the wide area.
+// A client has no debts to read. It leaves a server that is slower than the others by a sixteenth
+// and 4 ms, and no update is faster than its crossings of the wide area.
 Duration tolerated_entry_delay(const ClusterConfig& config) {
   const int crossings = config.wide == WideProtocol::kPbft ? 4 : 2;
-  return 4ms + (config.sites.size() > 1 ? crossings * longest_latency(config) / 4 : Duration(0));
+  return 4ms + (config.sites.size() > 1 ? crossings * longest_latency(config) / 16 : Duration(0));
 }
 
 // Padding shows the other servers each proposal with as many old updates as fit into it.

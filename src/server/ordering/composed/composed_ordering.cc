@@ -230,7 +230,7 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
   const agreement::Progress now = agreement_.progress();
   const auto [type, number] = timer;
   const auto own = step::timer_of<Own>(type);
-  if (!own) return shared_.on_timer(type);
+  if (!own) return shared_.on_timer(timer);
   switch (*own) {
     case Own::kCore:
       return executor_.step(agreement::TimerFired{static_cast<agreement::TimerId>(number)});
@@ -280,6 +280,9 @@ void ComposedOrdering::on_watch_timer() {
 }
 
 void ComposedOrdering::on_signing_result(const site::SigningResult& result) {
+  shared_.beats.on_signing_result(result);
+  const auto* share = std::get_if<site::ShareMade>(&result);
+  if (share != nullptr && is_paced()) leader_pace_.on_share_made(share->id.number);
   if (!signer_.on_result(result).empty()) sender_.flush_all();
   renewal_.on_result(result);
 }
@@ -373,12 +376,11 @@ void ComposedOrdering::judge_speed() {
   const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
   if (!is_paced()) return;
   if (!std::exchange(core_is_paced_, true)) executor_.step(agreement::HostJudgesSpeed{});
+  if (box_.now() == Duration(0)) return;  // The first step has no time.
   const LeaderPace::Position now{agreement_.progress(), voting(), is_current(),
-                                 machine_.leader_site() == epoch_.self.site};
-  for (const site::LmOutputs& outputs : ordered) {
-    leader_pace_.on_ordered(outputs, now);
-    if (outputs.signing) link_pace_.on_signing(outputs.signing->batch);
-  }
+                                 machine_.leader_site() == epoch_.self.site,
+                                 machine_.first_needed_batch()};
+  for (const site::LmOutputs& outputs : ordered) leader_pace_.on_ordered(outputs, now);
   if (leader_pace_.is_pressing()) {
     router_.forget_settled();
     renewal_.forget_useless();
@@ -465,7 +467,7 @@ void ComposedOrdering::expect_work() {
 
 void ComposedOrdering::seal_output() {
   gate_.seal_output(voting());
-  if (is_paced()) shared_.beats.time_sync();
+  if (is_paced()) shared_.beats.time_work();
   transit_.finish(box_.output());
 }
 

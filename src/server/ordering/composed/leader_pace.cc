@@ -22,6 +22,8 @@ using WaitingQueue = site::EventQueue::Waiting;
 constexpr Duration kEchoAfter = 5 * kBeat;
 constexpr Duration kShowAfter = 7 * kBeat;
 constexpr Duration kShowUnderSaturationAfter = 64 * kBeat;
+// A leader can keep a batch from a follower whose share is needed. Others then lack the signature.
+constexpr std::int64_t kBeatsForShares = 8;
 constexpr Duration kLookEvery = 3 * kBeat;
 // This real time is enough while nothing can change quickly.
 constexpr Duration kLookRarelyEvery = 100ms;
@@ -93,10 +95,24 @@ void LeaderPace::on_ordered(const site::LmOutputs& outputs, const Position& now)
     account->debt.refund(std::min(charged, wire::BulkTimes::within(bytes)));
   }
   if (overtaking_.on_ordered(events, bytes, outputs.updates)) saturated_at_ = beats_.now();
+  ordered_at_ = beats_.now();
   needs_look_ = true;
   if (!now.site_leads || now.local.leader == epoch_.self.server) return;
   for (std::size_t i = 0; i < outputs.updates.size(); ++i) {
     shared_.window.count(outputs.updates[i], outputs.update_bytes[i]);
+  }
+}
+
+void LeaderPace::on_share_made(site::BatchNumber batch) {
+  unsigned_.try_emplace(batch, beats_.now());
+}
+
+void LeaderPace::follow_shares(const Position& now) {
+  while (!unsigned_.empty()) {
+    const auto [batch, since] = *unsigned_.begin();
+    if (batch >= now.first_needed && !shared_.signing.can_combine(batch)) return;
+    unsigned_.erase(batch);
+    if (beats_.now() - since > kLookEvery) needs_look_ = true;
   }
 }
 
@@ -119,6 +135,7 @@ bool LeaderPace::judges(const Position& now) const {
 
 bool LeaderPace::finish_step(const Position& now) {
   follow_view(now);
+  follow_shares(now);
   if (!judges(now)) {
     usual_.deadline = throttled_.deadline = std::nullopt;
     judged_since_ = beats_.now();
@@ -126,7 +143,7 @@ bool LeaderPace::finish_step(const Position& now) {
   } else if (std::exchange(needs_look_, false)) {
     look(now);
   }
-  if (judges(now) && !timer_.is_running() && !queue_.empty()) {
+  if (judges(now) && !timer_.is_running() && (!queue_.empty() || !unsigned_.empty())) {
     const bool is_calm = beats_.is_stalled() || usual_.debt.is_impatient();
     const Duration period =
         is_calm ? kLookRarelyEvery : std::min(beats_.to_real(kLookEvery), kLookRarelyEvery);
@@ -170,8 +187,14 @@ void LeaderPace::charge() {
   }
 }
 
+bool LeaderPace::expect_by(Account& account, Duration since, Duration allowance) {
+  account.deadline = std::min(account.deadline.value_or(Duration::max()), since + allowance);
+  return beats_.now() - since >= kEchoAfter;
+}
+
 void LeaderPace::look(const Position& now) {
   charge();
+  beats_.keep_fresh();
   usual_.deadline = throttled_.deadline = std::nullopt;
   std::map<Bytes, Watched> before = std::exchange(watched_, {});
   bool needs_echo = false;
@@ -180,19 +203,25 @@ void LeaderPace::look(const Position& now) {
     Watched& watched = watched_[name] = before[name];
     const auto since = watch(queue, watched, now);
     if (!since) continue;
-    needs_echo = needs_echo || beats_.now() - *since >= kEchoAfter;
     const bool is_large = bytes_of_head(queue) >= wire::kBulkBytes;
     const std::size_t expected = std::max(bytes_of_head(queue), shared_.transit.expected_bytes());
     const Duration travel = beats_.from_real(wire::BulkTimes::within(is_large ? expected : 0));
     Account& account =
         now.site_leads && shared_.window.may_rest(queue.client) ? throttled_ : usual_;
-    account.deadline =
-        std::min(account.deadline.value_or(Duration::max()), *since + kAllowance + travel);
+    needs_echo |= expect_by(account, *since, kAllowance + travel);
     if (!is_large) {
       plan_showing(watched, *since, account.debt);
     } else if (beats_.now() - *since >= kShowAfter + travel / 2) {
       show_large(queue, watched.head, now.local.leader);
     }
+  }
+  if (!unsigned_.empty()) {
+    needs_echo |= expect_by(usual_, std::max(unsigned_.begin()->second, judged_since_),
+                            beats_.from_real(kBeatsForShares * beats_.length_with_signing()));
+  }
+  // A leader whose log is full owes empty batches, or it could hold updates back at its leisure.
+  if (shared_.flow.is_log_full()) {
+    needs_echo |= expect_by(usual_, std::max(ordered_at_, judged_since_), kAllowance);
   }
   unwatched_ = Duration(0);
   if (needs_echo) beats_.echo();

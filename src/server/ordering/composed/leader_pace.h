@@ -27,6 +27,7 @@ class LeaderPace {
     bool votes = false;
     bool is_current = false;  // This server knows what its site has to order.
     bool site_leads = false;
+    site::BatchNumber first_needed = 0;  // No message waits for the signature of an earlier batch.
   };
 
   // All references outlive this object.
@@ -35,6 +36,7 @@ class LeaderPace {
 
   // The machine has executed a batch with these outputs.
   void on_ordered(const site::LmOutputs& outputs, const Position& now);
+  void on_share_made(site::BatchNumber batch);
   void on_timer();  // TimerClass::kLeaderPace
   // Returns whether the next look may find an event late. The owner then first drops the events
   // that need not be ordered any more.
@@ -70,7 +72,10 @@ class LeaderPace {
 
   void follow_view(const Position& now);
   bool judges(const Position& now) const;
+  void follow_shares(const Position& now);
   void charge();
+  // Returns whether the wait is long enough for an echo.
+  bool expect_by(Account& account, Duration since, Duration allowance);
   void look(const Position& now);
   // Returns when the wait of this queue began, or nullopt if the leader need not serve it.
   std::optional<Duration> watch(const site::EventQueue::Waiting& queue, Watched& watched,
@@ -93,6 +98,9 @@ class LeaderPace {
   View view_ = 0;
   Duration judged_since_{0};
   Duration saturated_at_{0};  // The leader has last completed a batch's worth of new events then.
+  Duration ordered_at_{0};
+  // This server has made its shares of these batches, at those times, and lacks enough others.
+  std::map<site::BatchNumber, Duration> unsigned_;
   Duration charged_until_{0};
   Duration charged_until_real_{0};
   Duration unwatched_{0};  // This real time has been counted, but not yet added to the heads.

@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "server/ordering/composed/timeout_votes.h"
+#include "wire/bulk.h"
 
 namespace steward::ordering {
 namespace {
@@ -98,7 +99,9 @@ bool LeaderSitePace::has_overdue_late_update(Duration overdue_if_before) {
   const std::map<site::UpdateKey, Duration> known = std::exchange(late_since_, {});
   bool is_overdue = false;
   (void)machine_.pending_updates().has_update([&](const site::UpdateKey& key) {
-    if (!is_timed(key)) return false;
+    // The machine does not relay a large update at once.
+    const bool may_be_large = machine_.pending_updates().bytes_of(key.client) >= wire::kBulkBytes;
+    if (may_be_large || !is_timed(key)) return false;
     const auto found = known.find(key);
     const Duration since = late_since_[key] = found == known.end() ? box_.now() : found->second;
     is_overdue = is_overdue || since < overdue_if_before;

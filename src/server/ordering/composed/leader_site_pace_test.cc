@@ -12,7 +12,7 @@ class LeaderSitePaceTest : public PacePartTest {
 
   void on_timer(step::TimerClass timer_class) override {
     if (timer_class == step::TimerClass::kLeaderSitePace) pace_.on_timer(now_);
-    if (timer_class == step::TimerClass::kSiteEcho) shared_.on_timer(timer_class);
+    if (timer_class == step::TimerClass::kSiteEcho) shared_.on_timer({timer_class});
     if (timer_class == step::TimerClass::kForward) router_.on_gather_timer(0);
   }
   void finish_step() override {

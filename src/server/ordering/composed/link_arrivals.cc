@@ -66,9 +66,10 @@ void LinkArrivals::on_timer() {
 }
 
 // The peer executes the same batches, and passes nothing on meanwhile.
-bool LinkArrivals::was_executing(Duration time) const {
+Duration LinkArrivals::after_execution(Duration time) const {
   const auto execution = executions_.at(time);
-  return execution && time <= Duration(execution->value) + kBeatsOfPeer * beats_.length();
+  if (!execution) return time;
+  return std::max(time, Duration(execution->value) + kBeatsOfPeer * beats_.length());
 }
 
 // The question has crossed the same network as the messages, so its latency cancels out.
@@ -79,9 +80,9 @@ void LinkArrivals::answer(ServerId to, const wire::LinkQuestion& question) {
   const int samples = std::min(question.messages_size(), question.acknowledgements_size());
   std::uint32_t missed = 0;
   for (int i = 0; i < samples; ++i) {
-    const Duration due =
-        box_.now() - (i + 1) * Duration(question.step_us()) + kBeatsOfPeer * beats_.length();
-    if (due > box_.now() || was_executing(due)) continue;
+    const Duration due = after_execution(box_.now() - (i + 1) * Duration(question.step_us()) +
+                                         kBeatsOfPeer * beats_.length());
+    if (due > box_.now()) continue;
     if (lacked(link.messages, due, question.messages(i)) ||
         lacked(link.acknowledgements, due, question.acknowledgements(i))) {
       ++missed;

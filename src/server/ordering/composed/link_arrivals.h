@@ -39,7 +39,7 @@ class LinkArrivals {
     std::map<std::uint64_t, std::uint64_t> beyond_gap;  // from first to last link sequence
   };
 
-  bool was_executing(Duration time) const;
+  Duration after_execution(Duration time) const;
   void advance(Incoming& link, std::uint64_t last);
 
   const site::LogicalMachine& machine_;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/probe.h"
-#include "crypto/sha256.h"
 #include "protocol/site/machine_timers.h"
 
 namespace steward::ordering {
@@ -15,16 +14,6 @@ namespace {
 constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
 // The turns of a small site come faster than the answers of a distant one.
 constexpr Duration kAnswerIsAwaitedFor = 1s;
-
-// Returns between 75 and 125 percent of the period. Nobody can foresee that without the nonce, so a
-// faulty server cannot be punctual only at the moments that are sampled.
-Duration varied_period(Duration period, std::uint64_t nonce, std::uint64_t round) {
-  Bytes seed;
-  append_u64(seed, nonce);
-  append_u64(seed, round);
-  const auto draw = static_cast<unsigned char>(crypto::sha256(seed).view().front());
-  return period * 3 / 4 + period * draw / 512;
-}
 
 }  // namespace
 
@@ -47,19 +36,8 @@ LinkPace::LinkPace(const EpochConfig& epoch, const site::LogicalMachine& machine
   }
 }
 
-void LinkPace::on_signing(site::BatchNumber batch) {
-  if (timed_batch_ && *timed_batch_ >= machine_.first_needed_batch()) return;
-  timed_batch_ = batch;
-  signing_since_ = box_.now();
-}
-
 void LinkPace::finish_step(bool is_current) {
-  if (timed_batch_ && shared_.signing.can_combine(*timed_batch_)) {
-    timed_batch_.reset();
-    signing_time_ = std::min(box_.now() - signing_since_, kLongestBeat);
-  }
-  // The forwarder also has to combine the shares, which costs about as much as making them.
-  const Duration grace = kBeatsOfForwarder * shared_.beats.length() + 2 * signing_time_;
+  const Duration grace = kBeatsOfForwarder * shared_.beats.length_with_signing();
   for (auto& [site, link] : links_) {
     follow_pair(site, link);
     const site::blink::Link& state = machine_.links().at(site);

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "protocol/site/logical_machine.h"
@@ -28,8 +27,6 @@ class LinkPace {
   LinkPace(const EpochConfig& epoch, const site::LogicalMachine& machine, SharedParts& shared,
            TimeoutVotes& votes, step::Outbox& box);
 
-  // The server has begun to sign this batch.
-  void on_signing(site::BatchNumber batch);
   void on_answer(ServerId from, const wire::LinkAnswer& answer);
   void on_timer();  // TimerClass::kLinkPace
   // A server that is not `current` does not know what its site has to send.
@@ -68,11 +65,6 @@ class LinkPace {
   step::Timer timer_;
   std::uint64_t rounds_ = 0;
   std::map<SiteId, Outgoing> links_;
-
-  // One batch at a time is timed until its shares are here.
-  std::optional<site::BatchNumber> timed_batch_;
-  Duration signing_since_{0};
-  Duration signing_time_{0};
 };
 
 }  // namespace steward::ordering

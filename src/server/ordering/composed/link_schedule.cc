@@ -24,6 +24,9 @@ Duration transmission_time(const ClusterConfig& config, std::size_t bytes) {
 }  // namespace
 
 void LinkSchedule::follow(const Inputs& in) {
+  // One very long beat must not postpone all that follows it.
+  const Duration latest = std::max(busy_until_, in.now) + 2 * in.grace + 1s;
+  if (last_due_ > latest) *this = LinkSchedule(*config_, site_);
   follow_messages(in);
   is_unacknowledged_ = in.link.acknowledged() < messages_.highest();
   const auto& ack = in.latest_ack;

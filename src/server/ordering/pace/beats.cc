@@ -1,17 +1,21 @@
 #include "server/ordering/pace/beats.h"
 
 #include <algorithm>
+#include <variant>
 #include <vector>
 
 #include "common/probe.h"
+#include "crypto/sha256.h"
 
 namespace steward::ordering {
 namespace {
 
 // More frequent echoes would slow down machines that are short of processors.
-constexpr Duration kEchoAtLeastEvery = 1s;
+constexpr Duration kUsualEchoPeriod = 1s;
+// A faulty server can delay a few echoes with junk. It has to keep that up to keep the beat long.
+constexpr Duration kEchoPeriodWhileLong = 100ms;
+constexpr Duration kLongEcho = 4 * kBeat;
 constexpr Duration kRepeatEchoAfter = 200ms;
-constexpr std::size_t kEchoesInMedian = 5;
 constexpr Duration kSlowSync = 60ms;
 // A server needs no longer than this to verify and execute one event.
 constexpr Duration kWorkOfEvent = 100us;
@@ -26,6 +30,22 @@ std::uint32_t capped_microseconds(Duration time) {
 }
 
 }  // namespace
+
+Duration varied_period(Duration period, std::uint64_t nonce, std::uint64_t round) {
+  Bytes seed;
+  append_u64(seed, nonce);
+  append_u64(seed, round);
+  const auto draw = static_cast<unsigned char>(crypto::sha256(seed).view().front());
+  return period * 3 / 4 + period * draw / 512;
+}
+
+void Beats::LastFive::add(Duration value) {
+  values_.push_back(std::min(value, kLongestBeat));
+  if (values_.size() > 5) values_.pop_front();
+  std::vector<Duration> sorted(values_.begin(), values_.end());
+  std::ranges::sort(sorted);
+  median_ = sorted[(sorted.size() - 1) / 2];
+}
 
 void Beats::RecentPeak::add(Duration value, Duration now) {
   const std::int64_t second = now / 1s;
@@ -62,14 +82,17 @@ void Beats::stop_at(std::optional<Duration> time) {
 }
 
 void Beats::echo() {
-  if (epoch_.site().servers.size() == 1) return adapt_length();
+  if (epoch_.site().servers.size() == 1) {
+    ++echoes_;
+    return adapt_length();
+  }
   if (question_ && (!is_stalled() || box_.now() - question_->repeated < kRepeatEchoAfter)) return;
   if (!question_) {
     adapt_length();
     ++echoes_;
     question_ = Question{box_.now(), box_.now(), {epoch_.self.server}};
   }
-  echoed_at_ = question_->repeated = box_.now();
+  question_->repeated = box_.now();
   wire::PaceMessage message;
   message.mutable_echo()->set_id(echo_id(epoch_, echoes_));
   box_.send(box_.others(), wire::KIND_PACE, message);
@@ -77,7 +100,15 @@ void Beats::echo() {
 
 void Beats::on_ordered(std::size_t events) {
   most_work_.add(kWorkOfEvent * static_cast<std::int64_t>(events), box_.now());
-  if (!echoed_at_ || box_.now() - *echoed_at_ >= kEchoAtLeastEvery) echo();
+  keep_fresh();
+}
+
+void Beats::keep_fresh() {
+  if (std::exchange(is_echo_planned_, true)) return;
+  const bool is_unsure = echoes_ == 0 || echo_times_.median() > kLongEcho;
+  box_.set_timer(
+      step::timer_id(step::TimerClass::kSynced, kEchoTimer),
+      varied_period(is_unsure ? kEchoPeriodWhileLong : kUsualEchoPeriod, epoch_.nonce, echoes_));
 }
 
 void Beats::answer(ServerId to, const wire::Echo& echo) {
@@ -85,7 +116,7 @@ void Beats::answer(ServerId to, const wire::Echo& echo) {
   wire::EchoAnswer& answer = *message.mutable_echo_answer();
   answer.set_id(echo.id());
   answer.set_sync_us(capped_microseconds(own_sync()));
-  answer.set_beat_us(capped_microseconds(length_));
+  answer.set_beat_us(capped_microseconds(length_with_signing()));
   box_.send({to}, wire::KIND_PACE, message);
 }
 
@@ -98,8 +129,7 @@ void Beats::on_answer(ServerIndex from, const wire::EchoAnswer& answer) {
     const Duration took = std::min(box_.now() - question_->began, kLongestBeat);
     question_.reset();
     longest_echo_.add(took, box_.now());
-    last_echoes_.push_back(took);
-    if (last_echoes_.size() > kEchoesInMedian) last_echoes_.pop_front();
+    echo_times_.add(took);
   }
   adapt_length();
 }
@@ -109,11 +139,8 @@ void Beats::on_answer(ServerIndex from, const wire::EchoAnswer& answer) {
 // in each second would buy time.
 void Beats::adapt_length() {
   settle();
-  std::vector<Duration> echoes(last_echoes_.begin(), last_echoes_.end());
-  std::ranges::sort(echoes);
-  const Duration usual = echoes.empty() ? Duration(0) : echoes[(echoes.size() - 1) / 2];
   const Duration saturated = std::min(longest_echo_.at(box_.now()), most_work_.at(box_.now())) / 4;
-  length_ = std::max({kBeat, usual + sync_of_quorum() * 2 / 3, saturated});
+  length_ = std::max({kBeat, echo_times_.median() + sync_of_quorum() * 2 / 3, saturated});
   if (length_ >= 4 * kBeat) probe<"beats stretch with slow servers">();
 }
 
@@ -136,13 +163,31 @@ Duration Beats::sync_of_quorum() const {
   return std::min(claimed, std::max(times[times.size() - quorums.one_correct()], kSlowSync));
 }
 
-void Beats::time_sync() {
+// The first step of a server has no time.
+void Beats::time_work() {
+  if (box_.now() == Duration(0)) return;
+  for (const site::SigningJob& job : box_.output().jobs) {
+    const auto* share = std::get_if<site::ShareJob>(&job);
+    if (share != nullptr && !share->with_proof && !timed_share_)
+      timed_share_ = {share->id, box_.now()};
+  }
   if (syncs_since_ || !box_.output().sync) return;
   syncs_since_ = box_.now();
   box_.output().when_durable.push_back(step::timer_id(step::TimerClass::kSynced));
 }
 
-void Beats::on_synced() {
+void Beats::on_signing_result(const site::SigningResult& result) {
+  const auto* share = std::get_if<site::ShareMade>(&result);
+  if (share == nullptr || !timed_share_ || timed_share_->first != share->id) return;
+  share_times_.add(box_.now() - timed_share_->second);
+  timed_share_.reset();
+}
+
+void Beats::on_timer(std::uint64_t number) {
+  if (number == kEchoTimer) {
+    is_echo_planned_ = false;
+    return echo();
+  }
   if (syncs_since_) last_sync_ = box_.now() - *syncs_since_;
   syncs_since_.reset();
 }

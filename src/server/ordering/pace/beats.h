@@ -3,6 +3,7 @@
 // answer an echo. It is not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -10,8 +11,10 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "common/time.h"
+#include "protocol/signing/jobs.h"
 #include "server/ordering/epoch_config.h"
 #include "server/step/outbox.h"
 #include "wire/pace.pb.h"
@@ -23,14 +26,22 @@ inline constexpr Duration kBeat = 2ms;
 // No claim of another server makes a beat, or a disk sync, count as longer than this.
 inline constexpr Duration kLongestBeat = 10s;
 
+// Returns between 75 and 125 percent of the period. Nobody can foresee that without the nonce of
+// this incarnation, so a faulty server cannot prepare for the moment at which it ends.
+Duration varied_period(Duration period, std::uint64_t nonce, std::uint64_t round);
+
 class Beats {
  public:
+  static constexpr std::uint64_t kEchoTimer = 1;  // This is its number in TimerClass::kSynced.
+
   // Both references outlive this object.
   Beats(const EpochConfig& epoch, step::Outbox& box) : epoch_(epoch), box_(box) {}
 
   Duration now() const;
   // This is the real time that one beat takes at present.
   Duration length() const { return length_; }
+  // Work that includes a signature of the site is measured in this longer beat.
+  Duration length_with_signing() const { return std::max(length_, 2 * share_times_.median()); }
   // These convert a span on this clock into real time and back, at the present length.
   Duration to_real(Duration span) const { return span * length_.count() / kBeat.count(); }
   Duration from_real(Duration time) const { return time * kBeat.count() / length_.count(); }
@@ -42,15 +53,18 @@ class Beats {
   void stop_at(std::optional<Duration> time);
   // Sends an echo, or repeats one that may have been lost. The caller does this while it waits.
   void echo();
-  // The site has ordered so many new events in one batch. This also keeps the length up to date
-  // with an occasional echo.
+  // Has an echo sent at a later moment that nobody can foresee, to keep the length up to date.
+  void keep_fresh();
+  // The site has ordered so many new events in one batch. This includes keep_fresh().
   void on_ordered(std::size_t events);
 
   void answer(ServerId to, const wire::Echo& echo);
   void on_answer(ServerIndex from, const wire::EchoAnswer& answer);
-  // Times the step's disk sync. The owner calls it after everything that may ask for one.
-  void time_sync();
-  void on_synced();  // TimerClass::kSynced
+  // Times the step's disk sync and its share of a signature. The owner calls it after everything
+  // that may ask for those.
+  void time_work();
+  void on_signing_result(const site::SigningResult& result);
+  void on_timer(std::uint64_t number);  // TimerClass::kSynced
 
  private:
   // This is the largest value of the last one or two seconds.
@@ -62,6 +76,15 @@ class Beats {
    private:
     std::int64_t second_ = 0;
     std::array<Duration, 2> peaks_{};  // The first belongs to `second_`.
+  };
+  class LastFive {
+   public:
+    void add(Duration value);
+    Duration median() const { return median_; }
+
+   private:
+    std::deque<Duration> values_;
+    Duration median_{0};
   };
   struct Question {
     Duration began{0};
@@ -86,15 +109,18 @@ class Beats {
   std::optional<Duration> stops_at_;
 
   std::uint64_t echoes_ = 0;
-  std::optional<Duration> echoed_at_;
+  bool is_echo_planned_ = false;
   std::optional<Question> question_;
-  std::deque<Duration> last_echoes_;
+  LastFive echo_times_;
   RecentPeak longest_echo_;
   RecentPeak most_work_;  // The events of one batch may take so long.
 
   std::optional<Duration> syncs_since_;
   Duration last_sync_{0};
   std::map<ServerIndex, PeerSync> peer_syncs_;
+
+  std::optional<std::pair<site::StatementId, Duration>> timed_share_;
+  LastFive share_times_;
 };
 
 }  // namespace steward::ordering

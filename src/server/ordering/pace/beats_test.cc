@@ -84,16 +84,28 @@ TEST_F(BeatsTest, TheLongestEchoCountsOnlyAsFarAsRecentEventsExplainIt) {
   EXPECT_EQ(beats_.length(), 2ms);
 }
 
-TEST_F(BeatsTest, OrderedBatchesCauseOneEchoInASecond) {
-  int echoes = 0;
-  for (int i = 0; i < 400; ++i, pass(10ms)) {
+TEST_F(BeatsTest, ABatchCausesALaterEchoAndALongEchoCausesMoreOfThem) {
+  for (const auto& [echo_time, period] : {std::pair(1ms, 1000ms), std::pair(50ms, 100ms)}) {
+    for (int i = 0; i < 3; ++i) complete_echo(echo_time);
     beats_.on_ordered(1);
-    for (const auto& [to, message] : take_pace()) {
-      ++echoes;
-      for (const ServerIndex peer : {0U, 2U}) answer_echo({0, peer}, message.echo().id());
-    }
+    EXPECT_TRUE(take_pace().empty());
+    const auto after = timer(step::TimerClass::kSynced, Beats::kEchoTimer);
+    EXPECT_GE(after, period * 3 / 4);
+    EXPECT_LE(after, period * 5 / 4);
+    beats_.on_timer(Beats::kEchoTimer);
+    const std::uint64_t id = take_pace().at(0).second.echo().id();
+    for (const ServerIndex peer : {0U, 2U}) answer_echo({0, peer}, id);
   }
-  EXPECT_EQ(echoes, 4);
+}
+
+TEST_F(BeatsTest, SlowSharesLengthenOnlyTheBeatOfWorkThatIsSigned) {
+  pass(1ms);
+  box_.output().jobs.emplace_back(site::ShareJob{nullptr, 7, "statement"});
+  beats_.time_work();
+  pass(25ms);
+  beats_.on_signing_result(site::ShareMade{0, 7, "share", {}});
+  EXPECT_EQ(beats_.length(), 2ms);
+  EXPECT_EQ(beats_.length_with_signing(), 50ms);
 }
 
 TEST_F(BeatsTest, AnAnswerTellsOfASyncEvenBeforeItEnds) {
@@ -101,15 +113,16 @@ TEST_F(BeatsTest, AnAnswerTellsOfASyncEvenBeforeItEnds) {
     beats_.answer({2, 3}, {});
     return Duration(take_pace().at(0).second.echo_answer().sync_us());
   };
+  pass(1ms);
   box_.output().sync = true;
-  beats_.time_sync();
+  beats_.time_work();
   EXPECT_EQ(box_.output().when_durable, std::vector{step::timer_id(step::TimerClass::kSynced)});
   pass(7ms);
   EXPECT_EQ(told_sync(), 7ms);
-  beats_.on_synced();
+  beats_.on_timer(0);
   pass(1s);
   EXPECT_EQ(told_sync(), 7ms);
-  beats_.time_sync();
+  beats_.time_work();
   pass(5000s);
   EXPECT_EQ(told_sync(), kLongestBeat);
 }

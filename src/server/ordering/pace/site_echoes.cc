@@ -63,11 +63,11 @@ void SiteEchoes::on_answer(ServerId from, const wire::EchoAnswer& answer) {
 
 // The time of a quorum lies between those of two correct servers.
 std::optional<Duration> SiteEchoes::with_site(SiteId site, Steps steps) const {
-  if (site == epoch_.self.site) return steps.beats * beats_.length();
+  if (site == epoch_.self.site) return steps.beats * beats_.length_with_signing();
   std::vector<Duration> times;
   for (const auto& [id, peer] : peers_) {
     if (id.site != site || !peer.round_trip) continue;
-    const Duration beat = std::max(peer.beat, beats_.length());
+    const Duration beat = std::max(peer.beat, beats_.length_with_signing());
     times.push_back(steps.round_trips * *peer.round_trip + steps.beats * beat);
   }
   return nth_shortest(std::move(times), epoch_.cluster.sites[site].quorums().quorum());

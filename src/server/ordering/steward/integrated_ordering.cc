@@ -166,7 +166,7 @@ void IntegratedOrdering::on_introduction(ServerId from, const verify::Introduced
 void IntegratedOrdering::on_timer(step::TimerName timer) {
   using Own = step::IntegratedTimer;
   const auto own = step::timer_of<Own>(timer.timer_class);
-  if (!own) return shared_.on_timer(timer.timer_class);
+  if (!own) return shared_.on_timer(timer);
   switch (*own) {
     case Own::kCore:
       return on_core_timer(timer);
@@ -196,6 +196,7 @@ void IntegratedOrdering::on_core_timer(step::TimerName timer) {
 }
 
 void IntegratedOrdering::on_signing_result(const site::SigningResult& result) {
+  shared_.beats.on_signing_result(result);
   for (const site::StatementId& group : signer_.on_result(result)) messages_.on_signed(group);
 }
 
@@ -346,7 +347,7 @@ void IntegratedOrdering::expect_work() {
 
 void IntegratedOrdering::seal_output() {
   gate_.seal_output(guard_.promises(progress()) == Promises::kAllowed);
-  if (is_paced()) shared_.beats.time_sync();
+  if (is_paced()) shared_.beats.time_work();
   transit_.finish(box_.output());
 }
 

@@ -164,7 +164,12 @@ void RepresentativePace::follow_load(Duration allowance) {
   if (const std::uint64_t rate = shared_.transit.times().rate(); rate != 0) {
     bytes = std::min(bytes, rate / 8 * static_cast<std::uint64_t>(allowance / 2 / 1ms) / 1000);
   }
-  if (load_.updates < updates_per_proposal(ordering) && load_.bytes <= bytes) return;
+  // A leader with small batches has many of them in flight.
+  constexpr std::uint64_t kUpdatesOfUsualBatch = 1024;
+  const std::uint64_t batch = updates_per_proposal(ordering);
+  const std::uint64_t updates =
+      std::max(batch, std::min(batch * ordering.wide_window / 2, kUpdatesOfUsualBatch));
+  if (load_.updates < updates && load_.bytes <= bytes) return;
   load_ = {};
   excused_at_ = box_.now();
 }
@@ -205,7 +210,7 @@ bool RepresentativePace::lacks_accept(std::optional<SiteId> site, Duration allow
 // The leader site's own Proposal does not cross the wide area. A message that never comes is
 // charged for one allowance.
 bool RepresentativePace::lacks_delivery(Duration before, Duration allowance) {
-  if (leads()) before += allowance - kAcceptAllowance.beats * shared_.beats.length();
+  if (leads()) before += allowance - kAcceptAllowance.beats * shared_.beats.length_with_signing();
   if (!undelivered_ || undelivered_->since >= before) return false;
   probe<"representative has not delivered an ordered batch">();
   if (undelivered_->since < before - allowance) undelivered_.reset();
@@ -221,7 +226,7 @@ void RepresentativePace::judge_own_site(Duration allowance, Duration passed) {
   const Duration round_trip = echoes.with_quorum({1, 0}).value_or(Duration(0));
   const bool is_undelivered = lacks_delivery(before, allowance);
   const bool is_late = excused_at_ < before &&
-                       (waits_.show_overdue({before, before - round_trip}) || is_undelivered);
+                       (waits_.show_overdue({before, before - round_trip / 2}) || is_undelivered);
   if (is_late) shared_.beats.echo();
   const bool waits_for_others =
       lacks_accept(std::nullopt, echoes.with_quorum(kAcceptAllowance).value_or(allowance));
