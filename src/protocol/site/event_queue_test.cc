@@ -386,7 +386,7 @@ TEST(EventQueueWaiting, TheAcknowledgementThatCameWithDataWaitsOnWithoutIt) {
   queue.forget_site_data(1, 2, 4);  // the data was ordered, and an older acknowledgement
   const auto waiting = queue.waiting(8);
   ASSERT_EQ(waiting.size(), 1U);
-  EXPECT_NE(waiting[0].stamp, stamp);
+  EXPECT_EQ(waiting[0].stamp, stamp);
   EXPECT_EQ(ack_number(*waiting[0].data), 5U);
   queue.add_site_data(ack(1, 6));  // a newer one does not begin to wait anew
   EXPECT_EQ(queue.waiting(8)[0].stamp, waiting[0].stamp);

@@ -39,7 +39,7 @@ class EdgeTable : public VerifierTest {
   }
 
   // What all compositions have.
-  void say_common() {
+  void say_common(bool complains_anywhere = false) {
     wire::Share share;
     share.set_share("share");
     say(wire::KIND_SHARE, share, true);
@@ -65,7 +65,7 @@ class EdgeTable : public VerifierTest {
     pace.mutable_echo_answer()->set_id(1);
     say(wire::KIND_PACE, pace, false, true);
     pace.mutable_impatient()->set_view(1);
-    say(wire::KIND_PACE, pace);
+    say(wire::KIND_PACE, pace, false, complains_anywhere);
   }
   void say_introductions(bool signs, bool awaited_anywhere) {
     wire::Introduction hello;
@@ -374,7 +374,7 @@ class StewardEdge : public EdgeTable {
     say_about_views();
     say_about_order();
     say_introductions(true, true);
-    say_common();
+    say_common(true);
   }
 
   // A word of a site, as its certificate.
