@@ -28,6 +28,7 @@ class Fairness : public testing::Test {
     const Demand demand{5s, progress_bound(config, 0s) + allowance, allowance};
     config.timeouts.fair = fair;
     WorldOptions options;
+    options.rules = rules_;
     options.workload.users = 2;
     options.workload.think = 200ms;
     world_ = *World::make(config, options);
@@ -37,6 +38,7 @@ class Fairness : public testing::Test {
   }
   const std::vector<std::string>& violations() const { return world_->checker().violations(); }
 
+  std::uint32_t rules_ = kNewestRules;
   WideProtocol wide_ = WideProtocol::kPaxos;
   std::unique_ptr<World> world_;
 };
@@ -54,7 +56,22 @@ TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverASession) {
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
+TEST_F(Fairness, IsKeptForASessionInVersion7) {
+  rules_ = 7;
+  EXPECT_TRUE(passes_with(kFair, 1));
+  EXPECT_EQ(violations(), std::vector<std::string>{});
+  EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
+}
+
 TEST_F(Fairness, IsKeptWhereServersReplaceARepresentativeThatPassesOverAClient) {
+  wide_ = WideProtocol::kSteward;
+  EXPECT_TRUE(passes_with(kFair));
+  EXPECT_EQ(violations(), std::vector<std::string>{});
+  EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
+}
+
+TEST_F(Fairness, IsKeptByTheTimerOfARepresentativeInVersion7) {
+  rules_ = 7;
   wide_ = WideProtocol::kSteward;
   (void)take_probe_counts();
   EXPECT_TRUE(passes_with(kFair));
@@ -62,7 +79,8 @@ TEST_F(Fairness, IsKeptWhereServersReplaceARepresentativeThatPassesOverAClient) 
   EXPECT_GT(take_probe_counts().at("representative suspected of censoring"), 0U);
 }
 
-TEST_F(Fairness, IsFoundViolatedWhereNobodyWatchesTheLeader) {
+TEST_F(Fairness, IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader) {
+  rules_ = 7;
   EXPECT_FALSE(passes_with(3600s));
   ASSERT_EQ(violations().size(), 1U);
   EXPECT_EQ(violations()[0].substr(0, violations()[0].find(':')), "fairness");

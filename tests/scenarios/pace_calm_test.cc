@@ -157,6 +157,18 @@ TEST_F(PaceIsCalm, WithSlowDisksInThreeSites) {
   expect_the_rate_of_version_7(test_cluster(3, 4), with_slow_disks(), 10s);
 }
 
+TEST_F(PaceIsCalm, WhenAWholeSiteIsAwayForLessThanTheLinkTimeout) {
+  begin(test_cluster(3, 4), with_users(3));
+  for (int i = 0; i < 3; ++i) {
+    for (const bool is_paused : {true, false}) {
+      for (const ServerId id : world_->cluster().servers_of(2))
+        world_->inject(Pause{id, is_paused});
+      run(1500ms);
+    }
+  }
+  EXPECT_EQ(replaced(), Holders{});
+}
+
 // Only a forwarder combines shares, so its signing thread is the first to be saturated.
 TEST_F(PaceIsCalm, WithSlowThresholdSignatures) {
   ClusterConfig config = test_cluster(3, 4);

@@ -15,7 +15,7 @@ set(ci_scenarios
   Changes/LeadersAcrossEpochs.*/PbftOverPaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
-  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeader/PaxosOverPbft
+  Compositions/Bulk.WhatItsClientLeavesNoRoomFor*/PaxosOverPbft
   Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/PaxosOverPbft
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
   Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/*

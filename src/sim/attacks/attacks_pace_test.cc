@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -36,13 +37,21 @@ TEST_F(TimingAttack, ASteeredLeaderHasAConstantDebtAndKeepsItsRole) {
 }
 
 TEST_F(TimingAttack, EachTacticCostsALeaderItsRoleIfItExceedsTheAllowance) {
-  for (const Tactic tactic : {Tactic::kProposals, Tactic::kCommits, Tactic::kTinyBatches,
-                              Tactic::kPadding, Tactic::kOneFollower}) {
+  for (const Tactic tactic :
+       {Tactic::kProposals, Tactic::kCommits, Tactic::kTinyBatches, Tactic::kPadding}) {
     make(test_cluster(1, 4), 4, 50ms);
     world_->corrupt({{0, 0}}, work_slowly(insight(), {{tactic, 400ms}}));
     world_->run_for(5s);
     EXPECT_EQ(status({0, 2}).pace().replaced_size(), 1) << static_cast<int>(tactic);
   }
+}
+
+// The clients may leave the delayed follower before the leader has used up its budget.
+TEST_F(TimingAttack, ALeaderThatDelaysOneFollowerDelaysNoClientForLong) {
+  world_->corrupt({{0, 0}}, work_slowly(insight(), {{Tactic::kOneFollower, 400ms}}));
+  world_->run_for(1s);
+  EXPECT_GT(std::ranges::max(world_->clients(0).update_latencies()), 400ms);
+  expect_live(4s, 250);
 }
 
 TEST_F(TimingAttack, FalseAlarmsReplaceNobody) {

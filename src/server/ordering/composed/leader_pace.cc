@@ -208,10 +208,10 @@ void LeaderPace::look(const Position& now) {
     const Duration travel = beats_.from_real(wire::BulkTimes::within(is_large ? expected : 0));
     Account& account =
         now.site_leads && shared_.window.may_rest(queue.client) ? throttled_ : usual_;
-    needs_echo |= expect_by(account, *since, kAllowance + travel);
+    needs_echo |= expect_by(account, *since, kAllowance + 2 * travel);
     if (!is_large) {
       plan_showing(watched, *since, account.debt);
-    } else if (beats_.now() - *since >= kShowAfter + travel / 2) {
+    } else if (beats_.now() - *since >= kShowAfter + travel) {
       show_large(queue, watched.head, now.local.leader);
     }
   }

@@ -59,6 +59,7 @@ void LeaderSitePace::finish_step() {
   const bool is_calm = debt_.is_impatient() || !shared_.site_echoes.with_quorum(kAllowance);
   period_ = is_calm ? kLookAtStalledLeaderSiteEvery : kLookAtLeaderSiteEvery;
   timer_.start(period_);
+  look_is_due_ = box_.now() + period_;
 }
 
 // A leader site that executes a full batch within each allowance is saturated, and not slow.
@@ -74,7 +75,7 @@ void LeaderSitePace::on_timer(const Position& now) {
   shared_.site_echoes.keep_fresh();
   follow_load();
   const auto usual = shared_.site_echoes.with_quorum(kAllowance);
-  if (!is_judged() || !now.is_current || !usual) {
+  if (!is_judged() || !now.is_current || !usual || box_.now() > look_is_due_ + kOwnStall) {
     excused_at_ = box_.now();
     return debt_.pass(passed, Duration(0));
   }

@@ -51,6 +51,7 @@ class LeaderSitePace {
   step::Outbox& box_;
   step::Timer timer_;
   Duration period_{0};  // of the timer
+  Duration look_is_due_{0};
   Debt debt_;
   View view_ = 0;
   Duration looked_at_{0};

@@ -1,6 +1,7 @@
 #include "server/ordering/composed/link_pace.h"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <tuple>
 #include <utility>
@@ -92,7 +93,7 @@ void LinkPace::ask(SiteId site, Outgoing& link) {
       static_cast<ServerIndex>((epoch_.self.server + rounds_) % link.witnesses.size());
   Witness& witness = link.witnesses[turn];
   if (witness.asked != 0 && box_.now() - witness.asked_at < kAnswerIsAwaitedFor) return;
-  witness.asked = rounds_;
+  witness.was_silent = std::exchange(witness.asked, rounds_) != 0;
   witness.span = box_.now() - std::exchange(witness.asked_at, box_.now());
   witness.step = std::min(witness.span, kLongestCoveredTime) / kSamples;
   wire::PaceMessage message;
@@ -104,14 +105,18 @@ void LinkPace::ask(SiteId site, Outgoing& link) {
   box_.send({{site, turn}}, wire::KIND_PACE, message);
 }
 
+// If the questions were lost or held up too, the network or the whole site was away for that time.
 void LinkPace::on_answer(ServerId from, const wire::LinkAnswer& answer) {
   const auto link = links_.find(from.site);
   if (link == links_.end() || from.server >= link->second.witnesses.size()) return;
   Witness& witness = link->second.witnesses[from.server];
   if (answer.id() == 0 || answer.id() != witness.asked) return;
   witness.asked = 0;
-  witness.debt.pass(witness.span,
-                    std::min<std::uint32_t>(answer.missed(), kSamples) * witness.step);
+  const Duration took = box_.now() - witness.asked_at;
+  const Duration before = std::exchange(witness.round_trip, took).value_or(took);
+  const Duration outage = witness.was_silent ? witness.span : std::chrono::abs(took - before);
+  const Duration missed = std::min<std::uint32_t>(answer.missed(), kSamples) * witness.step;
+  witness.debt.pass(witness.span, std::max(missed - outage, Duration(0)));
 }
 
 const Debt& LinkPace::confirmed_debt(SiteId site, const Outgoing& link) const {

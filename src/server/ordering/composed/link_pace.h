@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "protocol/site/logical_machine.h"
@@ -40,7 +41,9 @@ class LinkPace {
     std::uint64_t asked = 0;  // This is the id of the unanswered question, or 0.
     Duration asked_at{0};
     Duration step{0};
-    Duration span{0};  // So much time lay between the last two questions.
+    Duration span{0};                         // So much time lay between the last two questions.
+    std::optional<Duration> round_trip = {};  // of the last answer
+    bool was_silent = false;                  // It has not answered the question before this one.
   };
   struct Outgoing {
     LinkSchedule schedule;

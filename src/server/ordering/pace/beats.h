@@ -26,6 +26,10 @@ inline constexpr Duration kBeat = 2ms;
 // No claim of another server makes a beat, or a disk sync, count as longer than this.
 inline constexpr Duration kLongestBeat = 10s;
 
+// A server whose timer is later than this was paused or overloaded, and then times its waits anew.
+// The longest junk that a peer can send keeps it busy for less.
+inline constexpr Duration kOwnStall = 200ms;
+
 // Returns between 75 and 125 percent of the period. Nobody can foresee that without the nonce of
 // this incarnation, so a faulty server cannot prepare for the moment at which it ends.
 Duration varied_period(Duration period, std::uint64_t nonce, std::uint64_t round);

@@ -188,6 +188,7 @@ void RepresentativePace::on_timer(const Position& now) {
     for (auto& [site, other] : others_) other.answers_since.reset();
     return;
   }
+  if (box_.now() > look_is_due_ + kOwnStall) excused_at_ = box_.now();
   follow_load(*allowance);
   judge_own_site(*allowance, period_);
   if (!leads()) return;
@@ -320,6 +321,7 @@ bool RepresentativePace::finish_step(const Position& now) {
     const bool is_calm = shared_.impatience.agrees() || !judges(now) || !update_allowance();
     period_ = is_calm ? kLookAtRepresentativeRarely : kLookAtRepresentativeEvery;
     timer_.start(period_);
+    look_is_due_ = box_.now() + period_;
   }
   return now.votes && has_complaints && shared_.impatience.should_leave();
 }

@@ -87,6 +87,7 @@ class RepresentativePace {
   step::Outbox& box_;
   step::Timer timer_;
   Duration period_{0};  // of the timer
+  Duration look_is_due_{0};
 
   hierarchy::ViewPair views_;
   ServerId leader_;
