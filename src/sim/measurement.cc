@@ -13,6 +13,8 @@ constexpr Duration kPollStep = 10ms;
 constexpr Duration kStartUp = 1s;
 constexpr Duration kLongestPhase = 120s;
 constexpr std::uint32_t kWarmUpRounds = 2;
+// Several leaders and links may have to time out, one after the other.
+constexpr std::uint32_t kWarmUpRoundsAfterFailover = 24;
 // By then, an attacker has lost its role, or has found the delay at which its debt stays constant.
 constexpr Duration kWarmUpUnderAttack = 10s;
 
@@ -176,8 +178,12 @@ Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& o
     if (Status begun = begin_steady_attack(world, options.attack); !begun) return begun.error();
   }
   world.start_clients();
-  run_rounds(world, kWarmUpRounds,
-             options.attack.empty() ? options.world.workload.spread : kWarmUpUnderAttack);
+  if (options.attack.empty()) {
+    run_rounds(world, kWarmUpRounds, options.world.workload.spread);
+  } else {
+    run_rounds(world, is_timing_attack(options.attack) ? kWarmUpRounds : kWarmUpRoundsAfterFailover,
+               kWarmUpUnderAttack);
+  }
   const Reading begin(world);
   run_rounds(world, options.rounds, options.duration);
   const Reading end(world);
