@@ -105,14 +105,16 @@ TEST_F(EntryChoice, LeavesASlowTrustedNode) {
   EXPECT_EQ(used_[0] + used_[1] + used_[2], 0U);
 }
 
+bool is_delayed(std::uint64_t update, std::uint64_t period, bool in_bursts) {
+  return in_bursts ? update / period % 2 == 1 : update % period == 0;
+}
+
 TEST_F(EntryChoice, RareOrLateDelaysGainLittle) {
   for (const std::uint64_t sessions : {1U, 12U}) {
     for (const std::uint64_t period : {2U, 10U, 50U, 200U}) {
       for (const bool in_bursts : {false, true}) {
         latency_ = [=, seen = std::uint64_t{0}](ServerIndex to, std::size_t) mutable {
-          if (to != 1) return kUsual;
-          const bool delays = in_bursts ? ++seen / period % 2 == 1 : ++seen % period == 0;
-          return delays ? 1900ms : kUsual;
+          return to == 1 && is_delayed(++seen, period, in_bursts) ? 1900ms : kUsual;
         };
         begin(sessions);
         EXPECT_GE(run_for(300s), 0.92) << sessions << " sessions, period " << period;

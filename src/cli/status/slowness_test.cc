@@ -108,6 +108,7 @@ TEST_F(Slowness, ImpossibleClaimsAreDropped) {
   count(liar, wire::ROLE_LINK, {1, 0}, 1, 4);
   count(liar, wire::ROLE_LINK, {4, 0}, 1);
   count(liar, wire::ROLE_LEADER_SITE, {4, 0}, 1);
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a peer can send any number.
   count(liar, static_cast<wire::Role>(3), {1, 0}, 1);
   charge(liar, wire::ROLE_LEADER, 0, 0, 0);
   charge(liar, wire::ROLE_LINK, 1, 1001);

@@ -252,6 +252,7 @@ void RepresentativePace::judge_other_site(SiteId site, OtherSite& other, Duratio
   if (now - other.complained_at < kLookAtRepresentativeRarely) return;
   other.complained_at = now;
   std::vector<ServerId> to;
+  to.reserve(epoch_.servers_of(site));
   for (ServerIndex server = 0; server < epoch_.servers_of(site); ++server) {
     to.push_back({site, server});
   }
