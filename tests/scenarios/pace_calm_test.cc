@@ -169,6 +169,23 @@ TEST_F(PaceIsCalm, WhenAWholeSiteIsAwayForLessThanTheLinkTimeout) {
   EXPECT_EQ(replaced(), Holders{});
 }
 
+// A restarted server signs again what the absent site has not acknowledged, and nobody repeats the
+// other shares for it.
+TEST_F(PaceIsCalm, WhenFollowersRestartWhileASiteIsDown) {
+  begin(test_cluster(3, 4), with_users(3));
+  for (const ServerId id : world_->cluster().servers_of(2)) world_->inject(Crash{id});
+  run(300ms);
+  world_->stop_clients();
+  for (const ServerId id : {ServerId{0, 2}, ServerId{0, 3}}) {
+    run(500ms);
+    world_->inject(Crash{id});
+    world_->inject(Restart{id});
+  }
+  run(10s);
+  EXPECT_EQ(replaced(), Holders{});
+  EXPECT_EQ(status({0, 1}).local_view(), 0U);
+}
+
 // Only a forwarder combines shares, so its signing thread is the first to be saturated.
 TEST_F(PaceIsCalm, WithSlowThresholdSignatures) {
   ClusterConfig config = test_cluster(3, 4);

@@ -107,10 +107,15 @@ void LeaderPace::on_share_made(site::BatchNumber batch) {
   unsigned_.try_emplace(batch, beats_.now());
 }
 
+// Only a forwarder asks for shares again. Those that another server has lost, as in a restart,
+// never come, so the wait for each batch costs at most a quarter of the first budget.
 void LeaderPace::follow_shares(const Position& now) {
+  const Duration longest = beats_.from_real(kBeatsForShares * beats_.length_with_signing() +
+                                            epoch_.cluster.timeouts.view_change / 4);
   while (!unsigned_.empty()) {
     const auto [batch, since] = *unsigned_.begin();
-    if (batch >= now.first_needed && !shared_.signing.can_combine(batch)) return;
+    const bool is_lacking = batch >= now.first_needed && !shared_.signing.can_combine(batch);
+    if (is_lacking && beats_.now() - since < longest) return;
     unsigned_.erase(batch);
     if (beats_.now() - since > kLookEvery) needs_look_ = true;
   }
