@@ -1,7 +1,6 @@
 #include "server/ordering/composed/link_pace.h"
 
 #include <algorithm>
-#include <chrono>
 #include <functional>
 #include <tuple>
 #include <utility>

@@ -1,7 +1,6 @@
 #include "server/ordering/pace/debt.h"
 
 #include <algorithm>
-#include <chrono>
 
 namespace steward::ordering {
 namespace {

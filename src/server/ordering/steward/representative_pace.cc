@@ -1,7 +1,6 @@
 #include "server/ordering/steward/representative_pace.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <vector>
 
