@@ -19,7 +19,7 @@ namespace {
 using WaitingQueue = site::EventQueue::Waiting;
 
 // Echoes in the first beats would slow down machines that are short of processors.
-constexpr Duration kEchoAfter = 5 * kBeat;
+constexpr Duration kEchoAfter = 8 * kBeat;
 constexpr Duration kShowAfter = 7 * kBeat;
 constexpr Duration kShowUnderSaturationAfter = 64 * kBeat;
 // A leader can keep a batch from a follower whose share is needed. Others then lack the signature.
