@@ -105,7 +105,9 @@ struct TimeoutConfig {
   Duration fair{10'000'000};     // T_fair: one that passes over a client or a link for so long, too
   Duration wide_view_change{0};  // the same of a leader site; 0: see wide_view_change()
   Duration wide_view_change_cap{60'000'000};
-  Duration leader_term{0};  // The servers of a pbft site take turns as its leader; 0: they do not.
+  // Below cluster version 8, the servers of a pbft site take turns as its leader unless this is 0.
+  // Later versions ignore it, and replace a leader when it is slow.
+  Duration leader_term{0};
 };
 
 struct OrderingConfig {
@@ -150,6 +152,9 @@ struct ClusterConfig {
   bool strict_recovery = false;
   // Under wide pbft: clients talk to all sites, and accept only what F+1 of them have answered.
   bool cross_site_answers = false;
+  // Whether a site that may have forgotten a promise votes again only in the next epoch. It needs
+  // cluster version 8 and several sites.
+  bool epoch_recovery = false;
 
   // Among the sites.
   Quorums quorums() const {

@@ -59,6 +59,8 @@ enum class Feature : std::uint8_t {
   kCountedStarts,
   kVersionBesideLinks,
   kPace,
+  kBacklog,
+  kEpochRecovery,
   kCount,
 };
 
@@ -148,6 +150,10 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kPace, 8,
      "Servers replace a leader, a link or a leader site that is slower than a correct one would "
      "be."},
+    {Feature::kBacklog, 8,
+     "A site that fetches the state of other sites keeps the batches that follow it on disk."},
+    {Feature::kEpochRecovery, 8,
+     "A cluster can let a site that may have forgotten a promise vote only in the next epoch."},
 }};
 
 // New clusters begin with these rules.

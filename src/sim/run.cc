@@ -26,7 +26,7 @@ std::string text(const Latency& latency) {
 
 // A site that lags can stay behind for as long as the load lasts if the others discard
 // their states quickly, or if the updates fill the links
-// (docs/protocols/storage.md#state-transfer-between-sites).
+// (docs/protocols/catch-up.md).
 bool outruns_transfers(const DrawnRun& drawn) {
   constexpr Sequence kShortInterval = 16;
   constexpr std::uint32_t kLargeValue = 16 << 10;

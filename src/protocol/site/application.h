@@ -3,6 +3,7 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -20,6 +21,20 @@ struct UpdateKey {
   std::uint64_t session = 0;
   std::uint64_t timestamp = 0;
   auto operator<=>(const UpdateKey&) const = default;
+};
+
+// Holds a site's backlog on disk (backlog.h). The content is replicated within the site, is part of
+// its snapshots, and outlasts Application::install.
+class BacklogStore {
+ public:
+  static constexpr std::size_t kMaxValueBytes = (4 << 20) - 64;
+
+  virtual ~BacklogStore() = default;
+
+  virtual std::optional<Bytes> get(BytesView name) const = 0;
+  virtual void put(BytesView name, BytesView value) = 0;
+  virtual void clear() = 0;
+  virtual std::uint64_t bytes() const = 0;
 };
 
 class Application {
@@ -48,6 +63,8 @@ class Application {
   virtual std::optional<crypto::Digest> initial_state() const { return std::nullopt; }
   // Whether operators have proposed a change of the configuration.
   virtual bool is_changing() const { return false; }
+  // It is null if the application has no room for a backlog, as in a trusted node.
+  virtual BacklogStore* backlog() { return nullptr; }
 };
 
 // The key of a SignedUpdate's bytes; nullopt for bytes that are not one.

@@ -98,6 +98,12 @@ inline constexpr metrics::Counter kStateGone{{
 inline constexpr metrics::Counter kStateInstalled{{
     "machine_state_installed", kEvents, "wide state: installed",
     "This site installed the state of other sites."}};
+inline constexpr metrics::Counter kBacklogGap{{
+    "machine_backlog_gap", kEvents, "backlog: nobody gives the next batch",
+    "This site missed batches while it fetched a state, and turned to a newer state."}};
+inline constexpr metrics::Counter kBacklogFlood{{
+    "machine_backlog_flood", kMessages, "backlog: too much from one site",
+    "A site sent far more than was committed while this site fetched a state."}};
 inline constexpr metrics::Counter kLeaderSiteCensors{{
     "machine_leader_site_censors", kEvents, "leader site: passes over an update",
     "This site suspected the leader site of censoring an update."}};

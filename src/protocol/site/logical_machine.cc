@@ -73,6 +73,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
   // The order of these stages is replicated state, since it numbers the messages and the timers.
   const auto& target = wanted_.target();
   if (target && wide_.has_reached(target->certificate.sequence())) wanted_.forget(out);
+  if (wide_.catch_up(out)) ask_all_sites_again(out);
   wide_.propose_pending(out);
   incarnation_.finish_batch(out);
   wide_.finish_batch(out);
@@ -133,7 +134,9 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
   }
   if (vote == SiteVote::kCheckpoint) return !links().empty() || has_executors;
   if (vote == SiteVote::kDigest) return has_executors;
-  if (vote == SiteVote::kSlowLeaderSite) return !links().empty();
+  if (vote == SiteVote::kSlowLeaderSite || timer == kBacklogTimer || timer == kReplayTimer) {
+    return !links().empty();
+  }
   return timer == kAckTimer || timer == kPendingTimer || is_state_vote(timer);
 }
 
@@ -179,6 +182,7 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   if (const auto vote = vote_of(timer)) return on_vote(*vote, timeout, out);
   if (kind == kWideTimer) wide_.step(agreement::TimerFired{static_cast<std::uint32_t>(timer)}, out);
   if (kind == kPendingTimer) wide_.on_pending_timer(out);
+  if (kind == kBacklogTimer) wide_.on_backlog_timer(out);
   if (kind == kAckTimer) links_.on_ack_timer();
   if (kind == kLinkTimer) links_.on_link_timeout(timeout, out);
   if (kind == kIncarnationTimers) incarnation_.on_timer(timer, out);
@@ -198,10 +202,13 @@ void LogicalMachine::on_vote(SiteVote vote, const wire::LmTimeout& timeout, LmOu
       return wide_.step(agreement::SuspectLeader{wide().view}, out);
     case SiteVote::kStateHeld:
     case SiteVote::kStateGone:
-      if (!wide_.on_state_vote(vote, out)) return;
-      // The others answer with what this site has dropped, and with their stable checkpoints.
-      for (const auto& [site, link] : links()) incarnation_.on_messages_lost(site, out);
+      if (wide_.on_state_vote(vote, out)) ask_all_sites_again(out);
   }
+}
+
+// The others answer with what this site has dropped, and with their stable checkpoints.
+void LogicalMachine::ask_all_sites_again(LmOutputs& out) {
+  for (const auto& [site, link] : links()) incarnation_.on_messages_lost(site, out);
 }
 
 // --- key renewal

@@ -100,6 +100,7 @@ class LogicalMachine {
   void on_acknowledgement(SiteId from, const wire::Leaf& leaf, LmOutputs& out);
   void on_timeout(const wire::LmTimeout& timeout, LmOutputs& out);
   void on_vote(SiteVote vote, const wire::LmTimeout& timeout, LmOutputs& out);
+  void ask_all_sites_again(LmOutputs& out);
   void on_renewal_message(const Bytes& signed_header, LmOutputs& out);
   void on_renewal_command(const Bytes& encoded, LmOutputs& out);
   void follow_renewal(Refusal refusal, LmOutputs& out);

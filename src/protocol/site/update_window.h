@@ -46,9 +46,16 @@ class UpdateWindow {
   bool rests(const Bytes& client) const { return resting_.contains(client); }
   bool may_rest(const Bytes& client) const { return rests(client) || liable_.contains(client); }
   void close_shared(bool closed) { closed_ = closed; }
+  // While a brake is engaged, the leader closes the shared window at moments that followers do not
+  // know exactly.
+  void brake(bool is_engaged, bool holds) {
+    is_braked_ = is_engaged;
+    brake_holds_ = holds;
+  }
 
   bool is_shared_closed() const { return closed_; }
   bool holds_back() const { return !held_since_.empty(); }
+  std::size_t most_shared_bytes() const { return most_shared_; }
   std::size_t shared_bytes() const { return shared_; }
 
  private:
@@ -61,6 +68,8 @@ class UpdateWindow {
   const Duration patience_;
   Duration now_{0};
   bool closed_ = false;
+  bool is_braked_ = false;
+  bool brake_holds_ = false;
   std::set<Bytes> resting_;
   std::set<Bytes> liable_;
   std::map<UpdateKey, Duration> held_since_;

@@ -1,5 +1,5 @@
 // A site takes the state of other sites when they have discarded the batches that it lacks, or when
-// it begins an epoch with none (docs/protocols/storage.md#state-transfer-between-sites).
+// it begins an epoch with none (docs/protocols/catch-up.md).
 // WantedState decides which state that is, and keeps the votes on it open. Their place in the order
 // of events decides when it is installed. The servers fetch it meanwhile
 // (server/ordering/composed/site_catch_up.h).

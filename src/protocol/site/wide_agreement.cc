@@ -162,14 +162,15 @@ WideAgreement::WideAgreement(const ClusterConfig& config, SiteId self, Applicati
       wanted_(wanted),
       rejections_(rejections),
       core_(fresh_wide_core(config, self)),
+      backlog_(config, self, application, timers, links, rejections),
       pending_(self) {}
 
 // --- messages of other sites
 
 WideAgreement::Readiness WideAgreement::readiness(const wire::SiteData& data) const {
   if (!links_.listens_to(data.site())) return Readiness::kNotListening;
-  // A site that recovers, or that has no state, has no use for votes.
-  if (memory_.learns() || wanted_.lacks_state()) return Readiness::kReady;
+  // A site that recovers has no use for votes, and a backlog takes them in any order.
+  if (memory_.learns() || rests()) return Readiness::kReady;
   const agreement::Progress wide = progress();
   View view = wide.changing ? wide.view - 1 : wide.view;
   const Sequence high = wide.stable + 2 * Sequence{config_.ordering.wide_checkpoint_interval};
@@ -225,7 +226,7 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
     }
     if (memory_.starts() > 0) add_shown_incarnations(*message);
   }
-  if (wanted_.lacks_state()) return wanted_.on_message(*message, out);
+  if (rests()) return on_message_at_rest(std::move(message), out);
   if (message->body.has_view_change()) {
     View& seen = view_changes_seen_[message->from];
     seen = std::max<View>(seen, message->body.view_change().view());
@@ -235,6 +236,50 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
   message->answerable = given == answers_.end() || given->second < kMaxAnswers;
   message->stops_at_gap = application_.rules().has(Feature::kBoundedSiteOutput);
   step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
+}
+
+// --- catching up
+
+void WideAgreement::on_message_at_rest(std::shared_ptr<agreement::Message> message,
+                                       LmOutputs& out) {
+  if (backlog_.is_active()) {
+    if (wanted_.target() || !backlog_.concerns_replayed_checkpoint(*message)) {
+      return backlog_.on_message(*message);
+    }
+    return step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
+  }
+  wanted_.on_message(*message, out);
+  // The others will discard the epoch's initial state, and show their checkpoint only when asked.
+  const auto ballot = ballot_in(message->body);
+  const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  if (backlog_.is_possible() && ballot && ballot->sequence > interval &&
+      ballot->sequence % interval == interval / 2) {
+    step(agreement::LinkSkipped{message->from}, out);
+  }
+}
+
+void WideAgreement::on_backlog_timer(LmOutputs& out) {
+  const auto newer = backlog_.on_timer();
+  if (!newer || !wanted_.target()) return;
+  probe<"site turns to a newer state because its backlog has a gap">();
+  rejections_.increment(counters::kBacklogGap);
+  wanted_.forget(out);
+  wanted_.want(*newer, out);
+}
+
+bool WideAgreement::catch_up(LmOutputs& out) {
+  const bool was_active = backlog_.is_active();
+  if (const auto& target = wanted_.target()) {
+    backlog_.follow(target->certificate.sequence());
+  } else if (was_active && !memory_.asks()) {
+    const auto give = [&](std::shared_ptr<const agreement::Message> message) {
+      step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
+      return progress().committed;
+    };
+    backlog_.replay(give);
+  }
+  backlog_.finish_batch(!wanted_.target() && !memory_.asks(), out);
+  return was_active && !backlog_.is_active();
 }
 
 // --- pending updates
@@ -308,8 +353,7 @@ void WideAgreement::propose_up_to_checkpoint(LmOutputs& out) {
 // A waiting update is work for which the leader site is responsible. If it waits while another site
 // leads, it is late, and all sites must learn of it.
 void WideAgreement::finish_batch(LmOutputs& out) {
-  const bool expected =
-      !wanted_.lacks_state() && (!pending_.empty() || memory_.awaits(progress().committed));
+  const bool expected = !rests() && (!pending_.empty() || memory_.awaits(progress().committed));
   if (std::exchange(is_work_expected_, expected) != expected) {
     step(agreement::WorkExpected{expected}, out);
   }
@@ -319,8 +363,7 @@ void WideAgreement::finish_batch(LmOutputs& out) {
     pending_.new_leader();
   }
   // Updates are late even if this site is to lead next, since it may be alone in that view.
-  const bool late =
-      !wanted_.lacks_state() && !pending_.empty() && (wide.changing || wide.leader != self_);
+  const bool late = !rests() && !pending_.empty() && (wide.changing || wide.leader != self_);
   if (late) {
     for (const Bytes& update : pending_.to_tell()) {
       for (const auto& [site, link] : links_.all()) links_.send(site, wire::LEAF_UPDATE, update);
@@ -391,6 +434,7 @@ bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes
 }
 
 void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
+  if (backlog_.is_active() && send.body.has_status()) return;
   const Rules rules = application_.rules();
   if (!make_transferable(config_, rules, self_, send.body)) {
     return rejections_.increment(counters::kUnprovable);
@@ -482,8 +526,10 @@ bool WideAgreement::on_state_vote(SiteVote vote, LmOutputs& out) {
   const bool lacked_state = wanted_.lacks_state();
   wanted_.forget(out);
   if (has_reached(n)) return false;
+  const bool has_rested = rests();
   if (vote == SiteVote::kStateGone) {
     rejections_.increment(counters::kStateGone);
+    backlog_.end();
     if (lacked_state) {
       wanted_.want_initial_state(out);
     } else {
@@ -500,7 +546,7 @@ bool WideAgreement::on_state_vote(SiteVote vote, LmOutputs& out) {
     wanted_.on_installed();
     if (n > 0) step(agreement::SnapshotInstalled{certificate}, out);
   }
-  return lacked_state;
+  return has_rested;
 }
 
 // --- snapshots
@@ -508,6 +554,7 @@ bool WideAgreement::on_state_vote(SiteVote vote, LmOutputs& out) {
 void WideAgreement::collect(wire::MachinePage& page, PageChanges& changes, PageKey first,
                             PageKey end) {
   pending_.collect(page);
+  backlog_.collect(page);
   page.set_work_expected(is_work_expected_);
   page.set_followed_view(followed_view_);
   page.set_confirmed(confirmed_);
@@ -523,7 +570,7 @@ void WideAgreement::collect(wire::MachinePage& page, PageChanges& changes, PageK
 
 bool WideAgreement::load(const wire::MachinePage& page, const std::map<PageKey, Bytes>& pages,
                          PageKey first, PageKey end) {
-  if (!pending_.load(page)) return false;
+  if (!pending_.load(page) || !backlog_.load(page)) return false;
   is_work_expected_ = page.work_expected();
   followed_view_ = page.followed_view();
   confirmed_ = page.confirmed();

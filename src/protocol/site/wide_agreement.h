@@ -15,6 +15,7 @@
 #include "common/metrics.h"
 #include "protocol/agreement/core.h"
 #include "protocol/site/application.h"
+#include "protocol/site/backlog.h"
 #include "protocol/site/machine_outputs.h"
 #include "protocol/site/machine_timers.h"
 #include "protocol/site/pending_updates.h"
@@ -44,8 +45,9 @@ class WideAgreement {
   const agreement::Core& core() const { return *core_; }
   agreement::Progress progress() const { return core_->progress(); }
   const PendingUpdates& pending() const { return pending_; }
-  // The site promises nothing while it asks whether it has lost state, or while it has none.
-  bool is_held() const { return memory_.asks() || wanted_.lacks_state(); }
+  const Backlog& backlog() const { return backlog_; }
+  // The site promises nothing while it asks whether it has lost state, or while its core rests.
+  bool is_held() const { return memory_.asks() || rests(); }
   bool may_propose() const { return !is_held() && core_->can_propose(); }
   bool has_reached(Sequence checkpoint) const;
   bool awaits_digest(Sequence checkpoint) const;
@@ -62,10 +64,15 @@ class WideAgreement {
   void on_site_update(SiteId from, const Bytes& signed_update);
   void on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
   void on_pending_timer(LmOutputs& out);
+  void on_backlog_timer(LmOutputs& out);
   void on_digest_vote(const wire::LmTimeout& vote, LmOutputs& out);
   // A quorum of the servers holds the wanted state durably, or has found that nobody gives it.
   // Returns true if the site must ask all others again, because it has dropped their messages.
   [[nodiscard]] bool on_state_vote(SiteVote vote, LmOutputs& out);
+
+  // Begins a backlog if the site wants a state, and executes a part of it once that is installed.
+  // The owner calls this once for each batch of events. The result is as for on_state_vote.
+  [[nodiscard]] bool catch_up(LmOutputs& out);
 
   // Runs the core until it has nothing more to do.
   void step(agreement::Event event, LmOutputs& out);
@@ -82,6 +89,9 @@ class WideAgreement {
             PageKey end);
 
  private:
+  // The core then hears nothing, and asks for nothing.
+  bool rests() const { return wanted_.lacks_state() || backlog_.is_active(); }
+  void on_message_at_rest(std::shared_ptr<agreement::Message> message, LmOutputs& out);
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
   bool is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const;
   void send(agreement::Send send, std::deque<agreement::Event>& loopback);
@@ -100,6 +110,7 @@ class WideAgreement {
   metrics::Counters& rejections_;
 
   std::unique_ptr<agreement::Core> core_;
+  Backlog backlog_;
   PendingUpdates pending_;
   bool is_work_expected_ = false;  // The core was told this last.
   View followed_view_ = 0;         // This view was the last to be installed when a batch ended.

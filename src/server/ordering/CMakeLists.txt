@@ -14,7 +14,7 @@ steward_library(ordering
     pace/beats.cc pace/debt.cc pace/impatience.cc pace/overtaking.cc pace/site_echoes.cc
     pace/slow_holders.cc pace/timeline.cc
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
-    composed/link_pace.cc composed/link_schedule.cc
+    composed/link_pace.cc composed/link_schedule.cc composed/brake.cc
   DEPS steward_verify HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc

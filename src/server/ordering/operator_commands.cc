@@ -17,12 +17,13 @@ void renew_keys(step::ConnectionId connection, const verify::RefreshOrdered& com
   box.output().to_clients.push_back(std::move(answer));
 }
 
-void declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
+bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
                   Ordering& ordering, step::Outbox& box) {
   const wire::GoneRequest& request = statement.request;
   const bool is_near = request.site() == epoch.self.site;
   if (std::ranges::count(request.runs(), epoch.nonce) == 0 || request.has_server() != is_near) {
-    return box.count(counters::kStaleStatement);
+    box.count(counters::kStaleStatement);
+    return false;
   }
   probe<"operator declares a peer gone">();
   const std::string peer = is_near ? "server " + to_string(box.in_site(request.server()))
@@ -30,6 +31,7 @@ void declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoc
   box.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
                                 " is gone");
   ordering.declare_gone(request);
+  return true;
 }
 
 }  // namespace steward::ordering

@@ -32,6 +32,9 @@ class Ordering {
     Sequence wide = 0;
   };
 
+  // What the server knows of a loss from which it, or its site, has not recovered yet.
+  enum class Memory { kIntact, kServerHasLostState, kSiteHasLostState };
+
   // Rebuilds the ordering of the cluster's architecture from the store. All references but
   // `stored` outlive it.
   static Result<std::unique_ptr<Ordering>> open(const EpochConfig& epoch, Options options,
@@ -82,6 +85,11 @@ class Ordering {
   virtual bool voting() const = 0;
   // False while the site may have lost writes that it has acknowledged.
   virtual bool may_read() const = 0;
+  // An executor promises nothing, and nobody asks it these two.
+  virtual Memory memory() const { return Memory::kIntact; }
+  // Whether this server may have heard, in this epoch, from that server of its own site, or from
+  // the site of any other.
+  virtual bool has_heard_from(ServerId /*other*/) const { return true; }
   virtual Stable stable() const = 0;
   // A server of this site may have to fetch any checkpoint from this sequence number on. If there
   // is none, the newest checkpoint is enough.

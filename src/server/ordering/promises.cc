@@ -69,6 +69,8 @@ bool binds(const wire::Introduction& body) {
     case wire::Introduction::kStartAnswer:
     case wire::Introduction::kDigestQuestion:
     case wire::Introduction::kDigestAnswer:
+    case wire::Introduction::kQuarantineQuestion:
+    case wire::Introduction::kQuarantineAnswer:
     case wire::Introduction::MESSAGE_NOT_SET:
       return false;
   }

@@ -2,7 +2,8 @@
 steward_library(admission
   SOURCES admission.cc epoch/epoch_exchange.cc epoch/epoch_store.cc epoch/outsider.cc
     epoch/question_routes.cc epoch/renumbering.cc epoch/start_conditions.cc heavy_keys.cc
-  DEPS steward_verify steward_epochs HEADERS wire JOINED)
+    epoch/quarantine.cc
+  DEPS steward_ordering steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
     server.cc

@@ -19,6 +19,7 @@ struct ProcessMemory {
       scrub;                  // A trusted node has no records, and leaves it null.
   Duration since_renewal{0};  // of the site's key shares (server/ordering/composed/timeout_votes.h)
   std::uint64_t admin_commands = 0;  // So many of the cluster's are in the process's log.
+  bool has_noted_restore = false;    // An earlier run has stored that the store is a copy.
 };
 
 }  // namespace steward::replica

@@ -15,6 +15,7 @@
 #include "server/replica/epoch/handover.h"
 #include "server/replica/epoch/joining_server.h"
 #include "server/replica/epoch/outsider.h"
+#include "server/replica/epoch/quarantine.h"
 #include "server/replica/process_memory.h"
 #include "server/state/backup/snapshot_holder.h"
 #include "server/state/checkpoint_store.h"
@@ -65,9 +66,11 @@ class WiredServer final : public Server {
   void replay();
   void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
   bool lacks_initial_state() const;
-  bool delays_start() const { return maintenance_.delays_start() || lacks_initial_state(); }
+  bool delays_start() const {
+    return quarantine_.holds() || maintenance_.delays_start() || lacks_initial_state();
+  }
   bool wants_snapshot() const {
-    return maintenance_.needs_newer_snapshot() || lacks_initial_state();
+    return !quarantine_.holds() && (maintenance_.needs_newer_snapshot() || lacks_initial_state());
   }
   void ask_for_newer_snapshot();
   void fetch_newer_snapshot(const FromServer& input);
@@ -101,6 +104,7 @@ class WiredServer final : public Server {
   ClockReporter reporter_;
   EpochExchange exchange_;
   Handover handover_;
+  Quarantine quarantine_;
   std::unique_ptr<ordering::Ordering> ordering_;
   bool is_loaded_ = false;    // the service holds the snapshot
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
@@ -127,7 +131,8 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       holder_(execution_, box_),
       reporter_(epoch_, options.signer, execution_, box_),
       exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
-      handover_(epoch_, exchange_, execution_, snapshots_, box_) {
+      handover_(epoch_, exchange_, execution_, snapshots_, box_),
+      quarantine_(epoch_, exchange_, box_) {
   execution_.admin_log().continue_from(memory_->admin_commands);
 }
 
@@ -144,6 +149,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
   transfer_.open(*stored);
   handover_.open(*stored);
+  options.restored = quarantine_.open(*stored, options.restored, memory_);
   if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
   try {
     is_loaded_ = stored->snapshot == 0;
@@ -214,6 +220,7 @@ step::Output WiredServer::start() try {
   snapshots_.start();
   maintenance_.start();
   exchange_.start();
+  quarantine_.start();
   if (delays_start()) ask_for_newer_snapshot();
   return finish_step();
 } catch (const records::Unreadable& failure) {
@@ -304,6 +311,8 @@ void WiredServer::on_server_message(const FromServer& input) {
     if (request->wide()) checkpoints_.on_wide_request();
     return snapshots_.on(snapshots_.routes().take(from, *request), *request);
   }
+  const ordering::Ordering* running = has_started_ ? ordering_.get() : nullptr;
+  if (quarantine_.on_message(from, *input.message, running, execution_.has_ended())) return;
   if (!has_started_) return fetch_newer_snapshot(input);
   if (ordering::forwards_early_clock_report(*input.message, execution_.rules())) return;
   if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
@@ -317,7 +326,8 @@ void WiredServer::on_server_message(const FromServer& input) {
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
   const auto* query = std::get_if<wire::Query>(&*input.message);
-  const bool needs_state = !std::holds_alternative<wire::StatusRequest>(*input.message) &&
+  const bool needs_state = !quarantine_.takes(*input.message) &&
+                           !std::holds_alternative<wire::StatusRequest>(*input.message) &&
                            !std::holds_alternative<verify::EpochAsked>(*input.message) &&
                            (query == nullptr || query->id() != wire::kEpochProbeId);
   if (!has_started_ && needs_state) return;
@@ -334,7 +344,7 @@ void WiredServer::on_client_message(const FromClient& input) {
                         },
                         [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
                         [&](const verify::DeclaredGone& in) {
-                          ordering::declare_gone(in, epoch_, *ordering_, box_);
+                          quarantine_.declare_gone(in, *ordering_);
                           box_.tell_status(connection, in.request.id(), status());
                         }};
   std::visit(take, *input.message);
@@ -397,6 +407,8 @@ void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
       return maintenance_.on_scrub_timer(has_started_);
     case Own::kRepair:
       return number == 0 ? maintenance_.on_repair_timer() : ask_for_newer_snapshot();
+    case Own::kQuarantine:
+      return quarantine_.on_timer();
     case Own::kSpace:
       const auto [local, wide] = ordering_->stable();
       return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
@@ -466,6 +478,8 @@ step::Output WiredServer::finish_step() {
     out.jobs.clear();
   }
 
+  quarantine_.finish_step(*ordering_);
+
   // 5. Sealing counts the step as durable if anything above has asked for a sync.
   ordering_->seal_output();
   // The step can no longer be abandoned.
@@ -511,6 +525,7 @@ wire::StatusReply WiredServer::status() {
                      : lacks_initial_state() ? "fetches the state of its new configuration"
                                              : "repairs its damaged records");
   }
+  quarantine_.add_status(reply);
   if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
   return reply;
 }

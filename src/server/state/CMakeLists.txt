@@ -9,6 +9,7 @@ steward_library(state
     backup/snapshot_holder.cc backup/snapshot_walk.cc snapshots.cc transfer/state_donor.cc
     transfer/state_fetch.cc transfer/state_transfer.cc stored_checkpoint.cc backup/stored_records.cc
     stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc state_pages.cc
+    backlog_records.cc
   DEPS steward_state_without_records steward_records HEADERS wire JOINED)
 steward_test(state
   SOURCES agreed_clock_test.cc change_state_test.cc checkpoint_store_test.cc client_table_test.cc

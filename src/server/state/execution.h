@@ -39,6 +39,7 @@ class Execution : public site::Application, public step::OrderState {
   }
   std::optional<crypto::Digest> initial_state() const override { return progress_.initial_state(); }
   bool is_changing() const override { return change().has_pending(); }
+  site::BacklogStore* backlog() override { return pages_.backlog(); }
   Sequence executed() const override { return progress_.executed(); }
   std::uint64_t updates() const override { return progress_.updates(); }
   Rules rules() const override { return progress_.rules(); }

@@ -1,6 +1,6 @@
 // Keeps a state of other sites in the store from the moment at which the server reports that it
 // holds it. The site may install that state at any later time, when no source has it any more
-// (docs/protocols/storage.md#state-transfer-between-sites).
+// (docs/protocols/catch-up.md).
 //
 // Most of its pages are in the store already, in the snapshot or among the fetched pages. Those two
 // are its *base*, and only the differences from the base are written. Not thread-safe.

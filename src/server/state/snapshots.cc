@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "server/state/backlog_records.h"
 #include "server/state/counters.h"
 #include "server/state/execution.h"
 
@@ -125,8 +126,14 @@ void Snapshots::inherit(const Pages& initial) {
 void Snapshots::choose_stored_records() {
   const Pages records = records_group(initial_ && !snapshot_has_state_ ? *initial_ : stored_pages_);
   stored_.records = records_pages(records);
+  if (const StoredPage* backlog = find_page(stored_pages_, kBacklogPage)) {
+    stored_.records[kBacklogPage] = *backlog;
+  }
   // An older state may have the only intact copy of a range that peers have to repair.
-  const Pages given = stores_no_state() && awaits_state() ? records_group(*older_) : records;
+  PageMap intact = stores_no_state() && awaits_state() ? records_pages(*older_) : PageMap();
+  for (const auto& [key, page] : stored_.records) intact[key] = page;
+  Pages given;
+  if (!intact.empty()) given[kRecordsGroup] = make_group(kRecordsGroup, std::move(intact));
   own_.keep_stored(given);
   wide_.keep_stored(given);
 }

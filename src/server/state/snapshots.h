@@ -100,6 +100,7 @@ class Snapshots {
   // same.
   void store_installed(Sequence sequence, const crypto::Digest& digest);
 
+  bool is_fetched_by(SiteId site) const { return wide_.is_fetched_by(site); }
   void on(ServerId from, const wire::StateRequest& in);
   void on_donor_timer(bool wide = false);  // TimerClass::kDonor
   void on_move_timer();                    // TimerClass::kMovePages

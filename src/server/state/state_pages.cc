@@ -33,6 +33,13 @@ void StatePages::flush() {
     const records::Pin pin = one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
     pages_.apply({{key++, pin ? std::optional(pin->root.summary()) : std::nullopt}}, 0);
   }
+  if (backlog() != nullptr) backlog_.flush(pages_);
+}
+
+site::BacklogStore* StatePages::backlog() {
+  const bool has_room = progress_.rules().has(Feature::kRecords) &&
+                        kRecordsPages + all_records().size() <= kBacklogPage;
+  return has_room ? &backlog_ : nullptr;
 }
 
 bool StatePages::load(const Pages* before) {
@@ -73,22 +80,32 @@ bool StatePages::load_records() {
     if (page != nullptr && !page->records) return false;
     one->tree().become(page == nullptr ? records::Root() : page->records->root);
   }
-  return true;
+  return backlog() == nullptr || backlog_.load(pages_.pages());
 }
 
 // Anyone may ask for the digest at any time, so it is computed once for each sequence number.
 crypto::Digest StatePages::digest() {
   if (!known_digest()) {
     flush();
-    digest_.emplace(progress_.executed(), pages_.root(kExecutionPage));
+    digest_.emplace(progress_.executed(), pages_root(without_backlog()));
   }
   return digest_->second;
 }
 
 Pages StatePages::shared() {
   (void)digest();  // This brings the pages up to date.
-  const Pages& pages = pages_.pages();
-  return {pages.lower_bound(group_of(kExecutionPage)), pages.end()};
+  return without_backlog();
+}
+
+Pages StatePages::without_backlog() {
+  const Pages& all = pages_.pages();
+  Pages pages(all.lower_bound(group_of(kExecutionPage)), all.end());
+  if (backlog() == nullptr || find_page(pages, kBacklogPage) == nullptr) return pages;
+  PageMap records = records_pages(pages);
+  records.erase(kBacklogPage);
+  pages.erase(kRecordsGroup);
+  if (!records.empty()) pages[kRecordsGroup] = make_group(kRecordsGroup, std::move(records));
+  return pages;
 }
 
 Pages StatePages::final_state() {
@@ -121,6 +138,7 @@ void StatePages::install(Sequence sequence) {
   Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
   after.merge(sequence == 0 ? Pages(initial_.value()) : std::exchange(held_, std::nullopt)->second);
   pages_.replace(std::move(after));
+  if (backlog_.bytes() > 0) backlog_.flush(pages_);
   // The other sites have certified the snapshot, so a failure to load it is this server's own bug.
   const bool loaded = load(&before);
   if (sequence == 0) progress_.begin_epoch();

@@ -1,6 +1,7 @@
 // StatePages moves the replicated state between its parts and the page set. It also keeps the
 // snapshots that others will ask for, and holds a fetched one until it is installed. The pages from
-// kExecutionPage on are equal at every correct server of every site. It is not thread-safe.
+// kExecutionPage on are equal at every correct server of every site, except for that of the site's
+// backlog. It is not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "server/state/agreed_clock.h"
+#include "server/state/backlog_records.h"
 #include "server/state/backup/restore.h"
 #include "server/state/execution_progress.h"
 #include "server/state/order_trace.h"
@@ -38,7 +40,8 @@ class StatePages {
         sessions_(sessions),
         clock_(clock),
         admin_log_(admin_log),
-        restore_(restore) {}
+        restore_(restore),
+        backlog_(pages.forest()) {}
 
   // It sets the cluster version in all parts, which may change how they store their state.
   void set_rules(Rules rules);
@@ -47,6 +50,9 @@ class StatePages {
   // It takes the whole state from the page set. `before` is what the set held at the last flush, if
   // nothing was executed since. The service then takes only what differs, where it can.
   bool load(const Pages* before = nullptr);
+
+  // It is null if the service has so many collections of records that no page is left for it.
+  site::BacklogStore* backlog();
 
   // --- The current state
 
@@ -99,6 +105,7 @@ class StatePages {
  private:
   std::vector<Records*> all_records();
   bool load_records();
+  Pages without_backlog();
 
   PageSet& pages_;
   StateMachine& service_;
@@ -107,6 +114,7 @@ class StatePages {
   AgreedClock& clock_;
   OrderTrace& admin_log_;
   Restore& restore_;
+  BacklogRecords backlog_;
   std::optional<std::pair<Sequence, crypto::Digest>> digest_;  // This was computed last.
   std::optional<std::pair<Sequence, Pages>> checkpoint_;
   std::vector<std::pair<Sequence, crypto::Digest>> digests_;

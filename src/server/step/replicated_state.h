@@ -106,6 +106,8 @@ class Transfers {
   virtual void store_held() = 0;
   virtual void drop_wide() = 0;
 
+  // Whether enough servers of that site ask for this server's state that one of them is correct.
+  virtual bool is_fetched_by(SiteId /*site*/) const { return false; }
   // Whether the state of other sites may belong to a fork, and so must not replace this one.
   virtual bool is_disputed() const = 0;
 };

@@ -97,6 +97,10 @@ void put_start(const wire::StartRecord& record, storage::WriteBatch& batch) {
 
 void erase_start(storage::WriteBatch& batch) { erase_range("v", "w", batch); }
 
+void put_quarantine(const std::optional<wire::Quarantine>& record, storage::WriteBatch& batch) {
+  batch.puts.emplace_back("Q", record ? std::optional(record->SerializeAsString()) : std::nullopt);
+}
+
 void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
                 storage::WriteBatch& batch) {
   Bytes key = "y";
@@ -210,6 +214,7 @@ Status load_single(const storage::Store& store, const char* letter, const char* 
 Status load_lives(const storage::Store& store, Stored& stored) {
   for (const Status& status : {load_single(store, "i", "life", stored.own_life),
                                load_single(store, "v", "start record", stored.start),
+                               load_single(store, "Q", "quarantine record", stored.quarantine),
                                load_single(store, "z", "fork record", stored.fork)}) {
     if (!status) return status;
   }

@@ -29,6 +29,8 @@
 //   P <epoch:4>               <digest:32> of the change witnessed in that epoch (epoch_store.h)
 //   h <position:8> <key:4>    pages of a state that passes between epochs
 //                             (server/state/stored_states.h)
+//   Q                         Quarantine: whether the server may take part
+//                             (server/replica/epoch/quarantine.h)
 //   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
 
@@ -70,6 +72,7 @@ void put_life(ServerIndex server, const wire::Life& life, storage::WriteBatch& b
 void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch);
 void put_start(const wire::StartRecord& record, storage::WriteBatch& batch);
 void erase_start(storage::WriteBatch& batch);
+void put_quarantine(const std::optional<wire::Quarantine>& record, storage::WriteBatch& batch);
 void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
                 storage::WriteBatch& batch);
 void put_fork(const wire::ForkStatus& fork, storage::WriteBatch& batch);
@@ -96,7 +99,7 @@ void put_beside_page(Beside which, PageKey page, const std::optional<Bytes>& con
                      storage::WriteBatch& batch);
 void erase_beside(Beside which, storage::WriteBatch& batch);
 void erase_passed(Sequence position, storage::WriteBatch& batch);
-// Erases all that belongs to one epoch, which is everything but c, C, h, P and the keys of others.
+// Erases all that belongs to one epoch, which is everything but c, C, h, P, Q and others' keys.
 void erase_epoch(storage::WriteBatch& batch);
 
 struct Differences {
@@ -123,9 +126,13 @@ struct Stored {
   std::map<ServerIndex, wire::Life> lives;
   std::map<ServerIndex, Bytes> said;
   std::optional<wire::StartRecord> start;
+  std::optional<wire::Quarantine> quarantine;
   std::optional<wire::ForkStatus> fork;
   std::map<Sequence, Bytes> digests;
   std::map<Sequence, std::map<PageKey, Bytes>> passed;  // by position
+
+  // Whether the server has left no trace of having run in this epoch.
+  bool is_blank() const { return !own_life && records.empty() && snapshot == 0; }
 };
 Result<Stored> load(const storage::Store& store);
 

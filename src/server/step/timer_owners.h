@@ -21,7 +21,8 @@ enum class ServerTimer {
   kForkWatch,
   kScrub,
   kRepair,
-  kSpace
+  kSpace,
+  kQuarantine
 };
 
 // replica::Handover handles these for a server.
@@ -37,7 +38,8 @@ enum class NodeTimer {
   kLogCheck,
   kEpochPoll,
   kEpochRelay,
-  kPosition
+  kPosition,
+  kQuarantine
 };
 
 // delivery::ExecutorOrdering handles these.
@@ -62,7 +64,8 @@ enum class ComposedTimer {
   kIntroduce,
   kLeaderPace,
   kLinkPace,
-  kLeaderSitePace
+  kLeaderSitePace,
+  kBrake
 };
 
 // ordering::IntegratedOrdering handles these itself.
@@ -130,6 +133,8 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kLeaderPace: return among<Own>(ComposedTimer::kLeaderPace, IntegratedTimer::kLeaderPace);
     case kLinkPace: return among<Own>(ComposedTimer::kLinkPace);
     case kLeaderSitePace: return among<Own>(ComposedTimer::kLeaderSitePace);
+    case kBrake: return among<Own>(ComposedTimer::kBrake);
+    case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
   }
   // clang-format on
   return std::nullopt;

@@ -9,6 +9,7 @@
 #include "server/ordering/updates.h"
 #include "server/replica/epoch/epoch_exchange.h"
 #include "server/replica/epoch/outsider.h"
+#include "server/replica/epoch/quarantine.h"
 #include "server/step/timer_owners.h"
 #include "server/trusted/counters.h"
 #include "server/trusted/feed.h"
@@ -38,12 +39,13 @@ class Node final : public replica::Server {
     return ordering_.is_spare(body);
   }
   bool voting() const override { return ordering_.voting(); }
-  bool waits_for_repair() const override { return false; }
+  bool waits_for_repair() const override { return !has_started_; }
   void expect_rules(Rules rules) override { ordering_.expect_rules(rules); }
   void check_invariants() const override;
 
  private:
   Sequence ordered() const { return table_.executed(); }  // in this epoch
+  void start_ordering();
   void step_while_stopped(const replica::Input& input);
   void on_server_message(ServerId from, const verify::Inbound& message);
   void on_report(ServerIndex from, const verify::Reported& in);
@@ -62,6 +64,8 @@ class Node final : public replica::Server {
 
   const ordering::EpochConfig epoch_;
   step::Outbox box_;
+  replica::EpochExchange exchange_;
+  replica::Quarantine quarantine_;
   OrderTable table_;
   ExecutorReports reports_;
   NodeSnapshots snapshots_;
@@ -72,7 +76,7 @@ class Node final : public replica::Server {
   Relay relay_;
   Pace pace_;
   LogCheck log_check_;
-  replica::EpochExchange exchange_;
+  bool has_started_ = false;
   replica::Resting heavy_keys_;  // as the host has named them
   bool holds_back_ = false;      // the updates of all clients
   Sequence voted_for_ = 0;       // the checkpoint, since the last position timer
@@ -82,20 +86,23 @@ class Node final : public replica::Server {
 Node::Node(Options& options, const step::layout::Stored& stored)
     : epoch_(replica::take_epoch(options)),
       box_(epoch_.self, epoch_.site().servers.size()),
+      exchange_(*options.chain, options.chain->current().member(epoch_.self),
+                std::move(options.signer), box_),
+      quarantine_(epoch_, exchange_, box_),
       table_(*epoch_.keys, options.table, box_,
              crypto::Digest::from(options.chain->current().initial_state().digest())),
       reports_(epoch_.site()),
       snapshots_(table_, box_),
       forks_(epoch_.cluster, box_),
       transfers_(epoch_, table_, snapshots_, reports_, forks_, box_),
-      ordering_(epoch_, {std::move(options.share), options.restored}, stored,
-                {table_, table_, table_, snapshots_, transfers_}, box_),
+      ordering_(
+          epoch_,
+          {std::move(options.share), quarantine_.open(stored, options.restored, options.memory)},
+          stored, {table_, table_, table_, snapshots_, transfers_}, box_),
       feed_(epoch_, ordering_.machine(), table_.change(), reports_, box_),
       relay_(epoch_.cluster, box_),
       pace_(box_),
-      log_check_(epoch_, box_),
-      exchange_(*options.chain, options.chain->current().member(epoch_.self),
-                std::move(options.signer), box_) {}
+      log_check_(epoch_, box_) {}
 
 Status Node::open(const step::layout::Stored& stored) {
   if (Status opened = ordering_.open_core(stored.records); !opened) return opened;
@@ -109,12 +116,18 @@ Status Node::open(const step::layout::Stored& stored) {
 }
 
 step::Output Node::start() {
+  quarantine_.start();
+  if (!quarantine_.holds()) start_ordering();
+  exchange_.start();
+  return finish_step();
+}
+
+void Node::start_ordering() {
+  has_started_ = true;
   ordering_.replay();
   ordering_.start(std::nullopt);
   forks_.start();
   feed_.start();
-  exchange_.start();
-  return finish_step();
 }
 
 // --- inputs
@@ -158,9 +171,11 @@ void Node::step_while_stopped(const replica::Input& input) {
 }
 
 void Node::on_server_message(ServerId from, const verify::Inbound& message) {
-  if (ordering::forwards_early_clock_report(message, table_.rules())) return;
+  if (std::holds_alternative<verify::OtherEpoch>(message)) return exchange_.on_other_epoch(from);
+  const ordering::Ordering* running = has_started_ ? &ordering_ : nullptr;
+  if (quarantine_.on_message(from, message, running, table_.change().ended_at() > 0)) return;
+  if (!has_started_ || ordering::forwards_early_clock_report(message, table_.rules())) return;
   const Overloaded take{
-      [&](const verify::OtherEpoch&) { exchange_.on_other_epoch(from); },
       [&](const verify::Reported& in) { on_report(from.server, in); },
       [&](const wire::TrustedSiteMessage& in) {
         if (in.has_batch_request()) feed_.on_request(from.server, in.batch_request());
@@ -194,6 +209,10 @@ void Node::on_report(ServerIndex from, const verify::Reported& in) {
 }
 
 void Node::on_client_message(step::ConnectionId connection, const verify::ClientInbound& message) {
+  const bool needs_ordering = std::holds_alternative<verify::CheckedUpdate>(message) ||
+                              std::holds_alternative<verify::RefreshOrdered>(message) ||
+                              std::holds_alternative<verify::DeclaredGone>(message);
+  if (!has_started_ && needs_ordering && !quarantine_.takes(message)) return;
   const Overloaded take{
       [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
       [&](const wire::Query& in) { on_query(connection, in); },
@@ -204,7 +223,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
       [](const wire::SnapshotRequest&) {},  // Only the executors have the state.
       [&](const verify::EpochAsked& in) { on_question(connection, in); },
       [&](const verify::DeclaredGone& in) {
-        ordering::declare_gone(in, epoch_, ordering_, box_);
+        quarantine_.declare_gone(in, ordering_);
         box_.tell_status(connection, in.request.id(), status());
       }};
   std::visit(take, message);
@@ -273,6 +292,8 @@ void Node::on_timer(step::TimerName timer) {
     case Own::kEpochPoll:
     case Own::kEpochRelay:
       return exchange_.on_timer(type);
+    case Own::kQuarantine:
+      return quarantine_.on_timer();
     case Own::kPosition:
       feed_.on_position_timer();
       voted_for_ = 0;  // The last votes may have been lost.
@@ -283,6 +304,12 @@ void Node::on_timer(step::TimerName timer) {
 // --- the end of a step
 
 step::Output Node::finish_step() {
+  if (!has_started_ && !quarantine_.holds()) start_ordering();
+  if (!has_started_) {
+    exchange_.finish_step();
+    return std::exchange(box_.output(), {});
+  }
+
   // 1. The executors decide what the leader may propose in this step.
   follow_executors();
   ordering_.finish_step();
@@ -302,6 +329,7 @@ step::Output Node::finish_step() {
     out.to_clients.clear();
     out.jobs.clear();
   }
+  quarantine_.finish_step(ordering_);
   ordering_.seal_output();
   return std::exchange(out, {});
 }
@@ -376,11 +404,13 @@ wire::StatusReply Node::status() {
     reply.clear_wait();
     reply.set_silent("has stopped, because a quorum of sites holds another state");
   }
+  quarantine_.add_status(reply);
   if (reply.has_wait()) reply.mutable_wait()->set_run(epoch_.nonce);
   return reply;
 }
 
 void Node::check_invariants() const {
+  if (!has_started_) return;
   reports_.check_invariants();
   transfers_.check_invariants();
   ordering_.check_invariants();

@@ -183,6 +183,10 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
        &V::take_introduction},
       {KIND_INTRODUCTION, I::kDigestAnswer, kAll, kAnySite, kNot, kNothing, kLittle,
        &V::take_introduction},
+      {KIND_INTRODUCTION, I::kQuarantineQuestion, kAll, kAnySite, kNot, kNothing, kLittle,
+       &V::take_introduction},
+      {KIND_INTRODUCTION, I::kQuarantineAnswer, kAll, kAnySite, kNot, kNothing, kLittle,
+       &V::take_introduction},
       // The site as one machine.
       {KIND_TIMER_EXPIRED, 0, kComposed, kSite, kNow, kNothing, kLittle, &V::take_timer},
       {KIND_SITE_DATA, 0, kComposed, kAnySite, kNot, kNothing, kSiteData, &V::take_site_data},

@@ -84,6 +84,10 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_INTRODUCTION, comparison, false, true);
     comparison.mutable_digest_question()->set_sequence(1);
     say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_quarantine_question()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_quarantine_answer()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
     comparison.mutable_digest_answer()->set_sequence(1);
     say(wire::KIND_INTRODUCTION, comparison, false, true);
   }

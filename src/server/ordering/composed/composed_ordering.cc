@@ -1,6 +1,8 @@
 #include "server/ordering/composed/composed_ordering.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/overloaded.h"
 #include "protocol/agreement/progress_watch.h"
@@ -71,6 +73,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
                 state, box),
       router_(epoch, machine_, state.order, queue_, transit_, box),
       early_votes_(epoch.cluster.timeouts.view_change, machine_, queue_),
+      brake_(window_, box),
       proposer_(epoch, queue_, window_, flow_, box),
       monitor_(epoch, queue_, transit_, box),
       local_proposals_(false, epoch.site().servers.size(), evidence_, box),
@@ -254,6 +257,8 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
       return empty_batches_.on_timer(position_of(now, epoch_, voting()));
     case Own::kIntroduce:
       return follow_gate(gate_.on_timer());
+    case Own::kBrake:
+      return brake_.on_timer();
     case Own::kLeaderPace:
       return leader_pace_.on_timer();
     case Own::kLinkPace:
@@ -326,7 +331,8 @@ void ComposedOrdering::finish_step() {
   // 2. A slow leader or the end of a term can change the view. Waiting updates then move to their
   // new leaders.
   follow_last_leaders();
-  judge_speed();
+  const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
+  judge_speed(ordered);
   follow_term();
   follow_view();
   router_.follow_leader_site(agreement_.progress().leader);
@@ -341,6 +347,8 @@ void ComposedOrdering::finish_step() {
     router_.on_answered(key);
     window_.forget(key);
   }
+  for (const site::LmOutputs& outputs : ordered) brake_.on_ordered(outputs.update_bytes);
+  brake_.finish_step(is_needed_to_brake());
   propose();
 
   // 5. The timers run for whatever is still unfinished.
@@ -372,8 +380,17 @@ void ComposedOrdering::follow_last_leaders() {
   votes_.on_timer(timer);
 }
 
-void ComposedOrdering::judge_speed() {
-  const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
+// The link to a site that fetches the state has to carry the order as well.
+bool ComposedOrdering::is_needed_to_brake() const {
+  return is_paced() && machine_.leader_site() == epoch_.self.site &&
+         std::ranges::any_of(machine_.links(), [this](const auto& entry) {
+           const auto& [site, link] = entry;
+           return link.queued_bytes() > 2 * window_.most_shared_bytes() &&
+                  state_.transfers.is_fetched_by(site);
+         });
+}
+
+void ComposedOrdering::judge_speed(const std::vector<site::LmOutputs>& ordered) {
   if (!is_paced()) return;
   if (!std::exchange(core_is_paced_, true)) executor_.step(agreement::HostJudgesSpeed{});
   if (box_.now() == Duration(0)) return;  // The first step has no time.
@@ -473,6 +490,17 @@ void ComposedOrdering::seal_output() {
 
 // --- questions
 
+Ordering::Memory ComposedOrdering::memory() const {
+  if (machine_.memory().learns()) return Memory::kSiteHasLostState;
+  return gate_.is_recovering() ? Memory::kServerHasLostState : Memory::kIntact;
+}
+
+bool ComposedOrdering::has_heard_from(ServerId other) const {
+  if (other.site == epoch_.self.site) return gate_.has_met(other.server);
+  const site::blink::Link& link = machine_.links().at(other.site);
+  return link.next_in() > 1 || link.last_ack_number() > 0;
+}
+
 void ComposedOrdering::add_status(wire::StatusReply& reply) const {
   reply.set_wide_view(machine_.wide().view);
   reply.set_wide_changing(machine_.wide().changing);
@@ -484,6 +512,7 @@ void ComposedOrdering::add_status(wire::StatusReply& reply) const {
   sender_.add_status(reply);
   renewal_.add_status(reply);
   recovery_.add_status(reply);
+  catch_up_.add_status(reply);
   router_.add_status(reply);
   if (!is_paced()) return;
   wire::PaceStatus& pace = *reply.mutable_pace();

@@ -6,6 +6,7 @@
 // EarlyVotes whether site data is ready. Not thread-safe.
 #pragma once
 
+#include "server/ordering/composed/brake.h"
 #include "server/ordering/composed/early_votes.h"
 #include "server/ordering/composed/event_executor.h"
 #include "server/ordering/composed/leader_monitor.h"
@@ -50,6 +51,8 @@ class ComposedOrdering final : public Ordering {
 
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return recovery_.may_read(); }
+  Memory memory() const override;
+  bool has_heard_from(ServerId other) const override;
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
   std::optional<Sequence> oldest_needed_checkpoint() const override;
   std::optional<Sequence> oldest_needed_wide_checkpoint() const override;
@@ -78,7 +81,8 @@ class ComposedOrdering final : public Ordering {
   void ask_for_checkpoints();
   void propose();
   void expect_work();
-  void judge_speed();
+  void judge_speed(const std::vector<site::LmOutputs>& ordered);
+  bool is_needed_to_brake() const;
   bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
   bool is_current() const { return !catch_up_.lags() && !recovery_.is_unsure(); }
 
@@ -114,6 +118,7 @@ class ComposedOrdering final : public Ordering {
   // What waits to be ordered, and the leader that has to order it.
   UpdateRouter router_;
   EarlyVotes early_votes_;
+  Brake brake_;
   Proposer proposer_;
   LeaderMonitor monitor_;
   ProposalWatch local_proposals_;

@@ -79,6 +79,16 @@ void SiteCatchUp::on_fetched(const step::Fetched& fetched) {
   if (fetched.gone > 0) fetch_wanted_state();  // Other servers of this site may have it by now.
 }
 
+void SiteCatchUp::add_status(wire::StatusReply& reply) const {
+  const site::Backlog& backlog = machine_.wide_agreement().backlog();
+  if (!backlog.is_active()) return;
+  wire::BacklogStatus& status = *reply.mutable_backlog();
+  status.set_executed(backlog.replayed());
+  status.set_followed(backlog.followed());
+  status.set_bytes(backlog.bytes());
+  status.set_is_fetching(machine_.wanted_state().has_value());
+}
+
 void SiteCatchUp::check_invariants() const {
   STEWARD_CHECK(stalled_.empty() || stalled_.front().sequence > machine_.executed());
 }

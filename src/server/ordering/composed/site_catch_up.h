@@ -1,5 +1,5 @@
 // Helps a site that has fallen too far behind to take the state of other sites
-// (docs/protocols/storage.md#state-transfer-between-sites). It fetches the state that the logical
+// (docs/protocols/catch-up.md). It fetches the state that the logical
 // machine wants, votes that it holds it, and delays the batch that installs it until it does. Not
 // thread-safe.
 #pragma once
@@ -9,6 +9,7 @@
 
 #include "server/ordering/composed/timeout_votes.h"
 #include "server/step/replicated_state.h"
+#include "wire/client.pb.h"
 
 namespace steward::ordering {
 
@@ -31,6 +32,7 @@ class SiteCatchUp {
   bool is_stalled() const { return !stalled_.empty(); }
   // Whether this server is behind its site, so that what waits here may have been executed.
   bool lags() const { return transfers_.is_fetching() || !stalled_.empty(); }
+  void add_status(wire::StatusReply& reply) const;
   void check_invariants() const;
 
  private:

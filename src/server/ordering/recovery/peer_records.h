@@ -34,6 +34,7 @@ class PeerRecords {
   // When each memory began, unless that was at the peer's first start.
   Births births() const;
   // The signed messages in which the peers said so.
+  bool has_record_of(ServerIndex peer) const { return peers_.contains(peer); }
   const std::map<ServerIndex, Bytes>& said() const { return said_; }
 
   // Records a Hello that fits. If this server `has_lost_state`, now or earlier, then the reach of a

@@ -133,6 +133,7 @@ class Readmission {
     if (voting()) own_.mutable_life()->set_count(own_.life().count() + 1);
   }
   const wire::OwnLife& own_record() const { return own_; }
+  const PeerRecords& peers() const { return peers_; }
   PeerRecords& peers() { return peers_; }  // to be written with own_record()
 
  private:

@@ -30,7 +30,7 @@ bool carries_incarnation(const step::Outgoing& message) {
 
 Readmission open_readmission(const EpochConfig& epoch, const step::layout::Stored& stored,
                              bool restored, StartWait& start_wait) {
-  const bool blank = !stored.own_life && stored.records.empty() && stored.snapshot == 0;
+  const bool blank = stored.is_blank();
   start_wait.open(stored.start, blank, restored);
   const ClusterConfig& cluster = epoch.cluster;
   // After a plain restart, a peer that is silent for as long as a leader may be is taken for gone.

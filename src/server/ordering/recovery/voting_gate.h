@@ -30,6 +30,7 @@ class VotingGate {
 
   bool voting() const { return readmission_.voting(); }
   bool is_recovering() const { return readmission_.state() == Readmission::State::kLearning; }
+  bool has_met(ServerIndex peer) const { return readmission_.peers().has_record_of(peer); }
   std::uint64_t memory_since() const { return readmission_.life().since(); }
   std::map<ServerIndex, agreement::Birth> births() const { return readmission_.births(); }
   bool has_asked_for(const Readmission::Reach& reach) const {

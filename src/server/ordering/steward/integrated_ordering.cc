@@ -353,6 +353,13 @@ void IntegratedOrdering::seal_output() {
 
 // --- questions
 
+// A server may have executed a batch for which another site has voted without seeing that vote.
+bool IntegratedOrdering::has_heard_from(ServerId other) const {
+  if (other.site == epoch_.self.site) return gate_.has_met(other.server);
+  return state_.order.executed() > 0 ||
+         executor_.core().last_votes().of(other.site) > hierarchy::Position{};
+}
+
 void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   const hierarchy::Progress now = progress();
   reply.set_local_view(now.view.local);

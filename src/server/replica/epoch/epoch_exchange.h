@@ -47,6 +47,7 @@ class EpochExchange {
   void follow(const wire::ChangePage& page);
   // The final state has to be durable here. A trusted node votes without this call.
   void vote(const wire::EpochEnd& end);
+  bool has_voted() const { return votes_.contains(self_.key); }
   // The end for which a quorum of the current epoch has voted.
   std::optional<wire::EpochEnd> agreed_end() const;
   // Why this member, which has this status, could not vote and sign in the next epoch. Empty if

@@ -168,7 +168,12 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     if (self.role != epochs::Role::kTrustedNode) {
       pass_state_on(*stored, newest.initial_state().position(), batch);
     }
-    pass_doubts_on(*stored, has_link_of(known, *witnessed), batch);
+    const bool has_witnessed = has_link_of(known, *witnessed);
+    pass_doubts_on(*stored, has_witnessed, batch);
+    // The store is older than this epoch, so it is not to be taken for an empty one.
+    if (newest.config.epoch_recovery && has_witnessed && !stored->quarantine) {
+      step::layout::put_quarantine(wire::Quarantine(), batch);
+    }
     Bytes number;
     append_u32(number, newest.number);
     batch.puts.emplace_back(kEpochKey, std::move(number));

@@ -63,6 +63,8 @@ class StateDonor {
     return !waiting_.empty() || !pins_.empty() || !wishes_.empty() || account_ < full_;
   }
 
+  // Whether this server would be given what it asks for (wishes.h).
+  bool may_have(ServerIndex server) const { return wishes_.granted(server); }
   std::uint64_t given_bytes() const { return given_bytes_; }  // of all answers
 
  private:

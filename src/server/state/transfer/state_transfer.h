@@ -30,6 +30,7 @@ class StateTransfer final : public step::Transfers, public step::SessionExport {
   bool holds_wide(Sequence sequence) const override { return execution_.pages().holds(sequence); }
   void store_held() override;
   void drop_wide() override;
+  bool is_fetched_by(SiteId site) const override { return snapshots_.is_fetched_by(site); }
   bool is_disputed() const override { return forks_.is_disputed(); }
   step::OrderingPages sessions_at(Sequence checkpoint) const override;
 

@@ -35,6 +35,11 @@ void Transfer::on(ServerId from, const wire::StateRequest& in) {
   answer(std::move(answers));
 }
 
+bool Transfer::is_fetched_by(SiteId other_site) const {
+  const auto first = std::ranges::find(peers_, other_site, &ServerId::site);
+  return first != peers_.end() && donor_.may_have(index_of(*first));
+}
+
 void Transfer::on_donor_timer() {
   donor_timer_ = false;
   StateDonor::Answers answers;

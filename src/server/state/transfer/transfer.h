@@ -39,6 +39,7 @@ class Transfer {
   void forget_all() { donor_.forget_all(); }
   const std::map<Sequence, Pages>& kept() const { return donor_.snapshots(); }
   void on(ServerId from, const wire::StateRequest& in);
+  bool is_fetched_by(SiteId other_site) const;
   void on_donor_timer();
   std::uint64_t given_bytes() const { return donor_.given_bytes(); }
 

@@ -1,0 +1,329 @@
+#include "protocol/site/backlog.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "protocol/site/counters.h"
+
+namespace steward::site {
+namespace {
+
+using Body = wire::AgreementMessage;
+
+constexpr Duration kBacklogTick = 250ms;
+// These are counted in ticks without a new batch. The patience doubles whenever it runs out, in
+// case the batches were only slow.
+constexpr std::uint32_t kFirstBacklogPatience = 4;
+constexpr std::uint32_t kLongestBacklogPatience = 128;
+constexpr std::uint32_t kMostTicksBetweenQuestions = 8;
+// One batch of events executes so much of the backlog in addition to what it has brought. The
+// limits keep the step as short as an ordinary one.
+constexpr std::size_t kReplayBytes = 256 << 10;
+constexpr Sequence kReplayBatches = 64;
+// A correct site's votes for one batch take less than this.
+constexpr std::uint64_t kBytesOfVotes = 16 << 10;
+
+Bytes entry_name(Sequence sequence, Body::MessageCase kind, SiteId from) {
+  Bytes name;
+  append_u64(name, sequence);
+  append_u8(name, static_cast<std::uint8_t>(kind));
+  append_u32(name, from);
+  return name;
+}
+
+Bytes batch_name(Sequence sequence, Body::MessageCase kind, SiteId from) {
+  return entry_name(sequence, kind, from) + "b";
+}
+
+template <class Vote>
+wire::Committed as_committed(const Vote& vote) {
+  wire::Committed committed;
+  committed.set_view(vote.view());
+  committed.set_sequence(vote.sequence());
+  committed.set_digest(vote.digest());
+  return committed;
+}
+
+// Returns the view, sequence number and digest of a message that helps to commit a batch.
+std::optional<wire::Committed> subject_of(const Body& body) {
+  if (body.has_pre_prepare()) return as_committed(body.pre_prepare());
+  if (body.has_commit()) return as_committed(body.commit());
+  if (body.has_proposal()) return as_committed(body.proposal());
+  if (body.has_accept()) return as_committed(body.accept());
+  if (body.has_committed()) return as_committed(body.committed());
+  return std::nullopt;
+}
+
+// Returns 0 for a message that is about no checkpoint.
+Sequence checkpoint_of(const Body& body) {
+  return body.has_checkpoint() ? body.checkpoint().sequence() : body.stable_checkpoint().sequence();
+}
+
+}  // namespace
+
+bool Backlog::is_possible() const {
+  return application_.rules().has(Feature::kBacklog) && application_.backlog() != nullptr;
+}
+
+std::uint64_t Backlog::bytes() const { return is_possible() ? application_.backlog()->bytes() : 0; }
+
+bool Backlog::concerns_replayed_checkpoint(const agreement::Message& message) const {
+  const Sequence checkpoint = checkpoint_of(message.body);
+  return checkpoint > 0 && checkpoint <= replayed();
+}
+
+// --- following
+
+// What was kept for an earlier checkpoint stays, because the batches after a gap are among it.
+void Backlog::follow(Sequence checkpoint) {
+  if (checkpoint <= replayed() || !is_possible()) return;
+  if (!is_active()) {
+    probe<"site follows the order while it fetches the state">();
+    page_.mutable_highest_vote()->Resize(static_cast<int>(config_.sites.size()), 0);
+    page_.set_patience(kFirstBacklogPatience);
+    page_.set_asked(self_);
+  }
+  page_.clear_unproven_bytes();
+  page_.mutable_unproven_bytes()->Resize(static_cast<int>(config_.sites.size()), 0);
+  page_.set_replayed(checkpoint);
+  page_.set_next(std::max(page_.next(), checkpoint + 1));
+  page_.set_stalls(0);
+  page_.set_is_from_answer(true);
+  advance();
+  if (page_.is_from_answer()) ask_next_site();
+}
+
+void Backlog::on_message(const agreement::Message& message) {
+  const Body& body = message.body;
+  if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
+  // A site that has more batches to give ends its answer with a Status.
+  if (body.has_status() && message.from == page_.asked() && page_.is_from_answer() &&
+      body.status().committed() >= page_.next()) {
+    page_.set_is_from_answer(false);
+    return ask();
+  }
+  const Sequence checkpoint = checkpoint_of(body);
+  if (checkpoint > replayed() && checkpoint % config_.ordering.wide_checkpoint_interval == 0) {
+    if (config_.wide == WideProtocol::kPbft) store(message, checkpoint);
+    wire::StableCheckpoint newest;
+    (void)newest.ParseFromString(page_.newest());
+    if (crypto::Digest::from(body.stable_checkpoint().digest()) && checkpoint > newest.sequence()) {
+      page_.set_newest(body.stable_checkpoint().SerializeAsString());
+      page_.set_newest_from(message.from);
+    }
+    return;
+  }
+  const auto subject = subject_of(body);
+  if (!subject || subject->sequence() < page_.next()) return;
+  if (message.batch && message.batch->digest.view() != subject->digest()) return;
+  const int site = static_cast<int>(message.from);
+  page_.set_highest_vote(site, std::max(page_.highest_vote(site), subject->sequence()));
+  if (store(message, subject->sequence()) && subject->sequence() == page_.next()) advance();
+}
+
+// A site's later message of the same kind replaces its earlier one. The next batch is always
+// taken, so that a site that has sent too much can still end the wait.
+bool Backlog::store(const agreement::Message& message, Sequence sequence) {
+  const Kind kind = message.body.message_case();
+  wire::BacklogEntry entry;
+  entry.set_body(message.body.SerializeAsString());
+  if (kind == Body::kCommit || kind == Body::kCheckpoint) entry.set_header(message.header);
+  if (message.batch) entry.set_batch_bytes(message.batch->encoded.size());
+  const Bytes value = entry.SerializeAsString();
+  const int site = static_cast<int>(message.from);
+  const bool is_flood = page_.unproven_bytes(site) > kMaxUnprovenBytes && sequence != page_.next();
+  if (is_flood ||
+      std::max<std::size_t>(value.size(), entry.batch_bytes()) > BacklogStore::kMaxValueBytes) {
+    rejections_.increment(counters::kBacklogFlood);
+    return false;
+  }
+  page_.set_unproven_bytes(site, page_.unproven_bytes(site) + value.size() + entry.batch_bytes());
+  BacklogStore& records = *application_.backlog();
+  records.put(entry_name(sequence, kind, message.from), value);
+  if (message.batch) records.put(batch_name(sequence, kind, message.from), message.batch->encoded);
+  return true;
+}
+
+std::optional<Backlog::Entry> Backlog::find(Sequence sequence, Kind kind, SiteId from) const {
+  if (from == self_) return std::nullopt;
+  const auto value = application_.backlog()->get(entry_name(sequence, kind, from));
+  if (!value) return std::nullopt;
+  Entry entry{from, {}, {}};
+  const bool parsed =
+      entry.stored.ParseFromString(*value) && entry.body.ParseFromString(entry.stored.body());
+  STEWARD_CHECK(parsed);
+  return entry;
+}
+
+// The verifier has checked the proofs of a Committed message.
+std::optional<Backlog::Decision> Backlog::decide(Sequence sequence) const {
+  const Kind proposal = config_.wide == WideProtocol::kPbft ? Body::kPrePrepare : Body::kProposal;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    auto entry = find(sequence, proposal, site);
+    if (auto decision = entry ? count_votes(sequence, std::move(*entry)) : std::nullopt) {
+      return decision;
+    }
+  }
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (auto entry = find(sequence, Body::kCommitted, site)) {
+      return Decision{entry->body.committed(), std::move(*entry)};
+    }
+  }
+  return std::nullopt;
+}
+
+// A quorum's Commits in one view decide under PBFT. Under Paxos its Accepts do, and the proposal
+// counts as its sender's.
+std::optional<Backlog::Decision> Backlog::count_votes(Sequence sequence, Entry proposal) const {
+  const bool is_pbft = config_.wide == WideProtocol::kPbft;
+  wire::Committed committed = subject_of(proposal.body).value();
+  std::uint32_t votes = 0;
+  for (SiteId site = 0; site < config_.sites.size(); ++site) {
+    if (is_pbft || site != proposal.from) {
+      const auto vote = find(sequence, is_pbft ? Body::kCommit : Body::kAccept, site);
+      const auto subject = vote ? subject_of(vote->body) : std::nullopt;
+      if (!subject || subject->view() != committed.view()) continue;
+      if (subject->digest() != committed.digest()) continue;
+      if (is_pbft) committed.add_proofs(vote->stored.header());
+    }
+    if (++votes == config_.quorums().quorum()) {
+      return Decision{std::move(committed), std::move(proposal)};
+    }
+  }
+  return std::nullopt;
+}
+
+void Backlog::advance() {
+  while (const auto decision = decide(page_.next())) {
+    page_.set_next(page_.next() + 1);
+    page_.set_view(decision->committed.view());
+    page_.set_is_from_answer(decision->source.body.has_committed());
+    page_.set_stalls(0);
+    ++arrived_;
+    const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
+    for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
+  }
+}
+
+// --- asking for missed batches
+
+std::optional<agreement::FetchSnapshot> Backlog::on_timer() {
+  if (!is_active()) return std::nullopt;
+  const std::uint32_t stalls = page_.stalls();
+  page_.set_stalls(stalls + 1);
+  agreement::FetchSnapshot newer{page_.newest_from(), {}};
+  (void)newer.certificate.ParseFromString(page_.newest());
+  if (stalls >= page_.patience() && newer.certificate.sequence() >= page_.next()) {
+    page_.set_patience(std::min(2 * page_.patience(), kLongestBacklogPatience));
+    return newer;
+  }
+  // The first tick may follow the last batch closely.
+  const bool is_due =
+      stalls > 0 && (std::has_single_bit(stalls) || stalls % kMostTicksBetweenQuestions == 0);
+  if (is_due || is_passed_by()) ask_next_site();
+  return std::nullopt;
+}
+
+// A Byzantine leader site may send this site just enough to keep it from stalling.
+bool Backlog::is_passed_by() const {
+  const Sequence ahead = page_.next() + 2 * Sequence{config_.ordering.wide_window};
+  const auto voters =
+      std::ranges::count_if(page_.highest_vote(), [ahead](Sequence vote) { return vote > ahead; });
+  return config_.quorums().byzantine && voters >= config_.quorums().one_correct();
+}
+
+// Only one site is asked at a time, so that each batch crosses the wide area once.
+void Backlog::ask_next_site() {
+  const auto sites = static_cast<SiteId>(config_.sites.size());
+  page_.set_asked((page_.asked() + 1) % sites);
+  if (page_.asked() == self_) page_.set_asked((self_ + 1) % sites);
+  ask();
+}
+
+// The site claims to have all open proposals, because it has no use for them. The checkpoint that
+// it names is not stable here, but it keeps the others from showing older ones.
+void Backlog::ask() {
+  Body body;
+  wire::Status& status = *body.mutable_status();
+  status.set_view(page_.view());
+  status.set_committed(followed());
+  status.set_stable(followed() - followed() % config_.ordering.wide_checkpoint_interval);
+  status.set_proposed(~std::uint64_t{0});
+  links_.send(page_.asked(), wire::LEAF_MESSAGE, body.SerializeAsString());
+}
+
+// --- replaying
+
+void Backlog::replay(const Give& give) {
+  if (!is_possible()) return end();
+  const Sequence least = replayed() + arrived_;
+  std::size_t bytes = 0;
+  while (replayed() < followed()) {
+    if (replayed() >= least + kReplayBatches || bytes >= kReplayBytes) return;
+    std::size_t more = 0;
+    if (!replay_batch(replayed() + 1, give, more)) return end();
+    page_.set_replayed(replayed() + 1);
+    if (replayed() > least) bytes += more;
+  }
+  probe<"site executes its backlog to the end">();
+  end();
+}
+
+// Under PBFT, the core's window moves only with the votes of others for its checkpoints. If too
+// few have arrived here, the core has to ask for a certificate.
+bool Backlog::replay_batch(Sequence sequence, const Give& give, std::size_t& bytes) {
+  const auto message_of = [](SiteId from, Body body) {
+    auto message = std::make_shared<agreement::Message>();
+    message->from = from;
+    message->body = std::move(body);
+    return message;
+  };
+  const Decision decision = decide(sequence).value();
+  const Entry& source = decision.source;
+  auto committed = message_of(source.from, {});
+  *committed->body.mutable_committed() = decision.committed;
+  const Bytes name = batch_name(sequence, source.body.message_case(), source.from);
+  committed->batch = wire::decode_batch(application_.backlog()->get(name).value()).value();
+  bytes = committed->batch->encoded.size();
+  if (give(std::move(committed)) < sequence || !is_possible()) return false;
+  if (sequence % config_.ordering.wide_checkpoint_interval != 0) return true;
+  for (const Kind kind : {Body::kCheckpoint, Body::kStableCheckpoint}) {
+    for (SiteId site = 0; site < config_.sites.size(); ++site) {
+      auto entry = find(sequence, kind, site);
+      if (!entry) continue;
+      auto message = message_of(site, std::move(entry->body));
+      message->header = entry->stored.header();
+      (void)give(std::move(message));
+    }
+  }
+  return true;
+}
+
+void Backlog::end() {
+  if (is_active() && is_possible()) application_.backlog()->clear();
+  page_.Clear();
+}
+
+void Backlog::finish_batch(bool replays, LmOutputs& out) {
+  arrived_ = 0;
+  timers_.keep_armed(kBacklogTimer, is_active(), kBacklogTick, out);
+  timers_.keep_armed(kReplayTimer, is_active() && replays, 1ms, out);
+}
+
+// --- snapshots
+
+void Backlog::collect(wire::MachinePage& page) const {
+  if (is_active()) *page.mutable_backlog() = page_;
+}
+
+bool Backlog::load(const wire::MachinePage& page) {
+  page_ = page.backlog();
+  const std::size_t sites = is_active() ? config_.sites.size() : 0;
+  return std::cmp_equal(page_.highest_vote_size(), sites) &&
+         std::cmp_equal(page_.unproven_bytes_size(), sites);
+}
+
+}  // namespace steward::site

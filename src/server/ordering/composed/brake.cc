@@ -1,0 +1,37 @@
+#include "server/ordering/composed/brake.h"
+
+#include <numeric>
+
+#include "common/probe.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kMeasuredTime = 1s;
+constexpr Duration kBrakeCycle = 4 * kMeasuredTime;
+constexpr Duration kBrakeTick = 20ms;
+
+}  // namespace
+
+void Brake::on_ordered(const std::vector<std::size_t>& update_bytes) {
+  if (!began_) return;
+  const bool measures = box_.now() - *began_ < kMeasuredTime;
+  (measures ? measured_bytes_ : braked_bytes_) +=
+      std::accumulate(update_bytes.begin(), update_bytes.end(), std::size_t{0});
+}
+
+void Brake::finish_step(bool is_needed) {
+  if (began_ && box_.now() - *began_ >= kBrakeCycle) began_.reset();
+  if (!began_ && is_needed) {
+    probe<"leader site slows its clients for a site that catches up">();
+    began_ = box_.now();
+    measured_bytes_ = braked_bytes_ = 0;
+  }
+  if (!began_) return window_.brake(false, false);
+  const double seconds = to_ms(box_.now() - *began_ - kMeasuredTime) / to_ms(kMeasuredTime);
+  const double allowed = static_cast<double>(measured_bytes_) * seconds * 2 / 3;
+  window_.brake(true, seconds > 0 && static_cast<double>(braked_bytes_) > allowed);
+  timer_.start(kBrakeTick);
+}
+
+}  // namespace steward::ordering
