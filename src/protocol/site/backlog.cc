@@ -1,7 +1,6 @@
 #include "protocol/site/backlog.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "common/check.h"
@@ -14,11 +13,10 @@ namespace {
 using Body = wire::AgreementMessage;
 
 constexpr Duration kBacklogTick = 250ms;
-// These are counted in ticks without a new batch. The patience doubles whenever it runs out, in
-// case the batches were only slow.
+// The site waits for so many ticks before it asks another site. That doubles whenever it turns to
+// a newer state, because the answers may only have been slow.
 constexpr std::uint32_t kFirstBacklogPatience = 4;
-constexpr std::uint32_t kLongestBacklogPatience = 128;
-constexpr std::uint32_t kMostTicksBetweenQuestions = 8;
+constexpr std::uint32_t kLongestBacklogPatience = 64;
 // One batch of events executes so much of the backlog in addition to what it has brought. The
 // limits keep the step as short as an ordinary one.
 constexpr std::size_t kReplayBytes = 256 << 10;
@@ -91,18 +89,16 @@ void Backlog::follow(Sequence checkpoint) {
   page_.set_replayed(checkpoint);
   page_.set_next(std::max(page_.next(), checkpoint + 1));
   page_.set_stalls(0);
-  page_.set_is_from_answer(true);
   advance();
-  if (page_.is_from_answer()) ask_next_site();
+  if (followed() == checkpoint) ask_next_site();
 }
 
 void Backlog::on_message(const agreement::Message& message) {
   const Body& body = message.body;
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
   // A site that has more batches to give ends its answer with a Status.
-  if (body.has_status() && message.from == page_.asked() && page_.is_from_answer() &&
-      body.status().committed() >= page_.next()) {
-    page_.set_is_from_answer(false);
+  if (body.has_status() && message.from == page_.asked() &&
+      body.status().committed() >= page_.next() && needs_more_answers()) {
     return ask();
   }
   const Sequence checkpoint = checkpoint_of(body);
@@ -117,10 +113,14 @@ void Backlog::on_message(const agreement::Message& message) {
     return;
   }
   const auto subject = subject_of(body);
-  if (!subject || subject->sequence() < page_.next()) return;
+  if (!subject) return;
+  if (body.has_proposal() || body.has_pre_prepare()) page_.set_is_from_answer(false);
+  if (subject->sequence() < page_.next()) return;
   if (message.batch && message.batch->digest.view() != subject->digest()) return;
   const int site = static_cast<int>(message.from);
-  page_.set_highest_vote(site, std::max(page_.highest_vote(site), subject->sequence()));
+  if (!body.has_committed() && !body.has_pre_prepare()) {
+    page_.set_highest_vote(site, std::max(page_.highest_vote(site), subject->sequence()));
+  }
   if (store(message, subject->sequence()) && subject->sequence() == page_.next()) advance();
 }
 
@@ -200,8 +200,7 @@ void Backlog::advance() {
   while (const auto decision = decide(page_.next())) {
     page_.set_next(page_.next() + 1);
     page_.set_view(decision->committed.view());
-    page_.set_is_from_answer(decision->source.body.has_committed());
-    page_.set_stalls(0);
+    if (decision->source.body.has_committed() || !is_passed_by()) page_.set_stalls(0);
     ++arrived_;
     const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
     for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
@@ -212,27 +211,34 @@ void Backlog::advance() {
 
 std::optional<agreement::FetchSnapshot> Backlog::on_timer() {
   if (!is_active()) return std::nullopt;
-  const std::uint32_t stalls = page_.stalls();
-  page_.set_stalls(stalls + 1);
+  page_.set_stalls(page_.stalls() + 1);
   agreement::FetchSnapshot newer{page_.newest_from(), {}};
   (void)newer.certificate.ParseFromString(page_.newest());
-  if (stalls >= page_.patience() && newer.certificate.sequence() >= page_.next()) {
+  if (page_.stalls() > 2 * page_.patience() && newer.certificate.sequence() >= page_.next()) {
     page_.set_patience(std::min(2 * page_.patience(), kLongestBacklogPatience));
     return newer;
   }
-  // The first tick may follow the last batch closely.
-  const bool is_due =
-      stalls > 0 && (std::has_single_bit(stalls) || stalls % kMostTicksBetweenQuestions == 0);
-  if (is_due || is_passed_by()) ask_next_site();
+  if (page_.stalls() % page_.patience() == 0) ask_next_site();
   return std::nullopt;
 }
 
 // A Byzantine leader site may send this site just enough to keep it from stalling.
 bool Backlog::is_passed_by() const {
   const Sequence ahead = page_.next() + 2 * Sequence{config_.ordering.wide_window};
-  const auto voters =
-      std::ranges::count_if(page_.highest_vote(), [ahead](Sequence vote) { return vote > ahead; });
-  return config_.quorums().byzantine && voters >= config_.quorums().one_correct();
+  return config_.quorums().byzantine && voters_beyond(ahead) >= config_.quorums().one_correct();
+}
+
+std::uint32_t Backlog::voters_beyond(Sequence sequence) const {
+  return static_cast<std::uint32_t>(std::ranges::count_if(
+      page_.highest_vote(), [sequence](Sequence vote) { return vote > sequence; }));
+}
+
+// Links keep their order, so a quorum that has voted for later batches will not repeat this one.
+// Otherwise the leader's link may only be slow, and an answer would carry its batches twice.
+bool Backlog::needs_more_answers() const {
+  const Quorums sites = config_.quorums();
+  const std::uint32_t enough = sites.byzantine ? sites.one_correct() : sites.quorum();
+  return page_.is_from_answer() || voters_beyond(page_.next()) >= enough;
 }
 
 // Only one site is asked at a time, so that each batch crosses the wide area once.
@@ -246,6 +252,7 @@ void Backlog::ask_next_site() {
 // The site claims to have all open proposals, because it has no use for them. The checkpoint that
 // it names is not stable here, but it keeps the others from showing older ones.
 void Backlog::ask() {
+  page_.set_is_from_answer(true);
   Body body;
   wire::Status& status = *body.mutable_status();
   status.set_view(page_.view());
@@ -322,7 +329,8 @@ void Backlog::collect(wire::MachinePage& page) const {
 bool Backlog::load(const wire::MachinePage& page) {
   page_ = page.backlog();
   const std::size_t sites = is_active() ? config_.sites.size() : 0;
-  return std::cmp_equal(page_.highest_vote_size(), sites) &&
+  return (!is_active() || page_.patience() > 0) &&
+         std::cmp_equal(page_.highest_vote_size(), sites) &&
          std::cmp_equal(page_.unproven_bytes_size(), sites);
 }
 

@@ -84,7 +84,9 @@ class Backlog {
   std::optional<Decision> count_votes(Sequence sequence, Entry proposal) const;
   void advance();
   bool replay_batch(Sequence sequence, const Give& give, std::size_t& bytes);
+  std::uint32_t voters_beyond(Sequence sequence) const;
   bool is_passed_by() const;
+  bool needs_more_answers() const;
   void ask_next_site();
   void ask();
 
