@@ -196,12 +196,21 @@ std::optional<Backlog::Decision> Backlog::count_votes(Sequence sequence, Entry p
   return std::nullopt;
 }
 
+// The batches that have waited behind a gap do not count as new, or one step would replay them all.
 void Backlog::advance() {
+  const Sequence most_arrived = arrived_ + config_.ordering.wide_window;
   while (const auto decision = decide(page_.next())) {
+    // A site that has sent too much could otherwise add a false proposal to every batch.
+    for (SiteId site = 0; site < config_.sites.size(); ++site) {
+      const bool is_used = site == decision->source.from && decision->source.body.has_pre_prepare();
+      if (is_used || page_.unproven_bytes(static_cast<int>(site)) <= kMaxUnprovenBytes) continue;
+      if (!find(page_.next(), Body::kPrePrepare, site)) continue;
+      application_.backlog()->put(batch_name(page_.next(), Body::kPrePrepare, site), {});
+    }
     page_.set_next(page_.next() + 1);
     page_.set_view(decision->committed.view());
     if (decision->source.body.has_committed() || !is_passed_by()) page_.set_stalls(0);
-    ++arrived_;
+    arrived_ = std::min(arrived_ + 1, most_arrived);
     const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
     for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
   }
