@@ -188,9 +188,11 @@ bool Quarantine::is_site_known() const {
 }
 
 // A copy may hold batches of this epoch that no other site has seen, and its peers other ones.
+// A contradicted store is blank only in a later epoch, where it is as good as an empty one.
 void Quarantine::review() {
   const bool is_site_new = is_blank_ && other_sites_attest(&Witness::has_not_heard);
-  if (record_.reason() != wire::QUARANTINE_CONTRADICTED && (is_site_intact() || is_site_new)) {
+  const bool is_contradicted = !is_blank_ && record_.reason() == wire::QUARANTINE_CONTRADICTED;
+  if (!is_contradicted && (is_site_intact() || is_site_new)) {
     record_.Clear();
     return store();
   }
@@ -214,13 +216,13 @@ void Quarantine::finish_step(const ordering::Ordering& running) {
 
 void Quarantine::add_status(wire::StatusReply& reply) const {
   if (!holds()) return;
-  const bool needs_readmission =
-      !is_blank_ || record_.reason() == wire::QUARANTINE_CONTRADICTED || is_site_known();
+  const bool needs_readmission = !is_blank_ || is_site_known();
   *reply.mutable_quarantine() = record_;
   reply.mutable_quarantine()->set_needs_readmission(needs_readmission);
   reply.set_silent(why_silent(record_.reason()));
   reply.clear_wait();
-  if (needs_readmission) return;
+  // Until enough sites have answered, no new epoch frees the server, and `steward gone` has to.
+  if (needs_readmission && record_.free_from() > 0) return;
   for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
     if (site != epoch_.self.site && is_silent(site) && !gone_.contains(site)) {
       reply.mutable_wait()->add_sites(site);

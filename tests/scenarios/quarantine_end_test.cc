@@ -1,0 +1,78 @@
+// A quarantine also ends if a server or a site is away when the others change the configuration
+// (docs/protocols/state-loss.md#quarantine).
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "reconfiguration.h"
+
+namespace steward::sim {
+namespace {
+
+class QuarantineEnd : public Reconfiguration {
+ protected:
+  static constexpr SiteId kCopied = 1;
+
+  void start_with(ClusterConfig config) {
+    config.epoch_recovery = true;
+    make(config);
+    start();
+    ASSERT_TRUE(serves(kCopied));
+  }
+  wire::StatusReply status(ServerId id) { return world_->machine(id).server().status(); }
+  bool is_contradicted(ServerId id) {
+    return world_->machine(id).running() &&
+           status(id).quarantine().reason() == wire::QUARANTINE_CONTRADICTED;
+  }
+  bool votes_in(std::uint32_t number, ServerId id) {
+    Machine& host = world_->machine(id);
+    return host.running() && host.epoch() == number && !status(id).has_quarantine() &&
+           host.server().voting() && status(id).site_silence() == wire::SITE_VOTES;
+  }
+  void restore_without_declaration() {
+    strike<Backup>(kCopied);
+    ASSERT_TRUE(serves(kCopied));
+    ASSERT_TRUE(serves(kCopied));
+    world_->disk_faults().lose_site(kCopied, DiskFaults::Disks::kBackups);
+  }
+};
+
+TEST_F(QuarantineEnd, ASiteThatNeedsReadmissionNamesTheSilentSitesThatItWaitsFor) {
+  const ServerId copy{kCopied, 0};
+  ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(5, 1, LocalProtocol::kSingle)));
+  strike<Crash>(4);
+  ASSERT_NO_FATAL_FAILURE(restore_without_declaration());
+  ASSERT_TRUE(within(20s, [&] { return is_contradicted(copy); }));
+  world_->run_for(1s);
+  EXPECT_TRUE(status(copy).quarantine().needs_readmission());
+  EXPECT_EQ(status(copy).quarantine().free_from(), 0U);
+  world_->inject(DeclareGone{4});
+  world_->run_for(1s);
+  EXPECT_EQ(status(copy).quarantine().free_from(), 1U);
+  EXPECT_FALSE(status(copy).has_wait());
+
+  ASSERT_TRUE(changes(adding_client("first")));
+  EXPECT_TRUE(within(20s, [&] {
+    world_->inject(DeclareGone{4});
+    return votes_in(1, copy);
+  }));
+}
+
+TEST_F(QuarantineEnd, AContradictedSiteThatHadNoAnswersBeforeTheChangeNeedsNoSecondOne) {
+  const ServerId copy{kCopied, 0};
+  ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 1, LocalProtocol::kSingle)));
+  ASSERT_NO_FATAL_FAILURE(restore_without_declaration());
+  ASSERT_TRUE(within(
+      20s, [&] { return is_contradicted(copy); }, 5ms));
+  ASSERT_EQ(status(copy).quarantine().free_from(), 0U);
+  world_->inject(Crash{copy});
+
+  ASSERT_TRUE(changes(adding_client("first")));
+  ASSERT_TRUE(world_->chain().current().config.epoch_recovery);
+  world_->inject(Restart{copy});
+  EXPECT_TRUE(within(20s, [&] { return votes_in(1, copy); })) << status(copy).silent();
+}
+
+}  // namespace
+}  // namespace steward::sim
