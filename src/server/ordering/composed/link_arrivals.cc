@@ -80,8 +80,9 @@ void LinkArrivals::answer(ServerId to, const wire::LinkQuestion& question) {
   const int samples = std::min(question.messages_size(), question.acknowledgements_size());
   std::uint32_t missed = 0;
   for (int i = 0; i < samples; ++i) {
-    const Duration due = after_execution(box_.now() - (i + 1) * Duration(question.step_us()) +
-                                         kBeatsOfPeer * beats_.length());
+    const Duration moment = box_.now() - (i + 1) * Duration(question.step_us());
+    // What the peer passes on after one execution may meet this server in the next.
+    const Duration due = after_execution(after_execution(moment + kBeatsOfPeer * beats_.length()));
     if (due > box_.now()) continue;
     if (lacked(link.messages, due, question.messages(i)) ||
         lacked(link.acknowledgements, due, question.acknowledgements(i))) {

@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
 // The turns of a small site come faster than the answers of a distant one.
 constexpr Duration kAnswerIsAwaitedFor = 1s;
+constexpr std::int64_t kBeatsBetweenQuestions = 100;
+constexpr Duration kRarestQuestions = 750ms;
 
 }  // namespace
 
@@ -47,7 +49,7 @@ void LinkPace::finish_step(bool is_current) {
     }
     link.schedule.follow({state, machine_.latest_ack(), shared_.signing, box_.now(), grace});
     if (!timer_.is_running() && link.schedule.has_work_since(box_.now() - covered_time(site))) {
-      timer_.start(varied_period(period_, epoch_.nonce, rounds_));
+      timer_.start(varied_period(period(), epoch_.nonce, rounds_));
     }
     vote(site, link);
   }
@@ -73,8 +75,15 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
   }
 }
 
+// Questions take time that busy machines lack. Each covers the whole time since the last one, so
+// rarer ones find the same debt.
+Duration LinkPace::period() const {
+  return std::max(period_,
+                  std::min(kBeatsBetweenQuestions * shared_.beats.length(), kRarestQuestions));
+}
+
 Duration LinkPace::covered_time(SiteId site) const {
-  return std::min(period_ * epoch_.servers_of(site), kLongestCoveredTime);
+  return std::min(period() * epoch_.servers_of(site), kLongestCoveredTime);
 }
 
 void LinkPace::on_timer() {

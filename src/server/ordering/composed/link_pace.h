@@ -57,6 +57,7 @@ class LinkPace {
   void vote(SiteId site, Outgoing& link);
   // Returns the debt that enough witnesses confirm.
   const Debt& confirmed_debt(SiteId site, const Outgoing& link) const;
+  Duration period() const;
   Duration covered_time(SiteId site) const;
 
   const EpochConfig& epoch_;

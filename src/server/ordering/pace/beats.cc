@@ -12,8 +12,9 @@ namespace {
 
 // More frequent echoes would slow down machines that are short of processors.
 constexpr Duration kUsualEchoPeriod = 1s;
-// A faulty server can delay a few echoes with junk. It has to keep that up to keep the beat long.
-constexpr Duration kEchoPeriodWhileLong = 100ms;
+// A faulty server can delay a few echoes with junk. It has to keep that up to keep the beat long,
+// because the pause between long echoes grows only with the time since the last quick one.
+constexpr Duration kShortestEchoPeriod = 100ms;
 constexpr Duration kLongEcho = 4 * kBeat;
 constexpr Duration kRepeatEchoAfter = 200ms;
 constexpr Duration kSlowSync = 60ms;
@@ -105,10 +106,12 @@ void Beats::on_ordered(std::size_t events) {
 
 void Beats::keep_fresh() {
   if (std::exchange(is_echo_planned_, true)) return;
-  const bool is_unsure = echoes_ == 0 || echo_times_.median() > kLongEcho;
-  box_.set_timer(
-      step::timer_id(step::TimerClass::kSynced, kEchoTimer),
-      varied_period(is_unsure ? kEchoPeriodWhileLong : kUsualEchoPeriod, epoch_.nonce, echoes_));
+  Duration period = echoes_ == 0 ? kShortestEchoPeriod : kUsualEchoPeriod;
+  if (echo_times_.median() > kLongEcho) {
+    period = std::clamp(box_.now() - quick_echo_at_, kShortestEchoPeriod, kUsualEchoPeriod);
+  }
+  box_.set_timer(step::timer_id(step::TimerClass::kSynced, kEchoTimer),
+                 varied_period(period, epoch_.nonce, echoes_));
 }
 
 void Beats::answer(ServerId to, const wire::Echo& echo) {
@@ -129,6 +132,9 @@ void Beats::on_answer(ServerIndex from, const wire::EchoAnswer& answer) {
     const Duration took = std::min(box_.now() - question_->began, kLongestBeat);
     question_.reset();
     longest_echo_.add(took, box_.now());
+    if (echo_times_.median() <= kLongEcho || took < echo_times_.median() / 4) {
+      quick_echo_at_ = box_.now();
+    }
     echo_times_.add(took);
   }
   adapt_length();

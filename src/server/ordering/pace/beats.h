@@ -116,6 +116,7 @@ class Beats {
   bool is_echo_planned_ = false;
   std::optional<Question> question_;
   LastFive echo_times_;
+  Duration quick_echo_at_{0};  // The median was short then, or an echo far shorter than it.
   RecentPeak longest_echo_;
   RecentPeak most_work_;  // The events of one batch may take so long.
 
