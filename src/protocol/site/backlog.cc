@@ -1,7 +1,9 @@
 #include "protocol/site/backlog.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
 #include "common/probe.h"
@@ -97,7 +99,7 @@ void Backlog::on_message(const agreement::Message& message) {
   const Body& body = message.body;
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
   // A site that has more batches to give ends its answer with a Status.
-  if (body.has_status() && message.from == page_.asked() &&
+  if (body.has_status() && message.from == page_.asked() && !has_asked_ &&
       body.status().committed() >= page_.next() && needs_more_answers()) {
     return ask();
   }
@@ -114,7 +116,7 @@ void Backlog::on_message(const agreement::Message& message) {
   }
   const auto subject = subject_of(body);
   if (!subject) return;
-  if (body.has_proposal() || body.has_pre_prepare()) page_.set_is_from_answer(false);
+  if (body.has_proposal() || body.has_pre_prepare()) page_.set_lacks_leader(false);
   if (subject->sequence() < page_.next()) return;
   if (message.batch && message.batch->digest.view() != subject->digest()) return;
   const int site = static_cast<int>(message.from);
@@ -209,7 +211,7 @@ void Backlog::advance() {
     }
     page_.set_next(page_.next() + 1);
     page_.set_view(decision->committed.view());
-    if (decision->source.body.has_committed() || !is_passed_by()) page_.set_stalls(0);
+    note_progress();
     arrived_ = std::min(arrived_ + 1, most_arrived);
     const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
     for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
@@ -231,15 +233,21 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer() {
   return std::nullopt;
 }
 
-// A Byzantine leader site may send this site just enough to keep it from stalling.
-bool Backlog::is_passed_by() const {
-  const Sequence ahead = page_.next() + 2 * Sequence{config_.ordering.wide_window};
-  return config_.quorums().byzantine && voters_beyond(ahead) >= config_.quorums().one_correct();
+// Returns how far the votes of so many sites are ahead of the backlog.
+Sequence Backlog::lag_behind(std::uint32_t sites) const {
+  std::vector<Sequence> votes(page_.highest_vote().begin(), page_.highest_vote().end());
+  std::ranges::sort(votes, std::greater());
+  return std::max(votes.at(sites - 1), page_.next()) - page_.next();
 }
 
-std::uint32_t Backlog::voters_beyond(Sequence sequence) const {
-  return static_cast<std::uint32_t>(std::ranges::count_if(
-      page_.highest_vote(), [sequence](Sequence vote) { return vote > sequence; }));
+// Byzantine sites may give this site just enough to keep it from stalling. Far behind the others, a
+// batch therefore counts as progress only if it brings the site closer than it has been.
+void Backlog::note_progress() {
+  const Quorums sites = config_.quorums();
+  const Sequence lag = sites.byzantine ? lag_behind(sites.one_correct()) : 0;
+  if (lag > 2 * Sequence{config_.ordering.wide_window} && lag >= page_.least_lag()) return;
+  page_.set_least_lag(lag);
+  page_.set_stalls(0);
 }
 
 // Links keep their order, so a quorum that has voted for later batches will not repeat this one.
@@ -247,12 +255,13 @@ std::uint32_t Backlog::voters_beyond(Sequence sequence) const {
 bool Backlog::needs_more_answers() const {
   const Quorums sites = config_.quorums();
   const std::uint32_t enough = sites.byzantine ? sites.one_correct() : sites.quorum();
-  return page_.is_from_answer() || voters_beyond(page_.next()) >= enough;
+  return page_.lacks_leader() || lag_behind(enough) > 0;
 }
 
 // Only one site is asked at a time, so that each batch crosses the wide area once.
 void Backlog::ask_next_site() {
   const auto sites = static_cast<SiteId>(config_.sites.size());
+  page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
   page_.set_asked((page_.asked() + 1) % sites);
   if (page_.asked() == self_) page_.set_asked((self_ + 1) % sites);
   ask();
@@ -261,7 +270,8 @@ void Backlog::ask_next_site() {
 // The site claims to have all open proposals, because it has no use for them. The checkpoint that
 // it names is not stable here, but it keeps the others from showing older ones.
 void Backlog::ask() {
-  page_.set_is_from_answer(true);
+  has_asked_ = true;
+  page_.set_lacks_leader(true);
   Body body;
   wire::Status& status = *body.mutable_status();
   status.set_view(page_.view());
@@ -325,6 +335,7 @@ void Backlog::end() {
 
 void Backlog::finish_batch(bool replays, LmOutputs& out) {
   arrived_ = 0;
+  has_asked_ = false;
   timers_.keep_armed(kBacklogTimer, is_active(), kBacklogTick, out);
   timers_.keep_armed(kReplayTimer, is_active() && replays, 1ms, out);
 }

@@ -84,8 +84,8 @@ class Backlog {
   std::optional<Decision> count_votes(Sequence sequence, Entry proposal) const;
   void advance();
   bool replay_batch(Sequence sequence, const Give& give, std::size_t& bytes);
-  std::uint32_t voters_beyond(Sequence sequence) const;
-  bool is_passed_by() const;
+  Sequence lag_behind(std::uint32_t sites) const;
+  void note_progress();
   bool needs_more_answers() const;
   void ask_next_site();
   void ask();
@@ -98,7 +98,8 @@ class Backlog {
   metrics::Counters& rejections_;
 
   wire::BacklogPage page_;
-  Sequence arrived_ = 0;  // So many batches were committed in this batch of events.
+  Sequence arrived_ = 0;    // So many batches were committed in this batch of events.
+  bool has_asked_ = false;  // A question has been sent in this batch of events.
 };
 
 }  // namespace steward::site

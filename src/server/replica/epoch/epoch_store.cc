@@ -90,6 +90,23 @@ void pass_doubts_on(const step::layout::Stored& stored, bool has_witnessed,
   if (stored.fork && stored.fork->stopped()) step::layout::put_fork(*stored.fork, batch);
 }
 
+// A store that has witnessed a change is older than the new epoch, and does not count as empty. Any
+// other has only the word of sites in its old epoch. If the cluster has since grown to tolerate the
+// loss of all those, they may have been rebuilt together, long after that epoch had ended.
+void pass_quarantine_on(const step::layout::Stored& stored, bool has_witnessed,
+                        const ClusterConfig& old, const ClusterConfig& next,
+                        storage::WriteBatch& batch) {
+  if (has_witnessed) {
+    if (next.epoch_recovery && !stored.quarantine) {
+      step::layout::put_quarantine(wire::Quarantine(), batch);
+    }
+  } else if (stored.quarantine && old.quorums().knowers() < next.site_faults) {
+    wire::Quarantine record;
+    record.set_reason(std::max(stored.quarantine->reason(), wire::QUARANTINE_EMPTY));
+    step::layout::put_quarantine(record, batch);
+  }
+}
+
 }  // namespace
 
 void put_links(const epochs::Chain& chain, std::uint32_t from, storage::WriteBatch& batch) {
@@ -170,10 +187,8 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
     }
     const bool has_witnessed = has_link_of(known, *witnessed);
     pass_doubts_on(*stored, has_witnessed, batch);
-    // The store is older than this epoch, so it is not to be taken for an empty one.
-    if (newest.config.epoch_recovery && has_witnessed && !stored->quarantine) {
-      step::layout::put_quarantine(wire::Quarantine(), batch);
-    }
+    pass_quarantine_on(*stored, has_witnessed, known.epochs()[*epoch]->config, newest.config,
+                       batch);
     Bytes number;
     append_u32(number, newest.number);
     batch.puts.emplace_back(kEpochKey, std::move(number));

@@ -108,11 +108,12 @@ void Quarantine::answer(ServerId to, std::uint64_t nonce, const ordering::Orderi
   answer.set_nonce(nonce);
   if (running == nullptr) {
     answer.set_has_heard(!is_blank_);
-    answer.set_has_ended(!is_blank_);
+    answer.set_has_ended(!is_blank_ && !holds());
   } else {
     answer.set_has_heard(running->has_heard_from(to));
     answer.set_has_ended(has_ended || exchange_.has_voted());
-    answer.set_is_intact(running->memory() == ordering::Ordering::Memory::kIntact);
+    answer.set_is_intact(!record_.is_unconfirmed() &&
+                         running->memory() == ordering::Ordering::Memory::kIntact);
   }
   box_.send({to}, wire::KIND_INTRODUCTION, message);
 }
@@ -194,6 +195,7 @@ void Quarantine::review() {
   const bool is_contradicted = !is_blank_ && record_.reason() == wire::QUARANTINE_CONTRADICTED;
   if (!is_contradicted && (is_site_intact() || is_site_new)) {
     record_.Clear();
+    record_.set_is_unconfirmed(!is_site_new);
     return store();
   }
   if (record_.free_from() > 0 || !other_sites_attest(&Witness::has_not_ended)) return;
@@ -202,6 +204,10 @@ void Quarantine::review() {
 }
 
 void Quarantine::finish_step(const ordering::Ordering& running) {
+  if (record_.is_unconfirmed() && running.voting()) {
+    record_.Clear();
+    store();
+  }
   if (!is_enabled() || running.memory() != ordering::Ordering::Memory::kSiteHasLostState) return;
   probe<"contradicted site goes into quarantine">();
   record_.Clear();
