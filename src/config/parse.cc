@@ -271,9 +271,10 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes) {
   root.boolean("cross_site_answers", config.cross_site_answers);
   std::string recovery = "automatic";
   root.text("recovery", recovery);
-  config.strict_recovery = recovery == "strict";
-  if (!config.strict_recovery && recovery != "automatic") {
-    root.fail("recovery", "must be \"automatic\" or \"strict\"");
+  config.strict_recovery = recovery == "strict" || recovery == "epoch-strict";
+  config.epoch_recovery = recovery == "epoch" || recovery == "epoch-strict";
+  if (!config.strict_recovery && !config.epoch_recovery && recovery != "automatic") {
+    root.fail("recovery", R"(must be "automatic", "strict", "epoch" or "epoch-strict")");
   }
   root.boolean("accountability", config.accountability.enabled);
   root.integer("accountability_history", config.accountability.history);

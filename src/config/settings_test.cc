@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <tuple>
+
 namespace steward::config {
 namespace {
 
@@ -36,6 +39,19 @@ TEST(Settings, ChangeOnlyWhatTheyName) {
                                         "site.east.1.faults=1", "ordering.local_window=3"});
   ASSERT_TRUE(changed) << changed.error().message;
   EXPECT_EQ(to_toml(*changed), to_toml(expected));
+}
+
+TEST(Settings, EachRecoveryModeReplacesTheOneBefore) {
+  ClusterConfig config = two_small_sites();
+  for (const auto& [mode, by_epoch, is_strict] : {std::tuple{"epoch-strict", true, true},
+                                                  {"epoch", true, false},
+                                                  {"strict", false, true},
+                                                  {"automatic", false, false}}) {
+    config = with_settings(config, {std::string("recovery=") + mode}).value();
+    config = with_settings(config, {"timeouts.fair=11s"}).value();
+    EXPECT_EQ(config.epoch_recovery, by_epoch) << mode;
+    EXPECT_EQ(config.strict_recovery, is_strict) << mode;
+  }
 }
 
 TEST(Settings, AMistakeIsNamed) {

@@ -18,6 +18,7 @@
 #include "process/options.h"
 #include "process/own_server.h"
 #include "process/store_kind.h"
+#include "protocol/epochs/recovery_setting.h"
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/process_memory.h"
 #include "server/runtime/server_host.h"
@@ -307,6 +308,7 @@ class Process {
       log::info("this is server {} in epoch {}, whose settings replace those in {}",
                 to_string(seat.id), epoch.number, flags_.cluster);
     }
+    if (const auto warning = epochs::warning_about_recovery(epoch)) log::warning("{}", *warning);
     // The cluster may still work on a single machine.
     if (const auto bad = config::find_bad_address(epoch.config)) {
       log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
@@ -420,7 +422,8 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
   verb.add_flag("--restored", flags.restored,
                 "Declare that the data directory is a copy from an earlier time. The\n"
                 "server does not vote until the peers that could know what it has\n"
-                "forgotten have answered, or have been declared gone (steward gone)");
+                "forgotten have answered, or have been declared gone (steward gone).\n"
+                "With epoch recovery, a restored site needs `steward cluster readmit`");
   verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
       .between(1, 64)
       .show_default();

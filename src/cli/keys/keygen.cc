@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "cli/out_file.h"
+#include "common/features.h"
 #include "config/rules.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -114,6 +115,12 @@ Status check_new_cluster(const ClusterConfig& config, const std::string& source)
 
 Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
                  const crypto::FileSecretPtr& protection) {
+  if (config.epoch_recovery && !Rules(spec.rules).has(Feature::kEpochRecovery)) {
+    return bad_input(fmt::format(
+        "epoch recovery needs cluster version {}: leave out --rules, or remove the key 'recovery' "
+        "from the cluster file",
+        Rules::first_with(Feature::kEpochRecovery).number()));
+  }
   spec.cluster = config.name;
   spec.operators.emplace_back("operator");
   for (SiteId site = 0; site < config.sites.size(); ++site) {

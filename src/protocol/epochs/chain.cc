@@ -5,6 +5,7 @@
 #include "common/rules_field.h"
 #include "crypto/site_scheme.h"
 #include "protocol/epochs/link_version.h"
+#include "protocol/epochs/recovery_setting.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 #include "wire/signing.h"
@@ -82,7 +83,7 @@ Result<crypto::SiteKeys> Chain::decode(const wire::KeysOfSite& listed,
 }
 
 Result<Epoch> Chain::decode(const wire::Configuration& listed) const {
-  auto config = parse_cluster_config(listed.cluster_file(), "the new configuration");
+  auto config = read_signed_cluster_file(listed.cluster_file());
   if (!config) return config.error();
   if (std::cmp_not_equal(listed.sites_size(), config->sites.size())) {
     return bad_input("the new configuration has keys for another number of sites");
@@ -215,7 +216,7 @@ std::optional<ClusterConfig> peek_at_config(BytesView chain_file) {
       !change.ParseFromString(file->links().rbegin()->change().change())) {
     return std::nullopt;
   }
-  auto config = parse_cluster_config(change.next().cluster_file(), "the chain");
+  auto config = read_signed_cluster_file(change.next().cluster_file());
   if (!config) return std::nullopt;
   return std::move(*config);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "protocol/epochs/recovery_setting.h"
 #include "protocol/epochs/safety.h"
 #include "wire/signing.h"
 
@@ -108,6 +109,7 @@ Result<wire::Configuration> Draft::finish(const MakeKey& make_key) const {
     keys.sites.push_back({members.servers, std::move(*key), {}, {}, members.executors});
   }
   wire::Configuration next = configuration_of(config_, keys);
+  next.set_cluster_file(signed_cluster_file(config_, &now_.config));
   *next.mutable_clients() = listed_.clients();
   next.set_operators_needed(listed_.operators_needed());
   return next;

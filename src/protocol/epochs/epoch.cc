@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/epochs/recovery_setting.h"
+
 namespace steward::epochs {
 namespace {
 
@@ -74,7 +76,7 @@ bool Epoch::includes_correct(const std::set<Bytes>& members) const {
 wire::Configuration configuration_of(const ClusterConfig& config,
                                      const crypto::KeyDirectory& keys) {
   wire::Configuration out;
-  out.set_cluster_file(to_toml(config));
+  out.set_cluster_file(signed_cluster_file(config, nullptr));
   for (const crypto::SiteKeys& site : keys.sites) {
     wire::KeysOfSite& entry = *out.add_sites();
     entry.set_scheme(site.site->scheme());

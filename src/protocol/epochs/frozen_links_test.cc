@@ -8,6 +8,7 @@
 #include <sstream>
 #include <string>
 
+#include "protocol/epochs/recovery_setting.h"
 #include "steward/cluster_config.h"
 #include "wire/epoch.pb.h"
 #include "wire/limits.h"
@@ -43,6 +44,7 @@ constexpr std::size_t count_members() {
 ClusterConfig with_every_key() {
   ClusterConfig config;
   config.strict_recovery = true;
+  config.epoch_recovery = true;
   config.cross_site_answers = true;
   config.timeouts.leader_term = 5s;
   config.ordering.max_proposal_items = 1;
@@ -61,7 +63,7 @@ TEST(FrozenLinks, HaveNoNewField) {
 
 // A new key with a default would escape the next test, but it needs a member in one of these.
 TEST(FrozenLinks, HaveNoNewSetting) {
-  EXPECT_EQ(count_members<ClusterConfig>(), 13U);
+  EXPECT_EQ(count_members<ClusterConfig>(), 14U);
   EXPECT_EQ(count_members<SiteConfig>(), 9U);
   EXPECT_EQ(count_members<ServerConfig>(), 2U);
   EXPECT_EQ(count_members<TopologyConfig>(), 4U);
@@ -75,10 +77,10 @@ TEST(FrozenLinks, HaveNoNewSetting) {
 
 TEST(FrozenLinks, HaveNoNewKey) {
   std::string keys;
-  std::istringstream lines(to_toml(with_every_key()));
+  std::istringstream lines(signed_cluster_file(with_every_key(), nullptr));
   for (std::string line; std::getline(lines, line);) {
     const std::string word = line.substr(0, line.find(' '));
-    if (!word.empty() && word != "]") keys += word + " ";
+    if (!word.empty() && word != "]" && word != "#") keys += word + " ";
   }
   EXPECT_EQ(keys,
             "name epoch wide site_faults open_gateways accountability accountability_history "
@@ -104,10 +106,13 @@ TEST(FrozenLinks, HaveNoNewValue) {
   const auto refusal = [&file](const std::string& value, const std::string& unknown) {
     std::string text = file;
     text.replace(text.find(value), value.size(), unknown);
-    return parse_cluster_config(text, "file").error().message;
+    return read_signed_cluster_file(text).error().message;
   };
   EXPECT_TRUE(refusal("paxos", "x").ends_with(R"(be "paxos", "pbft" or "steward")"));
-  EXPECT_TRUE(refusal("strict", "x").ends_with(R"(be "automatic" or "strict")"));
+  EXPECT_TRUE(
+      refusal("strict", "x").ends_with(R"(be "automatic", "strict", "epoch" or "epoch-strict")"));
+  EXPECT_TRUE(refusal("strict", "epoch").ends_with(R"(be "automatic" or "strict")"));
+  EXPECT_TRUE(refusal("strict", "epoch-strict").ends_with(R"(be "automatic" or "strict")"));
   EXPECT_TRUE(refusal("single", "x").ends_with(R"(be "single", "paxos", "pbft" or "trusted")"));
   EXPECT_TRUE(
       refusal("auto", "x").ends_with("are 'auto', 'rsa-shoup', 'bls12-381' and 'ed25519-multi'"));
