@@ -81,6 +81,24 @@ inline constexpr metrics::Counter kTransferFetched{{
 inline constexpr metrics::Counter kTransferGiven{{
     "transfer_given", kBytes, "",
     "The parts of snapshots that this server has sent to others."}};
+inline constexpr metrics::Gauge kTransferMissing{{
+    "transfer_missing", kBytes, "",
+    "About how much of the snapshot that this server is fetching is known to be missing."}};
+inline constexpr metrics::Gauge kQuarantined{{
+    "quarantined", kBoolean, "",
+    "Whether this server is in quarantine, because its store may have lost promises."}};
+inline constexpr metrics::Gauge kNeedsReadmission{{
+    "needs_readmission", kBoolean, "",
+    "Whether only a quorum of intact peers, or a new epoch, can end this server's quarantine."}};
+inline constexpr metrics::Gauge kCatchingUp{{
+    "catching_up", kBoolean, "",
+    "Whether this server's site fetches the state of other sites, or executes its backlog."}};
+inline constexpr metrics::Gauge kBacklogBatches{{
+    "backlog_batches", kObjects, "",
+    "The batches that the site has kept while it catches up, and has yet to execute."}};
+inline constexpr metrics::Gauge kBacklogBytes{{
+    "backlog", kBytes, "",
+    "The size of the site's backlog."}};
 inline constexpr metrics::Gauge kEvidenceAgainstServer{{
     "evidence_against_server", kBoolean, "",
     "Whether this server holds evidence that another one of its site is faulty."}};

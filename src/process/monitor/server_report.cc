@@ -7,6 +7,7 @@
 
 #include "process/monitor/counters.h"
 #include "process/monitor/status_counters.h"
+#include "wire/catch_up.h"
 #include "wire/site_silence.h"
 #include "wire/slow_holder.h"
 
@@ -45,6 +46,7 @@ std::string why_not_ready(const ClusterConfig& config, const StatusReply& status
   const SiteConfig& site = config.sites[status.site()];
   if (!status.silent().empty()) return status.silent();
   if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
+  if (wire::is_catching_up(status)) return "belongs to a site that catches up";
   const std::uint32_t heard = voters_heard(config, status, status.site());
   if (site.is_executor(status.server())) return heard == 0 ? "hears no trusted node" : "";
   if (heard + 1 < site.quorums().quorum()) return "hears no quorum of its site";
@@ -169,6 +171,15 @@ void add_pace(const ClusterConfig& config, const StatusReply& status, Samples& s
   add_replacements(config, status, samples);
 }
 
+void add_recovery(const StatusReply& status, Samples& samples) {
+  samples.add(counters::kTransferMissing, status.transfer().missing() * wire::kBytesOfShownPage);
+  samples.add_flag(counters::kQuarantined, status.has_quarantine());
+  samples.add_flag(counters::kNeedsReadmission, status.quarantine().needs_readmission());
+  samples.add_flag(counters::kCatchingUp, wire::is_catching_up(status));
+  samples.add(counters::kBacklogBatches, wire::batches_in_backlog(status));
+  samples.add(counters::kBacklogBytes, status.backlog().bytes());
+}
+
 void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kKeys, status.keys());
   samples.add(counters::kStored, status.stored_bytes());
@@ -203,6 +214,7 @@ Report server_report(const ClusterConfig& config, const StatusReply& status, Sam
   samples.add_flag(counters::kTransferring, status.transfer().sequence() != 0);
   samples.add(counters::kTransferFetched, status.transfer().fetched_bytes());
   samples.add(counters::kTransferGiven, status.transfer().given_bytes());
+  add_recovery(status, samples);
   if (site.holds_state(status.server())) add_state(status, samples);
   if (!site.is_executor(status.server())) {
     add_ordering(config, status, samples);

@@ -74,6 +74,21 @@ TEST_F(ServerReport, AServerThatTakesNoPartIsNotReady) {
   EXPECT_EQ(why_not_ready(), "repairs its damaged records");
 }
 
+TEST_F(ServerReport, QuarantineAndTheBacklogAreExported) {
+  become({0, 0}, {{0, 1}, {0, 2}});
+  EXPECT_TRUE(exports("\nsteward_quarantined 0\n"));
+  status_.mutable_backlog()->set_executed(128);
+  status_.mutable_backlog()->set_followed(200);
+  status_.mutable_backlog()->set_bytes(5000);
+  EXPECT_EQ(why_not_ready(), "belongs to a site that catches up");
+  EXPECT_TRUE(exports("\nsteward_catching_up 1\n"));
+  EXPECT_TRUE(exports("\nsteward_backlog_batches 72\n"));
+  EXPECT_TRUE(exports("\nsteward_backlog_bytes 5000\n"));
+  status_.mutable_quarantine()->set_needs_readmission(true);
+  EXPECT_TRUE(exports("\nsteward_quarantined 1\n"));
+  EXPECT_TRUE(exports("\nsteward_needs_readmission 1\n"));
+}
+
 TEST_F(ServerReport, OnlyTrustedNodesCountInTheirSite) {
   become({2, 0}, {{2, 3}, {2, 4}, {2, 5}});
   EXPECT_EQ(why_not_ready(), "hears no quorum of its site");

@@ -11,9 +11,13 @@
 
 namespace steward::runtime {
 
+Chronicle::Chronicle(const ClusterConfig& config, bool was_in_quarantine) : config_(config) {
+  if (was_in_quarantine) last_.back().clear();
+}
+
 std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
   const std::string silence = wire::to_string(status.site_silence());
-  const std::array<std::string, 8> now = {
+  const std::array<std::string, kSubjects> now = {
       local_leader(status),
       leader_site(status),
       status.silent().empty() ? "this server votes"
@@ -24,6 +28,8 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
       damage(status),
       wait(status),
       fork(status),
+      backlog(status),
+      quarantine(status),
   };
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < now.size(); ++i) {
@@ -68,6 +74,24 @@ std::string Chronicle::fork(const wire::StatusReply& status) {
   return fmt::format(
       "other sites ({}) hold another state at the same checkpoint: see docs/recovery.md",
       fmt::join(status.fork().sites(), ", "));
+}
+
+std::string Chronicle::backlog(const wire::StatusReply& status) {
+  if (!status.has_backlog()) return kNoBacklog;
+  return status.backlog().is_fetching()
+             ? "this site catches up: it fetches the state, and keeps new batches in a backlog"
+             : "this site catches up: it has the state, and executes its backlog";
+}
+
+std::string Chronicle::quarantine(const wire::StatusReply& status) const {
+  if (!status.has_quarantine()) return kNoQuarantine;
+  if (!status.quarantine().needs_readmission()) {
+    return "this server stays in quarantine until it knows that its site is new or intact";
+  }
+  return fmt::format(
+      "this server stays in quarantine until a quorum of its site is intact, or until an operator "
+      "runs `steward cluster readmit --site {}`",
+      config_.sites[status.site()].name);
 }
 
 // Where there is a choice. Nothing that each failed attempt would change stands in the text.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -19,8 +20,8 @@ namespace steward::runtime {
 
 class Chronicle {
  public:
-  // `config` outlives it.
-  explicit Chronicle(const ClusterConfig& config) : config_(config) {}
+  // `config` outlives it. A new epoch can end a quarantine, so the flag comes from the last run.
+  explicit Chronicle(const ClusterConfig& config, bool was_in_quarantine = false);
 
   // A line for each thing that is not as it was; at first, for what a healthy server would not say.
   std::vector<std::string> look(const wire::StatusReply& status);
@@ -30,22 +31,29 @@ class Chronicle {
  private:
   static constexpr const char* kNoWait = "this server no longer waits for silent peers";
   static constexpr const char* kNoFork = "no other site is known to hold another state";
+  static constexpr const char* kNoQuarantine = "this server is no longer in quarantine";
+  static constexpr const char* kNoBacklog = "this site no longer has a backlog";
+  static constexpr std::size_t kSubjects = 10;
 
+  static std::string backlog(const wire::StatusReply& status);
   static std::string damage(const wire::StatusReply& status);
   static std::string wait(const wire::StatusReply& status);
   static std::string fork(const wire::StatusReply& status);
+  std::string quarantine(const wire::StatusReply& status) const;
   std::string local_leader(const wire::StatusReply& status) const;
   std::string leader_site(const wire::StatusReply& status) const;
 
   const ClusterConfig& config_;
-  std::array<std::string, 8> last_ = {"",
-                                      "",
-                                      "this server votes",
-                                      "this server has the state",
-                                      "this site votes",
-                                      "no stored records are known to be damaged",
-                                      kNoWait,
-                                      kNoFork};
+  std::array<std::string, kSubjects> last_ = {"",
+                                              "",
+                                              "this server votes",
+                                              "this server has the state",
+                                              "this site votes",
+                                              "no stored records are known to be damaged",
+                                              kNoWait,
+                                              kNoFork,
+                                              kNoBacklog,
+                                              kNoQuarantine};
   std::map<std::tuple<wire::Role, SiteId, ServerIndex, ServerIndex>, std::uint64_t> replaced_;
 };
 

@@ -55,6 +55,27 @@ TEST(Chronicle, SaysWhatAServerLacksAndWhenItHasIt) {
   EXPECT_EQ(chronicle.look(status), (Lines{"this server votes", "this server has the state"}));
 }
 
+TEST(Chronicle, TellsTheEndOfAQuarantineInTheNextEpoch) {
+  const ClusterConfig config = cluster();
+  wire::StatusReply status;
+  status.mutable_quarantine()->set_needs_readmission(true);
+  EXPECT_TRUE(Chronicle(config).look(status).back().ends_with("readmit --site here`"));
+  EXPECT_EQ(Chronicle(config, true).look({}).back(), "this server is no longer in quarantine");
+}
+
+TEST(Chronicle, TellsEachPhaseOfACatchUp) {
+  const ClusterConfig config = cluster();
+  Chronicle chronicle(config);
+  wire::StatusReply status;
+  status.mutable_backlog()->set_is_fetching(true);
+  EXPECT_TRUE(chronicle.look(status).back().starts_with("this site catches up: it fetches"));
+  status.mutable_backlog()->set_followed(9);
+  EXPECT_EQ(chronicle.look(status), Lines{});
+  status.mutable_backlog()->set_is_fetching(false);
+  EXPECT_TRUE(chronicle.look(status).at(0).ends_with("executes its backlog"));
+  EXPECT_EQ(chronicle.look({}), Lines{"this site no longer has a backlog"});
+}
+
 TEST(Chronicle, WarnsOnceOfEachReplacementForSlowness) {
   const ClusterConfig config = cluster();
   Chronicle chronicle(config);

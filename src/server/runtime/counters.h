@@ -39,6 +39,15 @@ inline constexpr metrics::Counter kTwinsFound{{
 inline constexpr metrics::Counter kTwinNotices{{
     "runtime_twin_notices", kEvents, "net.told_to_run_twice",
     "A peer reported that this server runs twice."}};
+inline constexpr metrics::Gauge kNotVotingMs{{
+    "runtime_not_voting", kMilliseconds, "recovery.not_voting_ms",
+    "For how long this server or its site has not voted, for one reason and without fetching."}};
+inline constexpr metrics::Gauge kCatchUpStalledMs{{
+    "runtime_catch_up_stalled", kMilliseconds, "catch_up.stalled_ms",
+    "For how long the fetch of the site's state has not advanced, or its backlog has not shrunk."}};
+inline constexpr metrics::Gauge kBacklogLeftMs{{
+    "runtime_backlog_left", kMilliseconds, "catch_up.backlog_left_ms",
+    "The time until the backlog is executed, if it shrinks as it has so far. It is 0 if unknown."}};
 inline constexpr metrics::Counter kRejectedServerFrame{{
     "runtime_rejected_server_frame", kMessages, "server frame",
     "A frame of another server was rejected."}};

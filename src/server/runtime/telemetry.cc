@@ -58,7 +58,7 @@ Telemetry::Telemetry(const ClusterConfig& config, Clock::time_point start,
                      std::shared_ptr<Lasting> lasting)
     : lasting_(lasting ? std::move(lasting)
                        : std::make_shared<Lasting>([](std::string_view) { return false; })),
-      chronicle_(config),
+      chronicle_(config, lasting_->is_in_quarantine),
       standstill_(start) {
   lasting_->totals.begin_run();
   latency_.forget_unfinished();
@@ -88,6 +88,8 @@ bool Telemetry::is_look_due(Clock::time_point now) const {
 void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   last_look_ = now;
   standstill_.look(status, now);
+  recovery_.look(status, now);
+  lasting_->is_in_quarantine = status.has_quarantine();
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
   for (const std::string& line : chronicle_.new_replacements(status)) log::warning("{}", line);
   add_earlier_runs(status, now);
@@ -97,6 +99,8 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
                            Clock::time_point now) {
   standstill_.look(reply, now);
   standstill_.fill(reply);
+  recovery_.look(reply, now);
+  recovery_.fill(reply);
   add_peers(links, reply);
   add_round_trips(links, reply);
   reply.set_resident_bytes(resident_bytes());

@@ -13,6 +13,7 @@
 #include "server/runtime/chronicle.h"
 #include "server/runtime/counter_totals.h"
 #include "server/runtime/latency.h"
+#include "server/runtime/recovery_clock.h"
 #include "server/runtime/scrub_clock.h"
 #include "server/runtime/standstill.h"
 
@@ -35,6 +36,7 @@ class Telemetry {
     CounterTotals totals;
     Latency latency;
     ScrubClock scrub_clock;
+    bool is_in_quarantine = false;  // at the last look
   };
 
   // `config` outlives this object. Without `lasting`, all measurements end with it.
@@ -63,6 +65,7 @@ class Telemetry {
   Latency& latency_ = lasting_->latency;
   Chronicle chronicle_;
   Standstill standstill_;
+  RecoveryClock recovery_;
   Clock::time_point last_look_;
 
   std::mutex mutex_;  // guards what follows
