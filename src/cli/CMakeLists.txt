@@ -19,6 +19,7 @@ add_library(steward_verbs OBJECT
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc
   status/slowness.cc
+  status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
   cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
@@ -57,6 +58,8 @@ steward_test(cli
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
     status/slowness.cc status/slowness_test.cc
+    status/catch_up_status.cc status/catch_up_status_test.cc
+    status/readmission_status.cc status/readmission_status_test.cc
     cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc
     reconfigure/key_backups.cc reconfigure/key_backups_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive

@@ -84,10 +84,13 @@ Result<std::string> site_table(const std::string& site, Addresses& addresses) {
 
 Result<std::string> cluster_file_of(const NewCluster& cluster) {
   if (Status plain = check_quotable(cluster.name); !plain) return plain.error();
+  const std::uint32_t site_faults = most_faults(cluster.sites.size(), false);
   std::string file = fmt::format(
       "# The same on every machine. steward-configuration(7) explains every key.\n"
       "name = \"{}\"\nwide = \"paxos\"\nsite_faults = {}\nopen_gateways = false\n",
-      cluster.name, most_faults(cluster.sites.size(), false));
+      cluster.name, site_faults);
+  // Only a cluster that works without one of its sites can readmit it.
+  if (site_faults > 0) file += "recovery = \"epoch\"\n";
   Addresses addresses(cluster.port);
   std::uint32_t gateway_port = cluster.gateway_port;
   for (const std::string& site : cluster.sites) {

@@ -124,6 +124,7 @@ Condition condition_of_site(const Findings& found, SiteId site, const SiteView& 
   if (site_silence(found.config, found.statuses, site) != wire::SITE_VOTES) {
     return {Level::kWarning, "does not vote"};
   }
+  if (found.health.catching_up.contains(site)) return {Level::kWarning, "catches up"};
   const auto is_up = [](const ServerView& one) { return one.condition.level == Level::kGood; };
   if (!std::ranges::all_of(view.servers, is_up)) return {Level::kWarning, "is degraded"};
   return {Level::kGood, "is healthy"};

@@ -15,6 +15,7 @@
 #include "process/options.h"
 #include "process/output.h"
 #include "protocol/epochs/link_version.h"
+#include "protocol/epochs/recovery_setting.h"
 #include "protocol/epochs/safety.h"
 
 namespace steward::cli {
@@ -52,7 +53,10 @@ class ChangeReport {
     return process::kExitOk;
   }
   int fail(const Error& error) {
-    json_["state"] = error.code == ErrorCode::kUnhealthy ? "pending" : "failed";
+    return fail(error.code == ErrorCode::kUnhealthy ? "pending" : "failed", error);
+  }
+  int fail(const char* state, const Error& error) {
+    json_["state"] = state;
     json_["error"] = error.message;
     print_json();
     return process::report(error);
@@ -92,8 +96,10 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
                 {"difference", lines},
                 {"absent", absent},
                 {"tolerates", {{"before", before}, {"during", during}, {"after", after}}}});
-  say(fmt::format("Epoch {} would differ from epoch {} in this:\n  {}", next.number, now.number,
-                  fmt::join(lines, "\n  ")));
+  say(lines.empty() ? fmt::format("Epoch {} would keep the configuration of epoch {}.", next.number,
+                                  now.number)
+                    : fmt::format("Epoch {} would differ from epoch {} in this:\n  {}", next.number,
+                                  now.number, fmt::join(lines, "\n  ")));
   if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(absent, ", ")));
   say(fmt::format("Further faults tolerated:\n  before: {}\n  during: {}\n  after:  {}", before,
                   during, after));
@@ -103,6 +109,14 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
         "warning: every change will need all {} operators, so none is possible once "
         "one of their keys is lost\n",
         needed);
+  }
+  if (const auto warning = epochs::warning_about_recovery(next)) {
+    process::remark("warning: {}\n", *warning);
+  }
+  if (now.config.site_faults == 0 && next.config.site_faults > 0 && !next.config.epoch_recovery) {
+    process::remark(
+        "note: with recovery=epoch, a site that loses its disks would return more safely; see "
+        "docs/recovery.md\n");
   }
 }
 
@@ -187,9 +201,6 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   if (!proposal->next->keys->is_operator(run.own().signer->public_key())) {
     return bad_input("an operator cannot disable its own key: run the command as another one");
   }
-  if (differences(chain.current(), *proposal->next).empty()) {
-    return bad_input("the cluster has this configuration already");
-  }
   return proposal;
 }
 
@@ -223,7 +234,8 @@ void update_key_folders(const ChangeFlags& flags, const ChangeRun& run, std::uin
       chain.epochs()[number - 1]->config.sites.front().name));
 }
 
-int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, ChangeReport& report) {
+int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, ChangeReport& report,
+                  const ChangeExtras& extras = {}) {
   const auto page = run.propose(std::move(change));
   if (!page) return report.fail(page.error());
   const auto proposal = run.chain().read(page->pending());
@@ -247,7 +259,11 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, Change
   const Status done = run.bring_into_force(*proposal, deadline);
   update_key_folders(flags, run, number, report);  // The epoch may have begun despite an error.
   if (!done) return report.fail(done.error());
-  return report.end("in force", fmt::format("Epoch {} is in force.", number));
+  const std::string in_force = fmt::format("Epoch {} is in force.", number);
+  if (!extras.await) return report.end("in force", in_force);
+  const auto outcome = extras.await(run, deadline);
+  if (!outcome) return report.fail("in force", outcome.error());
+  return report.end("in force", in_force + " " + *outcome);
 }
 
 void explain_new_keys(const ChangeRun& run, const epochs::Proposal& proposal) {
@@ -303,7 +319,11 @@ Result<wire::ChangePage> with_change(Result<wire::ChangePage> page) {
   return page;
 }
 
-int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, ChangeReport& report) {
+int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras& extras,
+                 ChangeRun& run, ChangeReport& report) {
+  if (const Status ready = extras.prepare ? extras.prepare(run) : Status(); !ready) {
+    return report.fail(ready.error());
+  }
   avoid_sites_left_out(flags, edit, run);
   const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
@@ -314,6 +334,12 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, Cha
   NewKeys keys(flags.public_keys, flags.dry_run);
   const auto proposal = draft_change(flags, edit, run, page->serial(), keys);
   if (!proposal) return report.fail(proposal.error());
+  const epochs::Epoch& now = run.chain().current();
+  if (!extras.may_keep_configuration && differences(now, *proposal->next).empty()) {
+    const std::string remedy = epochs::warning_about_recovery(now).value_or("");
+    return report.fail(bad_input("the cluster has this configuration already" +
+                                 (remedy.empty() ? "" : ", but " + remedy)));
+  }
   explain_new_keys(run, *proposal);
   report.describe(run.chain().current(), *proposal, run.silent());
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
@@ -323,7 +349,7 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, ChangeRun& run, Cha
   const auto instructions = keys.write(flags.out, flags.connection.keys, run.chain(), *proposal);
   if (!instructions) return report.fail(instructions.error());
   report.instruct(*instructions);
-  return follow_change(flags, run, proposal->encoded(), report);
+  return follow_change(flags, run, proposal->encoded(), report, extras);
 }
 
 int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
@@ -366,11 +392,10 @@ int with_cluster(const ChangeFlags& flags, const Command& command) {
 
 }  // namespace
 
-int make_change(const ChangeFlags& flags, const Edit& edit) {
-  return with_cluster(flags,
-                      [&edit](const ChangeFlags& given, ChangeRun& run, ChangeReport& report) {
-                        return propose_edit(given, edit, run, report);
-                      });
+int make_change(const ChangeFlags& flags, const Edit& edit, const ChangeExtras& extras) {
+  return with_cluster(flags, [&](const ChangeFlags& given, ChangeRun& run, ChangeReport& report) {
+    return propose_edit(given, edit, extras, run, report);
+  });
 }
 
 int resume_change(const ChangeFlags& flags) { return with_cluster(flags, resume); }

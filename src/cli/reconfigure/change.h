@@ -2,8 +2,10 @@
 // an edit to a change that is in force.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,8 +37,20 @@ void add_change_options(process::Verb verb, ChangeFlags& flags);
 
 using Edit = std::function<Status(epochs::Draft& draft, NewKeys& keys)>;
 
+class ChangeRun;
+
+// What a command does before its change is drafted, and after it has come into force.
+struct ChangeExtras {
+  std::function<Status(ChangeRun& run)> prepare = {};
+  // It returns a sentence for the operator, or fails if the deadline passes.
+  std::function<Result<std::string>(ChangeRun& run,
+                                    std::optional<std::chrono::steady_clock::time_point> deadline)>
+      await = {};
+  bool may_keep_configuration = false;
+};
+
 // These return the exit code.
-int make_change(const ChangeFlags& flags, const Edit& edit);
+int make_change(const ChangeFlags& flags, const Edit& edit, const ChangeExtras& extras = {});
 int resume_change(const ChangeFlags& flags);
 int withdraw_change(const ChangeFlags& flags);
 

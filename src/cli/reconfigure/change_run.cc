@@ -73,28 +73,39 @@ Result<std::unique_ptr<ChangeRun>> ChangeRun::open(const OperatorOptions& option
   return run;
 }
 
-Status ChangeRun::survey() {
+Statuses ChangeRun::ask_for_statuses() {
   const epochs::Epoch& now = chain().current();
   wire::ClientMessage question;
   question.mutable_status_request()->set_id(1);
-  const auto answers = poll_.ask(now.members(), question, kPatienceWithMember);
+  Statuses statuses;
+  for (const auto& [key, answer] : poll_.ask(now.members(), question, kPatienceWithMember)) {
+    const ServerId id = now.keys->find_server(key).value();
+    make_presentable(now.config, id, statuses[id] = answer.status_reply());
+  }
+  return statuses;
+}
+
+void ChangeRun::leave_out(SiteId site) {
+  for (const epochs::Member& member : chain().current().members()) {
+    if (member.id.site == site) silent_.insert(member.key);
+  }
+}
+
+Status ChangeRun::survey() {
+  const epochs::Epoch& now = chain().current();
+  statuses_ = ask_for_statuses();
   std::set<Bytes> answering;
   std::set<Bytes> raised;
   std::string unreachable;
   for (const epochs::Member& member : now.members()) {
-    const auto answer = answers.find(member.key);
-    if (answer == answers.end() || !answer->second.status_reply().silent().empty()) {
-      silent_.insert(member.key);
-    }
-    if (answer == answers.end()) {
+    const auto status = statuses_.find(member.id);
+    if (status == statuses_.end() || !status->second.silent().empty()) silent_.insert(member.key);
+    if (status == statuses_.end()) {
       unreachable += " " + to_string(member.id);
       continue;
     }
     answering.insert(member.key);
-    make_presentable(now.config, member.id, statuses_[member.id] = answer->second.status_reply());
-    if (Rules(answer->second.status_reply().rules()).has(Feature::kReconfiguration)) {
-      raised.insert(member.key);
-    }
+    if (Rules(status->second.rules()).has(Feature::kReconfiguration)) raised.insert(member.key);
   }
   if (!now.is_quorum_with_state(answering)) {
     return Error{ErrorCode::kUnavailable,

@@ -33,6 +33,11 @@ class ChangeRun {
   const epochs::Chain& chain() const { return own_.chain; }
   // The members of the current epoch that did not answer or did not vote when it was opened.
   const std::set<Bytes>& silent() const { return silent_; }
+  const Statuses& statuses() const { return statuses_; }  // from the same time
+  // Counts all members of this site as silent.
+  void leave_out(SiteId site);
+  // Asks the members of the newest epoch again.
+  Statuses ask_for_statuses();
   // The cluster version at the last ordered step, and the oldest one before the first step.
   Rules rules() const { return Rules(rules_); }
 

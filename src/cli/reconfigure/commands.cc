@@ -2,10 +2,12 @@
 
 #include "cli/commands.h"
 
+#include <functional>
 #include <memory>
 
 #include "cli/reconfigure/edits.h"
 #include "cli/reconfigure/show.h"
+#include "cli/reconfigure/site_return.h"
 
 namespace steward::cli {
 namespace {
@@ -17,17 +19,23 @@ struct EditVerb {
   EditFlags& flags;  // The verb's callback keeps them.
 };
 
-EditVerb add_edit(process::Verb parent, const char* name, const char* help, EditFunction edit,
-                  int& exit_code) {
+EditVerb add_change(process::Verb parent, const char* name, const char* help,
+                    const std::function<int(const EditFlags&)>& run, int& exit_code) {
   auto flags = std::make_shared<EditFlags>();
   const process::Verb verb = parent.add_subcommand(name, help);
   add_change_options(verb, flags->change);
-  verb.callback([flags, edit, &exit_code] {
-    exit_code = make_change(flags->change, [&](epochs::Draft& draft, NewKeys& keys) {
-      return edit == nullptr ? Status() : edit(*flags, draft, keys);
-    });
-  });
+  verb.callback([flags, run, &exit_code] { exit_code = run(*flags); });
   return {verb, *flags};
+}
+
+EditVerb add_edit(process::Verb parent, const char* name, const char* help, EditFunction edit,
+                  int& exit_code) {
+  const auto run = [edit](const EditFlags& flags) {
+    return make_change(flags.change, [&](epochs::Draft& draft, NewKeys& keys) {
+      return edit == nullptr ? Status() : edit(flags, draft, keys);
+    });
+  };
+  return add_change(parent, name, help, run, exit_code);
 }
 
 void add_view(process::Verb parent, const char* name, const char* help,
@@ -140,6 +148,30 @@ void add_site_verbs(process::Verb cluster, int& exit_code) {
                remove_site, exit_code));
 }
 
+void add_return_verbs(process::Verb cluster, int& exit_code) {
+  add_site_name(add_change(
+      cluster, "readmit",
+      "Let a site or server that has lost its state vote again.\n"
+      "Start its servers first. The other sites then begin a new epoch with the same\n"
+      "configuration, in which forgotten votes mean nothing. The command waits until the\n"
+      "site has caught up. You may interrupt that wait, or limit it with --timeout.",
+      run_readmit, exit_code));
+
+  const EditVerb replace =
+      add_change(cluster, "replace-site",
+                 "Replace all servers of a site that is compromised or has lost its keys.\n"
+                 "The new servers get new keys and a new site key, and fetch the state while the\n"
+                 "cluster runs. The old keys are refused from then on.",
+                 run_replace_site, exit_code);
+  add_site_name(replace);
+  replace.verb.add_option("--address", replace.flags.addresses,
+                          "HOST:PORT of each new server. The default is the old addresses, at\n"
+                          "which you have to stop the old servers first");
+  add_executors(replace);
+  replace.verb.add_option("--gateway", replace.flags.gateway, "New HOST:PORT of its gateway");
+  add_public_keys(replace);
+}
+
 void add_pending_verbs(process::Verb cluster, int& exit_code) {
   auto flags = std::make_shared<ChangeFlags>();
   const process::Verb resume = cluster.add_subcommand(
@@ -176,6 +208,7 @@ void add_cluster(process::Verb app, int& exit_code) {
            exit_code);
   add_server_verbs(cluster, exit_code);
   add_site_verbs(cluster, exit_code);
+  add_return_verbs(cluster, exit_code);
   const EditVerb set =
       add_edit(cluster, "set",
                "Change settings of the cluster file, such as these:\n"

@@ -1,5 +1,7 @@
 #include "cli/reconfigure/edits.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -9,14 +11,6 @@
 
 namespace steward::cli {
 namespace {
-
-Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
-  const auto number = process::whole_number(text);
-  if (!number) return process::site_named(config, text);
-  const auto site = static_cast<SiteId>(std::min<std::uint64_t>(*number, UINT32_MAX));
-  if (Status known = process::check_site(config, site); !known) return known.error();
-  return site;
-}
 
 Result<ServerId> server_in(const ClusterConfig& config, const EditFlags& flags) {
   const auto site = site_in(config, flags.site);
@@ -57,7 +51,40 @@ void apply_faults(const EditFlags& flags, SiteConfig& site) {
   site.executor_faults = bounded(flags.executor_faults.value_or(site.executor_faults));
 }
 
+Result<std::vector<ServerConfig>> replacing_addresses(const std::string& option,
+                                                      const std::vector<std::string>& given,
+                                                      const std::string& site,
+                                                      std::vector<ServerConfig> addresses) {
+  if (!given.empty() && given.size() != addresses.size()) {
+    return bad_input(fmt::format("{}: site {} needs {} of these, or none to keep the old ones",
+                                 option, site, addresses.size()));
+  }
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    const auto address = address_in(option, given[i]);
+    if (!address) return address.error();
+    addresses[i] = *address;
+  }
+  return addresses;
+}
+
+Status apply_gateway(const EditFlags& flags, SiteConfig& site) {
+  if (flags.gateway.empty()) return {};
+  const auto gateway = address_in("--gateway", flags.gateway);
+  if (!gateway) return gateway.error();
+  site.gateway_host = gateway->host;
+  site.gateway_port = gateway->port;
+  return {};
+}
+
 }  // namespace
+
+Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
+  const auto number = process::whole_number(text);
+  if (!number) return process::site_named(config, text);
+  const auto site = static_cast<SiteId>(std::min<std::uint64_t>(*number, UINT32_MAX));
+  if (Status known = process::check_site(config, site); !known) return known.error();
+  return site;
+}
 
 Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
   const auto id = server_in(draft.config(), flags);
@@ -120,16 +147,29 @@ Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
   const auto others = static_cast<std::uint32_t>(flags.addresses.size() - 1);
   site.faults = site.protocol == LocalProtocol::kPbft ? others / 3 : others / 2;
   apply_faults(flags, site);
-  if (!flags.gateway.empty()) {
-    const auto gateway = address_in("--gateway", flags.gateway);
-    if (!gateway) return gateway.error();
-    site.gateway_host = gateway->host;
-    site.gateway_port = gateway->port;
-  }
+  if (Status applied = apply_gateway(flags, site); !applied) return applied;
   if (!crypto::is_key_name(site.name)) {
     return bad_input("--name: give 1 to 64 letters, digits, '.', '_' or '-'");
   }
   return add_to_site(flags, draft.add_site(std::move(site)), draft, keys);
+}
+
+Status replace_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
+  const auto site = site_in(draft.config(), flags.site);
+  if (!site) return site.error();
+  const SiteConfig old = draft.config().sites[*site];
+  auto addresses = replacing_addresses("--address", flags.addresses, old.name, old.servers);
+  if (!addresses) return addresses.error();
+  const auto executors =
+      replacing_addresses("--executor", flags.executors, old.name, old.executors);
+  if (!executors) return executors.error();
+  addresses->insert(addresses->end(), executors->begin(), executors->end());
+  for (ServerIndex member = 0; member < old.members(); ++member) {
+    auto key = keys.identity();
+    if (!key) return key.error();
+    draft.replace_server({*site, member}, std::move(*key), addresses->at(member));
+  }
+  return apply_gateway(flags, draft.config().sites[*site]);
 }
 
 Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {

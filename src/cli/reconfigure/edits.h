@@ -26,11 +26,15 @@ struct EditFlags {
   bool is_read_only = false;
 };
 
+// `text` is the site's name or number.
+Result<SiteId> site_in(const ClusterConfig& config, const std::string& text);
+
 Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status remove_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status replace_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);

@@ -29,10 +29,14 @@ Status make_directory(const std::string& folder) {
                                                         : crypto::make_new_directory(folder);
 }
 
-// Other executors find their site in the chain.
-bool needs_invitation(const epochs::Chain& chain, const epochs::Member& member) {
+// Other executors find a member of their site in the chain.
+bool needs_invitation(const epochs::Chain& chain, const epochs::Proposal& proposal,
+                      const epochs::Member& member) {
+  const auto is_known_peer = [&](const epochs::Member& other) {
+    return other.site == member.site && chain.current().has_member(other.key);
+  };
   return member.role == epochs::Role::kExecutor &&
-         !epochs::find_site(chain.current().config, member.site);
+         std::ranges::none_of(proposal.next->members(), is_known_peer);
 }
 
 // With the chain, the new party finds the current members by itself.
@@ -92,7 +96,7 @@ const crypto::Ed25519Signer* NewKeys::made_for(BytesView key) const {
 }
 
 bool NewKeys::has_files(const epochs::Chain& chain, const epochs::Proposal& proposal) const {
-  const auto is_invited = [&chain](const auto& one) { return needs_invitation(chain, one); };
+  const auto is_invited = [&](const auto& one) { return needs_invitation(chain, proposal, one); };
   return !made_.empty() || !deals_.empty() ||
          std::ranges::any_of(proposal.next->members(), is_invited);
 }
@@ -106,7 +110,7 @@ Result<std::string> NewKeys::write_server(const std::string& directory, const st
   const auto deal =
       std::ranges::find(deals_, site_key, [](const auto& one) { return one.key->identity(); });
   const crypto::Ed25519Signer* signer = made_for(member.key);
-  if (signer == nullptr && deal == deals_.end() && !needs_invitation(chain, member))
+  if (signer == nullptr && deal == deals_.end() && !needs_invitation(chain, proposal, member))
     return std::string();
   const std::string folder = crypto::server_folder(directory, member.id);
   const crypto::ClusterKeys first = first_keys_of(chain);

@@ -198,7 +198,9 @@ int show_history(const OperatorOptions& options, bool as_json) {
     if (as_json) continue;
     print_lines(fmt::format("Epoch {} began after sequence {}, approved by {}:", number,
                             epoch.initial_state().position(), fmt::join(signers, ", ")),
-                history.back()["difference"]);
+                history.back()["difference"].empty()
+                    ? nlohmann::json::array({"a readmission, with the same configuration"})
+                    : history.back()["difference"]);
   }
   if (as_json) fmt::print("{}\n", nlohmann::json({{"epochs", history}}).dump(2));
   return process::kExitOk;

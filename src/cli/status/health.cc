@@ -7,8 +7,10 @@
 #include <functional>
 #include <set>
 
+#include "cli/status/catch_up_status.h"
 #include "cli/status/key_shares.h"
 #include "cli/status/reach.h"
+#include "cli/status/readmission_status.h"
 #include "cli/status/record_status.h"
 #include "cli/status/recovery_status.h"
 #include "wire/offence.h"
@@ -42,11 +44,12 @@ std::string how_to_replace(const ClusterConfig& config, ServerId id) {
 }
 
 // Servers whose state differs from what most servers at the same sequence hold, not all of whom can
-// lie.
+// lie. Those in quarantine, or without the state of their epoch, have none to compare.
 std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses,
                                        std::set<ServerId>& diverged) {
   std::map<Sequence, std::map<std::string, std::set<ServerId>>> by_state;
   for (const auto& [id, status] : statuses) {
+    if (status.has_quarantine() || (status.epoch() > 0 && status.sequence() == 0)) continue;
     by_state[status.sequence()][status.state_digest()].insert(id);
   }
   std::vector<std::string> problems;
@@ -259,11 +262,6 @@ Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses
   return found;
 }
 
-Duration duration_of(const wire::StatusReply& status, const metrics::Metric& counter) {
-  return std::chrono::milliseconds(
-      std::min<std::uint64_t>(wire::counter_of(status, counter), 1ULL << 40));
-}
-
 // The clients of a server that lags behind its site get their answers from the other servers.
 bool lags_behind(const ClusterConfig& config, const wire::StatusReply& status, Sequence of_site) {
   if (status.sequence() >= of_site) return false;
@@ -286,6 +284,7 @@ std::vector<std::string> find_unanswered(const ClusterConfig& config, const Stat
     }
     const std::size_t witnesses = config.sites[site].holders().one_correct();
     if (reach.able(site).empty() || waits.size() < witnesses) continue;
+    if (catches_up(config, statuses, site)) continue;  // Another line gives the cause.
     std::ranges::sort(waits, std::greater());
     const Duration confirmed = waits[witnesses - 1];
     if (confirmed < 2 * config.timeouts.view_change) continue;
@@ -380,6 +379,17 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
   return problems;
 }
 
+std::vector<std::string> find_catch_ups(const ClusterConfig& config, const Statuses& statuses,
+                                        std::set<SiteId>& sites) {
+  std::vector<std::string> problems;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (!catches_up(config, statuses, site)) continue;
+    sites.insert(site);
+    problems.push_back(describe_catch_up(config, statuses, site));
+  }
+  return problems;
+}
+
 std::vector<std::string> find_restore(const ClusterConfig& config, const Statuses& holders) {
   std::set<ServerId> restoring;
   for (const auto& [id, status] : holders) {
@@ -422,18 +432,32 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   Health health;
   health.orders = orders;
   const std::vector<std::string> restore = find_restore(config, holders);
-  health.healthy = orders && unanswered.empty() && restore.empty();
+  const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
+  const Readmissions readmissions = find_readmissions(config, voters, reach);
+  health.to_readmit = readmissions.sites;
+  health.healthy = orders && unanswered.empty() && restore.empty() && catch_ups.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
-  for (auto&& more :
-       {standstill.problems, unanswered, reach.problems(), std::move(sites),
-        find_twins(config, statuses), find_different(config, statuses),
-        find_diverged(config, holders, health.diverged),
-        find_accused(config, voters, health.faulty),
-        find_accused_sites(config, voters, health.faulty_sites), find_shareless(voters),
-        find_paused_renewals(config, voters), find_dealt_apart(config, voters),
-        find_silent(statuses), find_damaged(config, holders), find_stalled_transfers(statuses),
-        find_waiting(config, voters), find_forks(config, voters), restore}) {
+  for (auto&& more : {standstill.problems,
+                      unanswered,
+                      reach.problems(),
+                      std::move(sites),
+                      find_twins(config, statuses),
+                      find_different(config, statuses),
+                      find_diverged(config, holders, health.diverged),
+                      find_accused(config, voters, health.faulty),
+                      find_accused_sites(config, voters, health.faulty_sites),
+                      find_shareless(voters),
+                      find_paused_renewals(config, voters),
+                      find_dealt_apart(config, voters),
+                      find_silent(statuses),
+                      find_damaged(config, holders),
+                      find_stalled_transfers(statuses),
+                      find_waiting(config, voters),
+                      find_forks(config, voters),
+                      restore,
+                      catch_ups,
+                      readmissions.problems}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {

@@ -26,6 +26,8 @@ struct Health {
   std::set<ServerId> faulty;
   std::set<ServerId> diverged;
   std::set<SiteId> faulty_sites;
+  std::set<SiteId> catching_up;
+  std::set<SiteId> to_readmit;
 };
 
 Health judge(const ClusterConfig& config, const Statuses& statuses);

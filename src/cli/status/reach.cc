@@ -6,8 +6,10 @@
 #include <bit>
 #include <optional>
 
+#include "cli/status/catch_up_status.h"
 #include "cli/status/key_shares.h"
 #include "wire/limits.h"
+#include "wire/status_counters.h"
 
 namespace steward::cli {
 namespace {
@@ -103,7 +105,8 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
                          dealt_apart(statuses.at({site, one}), statuses.at({site, other}));
       return !apart && hear_each_other({site, one}, {site, other});
     }));
-    const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES;
+    const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES &&
+                       !catches_up(config, statuses, site);
     if (votes && !able_.back().empty() && spare_executors(site) >= 0) able_sites.insert(site);
   }
   able_sites_ = largest_group(config.quorums(), able_sites, [this](auto one, auto other) {
@@ -289,6 +292,11 @@ std::string Reach::hearsay(const std::set<ServerId>& absent) const {
   if (silence.value_or(0) == 0) return "";
   return fmt::format("; the others have not heard {} for {}", list(absent),
                      words(Duration(*silence)));
+}
+
+Duration duration_of(const wire::StatusReply& status, const metrics::Metric& gauge) {
+  return std::chrono::milliseconds(
+      std::min<std::uint64_t>(wire::counter_of(status, gauge), 1ULL << 40));
 }
 
 std::string words(Duration duration) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "common/metrics.h"
 
 namespace steward::cli {
 
@@ -60,6 +61,9 @@ class Reach {
   std::vector<Group> able_;
   Group able_sites_;
 };
+
+// The value of a gauge of milliseconds, within bounds.
+Duration duration_of(const wire::StatusReply& status, const metrics::Metric& gauge);
 
 // "12 seconds", "5 minutes"
 std::string words(Duration duration);

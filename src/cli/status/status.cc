@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "cli/client/operator_client.h"
 #include "cli/commands.h"
+#include "cli/status/catch_up_status.h"
 #include "cli/status/health.h"
 #include "cli/status/record_status.h"
 #include "cli/status/slowness.h"
@@ -13,6 +15,7 @@
 #include "common/bytes.h"
 #include "process/exit_code.h"
 #include "protocol/epochs/chain_size.h"
+#include "protocol/epochs/recovery_setting.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/site_silence.h"
@@ -65,7 +68,35 @@ nlohmann::json to_json(const wire::TransferStatus& transfer) {
           {"missing", transfer.missing()},
           {"all_known", transfer.all_known()},
           {"fetched_bytes", transfer.fetched_bytes()},
-          {"given_bytes", transfer.given_bytes()}};
+          {"given_bytes", transfer.given_bytes()},
+          {"bytes_per_s", transfer.bytes_per_s()}};
+}
+
+nlohmann::json seconds_or_null(std::optional<Duration> time) {
+  return time ? nlohmann::json(seconds(static_cast<std::uint64_t>(time->count()))) : nullptr;
+}
+
+const char* name_of_reason(wire::QuarantineReason reason) {
+  if (reason == wire::QUARANTINE_EMPTY) return "empty";
+  return reason == wire::QUARANTINE_RESTORED ? "restored" : "contradicted";
+}
+
+void add_recovery(const wire::StatusReply& status, nlohmann::json& out) {
+  out["transfer"] = to_json(status.transfer());
+  out["transfer"]["left_s"] = seconds_or_null(time_left_of_fetch(status));
+  out["backlog"] = out["quarantine"] = nullptr;
+  if (status.has_backlog()) {
+    out["backlog"] = {{"executed", status.backlog().executed()},
+                      {"followed", status.backlog().followed()},
+                      {"bytes", status.backlog().bytes()},
+                      {"fetching", status.backlog().is_fetching()},
+                      {"left_s", seconds_or_null(time_left_of_backlog(status))}};
+  }
+  if (status.has_quarantine()) {
+    out["quarantine"] = {{"reason", name_of_reason(status.quarantine().reason())},
+                         {"free_from_epoch", status.quarantine().free_from()},
+                         {"needs_readmission", status.quarantine().needs_readmission()}};
+  }
 }
 
 nlohmann::json peers_of(const wire::StatusReply& status) {
@@ -159,7 +190,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"resident_bytes", status.resident_bytes()}};
   out["release"] = status.release().empty() ? nullptr : nlohmann::json(status.release());
   out["unmoved_bytes"] = status.unmoved_bytes();
-  out["transfer"] = to_json(status.transfer());
+  add_recovery(status, out);
   out["records"] = to_json(wire::RecordHealth::of(status));
   out["waits_for"] = {{"sites", as_json(status.wait().sites())},
                       {"servers", as_json(status.wait().servers())}};
@@ -224,7 +255,9 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
   nlohmann::json out = {{"cluster", config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
-                        {"problems", health.problems}};
+                        {"problems", health.problems},
+                        {"sites_catching_up", health.catching_up},
+                        {"sites_to_readmit", health.to_readmit}};
   const MemoryFigures memory = believed_memory(config, statuses);
   out["memory"] = {
       {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
@@ -283,14 +316,17 @@ std::string leader_site_line(const ClusterConfig& config, const Statuses& status
 }
 
 // A snapshot that a server is fetching: how far it is.
-void print_transfer(ServerId id, const wire::TransferStatus& transfer) {
+void print_transfer(ServerId id, const wire::StatusReply& status) {
+  const wire::TransferStatus& transfer = status.transfer();
   if (transfer.sequence() == 0) return;
   const std::uint64_t here = transfer.pages() - std::min(transfer.missing(), transfer.pages());
   const std::uint64_t percent = transfer.pages() == 0 ? 0 : 100 * here / transfer.pages();
-  fmt::print("server {} fetches the state at event {}: {} of {}{} pages ({}%), {:.1f} MB so far\n",
-             to_string(id), transfer.sequence(), here, transfer.pages(),
-             transfer.all_known() ? "" : " or more", percent,
-             static_cast<double>(transfer.fetched_bytes()) / 1e6);
+  fmt::print(
+      "server {} fetches the state at event {}: {} of {}{} pages ({}%), {:.1f} MB so far{}\n",
+      to_string(id), transfer.sequence(), here, transfer.pages(),
+      transfer.all_known() ? "" : " or more", percent,
+      static_cast<double>(transfer.fetched_bytes()) / 1e6,
+      describe_time_left(time_left_of_fetch(status)));
 }
 
 void print_move(ServerId id, std::uint64_t unmoved_bytes) {
@@ -364,7 +400,7 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   fmt::print("\n{}", leader_site_line(config, statuses));
   const Statuses holders = without_trusted_nodes(config, statuses);
   print_graph(config, holders);
-  for (const auto& [id, status] : statuses) print_transfer(id, status.transfer());
+  for (const auto& [id, status] : statuses) print_transfer(id, status);
   for (const auto& [id, status] : statuses) print_move(id, status.unmoved_bytes());
   fmt::print("{}", describe_scrubs(holders));
   const MemoryFigures memory = believed_memory(config, statuses);
@@ -400,9 +436,10 @@ int run(const StatusFlags& flags) {
     statuses[id] = std::move(*message.mutable_status_reply());
   }
   Health health = judge(*config, statuses);
-  if (const auto warning =
-          epochs::warning_about_size(own_client(flags.connection).value()->chain)) {
-    health.problems.push_back(*warning);
+  const epochs::Chain& chain = own_client(flags.connection).value()->chain;
+  for (const auto& warning :
+       {epochs::warning_about_size(chain), epochs::warning_about_recovery(chain.current())}) {
+    if (warning) health.problems.push_back(*warning);
   }
   if (flags.json) {
     print_json(*config, statuses, heard->failures, health);
@@ -424,8 +461,8 @@ void add_status(process::Verb app, int& exit_code) {
       "For each server, the output shows its views, sequence number, state digest,\n"
       "peers, queues and traffic. Servers at the same sequence number must have the\n"
       "same digest. A summary says which further failures the cluster can tolerate.\n"
-      "The exit code is 0 if the cluster can execute an update now, 5 if it cannot, and\n"
-      "2 if no server answers.");
+      "The exit code is 0 if the cluster can execute an update now, 5 if it cannot or if\n"
+      "a site is catching up, and 2 if no server answers.");
   add_operator_options(verb, flags->connection);
   verb.add_flag("--json", flags->json, "Print everything that the servers report, as JSON");
   verb.add_flag("--counters", flags->counters, "Also print the counters of every server");

@@ -1,0 +1,63 @@
+#include "cli/status/readmission_status.h"
+
+#include <gtest/gtest.h>
+
+#include "cli/status/testing/connected_sites.h"
+#include "server/runtime/counters.h"
+#include "wire/status_counters.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr const char* kReadmitB = "run `steward cluster readmit --site b`";
+
+void put_in_quarantine(wire::StatusReply& status, bool needs_readmission = true) {
+  status.set_silent("is in quarantine");
+  status.mutable_quarantine()->set_needs_readmission(needs_readmission);
+}
+
+TEST(ReadmissionStatus, ASiteNeedsTheCommandOnceItsOtherServersAreNoQuorum) {
+  ConnectedSites cluster;
+  put_in_quarantine(cluster.statuses[{1, 0}]);
+  EXPECT_FALSE(cluster.says("readmit"));
+  put_in_quarantine(cluster.statuses[{1, 1}], false);
+  EXPECT_FALSE(cluster.says("readmit")) << "the site may be new";
+  put_in_quarantine(cluster.statuses[{1, 1}]);
+  EXPECT_TRUE(cluster.says(kReadmitB));
+  EXPECT_EQ(cluster.health().to_readmit, std::set<SiteId>{1});
+}
+
+TEST(ReadmissionStatus, WithoutQuarantineTooManyRecoveringServersNeedItToo) {
+  ConnectedSites cluster;
+  cluster.statuses[{1, 0}].set_silent("has forgotten what it promised, and learns");
+  EXPECT_FALSE(cluster.says("readmit"));
+  cluster.statuses[{1, 3}].set_silent("has forgotten what it promised, and learns");
+  EXPECT_TRUE(cluster.says(kReadmitB));
+
+  for (auto& [id, status] : cluster.statuses) status.set_rules(6);
+  EXPECT_TRUE(cluster.says("this cluster version cannot readmit it"));
+  cluster.config.site_faults = 0;
+  EXPECT_TRUE(cluster.says("Replace the cluster"));
+  EXPECT_TRUE(cluster.health().to_readmit.empty());
+}
+
+TEST(ReadmissionStatus, AServerThatAWorkingSiteNeverConfirmsNeedsIt) {
+  ConnectedSites cluster;
+  wire::StatusReply& asking = cluster.statuses[{1, 2}];
+  asking.set_silent("asks the others of its site whether they know better");
+  EXPECT_FALSE(cluster.says("readmit"));
+  wire::add_counter(asking, runtime::counters::kNotVotingMs, 40'000);
+  EXPECT_TRUE(cluster.says("the recovery of 1.2 is overdue"));
+  EXPECT_TRUE(cluster.says(kReadmitB));
+
+  asking.set_silent("repairs its damaged records");
+  EXPECT_FALSE(cluster.says("readmit"));
+  asking.set_silent("asks the others of its site whether they know better");
+  cluster.statuses.erase({1, 0});
+  EXPECT_FALSE(cluster.says("readmit")) << "it only lacks its peers";
+  put_in_quarantine(asking);
+  EXPECT_TRUE(cluster.says(kReadmitB)) << "a new epoch lets it complete the quorum";
+}
+
+}  // namespace
+}  // namespace steward::cli
