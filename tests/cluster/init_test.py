@@ -36,6 +36,7 @@ class Init(unittest.TestCase):
         self.init(*(f"--site={site}={site}1,{site}2,{site}3,{site}4" for site in "abc"), "--client=shop")
         self.assertEqual(len(list(self.out.iterdir())), 12 + 3 + 2 + 1)
         self.assertEqual(self.cluster()["site_faults"], 1)
+        self.assertEqual(self.cluster()["recovery"], "epoch")
         self.assertEqual(self.secrets("host-b3.tar"), ["var/lib/steward/server-1-2/keys/server.key",
                                                        "var/lib/steward/server-1-2/keys/site.share"])
         self.assertEqual(self.secrets("gateway-c.tar"), ["var/lib/steward/gateway-c/keys/client.key"])
@@ -48,6 +49,7 @@ class Init(unittest.TestCase):
         self.assertEqual(site["servers"][:5],
                          ["one:7000", "one:7001", "two:9000", "[::1]:7000", "[::1]:7001"])
         self.assertEqual(site["faults"], 2)
+        self.assertNotIn("recovery", self.cluster())
         self.assertEqual(len(self.secrets("host-__1.tar")), 4)
 
     def test_a_site_with_trusted_nodes(self):
@@ -77,6 +79,16 @@ class Init(unittest.TestCase):
     def test_a_cluster_file_of_ones_own(self):
         self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
         self.assertEqual(self.cluster()["wide"], "steward")
+        self.assertEqual(self.cluster()["recovery"], "epoch")
+
+    def test_keys_of_an_older_version_are_refused_for_epoch_recovery(self):
+        example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"
+        done = subprocess.run([os.environ["STEWARD"], "keygen", "--cluster", example, "--rules=7",
+                               "--out", self.out], capture_output=True, text=True,
+                              timeout=PATIENCE_S)
+        self.assertIn("epoch recovery needs cluster version 8", done.stderr)
+        self.assertEqual(done.returncode, 3)
+        self.assertFalse(self.out.exists())
 
     def test_a_mistake_leaves_nothing_behind(self):
         for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),

@@ -14,6 +14,7 @@ FORGOT = "site boston does not vote: it has forgotten what it promised"
 class LostSiteCase(ClusterCase):
     timeouts = ('view_change = "1s"', 'client_retry = "500ms"', 'link = "500ms"')
     ordering = ("wide_checkpoint_interval = 16",)
+    top = ('recovery = "automatic"',)
 
     def servers(self, site):
         return [(site, server) for server in range(self.cluster.servers_at(site))]
