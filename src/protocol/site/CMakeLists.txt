@@ -11,6 +11,7 @@ steward_test(site
     wide_agreement_test.cc pending_updates_test.cc blink/forwarder_test.cc blink/link_test.cc
     blink/virtual_links_test.cc site_memory_test.cc update_window_test.cc
     logical_machine_pace_test.cc backlog_limits_test.cc
+    backlog_test.cc
   DEPS steward_site steward_config HEADERS wire JOINED)
 # Its names are also those of others.
 set_source_files_properties(event_queue_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -34,4 +34,5 @@ steward_test(ordering
     pace/site_echoes_test.cc pace/slow_holders_test.cc pace/timeline_test.cc
     composed/leader_pace_test.cc composed/leader_site_pace_test.cc composed/link_arrivals_test.cc
     composed/link_pace_test.cc composed/link_schedule_test.cc
+    composed/brake_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

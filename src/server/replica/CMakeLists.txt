@@ -11,4 +11,5 @@ steward_library(replica
 steward_test(replica
   SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc
     heavy_keys_test.cc server_test.cc
+    epoch/quarantine_test.cc
   DEPS steward_replica HEADERS wire JOINED)

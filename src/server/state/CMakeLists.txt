@@ -20,4 +20,5 @@ steward_test(state
     transfer/state_donor_test.cc transfer/state_fetch_test.cc transfer/state_fetch_trickle_test.cc
     transfer/state_transfer_test.cc transfer/wishes_test.cc execution_progress_test.cc
     service_runner_test.cc sessions_test.cc state_pages_test.cc
+    backlog_records_test.cc
   DEPS steward_state steward_service HEADERS wire JOINED)
