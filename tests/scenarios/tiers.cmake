@@ -11,6 +11,10 @@ set(ci_scenarios
   Amnesia.OneAfterTheOtherForgets
   BadCarriers.ThatLieAreReplacedWithinTheBound
   ByzantineSeeds.ThreeSites
+  CatchUp.*
+  CatchUp/CopiesThatCross.*
+  CatchUp/UnderLoad.*/NewKeys50
+  CatchUp/UnderLoad.*/Overwrites*
   ChangeRoute.TheFirstSiteLiesAboutResults
   Changes/LeadersAcrossEpochs.*/PbftOverPaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
@@ -56,6 +60,10 @@ set(ci_scenarios
   PaceOfLinks.ReplacesASlowPeer
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
+  Quarantine/CopiesOfDifferentMoments.*
+  Quarantine/FirstStart.*
+  Quarantine/ManyLostDisks.*
+  Quarantine/ReadmittedSite.*
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks
   Refresh.AServerThatMissedTheLastRenewalSignsAgain
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
@@ -80,6 +88,8 @@ set(ci_scenarios
   Steward.TheFormOfThePapersWorks
   StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
   StewardSeeds.ThreeSitesOfFour
+  Stores/InterruptedRecovery.*
+  Stores/RaiseDuringRecovery.*
   Swarm.FlatPaxosOf3
   Swarm.FlatPaxosOf5
   Swarm.FlatPbftOf10
@@ -113,6 +123,11 @@ set(ci_scenarios
 set(soak_scenarios
   Accountability.SitesAgreeOnTheGraph
   ByzantineSeeds.OneSite
+  CatchUp/FullLink.*
+  CatchUp/NeglectedSite.*
+  CatchUp/UnderLoad.*/Accountability*
+  CatchUp/UnderLoad.*/NewKeys90
+  CatchUp/UnderLoad.*/WidePbft*
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePbft
   Determinism.ASeedGivesOneTrace
