@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
+#include "wire/bulk.h"
 
 namespace steward::site {
 namespace {
@@ -25,6 +26,14 @@ constexpr std::size_t kReplayBytes = 256 << 10;
 constexpr Sequence kReplayBatches = 64;
 // A correct site's votes for one batch take less than this.
 constexpr std::uint64_t kBytesOfVotes = 16 << 10;
+
+// An answer has up to 1 MiB, and shares its link with the state.
+std::uint32_t first_patience(const ClusterConfig& config) {
+  const std::uint64_t bytes_in_tick = wire::BulkTimes(config).rate() / 8 / (1s / kBacklogTick);
+  const std::uint64_t ticks = bytes_in_tick == 0 ? 0 : (2 << 20) / bytes_in_tick;
+  return static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(kFirstBacklogPatience + ticks, kLongestBacklogPatience));
+}
 
 Bytes entry_name(Sequence sequence, Body::MessageCase kind, SiteId from) {
   Bytes name;
@@ -78,12 +87,13 @@ bool Backlog::concerns_replayed_checkpoint(const agreement::Message& message) co
 // --- following
 
 // What was kept for an earlier checkpoint stays, because the batches after a gap are among it.
-void Backlog::follow(Sequence checkpoint) {
+void Backlog::follow(Sequence checkpoint, View view) {
   if (checkpoint <= replayed() || !is_possible()) return;
   if (!is_active()) {
     probe<"site follows the order while it fetches the state">();
     page_.mutable_highest_vote()->Resize(static_cast<int>(config_.sites.size()), 0);
-    page_.set_patience(kFirstBacklogPatience);
+    page_.set_patience(first_patience(config_));
+    page_.set_view(view);
     page_.set_asked(self_);
   }
   page_.clear_unproven_bytes();
@@ -258,12 +268,15 @@ bool Backlog::needs_more_answers() const {
   return page_.lacks_leader() || lag_behind(enough) > 0;
 }
 
-// Only one site is asked at a time, so that each batch crosses the wide area once.
+// Only one site is asked at a time, so that each batch crosses the wide area once. The leader site
+// comes last, because an answer would hold up its proposals.
 void Backlog::ask_next_site() {
   const auto sites = static_cast<SiteId>(config_.sites.size());
   page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
-  page_.set_asked((page_.asked() + 1) % sites);
-  if (page_.asked() == self_) page_.set_asked((self_ + 1) % sites);
+  const bool spares_leader = page_.stalls() < page_.patience() * (sites - 2);
+  do {
+    page_.set_asked((page_.asked() + 1) % sites);
+  } while (page_.asked() == self_ || (spares_leader && page_.asked() == page_.view() % sites));
   ask();
 }
 
@@ -294,6 +307,9 @@ void Backlog::replay(const Give& give) {
     page_.set_replayed(replayed() + 1);
     if (replayed() > least) bytes += more;
   }
+  // The core would ask all sites at once for what is missing, and fall behind again under load.
+  const bool is_near = lag_behind(config_.quorums().one_correct()) <= config_.ordering.wide_window;
+  if (!is_near && page_.stalls() <= 2 * first_patience(config_)) return;
   probe<"site executes its backlog to the end">();
   end();
 }
@@ -337,7 +353,7 @@ void Backlog::finish_batch(bool replays, LmOutputs& out) {
   arrived_ = 0;
   has_asked_ = false;
   timers_.keep_armed(kBacklogTimer, is_active(), kBacklogTick, out);
-  timers_.keep_armed(kReplayTimer, is_active() && replays, 1ms, out);
+  timers_.keep_armed(kReplayTimer, is_active() && replays && replayed() < followed(), 1ms, out);
 }
 
 // --- snapshots

@@ -51,12 +51,13 @@ class Backlog {
   bool concerns_replayed_checkpoint(const agreement::Message& message) const;
 
   // The site wants the state at this checkpoint, so the batches after it are to be kept.
-  void follow(Sequence checkpoint);
+  // `view` is the last that the core knows.
+  void follow(Sequence checkpoint, View view = 0);
   void on_message(const agreement::Message& message);
   // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer.
   std::optional<agreement::FetchSnapshot> on_timer();
   // Gives the core some more batches than have arrived since the last call. It ends the backlog if
-  // none is left, or if the core cannot go on.
+  // none is left and the other sites are near, or if it cannot go on.
   void replay(const Give& give);
   void end();
   // `replays` says whether the owner would call replay() in another batch of events.

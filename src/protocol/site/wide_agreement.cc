@@ -260,7 +260,7 @@ void WideAgreement::on_message_at_rest(std::shared_ptr<agreement::Message> messa
 
 void WideAgreement::on_backlog_timer(LmOutputs& out) {
   const auto newer = backlog_.on_timer();
-  if (!newer || !wanted_.target()) return;
+  if (!newer) return;
   probe<"site turns to a newer state because its backlog has a gap">();
   rejections_.increment(counters::kBacklogGap);
   wanted_.forget(out);
@@ -270,7 +270,7 @@ void WideAgreement::on_backlog_timer(LmOutputs& out) {
 bool WideAgreement::catch_up(LmOutputs& out) {
   const bool was_active = backlog_.is_active();
   if (const auto& target = wanted_.target()) {
-    backlog_.follow(target->certificate.sequence());
+    backlog_.follow(target->certificate.sequence(), progress().installed);
   } else if (was_active && !memory_.asks()) {
     const auto give = [&](std::shared_ptr<const agreement::Message> message) {
       step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);

@@ -1,6 +1,8 @@
 #include "server/ordering/composed/brake.h"
 
+#include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "common/probe.h"
 
@@ -25,11 +27,17 @@ void Brake::finish_step(bool is_needed) {
   if (!began_ && is_needed) {
     probe<"leader site slows its clients for a site that catches up">();
     began_ = box_.now();
-    measured_bytes_ = braked_bytes_ = 0;
+    measured_before_ = std::exchange(measured_bytes_, 0);
+    braked_bytes_ = 0;
   }
-  if (!began_) return window_.brake(false, false);
+  if (!began_) {
+    measured_bytes_ = 0;
+    return window_.brake(false, false);
+  }
   const double seconds = to_ms(box_.now() - *began_ - kMeasuredTime) / to_ms(kMeasuredTime);
-  const double allowed = static_cast<double>(measured_bytes_) * seconds * 2 / 3;
+  // A single second may fall into a pause of the load.
+  const std::uint64_t measured = std::max(measured_bytes_, measured_before_ / 2);
+  const double allowed = static_cast<double>(measured) * seconds * 2 / 3;
   window_.brake(true, seconds > 0 && static_cast<double>(braked_bytes_) > allowed);
   timer_.start(kBrakeTick);
 }

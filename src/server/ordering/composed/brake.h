@@ -35,6 +35,7 @@ class Brake {
   step::Timer timer_;
   std::optional<Duration> began_;
   std::uint64_t measured_bytes_ = 0;
+  std::uint64_t measured_before_ = 0;  // in the cycle just before this one
   std::uint64_t braked_bytes_ = 0;
 };
 

@@ -155,12 +155,14 @@ void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
   if (auto timeout = votes_.on_vote(from, in)) queue_.add_timeout(std::move(*timeout));
 }
 
-// A server that lags may lack messages that its site has long had.
+// A server that lags may lack messages that its site has long had. The links to a site that catches
+// up are full, and a new pair would only repeat what is in them.
 void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& in) {
   if (!is_paced()) return;
   shared_.on_pace_message(from, in);
   if (in.has_link_answer()) link_pace_.on_answer(from, in.link_answer());
-  if (in.has_link_question() && is_current()) arrivals_.answer(from, in.link_question());
+  const bool can_judge = is_current() && !machine_.wide_agreement().backlog().is_active();
+  if (in.has_link_question() && can_judge) arrivals_.answer(from, in.link_question());
 }
 
 void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement& in) {
@@ -385,7 +387,7 @@ bool ComposedOrdering::is_needed_to_brake() const {
   return is_paced() && machine_.leader_site() == epoch_.self.site &&
          std::ranges::any_of(machine_.links(), [this](const auto& entry) {
            const auto& [site, link] = entry;
-           return link.queued_bytes() > 2 * window_.most_shared_bytes() &&
+           return link.queued_bytes() > window_.most_shared_bytes() &&
                   state_.transfers.is_fetched_by(site);
          });
 }
