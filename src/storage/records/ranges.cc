@@ -7,6 +7,7 @@ namespace steward::records {
 namespace {
 
 // A short answer is filled with what may be asked for next: each level would take a round trip.
+constexpr std::size_t kShortAnswerBytes = 8 << 10;
 constexpr std::size_t kGuessedBytes = 32 << 10;
 constexpr std::size_t kCostOfMiss = 4 << 10;  // of looking for a range that is not given
 
@@ -31,7 +32,18 @@ class Giver {
     }
   }
 
-  Bytes finish() {
+  void give_held(Forest& forest, const std::function<Held(Place)>& find, Place place, bool whole) {
+    if (is_full()) return;
+    const Held held = find(place);
+    if (held.branch.empty()) return give(forest, held.link, place, whole);
+    append_place(out_, place);
+    append_framed(out_, held.branch);
+    append_framed(out_, {});
+    for (unsigned i = 0; whole && i < kFanout; ++i) give_held(forest, find, place.child(i), true);
+  }
+
+  Bytes finish(Guess guess) {
+    if (guess == Guess::kSparingly && out_.size() > kShortAnswerBytes) next_.clear();
     std::size_t passed_over = 0;
     for (; !next_.empty() && out_.size() + passed_over < kGuessedBytes; next_.pop_front()) {
       const auto& [forest, link, place] = next_.front();
@@ -99,7 +111,7 @@ Place read_place(ByteReader& in) {
 }
 
 Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tree,
-                  std::size_t max_bytes) {
+                  std::size_t max_bytes, Guess guess) {
   Giver giver(max_bytes);
   for (ByteReader in(request); !giver.is_full();) {
     const Place place = read_place(in);
@@ -113,7 +125,19 @@ Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tre
       giver.miss(0);
     }
   }
-  return giver.finish();
+  return giver.finish(guess);
+}
+
+Bytes give_held_ranges(BytesView request, Forest& forest, const std::function<Held(Place)>& find,
+                       std::size_t max_bytes) {
+  Giver giver(max_bytes);
+  for (ByteReader in(request); !giver.is_full();) {
+    const Place place = read_place(in);
+    const bool whole = in.u8() != 0;
+    if (!in.ok()) break;
+    giver.give_held(forest, find, place, whole);
+  }
+  return giver.finish(Guess::kFreely);
 }
 
 }  // namespace steward::records

@@ -23,10 +23,23 @@ struct Place {
 void append_place(Bytes& out, Place place);
 Place read_place(ByteReader& in);  // fails `in` where there is no such range
 
+// Most guesses at what is asked for next miss, so across the wide area only a very short answer is
+// filled with them.
+enum class Guess { kFreely, kSparingly };
+
 // The node of each range, and all below those that are wanted whole; ends with the node beyond
 // `max_bytes`, or where the request makes no sense. `tree` gives null for a number that has none.
 // Ranges that are damaged or missing are left out, but count as work, so the answer may be empty.
 Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tree,
-                  std::size_t max_bytes);
+                  std::size_t max_bytes, Guess guess = Guess::kFreely);
+
+// What a tree that is being fetched has of a range: all of it, only its branch, or nothing.
+struct Held {
+  Link link;
+  BytesView branch;  // its content
+};
+// The same from such a tree. It is no work to find that a range has yet to come.
+Bytes give_held_ranges(BytesView request, Forest& forest, const std::function<Held(Place)>& find,
+                       std::size_t max_bytes);
 
 }  // namespace steward::records
