@@ -15,6 +15,7 @@ steward_test(scenarios
     uniform_sessions_test.cc renewal_and_change_test.cc change_route_test.cc quarantine_end_test.cc
     pace_entry_test.cc
     pace_steward_test.cc
+    shared_pull_test.cc
     upgraded_change_test.cc
     pace_calm_test.cc pace_leader_test.cc pace_link_test.cc
     lost_chain_test.cc link_version_test.cc

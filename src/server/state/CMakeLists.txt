@@ -10,6 +10,7 @@ steward_library(state
     transfer/state_fetch.cc transfer/state_transfer.cc stored_checkpoint.cc backup/stored_records.cc
     stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc state_pages.cc
     backlog_records.cc
+    transfer/link_window.cc transfer/partial_snapshot.cc transfer/sharing.cc
   DEPS steward_state_without_records steward_records HEADERS wire JOINED)
 steward_test(state
   SOURCES agreed_clock_test.cc change_state_test.cc checkpoint_store_test.cc client_table_test.cc
@@ -21,4 +22,5 @@ steward_test(state
     transfer/state_transfer_test.cc transfer/wishes_test.cc execution_progress_test.cc
     service_runner_test.cc sessions_test.cc state_pages_test.cc
     backlog_records_test.cc
+    transfer/link_window_test.cc transfer/partial_snapshot_test.cc transfer/sharing_test.cc
   DEPS steward_state steward_service HEADERS wire JOINED)

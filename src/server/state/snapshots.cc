@@ -8,6 +8,7 @@
 #include "server/state/backlog_records.h"
 #include "server/state/counters.h"
 #include "server/state/execution.h"
+#include "wire/bulk.h"
 
 namespace steward::state {
 namespace {
@@ -27,6 +28,8 @@ Transfer::Options options_for(const ClusterConfig& config, ServerId self, std::u
   options.faults = config.sites[self.site].holders().faults;
   options.rate_bytes_per_s = config.ordering.transfer_rate_bits_per_s / 8;
   options.first_number = nonce << 32;
+  options.far_options.link_rate_bytes_per_s = wire::BulkTimes(config).rate() / 8;
+  options.far_options.peers_may_lie = config.sites[self.site].holders().byzantine;
   for (std::size_t i = 0; i <= other_sites; ++i) {
     const auto site = static_cast<SiteId>((self.site + i) % config.sites.size());
     const SiteConfig& there = config.sites[site];
@@ -47,6 +50,8 @@ Transfer::Options own_options(const ClusterConfig& config, ServerId self, std::u
 Transfer::Options wide_options(const ClusterConfig& config, ServerId self, std::uint64_t nonce) {
   Transfer::Options options = options_for(config, self, nonce, config.sites.size() - 1);
   options.wide = true;
+  // An executor also fetches such a state when it lags alone.
+  options.far_options.wishes_at_once = !config.sites[self.site].has_executors();
   if (config.wide == WideProtocol::kPbft) {
     const auto larger = [](const SiteConfig& a, const SiteConfig& b) {
       return a.holders().peers < b.holders().peers;
@@ -295,6 +300,7 @@ void Snapshots::add_status(wire::StatusReply& reply) const {
   out.set_pages(progress.pages);
   out.set_missing(progress.missing);
   out.set_all_known(progress.all_known);
+  out.set_bytes_per_s(progress.bytes_per_s);
   out.set_fetched_bytes(own_.progress().bytes + wide_.progress().bytes);
   out.set_given_bytes(own_.given_bytes() + wide_.given_bytes());
 }

@@ -20,6 +20,7 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
       offers_(epoch.cluster, exchange.routes(), box),
       pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {
   if (!execution.service().serves_readers()) exchange.refuse_readers();
+  offers_.share([this](Sequence position) { return pull_.shared(position); });
 }
 
 // A damaged state stays, because no other server may have its intact ranges. The initial state is

@@ -38,7 +38,10 @@ class Handover {
   void finish_step(Sequence stable);
   // Damage may have kept the state from being loaded.
   void finish_step_before_start();
-  void add_status(wire::StatusReply& reply) const { pull_.add_status(reply); }
+  void add_status(wire::StatusReply& reply) const {
+    pull_.add_status(reply);
+    offers_.add_status(reply);
+  }
 
  private:
   const wire::SharedState& initial() const { return exchange_.chain().current().initial_state(); }

@@ -8,6 +8,7 @@
 
 #include "common/probe.h"
 #include "server/replica/epoch/outsider.h"
+#include "server/replica/epoch/state_offers.h"
 #include "server/replica/epoch/state_pull.h"
 #include "server/state/stored_states.h"
 #include "server/state/transfer/state_donor.h"
@@ -29,6 +30,7 @@ class JoiningServer final : public Outsider {
   void on_reply(const Bytes& source, const wire::EpochReply& reply) override;
   void on_timer(step::TimerClass timer) override;
   step::Output finish_step() override;
+  bool gives(const QuestionRoutes::Asker& asker, const wire::StateRequest& part) override;
 
   void hold(Sequence position, state::Pages pages);
   void follow(StatePull::Outcome outcome);
@@ -37,6 +39,7 @@ class JoiningServer final : public Outsider {
   const std::shared_ptr<records::Forest> forest_;
   state::StoredStates stored_;
   StatePull pull_;
+  StateOffers given_;   // to the servers that join with this one
   state::Pages pages_;  // the newest state that it has fetched
   wire::SharedState held_;
   std::map<Bytes, std::vector<wire::SharedState>> offers_;  // by member
@@ -48,7 +51,9 @@ JoiningServer::JoiningServer(Options& options)
       forest_(std::make_shared<records::Forest>(options.records.cache_bytes,
                                                 options.records.slack_bytes)),
       stored_(forest_, box()),
-      pull_(exchange(), options.nonce, forest_, box()) {
+      pull_(exchange(), options.nonce, forest_, box()),
+      given_(epoch().config, exchange().routes(), box()) {
+  given_.share([this](Sequence position) { return pull_.shared(position); });
   if (dynamic_cast<ReadOnlyClients*>(options.state_machine.get()) == nullptr)
     exchange().refuse_readers();
 }
@@ -66,6 +71,7 @@ Status JoiningServer::open(const storage::Store& store) {
 }
 
 step::Output JoiningServer::step(Input input, Duration now) try {
+  box().set_time(now);
   return Outsider::step(std::move(input), now);
 } catch (const records::Unreadable& failure) {
   step::Output& out = box().output() = {};
@@ -79,6 +85,7 @@ step::Output JoiningServer::step(Input input, Duration now) try {
 wire::StatusReply JoiningServer::status() {
   wire::StatusReply reply = Outsider::status();
   pull_.add_status(reply);
+  given_.add_status(reply);
   return reply;
 }
 
@@ -109,7 +116,14 @@ void JoiningServer::on_reply(const Bytes& source, const wire::EpochReply& reply)
   }
 }
 
+bool JoiningServer::gives(const QuestionRoutes::Asker& asker, const wire::StateRequest& part) {
+  if (!exchange().takes_part(asker.key)) return false;
+  given_.on_request(asker, part);
+  return true;
+}
+
 void JoiningServer::on_timer(step::TimerClass timer) {
+  if (timer == step::TimerClass::kHandover) return given_.on_timer();
   if (timer == step::TimerClass::kPrefetch) return follow(pull_.on_timer());
   if (timer != step::TimerClass::kFinalStateStored) return Outsider::on_timer(timer);
   exchange().vote(exchange().agreed_end().value());
@@ -117,6 +131,8 @@ void JoiningServer::on_timer(step::TimerClass timer) {
 
 void JoiningServer::hold(Sequence position, state::Pages pages) {
   pages_ = std::move(pages);
+  given_.forget();  // An older state would hold on to disk space.
+  given_.keep(position, pages_);
   held_.set_position(position);
   held_.set_digest(state::pages_root(pages_).str());
 }

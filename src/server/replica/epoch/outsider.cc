@@ -88,7 +88,7 @@ void Outsider::on_client_message(step::ConnectionId connection,
 
 void Outsider::on_request(step::ConnectionId connection, const verify::EpochAsked& asked) {
   const auto asker = exchange_.routes().take(connection, asked);
-  if (!asker) return;
+  if (!asker || (asked.request.has_part() && gives(*asker, asked.request.part()))) return;
   wire::EpochReply reply = exchange_.answer(asker->key, asked.request);
   if (asked.request.has_part()) {
     reply.Clear();

@@ -40,6 +40,10 @@ class Outsider : public Server {
   virtual void on_reply(const Bytes& source, const wire::EpochReply& reply);
   virtual void on_timer(step::TimerClass timer);
   virtual step::Output finish_step();
+  // Returns whether it has taken on a request for a part of a state, which is refused otherwise.
+  virtual bool gives(const QuestionRoutes::Asker& /*asker*/, const wire::StateRequest& /*part*/) {
+    return false;
+  }
 
  private:
   void on_client_message(step::ConnectionId connection, const verify::ClientInbound& message);

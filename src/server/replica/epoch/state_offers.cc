@@ -18,6 +18,10 @@ StateOffers::StateOffers(const ClusterConfig& config, QuestionRoutes& routes, st
       timer_(step::TimerClass::kHandover, box),
       donors_{donor_for(config), donor_for(config)} {}
 
+void StateOffers::share(std::function<state::PartialSnapshot*(Sequence)> partial) {
+  donors_[kLater].share(std::move(partial));
+}
+
 void StateOffers::keep_initial(Sequence position, state::Pages pages) {
   donors_[kInitial].keep(position, std::move(pages));
 }
@@ -38,6 +42,13 @@ void StateOffers::list_in(wire::EpochReply& reply) const {
     wire::SharedState& offer = *reply.add_offers();
     offer.set_position(position);
     offer.set_digest(digest.str());
+  }
+}
+
+void StateOffers::add_status(wire::StatusReply& reply) const {
+  wire::TransferStatus& out = *reply.mutable_transfer();
+  for (const state::StateDonor& donor : donors_) {
+    out.set_given_bytes(out.given_bytes() + donor.given_bytes());
   }
 }
 

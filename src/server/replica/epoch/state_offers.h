@@ -3,11 +3,13 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <map>
 
 #include "server/replica/epoch/question_routes.h"
 #include "server/state/transfer/state_donor.h"
 #include "server/step/timer.h"
+#include "wire/client.pb.h"
 
 namespace steward::replica {
 
@@ -16,11 +18,14 @@ class StateOffers {
   // `routes` and `box` outlive it.
   StateOffers(const ClusterConfig& config, QuestionRoutes& routes, step::Outbox& box);
 
+  // `partial` returns what this server has of a state that it is fetching, or null.
+  void share(std::function<state::PartialSnapshot*(Sequence)> partial);
   void keep_initial(Sequence position, state::Pages pages);
   void forget_initial() { donors_[kInitial].forget_all(); }
   void keep(Sequence position, state::Pages pages);  // a marked or the final state
   void forget();                                     // all of those
   void list_in(wire::EpochReply& reply) const;       // the newest of those
+  void add_status(wire::StatusReply& reply) const;
 
   // The caller lets only members ask, which bounds the number of askers.
   void on_request(const QuestionRoutes::Asker& asker, const wire::StateRequest& request);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/probe.h"
 #include "storage/records/ranges.h"
 #include "wire/limits.h"
 
@@ -61,7 +62,7 @@ wire::StateAnswer empty_answer(const wire::StateRequest& request) {
 }  // namespace
 
 wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages& snapshot,
-                                 std::size_t max_bytes) {
+                                 std::size_t max_bytes, records::Guess guess) {
   wire::StateAnswer answer = empty_answer(request);
   if (request.groups_size() > 0) {
     add_groups(request, snapshot, answer);
@@ -69,7 +70,7 @@ wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages&
     add_pages(request, snapshot, max_bytes, answer);
   } else if (!request.ranges().empty()) {
     const auto tree = [&snapshot](std::uint8_t number) { return find_records(snapshot, number); };
-    answer.set_ranges(records::give_ranges(request.ranges(), tree, max_bytes));
+    answer.set_ranges(records::give_ranges(request.ranges(), tree, max_bytes, guess));
     answer.set_lacking(answer.ranges().empty());  // they are damaged here
   } else {
     answer.set_list(encode_groups(snapshot));
@@ -80,6 +81,7 @@ wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages&
 StateDonor::StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std::uint32_t near,
                        std::vector<Quorums> far)
     : max_pinned_(faults + std::size_t{1}),
+      near_(near),
       full_(bytes_per_tick(rate_bytes_per_s)),
       answer_bytes_(bytes_per_answer(full_)),
       account_(full_),
@@ -95,9 +97,11 @@ void StateDonor::retain_from(std::optional<Sequence> first) {
 }
 
 void StateDonor::forget_before(Sequence sequence) {
+  const std::set<Sequence> wanted = wishes_.wanted(now_);
   std::erase_if(snapshots_, [&](const auto& entry) {
     const auto holds = [&entry](const auto& pin) { return pin.second.sequence == entry.first; };
-    return entry.first < sequence && std::none_of(pins_.begin(), pins_.end(), holds);
+    return entry.first < sequence && !wanted.contains(entry.first) &&
+           std::none_of(pins_.begin(), pins_.end(), holds);
   });
 }
 
@@ -106,19 +110,24 @@ void StateDonor::forget_all() {
   pins_.clear();
 }
 
-// The newest kKept, and of the older ones those retained and those pinned for the longest time.
+// The newest kKept, and of the older ones those retained, those that other sites want, and those
+// pinned for the longest time.
 void StateDonor::forget_old() {
   if (snapshots_.size() <= kKept) return;
   const Sequence newest_old = std::prev(snapshots_.end(), kKept + 1)->first;
+  std::set<Sequence> wanted = wishes_.wanted(now_);
   std::vector<std::pair<std::int64_t, Sequence>> pinned;
   for (const auto& [server, pin] : pins_) {
-    if (pin.sequence <= newest_old) pinned.emplace_back(-pin.age, pin.sequence);
+    if (pin.sequence > newest_old || wanted.contains(pin.sequence)) continue;
+    pinned.emplace_back(-pin.age, pin.sequence);
   }
   std::sort(pinned.begin(), pinned.end());
   std::set<Sequence> kept;
   for (const auto& [age, sequence] : pinned) {
     if (kept.size() < max_pinned_) kept.insert(sequence);
   }
+  if (wanted.contains(newest_old)) probe<"source keeps an old state for another site">();
+  kept.merge(wanted);
   auto retained = retained_from_ ? snapshots_.lower_bound(*retained_from_) : snapshots_.end();
   for (int left = 2; left > 0 && retained != snapshots_.end(); --left, ++retained) {
     kept.insert(retained->first);
@@ -137,6 +146,10 @@ const Pages* StateDonor::find(const wire::StateRequest& request) const {
   return snapshot == snapshots_.end() ? nullptr : &snapshot->second;
 }
 
+PartialSnapshot* StateDonor::find_partial(ServerIndex asker, Sequence sequence) const {
+  return asker < near_ && partial_ ? partial_(sequence) : nullptr;
+}
+
 void StateDonor::pin(ServerIndex server, Sequence sequence) {
   Pin& pin = pins_[server];
   if (pin.sequence != sequence) pin = {sequence, 0, 0};
@@ -144,9 +157,12 @@ void StateDonor::pin(ServerIndex server, Sequence sequence) {
 }
 
 void StateDonor::on_request(ServerIndex from, const wire::StateRequest& request, Answers& answers) {
+  if (request.wish()) {
+    wishes_.note_wish(from, request.sequence(), now_);
+    return serve(answers);
+  }
   wishes_.note(from);
-  if (request.wish()) return serve(answers);
-  if (find(request) == nullptr) {
+  if (find(request) == nullptr && find_partial(from, request.sequence()) == nullptr) {
     waiting_.erase(from);
     answers.emplace_back(from, empty_answer(request));
     answers.back().second.set_lacking(true);
@@ -189,10 +205,15 @@ void StateDonor::serve(Answers& answers) {
     pin(last_served_, request.sequence());
     const Pages* snapshot = find(request);
     wire::StateAnswer answer = empty_answer(request);
-    if (snapshot == nullptr) {
-      answer.set_lacking(true);
+    if (snapshot != nullptr) {
+      const bool is_near = near_ != kAnywhere && last_served_ < near_;
+      answer = answer_request(request, *snapshot, answer_bytes_,
+                              is_near ? records::Guess::kFreely : records::Guess::kSparingly);
+    } else if (PartialSnapshot* partial = find_partial(last_served_, request.sequence())) {
+      partial->give(request, answer_bytes_, answer);
+      if (!answer.lacking()) probe<"server passes on a part of a state that it still fetches">();
     } else {
-      answer = answer_request(request, *snapshot, answer_bytes_);
+      answer.set_lacking(true);
     }
     const auto bytes = static_cast<std::int64_t>(answer.ByteSizeLong());
     given_bytes_ += static_cast<std::uint64_t>(bytes);

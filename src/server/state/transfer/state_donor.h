@@ -4,7 +4,9 @@
 // stays until nothing was asked of it for kIdle, at most kLongest, for at most `faults` + 1 of
 // them, so that servers that lie cannot keep a correct one from it. A snapshot costs the pages that
 // have changed since, at worst as much memory as the state. A large state is thus fetched from one
-// snapshot, however many checkpoints go by meanwhile.
+// snapshot, however many checkpoints go by meanwhile. The one that another site wants (wishes.h)
+// stays too, without these limits. Peers are also given what this server has of a snapshot that it
+// is fetching itself.
 //
 // All together are given `rate` bytes per second: answers begin while the account is not empty, and
 // it is refilled each tick with what a tick's time brings, up to that much. An answer may overdraw
@@ -12,6 +14,7 @@
 // place. Those of another site's servers wait until that site wants it (wishes.h). Not thread-safe.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <utility>
@@ -20,7 +23,9 @@
 #include "common/ids.h"
 #include "common/time.h"
 #include "server/state/page_set.h"
+#include "server/state/transfer/partial_snapshot.h"
 #include "server/state/transfer/wishes.h"
+#include "storage/records/ranges.h"
 #include "wire/state.pb.h"
 
 namespace steward::state {
@@ -39,12 +44,19 @@ class StateDonor {
   static constexpr std::size_t kLeastAnswerBytes = 64 << 10;
   static constexpr Duration kAnswerTime{200'000};
 
+  // As `near`: the askers may be of any site, and each is served as if it were of this one.
+  static constexpr std::uint32_t kAnywhere = ~0U;
+
   using Answers = std::vector<std::pair<ServerIndex, wire::StateAnswer>>;
 
   // `rate_bytes_per_s` 0: as fast as asked. Who asks is numbered through the servers of this site,
   // `near`, and then those of the sites in `far`.
-  StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std::uint32_t near = ~0U,
+  StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std::uint32_t near = kAnywhere,
              std::vector<Quorums> far = {});
+
+  // `partial` returns what this server has of a snapshot that it is fetching, or null.
+  void share(std::function<PartialSnapshot*(Sequence)> partial) { partial_ = std::move(partial); }
+  void set_time(Duration now) { now_ = now; }  // before each event
 
   void keep(Sequence sequence, Pages pages);  // of a checkpoint newer than those before
   // A repair may ask for the sequence 0, and is given ranges of these records, whichever they are.
@@ -75,16 +87,20 @@ class StateDonor {
   };
 
   const Pages* find(const wire::StateRequest& request) const;
+  PartialSnapshot* find_partial(ServerIndex asker, Sequence sequence) const;
   void pin(ServerIndex server, Sequence sequence);
   std::map<ServerIndex, wire::StateRequest>::iterator next_in_turn();
   void serve(Answers& answers);
   void forget_old();
 
   const std::size_t max_pinned_;
+  const std::uint32_t near_;
   const std::int64_t full_;  // bytes of one tick; 0: unlimited
   const std::size_t answer_bytes_;
   std::int64_t account_;
   Wishes wishes_;
+  std::function<PartialSnapshot*(Sequence)> partial_;
+  Duration now_{0};
   std::map<Sequence, Pages> snapshots_;
   std::optional<Sequence> retained_from_;
   Pages stored_;
@@ -97,6 +113,7 @@ class StateDonor {
 
 // Some of what is asked for, at least a piece of it where there is one.
 wire::StateAnswer answer_request(const wire::StateRequest& request, const Pages& snapshot,
-                                 std::size_t max_bytes = StateDonor::kAnswerBytes);
+                                 std::size_t max_bytes = StateDonor::kAnswerBytes,
+                                 records::Guess guess = records::Guess::kFreely);
 
 }  // namespace steward::state

@@ -1,43 +1,56 @@
 #include "server/state/transfer/state_fetch.h"
 
 #include <algorithm>
+#include <limits>
 #include <tuple>
 
-#include "common/check.h"
 #include "server/state/transfer/state_donor.h"
-#include "wire/limits.h"
 
 namespace steward::state {
 namespace {
 
-constexpr std::uint32_t kLate = 2;        // ticks after which others get a source's part
-constexpr std::uint32_t kLacksAgain = 4;  // and one that lacked a snapshot is asked for it again
 constexpr std::uint32_t kFirstPatience = 8;
 constexpr std::uint32_t kMaxPatience = 128;
 constexpr std::uint32_t kMaxTimesLate = 16;
 constexpr std::uint32_t kInVain = 16;  // ticks, at least, without any answer of use: nobody has it
 constexpr std::uint32_t kWishAgain = 8;
 constexpr std::uint32_t kMaxSlowness = 16;
-constexpr std::uint64_t kShownAsPage = 1 << 10;
+constexpr std::size_t kTicksOnOnePeer = 8;  // for which a fetch relies on peers that may all lie
+constexpr std::size_t kTicksOfSpeed = 40;
+constexpr Duration kLeastWaitForPeers = 1s;
+
+std::uint32_t in_fetch_ticks(Duration time) {
+  return static_cast<std::uint32_t>((time + StateFetch::kTick - Duration(1)) / StateFetch::kTick);
+}
 
 }  // namespace
 
 StateFetch::StateFetch(ServerIndex self, std::uint32_t servers, std::uint32_t faults,
                        std::uint64_t first_number, const std::vector<Quorums>& far,
-                       std::shared_ptr<records::Forest> forest)
-    : forest_(std::move(forest)),
-      self_(self),
+                       std::shared_ptr<records::Forest> forest, FarOptions options)
+    : self_(self),
       near_(servers),
-      sites_{{servers, faults}},
-      number_(first_number) {
-  for (const Quorums& site : far) sites_.push_back({sites_.back().end + site.peers, site.faults});
-  sources_.resize(sites_.back().end);
+      options_(options),
+      number_(first_number),
+      state_(std::move(forest)),
+      sharing_(self, options.sharers > 0 ? options.sharers : servers) {
+  const auto add_site = [&](std::uint32_t peers, std::uint32_t its_faults) {
+    const auto begin = static_cast<ServerIndex>(sources_.size());
+    const LinkWindow link(options.sharers > 0 ? options.sharers : servers, peers,
+                          options.link_rate_bytes_per_s);
+    sites_.push_back({begin, begin + peers, its_faults, link});
+    sources_.resize(begin + peers);
+  };
+  add_site(servers, faults);
+  for (const Quorums& site : far) add_site(site.peers, site.faults);
 }
+
+// --- the target
 
 void StateFetch::begin(const wire::StableCheckpoint& certificate, ServerIndex from,
                        Actions& actions) {
   if (certificate.sequence() <= newest()) return;
-  if (const auto site = site_that_lacks(); site && !list_) {
+  if (const auto site = site_that_lacks(); site && state_.step() == Step::kList) {
     // Asking all others in turn would take until this one is forgotten, too.
     sites_[*site].lacked = certificate.sequence();
     start(certificate);
@@ -54,28 +67,27 @@ void StateFetch::begin(const wire::StableCheckpoint& certificate, ServerIndex fr
 // The list of groups of a new target says what of all that is here still counts.
 void StateFetch::start(wire::StableCheckpoint target) {
   clear();
-  ticks_in_vain_ = 0;
+  ticks_in_vain_ = extra_ticks_ = 0;
+  state_.reset(target.digest());
   target_ = std::move(target);
+  is_wishing_ = options_.wishes_at_once;
+  if (is_wishing_) wish_due_ = 0;
 }
 
 void StateFetch::clear() {
   target_.reset();
   next_.reset();
-  list_.reset();
+  state_.reset();
+  sharing_.reset();
   done_.clear();
-  unknown_.clear();
-  building_.clear();
-  missing_.clear();
-  free_groups_.clear();
-  free_pages_.clear();
-  ranges_.reset();
-  differing_ = 0;
+  for (Site& site : sites_) site.link.forget_requests();
   for (Source& source : sources_) {
     // Or each target would wait for a dead one anew, and be forgotten meanwhile.
-    const bool silent = source.asked && source.asked->age >= kLate;
+    const bool silent = source.asked && source.asked->is_late();
     if (silent) source.patience = std::max(source.patience, kLate);
     source.asked.reset();
-    source.lacks = false;
+    source.lacks = source.has_given = false;
+    source.lacked_for = kLacksAgain;
   }
 }
 
@@ -113,30 +125,30 @@ void StateFetch::move_on() {
   for (Source& source : sources_) source.lies = false;
 }
 
+// --- the sources
+
 bool StateFetch::may_have(ServerIndex server) const {
   const Source& source = sources_[server];
   return server != self_ && !source.lies && !source.lacks;
 }
 
-bool StateFetch::usable(ServerIndex server) const {
-  if (!may_have(server)) return false;
-  const auto answers = [this](ServerIndex near) {
+// A faulty peer could give the pieces slowly, but not the list. A peer that has lately lacked a
+// piece is fetching too.
+bool StateFetch::needs_other_sites() const {
+  if (sites_.size() == 1) return false;
+  std::uint32_t holders = 0;
+  for (ServerIndex near = 0; near < near_; ++near) {
     const Source& source = sources_[near];
-    const bool late = source.patience > 0 || (source.asked && source.asked->age >= kLate);
-    return may_have(near) && !late;
-  };
-  for (ServerIndex near = 0; server >= near_ && near < near_; ++near) {
-    if (answers(near)) return false;
+    const bool late = source.patience > 0 || (source.asked && source.asked->is_late());
+    if (may_have(near) && !late && source.lacked_for >= kLacksAgain) ++holders;
   }
-  return true;
+  const bool one_will_do =
+      !options_.peers_may_lie || state_.step() == Step::kList || done_.size() < kTicksOnOnePeer;
+  return holders <= (one_will_do ? 0 : sites_[0].faults);
 }
 
-std::size_t StateFetch::usable_sources() const {
-  std::size_t count = 0;
-  for (ServerIndex server = 0; server < sources_.size(); ++server) {
-    if (usable(server)) ++count;
-  }
-  return count;
+bool StateFetch::usable(ServerIndex server) const {
+  return may_have(server) && (server < near_ || needs_other_sites());
 }
 
 // Where there is another, that is: servers that are all slow get parts as if they were not. One of
@@ -148,6 +160,11 @@ bool StateFetch::doubtful(ServerIndex server) const {
     if (usable(other) && sources_[other].probes_due == 0) return true;
   }
   return false;
+}
+
+void StateFetch::doubt(Source& source) {
+  source.times_late = std::min(source.times_late + 1, kMaxTimesLate);
+  source.probes_due = 1U << source.times_late;
 }
 
 // Who was silent for long comes last. But the own site and others take turns: the silence of the
@@ -175,6 +192,26 @@ std::vector<ServerIndex> StateFetch::in_order() const {
   return all;
 }
 
+StateFetch::Site& StateFetch::site_of(ServerIndex server) {
+  return *std::ranges::find_if(sites_, [server](const Site& site) { return server < site.end; });
+}
+
+// Sites of which no server is known to answer come last.
+std::vector<StateFetch::Site*> StateFetch::far_sites_by_speed() {
+  std::vector<Site*> far;
+  for (std::size_t i = 1; i < sites_.size(); ++i) far.push_back(&sites_[i]);
+  const auto speed = [this](const Site* site) {
+    const bool gives = std::any_of(sources_.begin() + site->begin, sources_.begin() + site->end,
+                                   [](const Source& one) { return one.has_given; });
+    return gives ? site->link.bytes_per_s() : -1;
+  };
+  std::stable_sort(far.begin(), far.end(),
+                   [&](const Site* a, const Site* b) { return speed(a) > speed(b); });
+  return far;
+}
+
+// --- answers
+
 void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, const Pages& own,
                            Actions& actions) {
   const bool asked = target_ && from < sources_.size() && sources_[from].asked &&
@@ -186,152 +223,65 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
     return;
   }
   Source& source = sources_[from];
-  const Part part = std::move(*source.asked);
+  const Request request = std::move(*source.asked);
   source.asked.reset();
   source.patience = 0;
-  const std::uint64_t bytes_before = bytes_;
+  const std::uint64_t bytes_before = state_.bytes();
+  const bool is_news = request.part.step != Step::kList || state_.step() == Step::kList;
   // Who is in time for so long owes half as much the next time that it is late.
-  if (part.age < kLate && source.probes_due > 0 && --source.probes_due == 0) source.times_late /= 2;
+  if (!request.is_late() && source.probes_due > 0 && --source.probes_due == 0) {
+    source.times_late /= 2;
+  }
+  source.has_given = !answer.lacking() && state_.take(request.part, answer, own, actions.fetched);
   if (answer.lacking()) {
-    source.lacks = true;
+    if (!source.lacks) actions.rejections.emplace_back(&counters::kSourceLacks);
     source.lacked_for = 0;
-    actions.rejections.emplace_back(&counters::kSourceLacks);
-  } else if (!take(part, answer, own, actions)) {
+  } else if (!source.has_given) {
     source.lies = true;
     actions.rejections.emplace_back(&counters::kSourceLies);
-  } else {
-    ticks_in_vain_ = 0;
+  } else if (is_news) {
+    ticks_in_vain_ = extra_ticks_ = 0;
   }
+  source.lacks = answer.lacking();
+  const std::uint64_t bytes = state_.bytes() - bytes_before;
+  const std::uint64_t useful = request.part.step == Step::kGroups ? answer.ByteSizeLong() : bytes;
+  measure(from, request, source.has_given ? std::optional(useful) : std::nullopt);
   // A correct source answers in full, or with at least a certain number of bytes.
-  const bool little = !answer.lacking() && bytes_ - bytes_before < StateDonor::kLeastAnswerBytes;
-  if (part.age < kLate && give_back(part) && part.age > 0 && little) doubt(source);
-  want_records(own);
+  const bool little = from < near_ && !answer.lacking() && bytes < StateDonor::kLeastAnswerBytes;
+  const bool is_held = request.is_reserved && !request.is_late();
+  if (is_held && state_.give_back(request.part) && request.age > 0 && little) doubt(source);
   move_on();
   schedule(actions);
 }
 
-bool StateFetch::take(const Part& part, const wire::StateAnswer& answer, const Pages& own,
-                      Actions& actions) {
-  switch (part.step) {
-    case Step::kList:
-      return list_ || take_list(answer, own);
-    case Step::kGroups:
-      return take_groups(part, answer, own);
-    case Step::kPages:
-      return take_pages(part, answer, actions);
-    case Step::kRanges:
-      return take_ranges(part, answer);
+// `bytes` were of use, or are nullopt if the source has given nothing.
+void StateFetch::measure(ServerIndex from, const Request& request,
+                         std::optional<std::uint64_t> bytes) {
+  if (from < near_) {
+    if (bytes && request.part.step != Step::kList) sharing_.on_taken_from_peer(*bytes);
+    return;
   }
-  return false;
-}
-
-bool StateFetch::take_list(const wire::StateAnswer& answer, const Pages& own) {
-  auto list = decode_groups(answer.list());
-  if (!list || groups_root(*list).view() != target_->digest()) return false;
-  list_ = std::move(*list);
-  for (const auto& [group, digest] : *list_) {
-    const auto mine = own.find(group);
-    const bool damaged = group == kRecordsGroup && !forest_->suspects().empty();
-    if (mine != own.end() && mine->second->digest == digest && !damaged) {
-      done_.emplace(group, mine->second);
-    } else {
-      unknown_.insert(group);
-    }
+  Site& site = site_of(from);
+  const Duration latency = now_ - request.sent;
+  if (!request.is_reserved) return site.link.on_round_trip(latency);
+  if (!bytes) {
+    if (!request.is_late()) site.link.on_refused(request.part.bytes);
+    return;
   }
-  free_groups_ = unknown_;
-  return true;
+  if (request.is_late()) site.link.on_request(request.part.bytes);  // It had been written off.
+  site.link.on_answer({request.part.bytes, *bytes, latency}, far_sites_by_speed().front() == &site,
+                      now_);
+  sources_[from].bytes_per_s = static_cast<double>(*bytes) * 1000 / std::max(to_ms(latency), 1.0);
+  sharing_.on_taken_from_other_site(request.part, *bytes);
 }
 
-bool StateFetch::take_groups(const Part& part, const wire::StateAnswer& answer, const Pages& own) {
-  std::set<GroupKey> seen;
-  for (const wire::PageGroup& group : answer.groups()) {
-    if (!part.keys.contains(group.key()) || !seen.insert(group.key()).second) return false;
-    if (!unknown_.contains(group.key())) continue;  // another source was quicker
-    if (group_digest(group.key(), group.pages()) != list_->at(group.key())) return false;
-    const auto digests = decode_group(group.key(), group.pages());
-    if (!digests) return false;
-    take_group(group.key(), *digests, own);
-  }
-  return !seen.empty();
-}
-
-void StateFetch::take_group(GroupKey group, const PageDigests& digests, const Pages& own) {
-  unknown_.erase(group);
-  free_groups_.erase(group);
-  PageMap& pages = building_[group];
-  for (const auto& [key, digest] : digests) {
-    const StoredPage* mine = find_page(own, key);
-    if (mine != nullptr && mine->digest == digest) {
-      pages[key] = *mine;
-      continue;
-    }
-    ++differing_;
-    const auto fetched = fetched_.find(key);
-    if (fetched != fetched_.end() && fetched->second.digest == digest) {
-      pages[key] = fetched->second;
-      continue;
-    }
-    missing_.emplace(key, digest);
-    free_pages_.insert(key);
-  }
-}
-
-bool StateFetch::take_pages(const Part& part, const wire::StateAnswer& answer, Actions& actions) {
-  std::set<PageKey> seen;
-  for (const wire::Page& page : answer.pages()) {
-    const PageKey key = page.key();
-    if (!part.keys.contains(key) || !seen.insert(key).second) return false;
-    const auto missing = missing_.find(key);
-    if (missing == missing_.end()) continue;  // another source was quicker
-    if (page_digest(page.content()) != missing->second) return false;
-    const StoredPage stored{std::make_shared<const Bytes>(page.content()), missing->second};
-    bytes_ += page.content().size();
-    building_[group_of(key)][key] = stored;
-    fetched_[key] = stored;
-    actions.fetched[key] = stored;
-    missing_.erase(missing);
-    free_pages_.erase(key);
-  }
-  return !seen.empty();
-}
-
-void StateFetch::want_records(const Pages& own) {
-  if (ranges_ || !list_ || !unknown_.empty() || !missing_.empty()) return;
-  ranges_.emplace(forest_);
-  if (!building_.contains(kRecordsGroup)) return;
-  for (const auto& [key, page] : building_.at(kRecordsGroup)) {
-    const auto number = static_cast<std::uint8_t>(key);
-    ranges_->want(number, *page.content, find_records(own, number));
-  }
-}
-
-bool StateFetch::take_ranges(const Part& part, const wire::StateAnswer& answer) {
-  const auto bytes = ranges_->take(answer.ranges(), part.places);
-  bytes_ += bytes.value_or(0);
-  return bytes.has_value();
-}
-
-bool StateFetch::give_back(const Part& part) {
-  if (part.probe) return false;
-  const auto free = [this] {
-    return free_groups_.size() + free_pages_.size() + (ranges_ ? ranges_->free() : 0);
-  };
-  const std::size_t before = free();
-  if (part.step == Step::kRanges) ranges_->give_back(part.places);
-  for (const std::uint32_t key : part.keys) {
-    if (part.step == Step::kGroups && unknown_.contains(key)) free_groups_.insert(key);
-    if (part.step == Step::kPages && missing_.contains(key)) free_pages_.insert(key);
-  }
-  return free() > before;
-}
-
-void StateFetch::doubt(Source& source) {
-  source.times_late = std::min(source.times_late + 1, kMaxTimesLate);
-  source.probes_due = 1U << source.times_late;
-}
+// --- ticks
 
 void StateFetch::on_tick(Actions& actions) {
   if (!target_) return;
+  const PartialSnapshot::Progress now = state_.progress();
+  done_.push_back(now.pages - std::min(now.missing, now.pages));
+  if (done_.size() > kTicksOfSpeed + 1) done_.pop_front();
   if (wish_due_ > 0) --wish_due_;
   if (++ticks_ % slowness_ != 0) return wish(actions);
   // Where sources far away have all forgotten it they have gone on, and there is a newer one.
@@ -339,8 +289,7 @@ void StateFetch::on_tick(Actions& actions) {
   for (ServerIndex server = 0; server < sources_.size(); ++server) {
     forgotten = forgotten && !may_have(server);
   }
-  // Of a large site each is asked in turn, and then there has to be time for the others.
-  if (++ticks_in_vain_ == std::max(kInVain, 2 * kLate * near_) || forgotten) {
+  if (is_in_vain() || forgotten) {
     // The sources do answer, so their answers are queued behind those to earlier requests.
     if (std::exchange(answered_late_, false) && !forgotten) {
       slowness_ = std::min(2 * slowness_, kMaxSlowness);
@@ -352,107 +301,152 @@ void StateFetch::on_tick(Actions& actions) {
     }
     start(*std::exchange(next_, std::nullopt));
   }
-  for (Source& source : sources_) {
-    if (source.lacks && !next_ && ++source.lacked_for >= kLacksAgain) source.lacks = false;
-    if (!source.asked) continue;
-    if (++source.asked->age == kLate) {
-      give_back(*source.asked);
-      doubt(source);
-    }
-    const std::uint32_t patience = std::clamp(2 * source.patience, kFirstPatience, kMaxPatience);
-    if (source.asked->age < patience) continue;
-    source.patience = patience;
-    source.asked.reset();
-  }
+  for (ServerIndex server = 0; server < sources_.size(); ++server) age(server);
   move_on();
   schedule(actions);
 }
 
-// Servers of other sites give nothing before enough of this site want it.
-void StateFetch::wish(Actions& actions) {
-  for (ServerIndex server = near_; server < sources_.size() && wish_due_ == 0; ++server) {
-    if (!usable(server)) continue;
-    wire::StateRequest request;
-    request.set_sequence(target_->sequence());
-    request.set_wish(true);
-    for (ServerIndex far = near_; far < sources_.size(); ++far) {
-      actions.requests.emplace_back(far, request);
-    }
-    wish_due_ = kWishAgain;
+// Counts a tick without progress, unless this server only waits for its peers to do their share.
+bool StateFetch::is_in_vain() {
+  if (state_.step() != Step::kList && needs_other_sites()) {
+    const LinkWindow& best = far_sites_by_speed().front()->link;
+    const std::uint32_t wait = in_fetch_ticks(kLeastWaitForPeers + best.latency());
+    if (sharing_.on_tick(state_, wait, 2 * best.bytes())) return false;
   }
+  // Of a large site each is asked in turn, and then there has to be time for the others.
+  return ++ticks_in_vain_ >= std::max(kInVain, 2 * kLate * near_) + extra_ticks_;
 }
+
+void StateFetch::age(ServerIndex server) {
+  Source& source = sources_[server];
+  source.lacked_for = std::min(source.lacked_for + 1, kLacksAgain);
+  if (!next_ && source.lacked_for == kLacksAgain) source.lacks = false;
+  if (!source.asked) return;
+  Request& request = *source.asked;
+  if (++request.age == request.late_at) {
+    if (request.is_reserved) state_.give_back(request.part);
+    if (request.is_reserved && server >= near_) {
+      site_of(server).link.on_late(request.part.bytes);
+      source.bytes_per_s = 0;
+    }
+    source.has_given = false;
+    doubt(source);
+  }
+  const std::uint32_t patience = std::clamp(2 * source.patience, kFirstPatience, kMaxPatience);
+  if (request.age + kLate < request.late_at + patience) return;
+  source.patience = patience;
+  source.asked.reset();
+}
+
+// --- requests
 
 void StateFetch::schedule(Actions& actions) {
   if (!target_) return;
   wish(actions);
+  if (state_.is_complete()) return;
+  if (state_.step() == Step::kList) return ask_for_list(actions);
+  if (!needs_other_sites()) return ask_site(actions);
+  ask_peers(actions);
+  for (Site* site : far_sites_by_speed()) ask_far(*site, actions);
+}
+
+// Servers of other sites give nothing before enough of this site want it, and keep the target for
+// as long as they do. So the wishes go on when the peers supply the rest.
+void StateFetch::wish(Actions& actions) {
+  is_wishing_ = is_wishing_ || needs_other_sites();
+  if (!is_wishing_ || wish_due_ > 0) return;
+  wire::StateRequest request;
+  request.set_sequence(target_->sequence());
+  request.set_wish(true);
+  for (ServerIndex far = near_; far < sources_.size(); ++far) {
+    actions.requests.emplace_back(far, request);
+  }
+  wish_due_ = kWishAgain;
+}
+
+void StateFetch::ask_for_list(Actions& actions) {
+  const auto is_awaited = [](const Source& one) { return one.asked && !one.asked->is_late(); };
+  if (std::ranges::any_of(sources_, is_awaited)) return;
   for (const ServerIndex server : in_order()) {
-    Source& source = sources_[server];
-    if (!usable(server) || source.asked) continue;
-    auto part = next_part(server);
-    if (!part) continue;
-    part->number = number_++;
+    if (!usable(server) || sources_[server].asked || doubtful(server)) continue;
     far_next_ = server < near_;
-    wire::StateRequest request;
-    request.set_sequence(target_->sequence());
-    request.set_number(part->number);
-    for (const std::uint32_t key : part->keys) {
-      part->step == Step::kGroups ? request.add_groups(key) : request.add_pages(key);
-    }
-    if (part->step == Step::kRanges) request.set_ranges(ranges_->request(part->places));
-    actions.requests.emplace_back(server, std::move(request));
-    source.asked = std::move(part);
+    return send(server, {}, actions);
   }
 }
 
 // Equal parts for all but doubtful ones.
-std::optional<StateFetch::Part> StateFetch::next_part(ServerIndex server) {
-  Part part;
-  part.probe = doubtful(server);
-  if (!list_) {
-    if (part.probe) return std::nullopt;
-    const auto asks = [](const Source& one) { return one.asked && one.asked->age < kLate; };
-    if (std::any_of(sources_.begin(), sources_.end(), asks)) return std::nullopt;
-    return part;
+void StateFetch::ask_site(Actions& actions) {
+  std::vector<ServerIndex> holders = in_order();
+  std::erase_if(holders, [this](ServerIndex one) { return one >= near_ || !may_have(one); });
+  for (const ServerIndex server : holders) {
+    if (sources_[server].asked) continue;
+    const bool is_trusted = !doubtful(server);
+    Part part = state_.first_free(holders.size(), is_trusted ? ~std::size_t{0} : 1);
+    if (part.empty()) return;
+    far_next_ = true;
+    send(server, {std::move(part), is_trusted}, actions);
   }
-  const auto share_of = [this](std::size_t free) {
-    return (free + usable_sources() - 1) / usable_sources();
+}
+
+// These requests reserve nothing, so a peer cannot keep this server from its own share. A peer that
+// lacked the pieces is asked again at the next tick.
+void StateFetch::ask_peers(Actions& actions) {
+  for (ServerIndex peer = 0; peer < near_; ++peer) {
+    const Source& source = sources_[peer];
+    if (peer == self_ || source.lies || source.asked || source.lacked_for == 0) continue;
+    send(peer, {sharing_.for_peer(state_, peer)}, actions);
+  }
+}
+
+// Each source is tried once, and from then on the fastest ones are preferred.
+void StateFetch::ask_far(Site& site, Actions& actions) {
+  std::vector<ServerIndex> ready;
+  for (ServerIndex i = 0, count = site.end - site.begin; i < count; ++i) {
+    const ServerIndex server = site.begin + (self_ + i) % count;
+    if (!may_have(server) || sources_[server].asked) continue;
+    if (sources_[server].has_given) {
+      ready.push_back(server);
+    } else {
+      send(server, {}, actions);
+    }
+  }
+  const auto speed = [this](ServerIndex server) {
+    return sources_[server].bytes_per_s.value_or(std::numeric_limits<double>::max());
   };
-  if (ranges_) {
-    if (ranges_->free() == 0) return std::nullopt;
-    part.step = Step::kRanges;
-    part.places = ranges_->draw(
-        std::min(share_of(ranges_->free()), part.probe ? 1 : limits::kMaxRangesPerMessage));
-    if (part.probe) ranges_->give_back(part.places);
-    return part;
+  std::stable_sort(ready.begin(), ready.end(),
+                   [&](ServerIndex a, ServerIndex b) { return speed(a) > speed(b); });
+  for (const ServerIndex server : ready) {
+    const std::uint64_t room = site.link.room(now_);
+    if (room == 0) return;
+    Part part = sharing_.for_other_site(state_, room);
+    if (part.empty()) return;
+    const std::uint32_t late_at = in_fetch_ticks(site.link.patience(part.bytes));
+    extra_ticks_ = std::max(extra_ticks_, late_at);
+    site.link.on_request(part.bytes);
+    send(server, {std::move(part), true, late_at}, actions);
   }
-  part.step = free_groups_.empty() ? Step::kPages : Step::kGroups;
-  const bool groups = part.step == Step::kGroups;
-  std::set<std::uint32_t>& free = groups ? free_groups_ : free_pages_;
-  if (free.empty()) return std::nullopt;
-  if (part.probe) {
-    part.keys.insert(*free.begin());
-    return part;
-  }
-  const std::size_t share = share_of(free.size());
-  const std::size_t most =
-      std::min(share, groups ? limits::kMaxGroupsPerMessage : limits::kMaxPagesPerMessage);
-  while (part.keys.size() < most) part.keys.insert(free.extract(free.begin()));
-  return part;
+}
+
+void StateFetch::send(ServerIndex server, Request request, Actions& actions) {
+  if (request.is_reserved) state_.reserve(request.part);
+  request.number = number_++;
+  request.sent = now_;
+  wire::StateRequest message = state_.request(request.part);
+  message.set_sequence(target_->sequence());
+  message.set_number(request.number);
+  actions.requests.emplace_back(server, std::move(message));
+  sources_[server].asked = std::move(request);
+}
+
+// --- results
+
+PartialSnapshot* StateFetch::shared(Sequence sequence) {
+  return target_ && target_->sequence() == sequence && sites_.size() > 1 ? &state_ : nullptr;
 }
 
 std::optional<StateFetch::Snapshot> StateFetch::take_complete() {
-  if (!ranges_ || !ranges_->complete()) return std::nullopt;
-  Snapshot snapshot{std::move(*target_), std::move(done_), std::move(next_)};
-  for (auto& [group, pages] : building_) {
-    for (auto& [key, page] : pages) {
-      if (group != kRecordsGroup) break;
-      page.records = ranges_->pin(static_cast<std::uint8_t>(key));
-      STEWARD_CHECK(page.records->root.summary() == *page.content);
-    }
-    const auto whole = make_group(group, std::move(pages));
-    STEWARD_CHECK(whole->digest == list_->at(group));
-    snapshot.pages[group] = whole;
-  }
+  if (!state_.is_complete()) return std::nullopt;
+  Snapshot snapshot{std::move(*target_), state_.finish(), std::move(next_)};
   abandon();
   slowness_ = std::max(slowness_ / 2, 1U);
   answered_late_ = false;
@@ -461,7 +455,7 @@ std::optional<StateFetch::Snapshot> StateFetch::take_complete() {
 
 void StateFetch::abandon() {
   clear();
-  fetched_.clear();
+  state_.set_fetched({});
   for (Site& site : sites_) site.lacked = 0;
   for (Source& source : sources_) source.lies = false;  // who is slow stays known
 }
@@ -472,16 +466,10 @@ Sequence StateFetch::newest() const {
 }
 
 StateFetch::Progress StateFetch::progress() const {
-  Progress progress;
-  progress.bytes = bytes_;
-  if (!target_) return progress;
-  progress.sequence = target_->sequence();
-  progress.pages = differing_;
-  progress.missing = missing_.size();
-  progress.all_known = list_ && unknown_.empty() && (ranges_ || !building_.contains(kRecordsGroup));
-  if (!ranges_) return progress;
-  progress.pages += (ranges_->bytes() + kShownAsPage - 1) / kShownAsPage;
-  progress.missing += (ranges_->missing_bytes() + kShownAsPage - 1) / kShownAsPage;
+  Progress progress{state_.progress(), target_ ? target_->sequence() : 0, state_.bytes()};
+  if (done_.size() < 2 || done_.back() <= done_.front()) return progress;
+  const std::uint64_t bytes = (done_.back() - done_.front()) * PartialSnapshot::kShownAsPage;
+  progress.bytes_per_s = bytes * in_fetch_ticks(1s) / (done_.size() - 1);
   return progress;
 }
 

@@ -14,8 +14,10 @@ Transfer::Transfer(Options options, std::shared_ptr<records::Forest> forest, Rou
       routes_(routes),
       box_(box),
       fetch_(index_of(box.self()), options.near, options.faults, options.first_number, options.far,
-             std::move(forest)),
-      donor_(options.liars, options.rate_bytes_per_s, options.near, options.far) {}
+             std::move(forest), options.far_options),
+      donor_(options.liars, options.rate_bytes_per_s, options.near, options.far) {
+  donor_.share([this](Sequence sequence) { return fetch_.shared(sequence); });
+}
 
 ServerIndex Transfer::index_of(ServerId server) const {
   const auto found = std::find(peers_.begin(), peers_.end(), server);
@@ -29,8 +31,19 @@ bool Transfer::knows(ServerId server) const {
 
 // --- given
 
+void Transfer::keep(Sequence sequence, Pages pages) {
+  donor_.set_time(box_.now());
+  donor_.keep(sequence, std::move(pages));
+}
+
+void Transfer::forget_before(Sequence sequence) {
+  donor_.set_time(box_.now());
+  donor_.forget_before(sequence);
+}
+
 void Transfer::on(ServerId from, const wire::StateRequest& in) {
   StateDonor::Answers answers;
+  donor_.set_time(box_.now());
   donor_.on_request(index_of(from), in, answers);
   answer(std::move(answers));
 }
@@ -43,13 +56,15 @@ bool Transfer::is_fetched_by(SiteId other_site) const {
 void Transfer::on_donor_timer() {
   donor_timer_ = false;
   StateDonor::Answers answers;
+  donor_.set_time(box_.now());
   donor_.on_tick(answers);
   answer(std::move(answers));
 }
 
 void Transfer::answer(StateDonor::Answers answers) {
   for (auto& [to, answer] : answers) {
-    if (answer.lacking()) box_.count(counters::kSnapshotUnknown);
+    const bool is_fetching_it = fetch_.shared(answer.sequence()) != nullptr;
+    if (answer.lacking() && !is_fetching_it) box_.count(counters::kSnapshotUnknown);
     answer.set_wide(wide_);
     routes_.send(peers_[to], std::move(answer));
   }
@@ -62,6 +77,7 @@ void Transfer::answer(StateDonor::Answers answers) {
 
 void Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
   StateFetch::Actions actions;
+  fetch_.set_time(box_.now());
   fetch_.begin(certificate, index_of(from), actions);
   const Outcome outcome = perform(std::move(actions));
   STEWARD_CHECK(outcome.gone == 0 && !outcome.snapshot);  // only answers and ticks end a fetch
@@ -69,6 +85,7 @@ void Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
 
 Transfer::Outcome Transfer::on(ServerId from, const wire::StateAnswer& in, const Pages& own) {
   StateFetch::Actions actions;
+  fetch_.set_time(box_.now());
   fetch_.on_answer(index_of(from), in, own, actions);
   return perform(std::move(actions));
 }
@@ -76,6 +93,7 @@ Transfer::Outcome Transfer::on(ServerId from, const wire::StateAnswer& in, const
 Transfer::Outcome Transfer::on_fetch_timer() {
   fetch_timer_ = false;
   StateFetch::Actions actions;
+  fetch_.set_time(box_.now());
   fetch_.on_tick(actions);
   return perform(std::move(actions));
 }

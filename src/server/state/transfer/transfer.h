@@ -22,20 +22,23 @@ class Transfer {
     std::uint32_t liars = 0;      // at most, of all that ask
     std::uint64_t rate_bytes_per_s = 0;
     std::uint64_t first_number = 0;  // of the first request
+    FarOptions far_options;
   };
   // `routes` and `box` outlive it.
   Transfer(Options options, std::shared_ptr<records::Forest> forest, Routes& routes,
            step::Outbox& box);
+  Transfer(const Transfer&) = delete;
+  Transfer& operator=(const Transfer&) = delete;
 
   // Is this one of the servers that give each other these snapshots?
   bool knows(ServerId server) const;
 
   // --- given
-  void keep(Sequence sequence, Pages pages) { donor_.keep(sequence, std::move(pages)); }
+  void keep(Sequence sequence, Pages pages);
   void keep_stored(Pages records) { donor_.keep_stored(std::move(records)); }
   void keep_initial(Pages records) { donor_.keep_initial(std::move(records)); }
   void retain_from(std::optional<Sequence> first) { donor_.retain_from(first); }
-  void forget_before(Sequence sequence) { donor_.forget_before(sequence); }
+  void forget_before(Sequence sequence);
   void forget_all() { donor_.forget_all(); }
   const std::map<Sequence, Pages>& kept() const { return donor_.snapshots(); }
   void on(ServerId from, const wire::StateRequest& in);

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -59,6 +60,69 @@ TEST(Wishes, ADonorGivesOthersWhatTheirSiteWants) {
   ASSERT_EQ(answers.size(), 1U);
   EXPECT_EQ(answers[0].first, 4U);
   EXPECT_FALSE(answers[0].second.list().empty());
+}
+
+// A source, from which the site of servers 4 to 7 wants checkpoint 1 while later ones are taken.
+class WantedByASite : public ::testing::Test {
+ protected:
+  WantedByASite() {
+    donor_.keep(1, state());
+    wishes_ = {{4, 1}, {5, 1}, {6, 1}};
+  }
+  void pass(Duration time) {
+    for (const Duration end = now_ + time; now_ < end; now_ += 2s) {
+      donor_.set_time(now_);
+      StateDonor::Answers answers;
+      for (const auto& [server, sequence] : wishes_) {
+        wire::StateRequest wish;
+        wish.set_sequence(sequence);
+        wish.set_wish(true);
+        donor_.on_request(server, wish, answers);
+      }
+      donor_.keep(++newest_, {});
+      for (int tick = 0; tick < 2s / StateDonor::kTick; ++tick) donor_.on_tick(answers);
+    }
+  }
+  bool is_kept() const { return donor_.snapshots().contains(1); }
+
+  StateDonor donor_{1, 0, 4, {kSite, kSite}};
+  std::map<ServerIndex, Sequence> wishes_;
+  Sequence newest_ = 1;
+  Duration now_{0};
+};
+
+TEST_F(WantedByASite, AStateIsKeptForAsLongAsTheWishesStandAndThroughAPause) {
+  pass(StateDonor::kLongest + 60s);
+  donor_.forget_before(newest_);
+  EXPECT_TRUE(is_kept());
+  EXPECT_TRUE(donor_.may_have(4));
+  wishes_.clear();
+  pass(80s);
+  EXPECT_TRUE(is_kept());
+  EXPECT_FALSE(donor_.ticking());
+  pass(20s);
+  EXPECT_FALSE(is_kept());
+}
+
+TEST_F(WantedByASite, NeitherAFaultyServerNorAnotherSiteDisplacesIt) {
+  pass(2s);
+  wishes_.clear();
+  for (int round = 0; round < 30; ++round) {
+    for (const ServerIndex liar : {7U, 8U, 9U, 10U, 11U}) wishes_[liar] = newest_;
+    pass(2s);
+    ASSERT_LE(donor_.snapshots().size(), StateDonor::kKept + 2);
+  }
+  EXPECT_TRUE(is_kept());
+}
+
+TEST_F(WantedByASite, ItIsReplacedWhenMoreServersWishForAnother) {
+  pass(10s);
+  wishes_[7] = wishes_[6] = newest_;
+  pass(10s);
+  EXPECT_TRUE(is_kept());
+  wishes_[5] = wishes_[6];
+  pass(2s);
+  EXPECT_FALSE(is_kept());
 }
 
 // Server 0 of the first of three sites fetches; one server of each site is silent.
@@ -159,6 +223,14 @@ TEST_F(FetchingFromAfar, OtherSitesAreToldOfTheWishWhereTheOwnOneLacksIt) {
   begin(1000);
   EXPECT_FALSE(run(3, 0));
   EXPECT_EQ(wished_, (std::set<ServerIndex>{4, 5, 6, 7, 8, 9, 10, 11}));
+}
+
+TEST_F(FetchingFromAfar, AWholeSiteWishesAlsoWhileItsOwnServersSupplyIt) {
+  fetch_.emplace(0, 4, 1, 1000, std::vector{kSite, kSite}, std::make_shared<records::Forest>(),
+                 FarOptions{0, true, true});
+  begin(900);
+  EXPECT_TRUE(run(8, 900));
+  EXPECT_EQ(wished_.size(), 8U);
 }
 
 }  // namespace
