@@ -339,9 +339,17 @@ TEST_P(NeglectedSite, GetsTheBatchesFromTheOthersUnderWidePbft) {
   lost_ = [this](ServerId from, const wire::Envelope& /*envelope*/) {
     return from.site == 0 && world_->now() % 1s >= GetParam() * 1ms;
   };
+  const auto installed = [this] {
+    return counted(kReturningServer, "machine.wide state: installed");
+  };
+  ASSERT_TRUE(within(60s, [&] { return installed() > 0; }));
+  const Sequence agreed = world_->checker().agreed();
+  ASSERT_TRUE(within(30s, [&] { return status(kReturningServer).sequence() >= agreed; }));
+  EXPECT_EQ(installed(), 1U);
+  // A site that does not hear the leader keeps lagging (docs/protocols/sites.md#limits).
+  lost_ = nullptr;
   ASSERT_TRUE(catches_up());
   expect_clients_to_keep_three_quarters();
-  lost_ = nullptr;
   expect_to_count();
 }
 

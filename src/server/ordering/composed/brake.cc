@@ -17,9 +17,15 @@ constexpr Duration kBrakeTick = 20ms;
 
 void Brake::on_ordered(const std::vector<std::size_t>& update_bytes) {
   if (!began_) return;
-  const bool measures = box_.now() - *began_ < kMeasuredTime;
-  (measures ? measured_bytes_ : braked_bytes_) +=
-      std::accumulate(update_bytes.begin(), update_bytes.end(), std::size_t{0});
+  std::uint64_t bytes = std::accumulate(update_bytes.begin(), update_bytes.end(), std::size_t{0});
+  // A burst that fills the window can exceed what the links carry in that second.
+  if (box_.now() - *began_ < kMeasuredTime) {
+    const std::uint64_t measured =
+        link_bytes_per_s_ == 0 ? bytes : std::min(bytes, link_bytes_per_s_ - measured_bytes_);
+    measured_bytes_ += measured;
+    bytes -= measured;
+  }
+  braked_bytes_ += bytes;
 }
 
 void Brake::finish_step(bool is_needed) {

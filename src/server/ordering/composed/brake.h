@@ -19,9 +19,12 @@ namespace steward::ordering {
 
 class Brake {
  public:
-  // Both references outlive this object.
-  Brake(site::UpdateWindow& window, step::Outbox& box)
-      : window_(window), box_(box), timer_(step::TimerClass::kBrake, box) {}
+  // Both references outlive this object. The rate of the links is 0 if it is not known.
+  Brake(site::UpdateWindow& window, step::Outbox& box, std::uint64_t link_bytes_per_s = 0)
+      : window_(window),
+        box_(box),
+        link_bytes_per_s_(link_bytes_per_s),
+        timer_(step::TimerClass::kBrake, box) {}
 
   // The site has ordered new updates of these sizes.
   void on_ordered(const std::vector<std::size_t>& update_bytes);
@@ -32,6 +35,7 @@ class Brake {
  private:
   site::UpdateWindow& window_;
   step::Outbox& box_;
+  const std::uint64_t link_bytes_per_s_;
   step::Timer timer_;
   std::optional<Duration> began_;
   std::uint64_t measured_bytes_ = 0;
