@@ -14,6 +14,7 @@ steward_library(sim
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
     attacks/attacks_pace.cc checks/pace_bound.cc
+    attacks/attacks_quarantine.cc faults/lost_site.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim

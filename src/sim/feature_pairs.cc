@@ -56,6 +56,11 @@ bool has_replaced_slow_holder(const RunFacts& run) {
   });
 }
 
+bool has_lost_site(const RunFacts& run) {
+  return reached_probe("whole site loses its disks")(run) ||
+         reached_probe("site loses more than f disks under epoch recovery")(run);
+}
+
 struct PairedFeature {
   std::string name;
   FeatureTest is_in;
@@ -89,8 +94,10 @@ std::vector<PairedFeature> paired_features() {
       {"lost disk", reached_probe("server loses its disk")},
       {"declared restore of a disk", reached_probe("restore of a disk is declared")},
       {"lost chain file", reached_probe("machine loses its chain file")},
-      {"lost site", reached_probe("whole site loses its disks")},
+      {"lost site", has_lost_site},
       {"replacement by pace", has_replaced_slow_holder},
+      {"epoch recovery", drew_mechanism("recovery by epochs")},
+      {"readmission", reached_probe("new epoch ends a quarantine")},
   };
 }
 

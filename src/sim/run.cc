@@ -11,6 +11,7 @@
 #include "sim/checks/liveness.h"
 #include "sim/checks/pace_bound.h"
 #include "sim/faults/initial_damage.h"
+#include "sim/faults/lost_site.h"
 #include "sim/swarm.h"
 
 namespace steward::sim {
@@ -55,6 +56,8 @@ Duration end_of_faults(const FaultPlan& plan, Duration least) {
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
   if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
   if (!world.settle(settle)) return;
+  const std::optional<SiteId> lost = world.disk_faults().lost_site();
+  if (lost && !demand_vote_of_site(world, *lost, bound)) return;
   if (drawn.misses_renewal && !demand_missed_shares(world, bound)) return;
   if (drawn.loses_voter && !demand_stable_checkpoint(world, *drawn.loses_voter, bound)) return;
   if (drawn.initial_damage && !demand_repair_after_change(world, *drawn.initial_damage, bound)) {
@@ -159,6 +162,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
   world.faults().schedule(plan);
+  Readmitter readmitter(world);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
   drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer) : world.start_clients();
   const auto stopped = [&] {
@@ -171,16 +175,16 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   }
   if (options.reconfigure) world.reconfigurer().draw_changes(false);
   // A change that is under way takes a quorum of two configurations, one after the other.
+  const bool changes = options.reconfigure || drawn.config.epoch_recovery;
   const Duration bound = options.bound.value_or(
       progress_bound(config, duration) +
-      (options.reconfigure ? progress_bound(world.chain().current().config, duration) : 0s));
+      (changes ? progress_bound(world.chain().current().config, duration) : 0s));
   // Those who lie are already as many as may be faulty.
   const std::set<ServerId> outside =
       world.disk_faults().tolerable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config),
-                        world.disk_faults().lost_site(), outruns_transfers(drawn)};
+    const Demand demand{options.load, bound, fairness_allowance(config), outruns_transfers(drawn)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

@@ -5,6 +5,7 @@
 
 #include "common/features.h"
 #include "crypto/sha256.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -78,6 +79,7 @@ class MechanismDraw {
   MechanismDraw(DrawnRun& run, const RunOptions& options) : run_(run), options_(options) {}
 
   void draw() {
+    run_.config.epoch_recovery = false;
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
@@ -101,7 +103,8 @@ class MechanismDraw {
     if (options_.reconfigure && chosen("a server misses two changes", 4)) {
       run_.misses_changes = some_server();
     }
-    if (options_.world.service) return;  // the rest is about the key-value service, or old rules
+    // The rest is about the key-value service, or about old versions.
+    if (options_.world.service) return draw_epoch_recovery();
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
     run_.world.workload.reads_counters = chosen("reads of data that changes", 2);
     if (run_.world.bad_clients == 0 && chosen("a bad client", 6)) {
@@ -117,6 +120,7 @@ class MechanismDraw {
     if (begins_with(Feature::kRestore) && chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
     }
+    draw_epoch_recovery();
     draw_checkpoint_ambush();
     draw_admission();
     draw_renewal();
@@ -259,6 +263,65 @@ class MechanismDraw {
     const bool is_early = restores && chosen("a site is cut off before the backup", 2);
     const Duration cut = is_early ? part / 2 : stop - part;
     run_.episodes.push_back({cut, stop, false, CutSite{(site + 1) % sites, true}});
+    run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
+  }
+
+  // The runs that lose a whole site above are those that test the recovery without quarantine.
+  void draw_epoch_recovery() {
+    const auto is_site_loss = [](const Episode& one) {
+      return std::holds_alternative<LoseSite>(one.fault);
+    };
+    if (run_.config.sites.size() == 1 || std::ranges::any_of(run_.episodes, is_site_loss)) return;
+    run_.config.epoch_recovery = chosen("recovery by epochs", 2);
+    if (!run_.config.epoch_recovery || !begins_with(Feature::kEpochRecovery) || loses_site() ||
+        run_.config.site_faults == 0 || !options_.faults.storms || !options_.faults.lost_disks) {
+      return;
+    }
+    if (!exemptions::must_declare_copy_of_site(run_.config) &&
+        chosen("a site is restored without a declaration", 2)) {
+      const SiteId site = site_to_lose();
+      const Duration part = options_.duration / 10;
+      const Duration stop = random_.between(4 * part, 7 * part);
+      run_.episodes.push_back({2 * part, 2 * part, false, BackUpSite{site}});
+      run_.episodes.push_back({stop, stop + part, false, LoseSite{site, true, true, false}});
+    } else if (chosen("a site loses any of its disks", 2)) {
+      draw_lost_disks(site_to_lose());
+    }
+  }
+
+  // A readmission waits for a restore, which the operator would go on with at another site.
+  SiteId site_to_lose() {
+    const SiteId site = some_site();
+    return site == run_.restorer ? (site + 1) % static_cast<SiteId>(run_.config.sites.size())
+                                 : site;
+  }
+
+  // Survivors and victims alike may start late. The cuts are those of draw_site_loss.
+  void draw_lost_disks(SiteId site) {
+    const Duration part = options_.duration / 10;
+    const Duration stop = random_.between(part, 7 * part);
+    const Duration start = stop + random_.between(part, 2 * part);
+    const std::uint64_t kept_in_four = random_.below(run_.config.sites[site].faults > 0 ? 3 : 1);
+    const std::uint64_t restored_in_two = random_.below(3);
+    const bool is_one_moment = random_.below(3) == 0;
+    const Duration moment = random_.between(Duration(0), stop);
+    LoseDisks loss{site, {}};
+    for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
+      using Fate = LoseDisks::Fate;
+      const Fate lost = random_.below(2) < restored_in_two ? Fate::kRestored : Fate::kWiped;
+      loss.fates.push_back(random_.below(4) < kept_in_four ? Fate::kKept : lost);
+      const Duration copied = is_one_moment ? moment : random_.between(Duration(0), stop);
+      run_.episodes.push_back({copied, copied, false, Backup{{site, i}, true}});
+      if (random_.below(2) == 0) continue;
+      const Duration from = random_.between(stop, start);
+      const Duration until = random_.between(start, options_.duration);
+      run_.episodes.push_back({from, until, false, Crash{{site, i}}});
+    }
+    run_.episodes.push_back({stop, start, false, loss});
+    if (!options_.faults.cuts || random_.below(2) == 0) return;
+    const auto sites = static_cast<SiteId>(run_.config.sites.size());
+    const Duration end = random_.between(start, options_.duration);
+    run_.episodes.push_back({stop - part / 2, stop, false, CutSite{(site + 1) % sites, true}});
     run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
   }
 
@@ -423,7 +486,8 @@ class MechanismDraw {
     replica::Admission::Limits limits;
     limits.source_bytes = frame * workload.users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
-    if (options_.reconfigure) limits.total_bytes += 2 * kMostChangeBytes;
+    const bool changes = options_.reconfigure || run_.config.epoch_recovery;
+    if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);
     limits.open_updates = power_of_two(4) + workload.users / 2;
     limits.repeats = static_cast<int>(16 * power_of_two(4));

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "sim/attacks/attacks_pace.h"
+#include "sim/attacks/attacks_quarantine.h"
 
 namespace steward::sim {
 namespace {
@@ -35,6 +36,7 @@ Corruption::Corruption(const Environment& environment, Cluster& cluster, ClientP
 void Corruption::distrust(ServerId server) {
   env_.trace.add(Trace::Event::kFault);
   env_.checker.distrust(server);
+  env_.checker.of_epoch(cluster_.chain().current().number).distrust(server);
   std::uint32_t corrupted = 0;
   for (const auto& [id, machine] : cluster_.machines()) {
     if (id.site == server.site && env_.checker.distrusts(id)) ++corrupted;
@@ -47,6 +49,7 @@ void Corruption::distrust(ServerId server) {
 
 void Corruption::distrust_site(SiteId site) {
   env_.checker.sites().distrust(site);
+  env_.checker.of_epoch(cluster_.chain().current().number).sites().distrust(site);
   byzantine_sites_.insert(site);
   if (deceives_clients(site)) clients_.clients(site).are_deceived();
   const bool is_tolerated =
@@ -128,6 +131,9 @@ std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& 
   if (!is_executor) {
     draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, false,
                            apart_for_timing(random_), strategies);
+  }
+  if (env_.config.epoch_recovery && !is_executor) {
+    strategies.push_back(mislead_quarantine(random_.below(3) != 0));
   }
   std::string line = "byzantine:";
   for (const ServerId server : servers) line += " " + to_string(server);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "sim/exemptions.h"
+
 namespace steward::sim {
 namespace {
 
@@ -158,7 +160,6 @@ bool lags(const World& world, SiteId site) {
 bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) {
   std::vector<Duration> waits;
   for (const SiteId site : sites) {
-    if (site == demand.lost) continue;
     const std::vector<Duration> more = world.clients(site).longest_waits();
     waits.insert(waits.end(), more.begin(), more.end());
   }
@@ -216,6 +217,12 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   Duration longest{0};
   bool stopped = false;
   while (true) {
+    for (const SiteId site : sites) {
+      if (!exemptions::owes_fairness(world.disk_faults().may_need_readmission(site) &&
+                                     world.disk_faults().is_site_in_quarantine(site))) {
+        world.clients(site).watch_waits(demand.allowance);
+      }
+    }
     std::vector<SiteId> keeping_up = sites;
     std::erase_if(keeping_up, is_excused);
     std::erase_if(never_excused, is_excused);

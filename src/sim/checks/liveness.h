@@ -19,11 +19,11 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 Duration fairness_allowance(const ClusterConfig& config);
 
 struct Demand {
-  Duration load{0};              // clients ask for so long
-  Duration bound{0};             // see progress_bound
-  Duration allowance{0};         // see fairness_allowance
-  std::optional<SiteId> lost{};  // Only the bound applies to its clients.
-  // The same holds for a site that lags far behind, and the load does not go on for its sake.
+  Duration load{0};       // clients ask for so long
+  Duration bound{0};      // see progress_bound
+  Duration allowance{0};  // see fairness_allowance
+  // Only the bound applies to the clients of a site that lags far behind, and the load does not go
+  // on for its sake.
   bool excuses_lag = false;
 };
 

@@ -27,7 +27,14 @@ void SiteChecker::site_lost_memory(SiteId site) {
   Site& lost = sites_[site];
   lost.forgotten = lost.votes.empty() ? 0 : lost.votes.rbegin()->first;
   lost.batches.clear();
+  lost.taken.clear();
+  lost.checked_from.reset();
   said_.erase(site);
+}
+
+std::size_t SiteChecker::listeners(SiteId site) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      sites_, [site](const auto& entry) { return entry.second.heard.contains(site); }));
 }
 
 void SiteChecker::server_executed(ServerId server, const step::Ordered& ordered) {
@@ -51,10 +58,12 @@ void SiteChecker::server_executed(ServerId server, const step::Ordered& ordered)
 // The first server of its site to execute this batch.
 void SiteChecker::take(ServerId server, const step::Ordered& ordered) {
   Site& site = sites_[server.site];
-  if (site.forgotten) {
-    site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, {}, {}};
-    return;
-  }
+  if (site.checked_from) take_links(server, ordered);
+  site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, site.taken, {}};
+}
+
+void SiteChecker::take_links(ServerId server, const step::Ordered& ordered) {
+  Site& site = sites_[server.site];
   const std::string where = "server " + to_string(server) + ", batch " + text(ordered.sequence);
   const Sequence last = site.batches.empty() ? 0 : site.batches.rbegin()->first;
   if (ordered.sequence != last + 1) {
@@ -63,16 +72,23 @@ void SiteChecker::take(ServerId server, const step::Ordered& ordered) {
   std::set<std::pair<SiteId, std::uint64_t>> skips;
   for (const Bytes& item : ordered.batch->items) {
     wire::LmEvent event;
-    if (ordered.taken.empty() || !event.ParseFromString(item) || !event.has_site_data()) continue;
+    const bool may_be_news = !ordered.taken.empty() || site.heard.size() + 1 < sites_.size();
+    if (!may_be_news || !event.ParseFromString(item) || !event.has_site_data()) continue;
     const wire::SiteData& data = event.site_data();
+    site.heard.insert(data.site());
+    if (ordered.taken.empty()) continue;
     for (const wire::Leaf& leaf : data.leaves()) {
       if (leaf.type() == wire::LEAF_SKIP) skips.emplace(data.site(), leaf.link_sequence());
-      const bool one_voice = !liars_.contains(data.site()) && !sites_[data.site()].forgotten;
-      if (one_voice) hear_leaf(data.site(), data, leaf);
+      // The acknowledgements of a site's former life have the same batch numbers as its new ones.
+      const Site& sender = sites_[data.site()];
+      const bool is_comparable =
+          !sender.forgotten || (sender.checked_from && leaf.type() != wire::LEAF_ACK);
+      if (is_comparable && !distrusts(data.site())) hear_leaf(data.site(), data, leaf);
     }
   }
   for (const auto& [from, number] : ordered.taken) {
-    std::uint64_t& taken = site.taken[from];
+    std::uint64_t& taken =
+        site.taken.try_emplace(from, site.forgotten ? number - 1 : 0).first->second;
     // A Byzantine site can also claim that its messages were acknowledged before.
     const bool skips_there = number > taken && (skips.contains({from, number}) || distrusts(from));
     if (number != taken + 1 && !skips_there) {
@@ -81,7 +97,6 @@ void SiteChecker::take(ServerId server, const step::Ordered& ordered) {
     }
     taken = number;
   }
-  site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, site.taken, {}};
 }
 
 void SiteChecker::server_sent(ServerId server, const step::Outgoing& outgoing) {
@@ -115,7 +130,8 @@ void SiteChecker::hear_root(ServerId server, Sequence batch, std::uint32_t leaf_
   const std::string where = "server " + to_string(server) + " speaks of batch " + text(batch);
   const auto known = site->second.batches.find(batch);
   if (known == site->second.batches.end()) {
-    if (site->second.forgotten) return;  // its backups hold it
+    const std::optional<Sequence>& checked_from = site->second.checked_from;
+    if (!checked_from || batch < *checked_from) return;  // Its backups may hold it.
     return violation_("one voice: " + where + ", which its site has not executed");
   }
   Bytes signed_root = root;
@@ -148,16 +164,21 @@ void SiteChecker::hear_vote(SiteId site, const wire::Leaf& leaf) {
       std::max({body.pre_prepare().sequence(), body.prepare().sequence(), body.commit().sequence(),
                 body.proposal().sequence(), body.accept().sequence()});
   Site& voter = sites_[site];
-  if (n == 0 || !voter.votes[n].insert(leaf.body()).second || n > voter.forgotten.value_or(0))
+  if (n == 0 || !voter.votes[n].insert(leaf.body()).second) return;
+  if (n > voter.forgotten.value_or(0)) {
+    if (voter.checked_from || voter.batches.empty()) return;
+    voter.checked_from = voter.batches.rbegin()->first + 1;
     return;
+  }
   violation_("forgotten: site " + text(site) + " votes for sequence " + text(n) +
              " although it forgot what it voted for up to " + text(*voter.forgotten));
 }
 
 void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::Leaf& leaf) {
-  if (sites_[site].forgotten) return;
+  const Site& sender = sites_[site];
+  if (!sender.checked_from || batch < *sender.checked_from) return;
   wire::AckVector vector;
-  const auto& batches = sites_[site].batches;
+  const auto& batches = sender.batches;
   const auto known = batches.find(batch);
   if (known == batches.end() || !vector.ParseFromString(leaf.body())) return;
   const std::string where = "acknowledged: site " + text(site) + ", batch " + text(batch);
@@ -165,6 +186,7 @@ void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::
     // A liar can make a site skip its messages, by claiming that they were acknowledged before.
     if (distrusts(ack.site())) continue;
     const auto taken = known->second.taken.find(ack.site());
+    if (taken == known->second.taken.end() && sender.forgotten) continue;
     const std::uint64_t last = taken == known->second.taken.end() ? 0 : taken->second;
     if (ack.cumulative() <= last) continue;
     violation_(where + ": says that it has message " + text(ack.cumulative()) + " of site " +
@@ -177,8 +199,9 @@ void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::
 
 void SiteChecker::server_status(ServerId server, const wire::StatusReply& status) {
   for (const wire::LinkStatus& link : status.links()) {
-    if (liars_.contains(link.site()) || sites_[link.site()].forgotten) continue;
-    const std::uint64_t taken = sites_[link.site()].taken[server.site];
+    Site& other = sites_[link.site()];
+    if (distrusts(link.site()) || (other.forgotten && !other.taken.contains(server.site))) continue;
+    const std::uint64_t taken = other.taken[server.site];
     if (link.acked() <= taken) continue;
     violation_("acknowledged: server " + to_string(server) + " holds message " +
                text(link.acked()) + " to site " + text(link.site()) +

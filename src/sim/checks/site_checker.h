@@ -9,7 +9,7 @@
 //   acknowledged  what a site acknowledges it has taken, and a quorum of it holds that durably;
 //                 what another one holds to be acknowledged it has taken
 //   forgotten     a site that lost its memory casts new votes only beyond all that it voted for;
-//                 what it takes from links and acknowledges is not followed any more
+//                 until the first of them, what it takes and acknowledges is not checked
 #pragma once
 
 #include <functional>
@@ -40,6 +40,7 @@ class SiteChecker {
   bool distrusts(SiteId site) const { return liars_.contains(site); }
 
   void site_lost_memory(SiteId site);
+  std::size_t listeners(SiteId site) const;  // So many other sites have ordered a message of it.
 
   void server_started(ServerId server) { executed_.erase(server); }
   void server_executed(ServerId server, const step::Ordered& ordered);
@@ -68,12 +69,17 @@ class SiteChecker {
     Taken taken;
     std::map<Sequence, std::set<Bytes>> votes;  // in all its lives
     std::optional<Sequence> forgotten;  // the last that it had voted for when it lost its memory
+    // Its links are checked from this batch on. This is empty while it recovers its memory. A link
+    // that is missing from `taken` then continues with any number.
+    std::optional<Sequence> checked_from = 0;
+    std::set<SiteId> heard;
   };
   // Of one site: to whom, the number on that link or (kEverySite) of the batch, and whether it is
   // a skip, which has the number of the last message that it stands for.
   using Place = std::tuple<std::uint32_t, std::uint64_t, bool>;
 
   void take(ServerId server, const step::Ordered& ordered);
+  void take_links(ServerId server, const step::Ordered& ordered);
   void hear_root(ServerId server, Sequence batch, std::uint32_t leaf_count, const Bytes& root);
   bool hear_leaf(SiteId site, const wire::SiteData& data, const wire::Leaf& leaf);
   void hear_vote(SiteId site, const wire::Leaf& leaf);

@@ -225,5 +225,27 @@ TEST_F(SiteCheckerTest, NoticesWhoHoldsMoreToBeAcknowledgedThanWasTaken) {
   EXPECT_EQ(found(), "acknowledged");
 }
 
+TEST_F(SiteCheckerTest, FollowsTheLinksOfARebuiltSiteAgainOnceItVotes) {
+  execute({1, 0}, 1, {data(0, 1, {message(1, 1)})}, {{0, 1}});
+  EXPECT_EQ(checker_.listeners(0), 1U);
+  EXPECT_EQ(checker_.listeners(1), 0U);
+  checker_.site_lost_memory(1);
+  checker_.server_started({1, 0});
+  execute({1, 0}, 1, {data(0, 2, {message(1, 5)})}, {{0, 5}});
+  send({1, 0}, data(1, 1, {acknowledgement(0, 7)}), {0, 0});
+  wire::AgreementMessage vote;
+  vote.mutable_accept()->set_sequence(9);
+  wire::Leaf leaf = message(0, 100, vote.SerializeAsString());
+  leaf.set_type(wire::LEAF_MESSAGE);
+  send({1, 0}, data(1, 1, {leaf}), {0, 0});
+  execute({1, 0}, 2, {data(0, 3, {message(1, 8)})}, {{0, 8}});
+  EXPECT_EQ(found(), "");
+  send({1, 0}, data(1, 2, {acknowledgement(0, 9)}), {0, 0});
+  EXPECT_EQ(found(), "acknowledged");
+  violations_.clear();
+  execute({1, 0}, 3, {data(0, 4, {message(1, 10)})}, {{0, 10}});
+  EXPECT_EQ(found(), "links");
+}
+
 }  // namespace
 }  // namespace steward::sim

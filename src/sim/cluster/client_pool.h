@@ -27,6 +27,10 @@ class ClientPool {
   // This replaces start(): the users start when an operator of this site has restored a snapshot.
   void start_with_restore(SiteId site);
   bool is_restoring() const { return is_restoring_; }
+  // A change of the configuration that cannot wait is about to end the restore, if there is one.
+  void expect_end_of_restore() {
+    if (restore_) restore_->expect_end();
+  }
   void stop();        // Requests that are under way go on.
   bool idle() const;  // It ignores the clients that a Byzantine site deceives.
 

@@ -3,23 +3,45 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/probe.h"
+#include "server/step/store_layout.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
 
-// Other sites notice the loss of a site that has voted for this many batches which its disks lack.
-constexpr Sequence kNoticeableBatches = 4;
 constexpr Duration kSiteRestart = 1s;
 constexpr Duration kReloadTime = 50ms;
 constexpr Duration kRebuildTime = 1s;  // Messages to the lost machines are gone by then.
+constexpr Duration kQuarantineWatch = 50ms;
+
+// A server that is down counts if it will be in quarantine when it starts.
+bool is_in_quarantine(Machine& host) {
+  if (!host.is_member()) return true;
+  if (host.running()) return host.server().status().has_quarantine();
+  if (!Rules(host.chain().current().keys->rules).has(Feature::kEpochRecovery)) return false;
+  const auto stored = step::layout::load(host.disk());
+  if (!stored) return true;
+  return stored->quarantine ? stored->quarantine->reason() != wire::QUARANTINE_NONE
+                            : stored->is_blank();
+}
+
+// A site of which too few others have heard in this epoch has promised nothing. It needs no
+// quarantine, and may begin its own order anew.
+bool may_count_as_new(SiteId site, const epochs::Epoch& epoch, const Checker& checker,
+                      Sequence agreed) {
+  const ClusterConfig& config = epoch.config;
+  if (config.wide == WideProtocol::kSteward) return agreed == epoch.initial_state().position();
+  return config.sites.size() - 1 - checker.sites().listeners(site) >= config.quorums().knowers();
+}
 
 }  // namespace
 
 void DiskFaults::apply(const Backup& fault) {
-  if (is_doomed(fault.server.site)) return;
+  if (is_doomed(fault.server.site) && !fault.is_for_site_loss) return;
   cluster_.machine(fault.server).back_up();
   env_.checker.server_backed_up(fault.server);
 }
@@ -40,22 +62,56 @@ void DiskFaults::apply(const Rollback& fault) {
   lost_.insert(fault.server);
 }
 
+std::set<ServerId> DiskFaults::quarantined_of(SiteId site) const {
+  std::set<ServerId> servers;
+  const epochs::Epoch& now = cluster_.chain().current();
+  if (!now.config.epoch_recovery) return servers;
+  for (const epochs::Member& member : now.members()) {
+    if (member.id.site != site || member.role == epochs::Role::kExecutor) continue;
+    if (is_in_quarantine(cluster_.host(member.key))) servers.insert(member.id);
+  }
+  return servers;
+}
+
+std::set<ServerId> DiskFaults::byzantine_of(SiteId site) const {
+  std::set<ServerId> servers;
+  for (const ServerId id : cluster_.servers_of(site)) {
+    if (env_.checker.distrusts(id)) servers.insert(id);
+  }
+  return servers;
+}
+
+bool DiskFaults::is_site_in_quarantine(SiteId site) const {
+  std::set<ServerId> faulty = quarantined_of(site);
+  if (faulty.empty() || corruption_.is_byzantine(site)) return false;
+  faulty.merge(byzantine_of(site));
+  return !are_tolerated(faulty, {site, 0});
+}
+
+bool DiskFaults::may_need_readmission(SiteId site) const {
+  return env_.config.epoch_recovery &&
+         (lost_site() == site || exemptions::late_site_needs_readmission(env_.config));
+}
+
 bool DiskFaults::tolerates_loss_of(ServerId server) {
   if (is_doomed(server.site)) return false;
   std::set<ServerId> faulty = lost_of(server.site);
-  for (const auto& [id, machine] : cluster_.machines()) {
-    if (id.site == server.site && env_.checker.distrusts(id)) faulty.insert(id);
-  }
+  faulty.merge(quarantined_of(server.site));
+  faulty.merge(byzantine_of(server.site));
   faulty.insert(server);
   return are_tolerated(faulty, server);
 }
 
+std::size_t DiskFaults::count_alike(const std::set<ServerId>& servers, ServerId like) const {
+  const SiteConfig& site = env_.config.sites[like.site];
+  return static_cast<std::size_t>(std::ranges::count_if(servers, [&](ServerId id) {
+    return site.is_executor(id.server) == site.is_executor(like.server);
+  }));
+}
+
 bool DiskFaults::are_tolerated(const std::set<ServerId>& faulty, ServerId like) const {
   const SiteConfig& site = env_.config.sites[like.site];
-  const bool of_executors = site.is_executor(like.server);
-  const auto is_alike = [&](ServerId id) { return site.is_executor(id.server) == of_executors; };
-  return std::ranges::count_if(faulty, is_alike) <=
-         (of_executors ? site.executor_faults : site.faults);
+  return exemptions::site_tolerates(site, site.is_executor(like.server), count_alike(faulty, like));
 }
 
 void DiskFaults::apply(const Rot& fault) {
@@ -107,8 +163,8 @@ void DiskFaults::apply(const LoseDisk& fault) {
   draw_loss_of_chain_file(victim);
   if (fault.how == LoseDisk::How::kRolledBack) {
     env_.checker.server_rolled_back(fault.server);
-    const bool only_crashes = !env_.config.sites[fault.server.site].quorums().byzantine;
-    if (only_crashes || fault.is_declared) {
+    if (fault.is_declared ||
+        exemptions::must_declare_copy_of_server(env_.config.sites[fault.server.site])) {
       probe<"restore of a disk is declared">();
       victim.declare_restored();
     }
@@ -174,7 +230,10 @@ void DiskFaults::apply(const BackUpSite& fault) {
 void DiskFaults::apply(const LoseSite& fault) {
   const std::vector<ServerId> servers = cluster_.servers_of(fault.site);
   if (fault.on) {
-    if (is_doomed(fault.site)) doomed_->is_tolerated = tolerates_loss_of(fault.site);
+    if (is_doomed(fault.site)) {
+      doomed_->is_tolerated =
+          tolerates_loss_of(fault.site) && !has_silent_site() && is_loss_noticed(fault.site);
+    }
     for (const ServerId id : servers) supervisor_.hold(id);
     return;
   }
@@ -183,29 +242,118 @@ void DiskFaults::apply(const LoseSite& fault) {
     for (const ServerId id : servers) supervisor_.crash(cluster_.machine(id));
     const bool executors_too =
         env_.config.sites[fault.site].has_executors() && random_.below(2) == 0;
-    replace_disks(fault.site, fault.restores ? Disks::kDeclaredBackups : Disks::kEmpty,
-                  executors_too);
+    const Disks copies = fault.is_declared ? Disks::kDeclaredBackups : Disks::kBackups;
+    replace_disks(fault.site, fault.restores ? copies : Disks::kEmpty, executors_too);
     doomed_->is_lost = true;
   }
   for (const ServerId id : servers) supervisor_.release(id);
+}
+
+void DiskFaults::apply(const LoseDisks& fault) {
+  if (!is_doomed(fault.site)) return;
+  if (fault.on) return stop_victims(fault);
+  replace_disks_of_victims(fault);
+  for (const ServerId id : std::exchange(doomed_->victims, {})) supervisor_.release(id);
+}
+
+// If the drawn victims are too many to recover and too few for a quarantine, more are wiped.
+void DiskFaults::stop_victims(const LoseDisks& fault) {
+  if (!tolerates_loss_of(fault.site)) return;
+  const ServerId first{fault.site, 0};
+  std::set<ServerId> victims;
+  std::vector<ServerId> survivors;
+  for (const ServerId id : cluster_.servers_of(fault.site)) {
+    if (env_.checker.distrusts(id)) continue;
+    if (fault.fates.at(id.server) == LoseDisks::Fate::kKept) {
+      survivors.push_back(id);
+    } else {
+      victims.insert(id);
+    }
+  }
+  std::set<ServerId> faulty = quarantined_of(fault.site);
+  faulty.merge(byzantine_of(fault.site));
+  for (const ServerId id : survivors) {
+    if (exemptions::site_survives_loss(env_.config.sites[fault.site], count_alike(victims, first),
+                                       count_alike(faulty, first))) {
+      break;
+    }
+    victims.insert(id);
+  }
+  for (const ServerId id : victims) {
+    Machine& victim = cluster_.machine(id);
+    if (victim.running() && !victim.is_executor() && victim.server().voting()) {
+      doomed_->voters.insert(id);
+    }
+    supervisor_.hold(id);
+  }
+  doomed_->victims.assign(victims.begin(), victims.end());
+}
+
+// The checker hears only of single servers, so it goes on holding the site to all that it has said.
+void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
+  const std::set<ServerId> victims(doomed_->victims.begin(), doomed_->victims.end());
+  for (const ServerId id : victims) {
+    Machine& victim = cluster_.machine(id);
+    supervisor_.crash(victim);
+    if (fault.fates.at(id.server) == LoseDisks::Fate::kRestored) {
+      victim.restore();
+      victim.declare_restored();
+      env_.checker.server_rolled_back(id);
+      ++lost_disks_.rolled_back;
+    } else {
+      victim.wipe();
+      env_.checker.server_lost_memory(id);
+      ++lost_disks_.wiped;
+    }
+    draw_loss_of_chain_file(victim);
+    lost_.insert(id);
+  }
+  const auto is_tolerated = [&](ServerId id) { return are_tolerated(victims, id); };
+  doomed_->is_lost = !std::ranges::all_of(victims, is_tolerated);
+  if (is_tolerated({fault.site, 0})) return;
+  probe<"site loses more than f disks under epoch recovery">();
+  if (!byzantine_of(fault.site).empty()) probe<"Byzantine server survives the loss of its site">();
+  const epochs::Epoch& now = cluster_.chain().current();
+  Checker& checker = env_.checker.of_epoch(now.number);
+  if (may_count_as_new(fault.site, now, checker, env_.checker.agreed())) {
+    return checker.site_lost_memory(fault.site);
+  }
+  watch_quarantine(now.number);
+}
+
+void DiskFaults::watch_quarantine(std::uint32_t epoch) {
+  if (cluster_.chain().current().number > epoch) return;
+  for (const ServerId id : doomed_->voters) {
+    Machine& victim = cluster_.machine(id);
+    if (!victim.running() || is_in_quarantine(victim)) continue;
+    return env_.checker.violation("quarantine: server " + to_string(id) +
+                                  " takes part in the epoch in which its site has lost its disks");
+  }
+  env_.events.after(kQuarantineWatch, [this, epoch] { watch_quarantine(epoch); });
 }
 
 std::optional<SiteId> DiskFaults::lost_site() const {
   return doomed_ && doomed_->is_lost ? std::optional(doomed_->site) : std::nullopt;
 }
 
-// A Byzantine server could replay what its site has forgotten:
-// docs/protocols/state-loss.md#recovering-a-site.
 bool DiskFaults::tolerates_loss_of(SiteId site) const {
-  const std::vector<ServerId> servers = cluster_.servers_of(site);
-  const auto is_byzantine = [this](ServerId id) { return env_.checker.distrusts(id); };
+  bool is_another_lost = false;
+  for (SiteId other = 0; other < env_.config.sites.size(); ++other) {
+    is_another_lost = is_another_lost || (other != site && is_site_in_quarantine(other));
+  }
+  return exemptions::cluster_tolerates_site_loss(env_.config, corruption_.byzantine_site_count(),
+                                                 is_another_lost);
+}
+
+bool DiskFaults::is_loss_noticed(SiteId site) const {
   const auto has_voted = [this](ServerId id) {
     return cluster_.machine(id).running() && !cluster_.machine(id).is_executor() &&
-           cluster_.machine(id).server().executed() >= doomed_->backed_up + kNoticeableBatches;
+           cluster_.machine(id).server().executed() >=
+               doomed_->backed_up + exemptions::kNoticeableBatches;
   };
-  return corruption_.byzantine_site_count() < env_.config.site_faults && !has_silent_site() &&
-         std::ranges::none_of(servers, is_byzantine) &&
-         std::ranges::count_if(servers, has_voted) >= env_.config.sites[site].quorums().quorum();
+  const auto voters = std::ranges::count_if(cluster_.servers_of(site), has_voted);
+  return exemptions::loss_is_noticed(env_.config.sites[site], byzantine_of(site).size(),
+                                     static_cast<std::size_t>(voters));
 }
 
 bool DiskFaults::has_silent_site() const {
@@ -229,11 +377,14 @@ std::set<ServerId> DiskFaults::lost_of(SiteId site) {
 }
 
 std::set<ServerId> DiskFaults::tolerable(std::set<ServerId> outside) {
-  // A lost site may still count among the F faulty sites, and its servers among the f.
-  if (lost_site()) return {};
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
+    // Such a site may still count among the F. A later phase demands its vote (lost_site.h).
+    if (lost_site() == site || (may_need_readmission(site) && is_site_in_quarantine(site))) {
+      return {};
+    }
     const SiteConfig& each = env_.config.sites[site];
     std::set<ServerId> ill = lost_of(site);
+    ill.merge(quarantined_of(site));
     std::size_t left_out = 0;
     std::vector<ServerId> spared;
     for (const ServerId& id : outside) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "sim/attacks/corruption.h"
 #include "sim/cluster/cluster.h"
@@ -43,6 +44,7 @@ class DiskFaults {
   void apply(const Rot& fault);
   void apply(const BackUpSite& fault);
   void apply(const LoseSite& fault);
+  void apply(const LoseDisks& fault);
 
   // All servers of the site start again at once, on empty disks or on their backups.
   // `executors_too` is false if only the trusted nodes lose theirs. Virtual time passes meanwhile.
@@ -51,10 +53,14 @@ class DiskFaults {
   // time passes meanwhile.
   void rebuild_site(SiteId site);
 
-  // The fault plan will lose all disks of this site, so its servers lose none on their own.
+  // The fault plan will lose disks of this site together, so its servers lose none on their own.
   void doom(SiteId site) { doomed_ = Doomed{site}; }
   bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
-  std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost its disks.
+  std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost over f.
+  // Whether an operator may have to readmit this site. It need not be in quarantine at present.
+  bool may_need_readmission(SiteId site) const;
+  // Whether the site's Byzantine servers and those in quarantine are more than it tolerates.
+  bool is_site_in_quarantine(SiteId site) const;
 
   // The result holds the site's servers that have not yet recovered from state loss, or whose
   // records are not repaired yet. The call unmarks the servers of any site that have recovered.
@@ -72,10 +78,19 @@ class DiskFaults {
     Sequence backed_up = 0;
     bool is_tolerated = false;
     bool is_lost = false;
+    std::vector<ServerId> victims = {};  // of LoseDisks
+    std::set<ServerId> voters = {};      // These victims voted until they stopped.
   };
 
+  std::set<ServerId> quarantined_of(SiteId site) const;
+  std::set<ServerId> byzantine_of(SiteId site) const;
+  std::size_t count_alike(const std::set<ServerId>& servers, ServerId like) const;
   bool tolerates_loss_of(ServerId server);
   bool tolerates_loss_of(SiteId site) const;
+  bool is_loss_noticed(SiteId site) const;
+  void stop_victims(const LoseDisks& fault);
+  void replace_disks_of_victims(const LoseDisks& fault);
+  void watch_quarantine(std::uint32_t epoch);
   // It compares the faulty members of the same kind as `like` (trusted nodes, executors or servers)
   // with the number that their site tolerates.
   bool are_tolerated(const std::set<ServerId>& faulty, ServerId like) const;

@@ -39,5 +39,19 @@ TEST(DiskFaults, ADoomedSiteKeepsItsDisksIfTheClusterToleratesNoFaultySite) {
   EXPECT_GT(world->machine({0, 3}).disk_bytes(), 0U);
 }
 
+TEST(DiskFaults, AServerInQuarantineCountsAsFaulty) {
+  ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);
+  config.epoch_recovery = true;
+  const auto world = *World::make(config, {});
+  world->inject(Crash{{0, 2}});
+  EXPECT_TRUE(world->disk_faults().is_site_in_quarantine(1));
+  world->run_for(1s);
+  EXPECT_FALSE(world->disk_faults().is_site_in_quarantine(1));
+  world->inject(LoseDisk{{0, 1}});
+  EXPECT_EQ(world->disk_faults().lost_disks().wiped, 0U);
+  world->inject(LoseDisk{{1, 1}});
+  EXPECT_EQ(world->disk_faults().lost_disks().wiped, 1U);
+}
+
 }  // namespace
 }  // namespace steward::sim

@@ -23,6 +23,7 @@ void FaultInjector::inject(const Fault& fault) {
 void FaultInjector::schedule(const FaultPlan& plan) {
   for (const Episode& episode : plan.episodes) {
     if (const auto* loss = std::get_if<LoseSite>(&episode.fault)) disks_.doom(loss->site);
+    if (const auto* loss = std::get_if<LoseDisks>(&episode.fault)) disks_.doom(loss->site);
     env_.events.after(episode.from, [this, fault = episode.fault] { inject(fault); });
     const auto end = ended(episode.fault);
     if (!end || episode.kept) continue;

@@ -416,7 +416,18 @@ struct Describe {
   std::string operator()(const LoseSite& fault) const {
     return fmt::format("site {} {} on {}, if the cluster can bear it", fault.site,
                        fault.on ? "stops, to start" : "starts",
-                       fault.restores ? "its backups" : "empty disks");
+                       !fault.restores     ? "empty disks"
+                       : fault.is_declared ? "its backups"
+                                           : "its backups, undeclared");
+  }
+  std::string operator()(const LoseDisks& fault) const {
+    static constexpr const char* kFates[] = {"kept", "wiped", "restored"};
+    std::string fates;
+    for (const LoseDisks::Fate fate : fault.fates) {
+      fates += std::string(kFates[static_cast<std::size_t>(fate)]) + ", ";
+    }
+    return fmt::format("disks of site {} {} {}if the cluster can bear it", fault.site,
+                       fault.on ? "are to be" : "are", fates);
   }
   std::string operator()(const DeclareGone& fault) const {
     return "an operator declares gone: " + (fault.server
@@ -482,6 +493,7 @@ struct End {
   Maybe operator()(const RaiseRules& /*fault*/) const { return std::nullopt; }
   Maybe operator()(const BackUpSite& /*fault*/) const { return std::nullopt; }
   Maybe operator()(LoseSite fault) const { return off(fault); }
+  Maybe operator()(LoseDisks fault) const { return off(std::move(fault)); }
   Maybe operator()(const DeclareGone& /*fault*/) const { return std::nullopt; }
   Maybe operator()(Block fault) const { return off(std::move(fault)); }
   Maybe operator()(Ambush fault) const { return off(std::move(fault)); }

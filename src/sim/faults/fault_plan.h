@@ -61,6 +61,7 @@ struct CutSite {
 // that copy; Restart starts it.
 struct Backup {
   ServerId server;
+  bool is_for_site_loss = false;  // A site that is to lose its disks gets no other backups.
 };
 struct Wipe {
   ServerId server;
@@ -89,11 +90,21 @@ struct LoseDisk {
 struct BackUpSite {
   SiteId site = 0;
 };
-// All servers of a site stop, and come back on empty disks or, as declared, on those copies. If
+// All servers of a site stop, and come back on empty disks or on those copies. If
 // that is more than the cluster tolerates or can detect, they come back on their own disks.
 struct LoseSite {
   SiteId site = 0;
   bool restores = false;
+  bool on = true;
+  bool is_declared = true;
+};
+// Under epoch recovery, any servers of a site stop, and come back on empty disks or on declared
+// copies, each from its last Backup. A Byzantine server keeps its disk, and so do all servers if
+// the cluster does not tolerate the loss of the site.
+struct LoseDisks {
+  enum class Fate { kKept, kWiped, kRestored };
+  SiteId site = 0;
+  std::vector<Fate> fates;  // by server
   bool on = true;
 };
 // No fault: an operator states that a site, or one server, is gone. Servers that have lost their
@@ -154,7 +165,7 @@ struct Ambush {
 using Fault =
     std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk, SlowLinks,
                  SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback, FailDisk, LoseDisk,
-                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone>;
+                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone, LoseDisks>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);

@@ -94,8 +94,9 @@ std::optional<LostVoter> draw_lost_voter(const ClusterConfig& config, Random& ra
 std::optional<std::set<ServerId>> lose_voter(World& world, const LostVoter& roles, Duration bound) {
   for (const ServerId id : roles.lagging) world.inject(Crash{id});
   for (const ServerId id : roles.absent) world.inject(Crash{id});
-  const Sequence beyond = world.checker().agreed() + roles.lag;
-  const Sequence checkpoint = (beyond / roles.interval + 1) * roles.interval;
+  const Sequence start = world.chain().current().initial_state().position();
+  const Sequence beyond = world.checker().agreed() - start + roles.lag;
+  const Sequence checkpoint = start + (beyond / roles.interval + 1) * roles.interval;
   if (!crash_at_checkpoint(world, roles.voters, checkpoint, bound)) return std::nullopt;
   world.run_for(kAroundRestart);
   for (const ServerId id : roles.restarting) {
@@ -122,7 +123,7 @@ bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bou
     down->insert(roles.absent.begin(), roles.absent.end());
   }
   const Duration allowed = progress_bound(world.config(), world.now() - begun);
-  const Demand demand{kLoadAfterReturn, allowed, allowed, std::nullopt, true};
+  const Demand demand{kLoadAfterReturn, allowed, allowed, true};
   if (!demand_progress(world, *down, demand)) return false;
   world.stop_clients();
   world.heal();

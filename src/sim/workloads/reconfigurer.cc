@@ -68,13 +68,34 @@ void Reconfigurer::tick() {
   }
 }
 
+void Reconfigurer::readmit(SiteId site) {
+  if (phase_ != Phase::kIdle) return;
+  std::set<Bytes> absent;
+  for (const epochs::Member& member : world_.chain().current().members()) {
+    if (member.id.site == site) absent.insert(member.key);
+  }
+  if (site_ == site) site_ = (site + 1) % static_cast<SiteId>(world_.config().sites.size());
+  world_.client_pool().expect_end_of_restore();
+  begin([](epochs::Draft&, const NewKey&) {}, absent);
+  if (phase_ == Phase::kIdle) world_.checker().violation("operator: a readmission is not valid");
+  readmits_ = true;
+  probe<"operator readmits a site">();
+  world_.tell("OPERATOR readmits site " + std::to_string(site));
+}
+
 // A step whose session has expired is ordered again, and the page shows what became of the first.
 // The command needs the same answer from F+1 sites, so the answer of a lying site alone is ignored.
 void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
   phase_ = Phase::kOrdering;
   const std::uint64_t attempt = ++attempt_;
-  const auto done = [this, step, then, attempt](const client::Completion& completion) {
+  const auto done = [this, step, then, attempt,
+                     sent = world_.now()](const client::Completion& completion) {
     if (attempt != attempt_ || world_.corruption().deceives_clients(site_)) return;
+    if (world_.now() == sent) {  // The client has no room, and would refuse again at once.
+      return world_.after(kOperatorTick, [this, step, then, attempt] {
+        if (attempt == attempt_) order(step, then);
+      });
+    }
     wire::ChangeResult result;
     if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
     ++attempt_;
@@ -91,7 +112,8 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
   });
 }
 
-void Reconfigurer::begin(const Edit& edit) {
+void Reconfigurer::begin(const Edit& edit, const std::set<Bytes>& absent) {
+  readmits_ = false;
   drafted_from_ = world_.chain().epochs().back();
   epochs::Draft& draft = draft_.emplace(*drafted_from_);
   new_keys_.clear();
@@ -101,7 +123,7 @@ void Reconfigurer::begin(const Edit& edit) {
   raise_to_valid_limits(draft.config());
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
   if (!overlooks_renewals_ && !(draws_ && renews && random_.below(3) == 0)) survey_shares();
-  if (auto proposal = make_proposal({})) propose(std::move(*proposal));
+  if (auto proposal = make_proposal(absent)) propose(std::move(*proposal));
 }
 
 void Reconfigurer::survey_shares() {
@@ -171,7 +193,7 @@ void Reconfigurer::go_on() {
       !world_.corruption().deceives_clients(site_))
     return try_to_raise();
   const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
-  if (has_stopped_ || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
+  if (gives_up() || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
     return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
   }
@@ -216,7 +238,7 @@ void Reconfigurer::give_up() {
     if (world_.chain().current().has_member(one.member.key)) absent.insert(one.member.key);
   }
   if (!overlooks_renewals_) survey_shares();
-  auto again = has_stopped_ || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
+  auto again = gives_up() || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
   if (again) {
     probe<"change lists a member as absent">();
     return propose(std::move(*again));

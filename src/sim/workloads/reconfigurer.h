@@ -31,6 +31,9 @@ class Reconfigurer {
 
   void change(Edit edit) { edits_.push_back(std::move(edit)); }
   void draw_changes(bool on) { draws_ = on; }  // whenever it has nothing else to do
+  // If it is idle, it proposes the present configuration with this site absent, as `steward cluster
+  // readmit` does. stop() does not affect that change.
+  void readmit(SiteId site);
   // It begins no further change, and withdraws one that is not finished yet.
   void stop() { has_stopped_ = true; }
   void resume() { has_stopped_ = false; }
@@ -47,7 +50,8 @@ class Reconfigurer {
 
   void tick();
   void order(const wire::ChangeStep& step, Then then);
-  void begin(const Edit& edit);
+  void begin(const Edit& edit, const std::set<Bytes>& absent = {});
+  bool gives_up() const { return has_stopped_ && !readmits_; }
   void survey_shares();
   std::optional<epochs::Proposal> make_proposal(const std::set<Bytes>& absent);
   void propose(epochs::Proposal proposal);
@@ -64,6 +68,7 @@ class Reconfigurer {
   std::deque<Edit> edits_;
   bool draws_ = false;
   bool has_stopped_ = false;
+  bool readmits_ = false;  // with its last change
   bool overlooks_renewals_ = false;
   Duration patience_ = 3s;
   Phase phase_ = Phase::kIdle;

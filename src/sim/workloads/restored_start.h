@@ -17,6 +17,7 @@ class RestoredStart {
                 std::function<void()> done);
 
   void start() { send_step(); }
+  void expect_end() { may_be_ended_ = true; }
 
  private:
   void send_step();
@@ -24,7 +25,7 @@ class RestoredStart {
 
   const Environment& env_;
   SiteClients& clients_;
-  const bool may_be_ended_;
+  bool may_be_ended_;
   const std::function<void()> done_;
   std::deque<wire::RestoreStep> steps_;
 };

@@ -227,8 +227,8 @@ Duration SiteClients::waited(const User& user) const {
 }
 
 void SiteClients::ask(std::size_t index) {
-  if (stopped_) return;
   User& user = users_[index];
+  if (stopped_ || user.waiting) return;  // A second start() may have cut its pause short.
   user.request = ++requests_ * env_.config.sites.size() + site_;
   env_.events.set_hops({.request = user.request});
   user.waiting = true;

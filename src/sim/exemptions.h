@@ -1,0 +1,70 @@
+// Everything that the simulator does not draw or does not demand stands here, and the code that
+// applies an exemption calls it by its name. Each one cites what justifies it in
+// docs/fault-model.md: a fault bound, or an entry of "Known gaps" by its first words. When a gap is
+// closed, remove its exemption. Never add one to make a seed pass.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "common/features.h"
+#include "common/ids.h"
+#include "common/time.h"
+#include "steward/cluster_config.h"
+
+namespace steward::sim::exemptions {
+
+// --- Fault bounds
+
+// Bound f: a server that has lost state, or is in quarantine, is as faulty as a Byzantine one.
+// Trusted nodes and executors each have their own bound.
+inline bool site_tolerates(const SiteConfig& site, bool are_executors, std::size_t faulty) {
+  return faulty <= (are_executors ? site.executor_faults : site.faults);
+}
+
+// Bound f: up to f servers that lose their disks recover within their site, and so count among its
+// faulty ones. Only a loss of more than f keeps the whole site in quarantine.
+inline bool site_survives_loss(const SiteConfig& site, std::size_t lost, std::size_t other_faulty) {
+  return lost == 0 || lost > site.faults || lost + other_faulty <= site.faults;
+}
+
+// Bound F: a site that loses its disks counts among the F until it votes again, and so does one
+// that is Byzantine or in quarantine at that time.
+inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t byzantine_sites,
+                                        bool is_another_lost) {
+  return byzantine_sites < config.site_faults && !is_another_lost;
+}
+
+// Bound F: a site that waits for its readmission is lost. Its clients must still be served within
+// the bound of progress, but their waits are compared with those of others only afterwards.
+inline bool owes_fairness(bool awaits_readmission) { return !awaits_readmission; }
+
+// --- Known gaps of safety
+
+// "Some disk copies go undetected" and "One surviving disk can roll a rebuilt site back". Unless it
+// goes into quarantine at once, a site therefore loses all its disks or at most f, its copies are
+// from one moment and lack this many batches, and none of its servers is Byzantine.
+inline constexpr Sequence kNoticeableBatches = 4;
+inline bool loss_is_noticed(const SiteConfig& site, std::size_t byzantine_servers,
+                            std::size_t servers_beyond_copy) {
+  return byzantine_servers == 0 && servers_beyond_copy >= site.quorums().quorum();
+}
+
+// "An undeclared restore can fork history": the operator declares the copy of a server that cannot
+// be Byzantine, and that of a site unless recovery is strict.
+inline bool must_declare_copy_of_server(const SiteConfig& site) {
+  return !site.quorums().byzantine;
+}
+inline bool must_declare_copy_of_site(const ClusterConfig& config) {
+  return !config.strict_recovery;
+}
+
+// --- Known gaps of availability
+
+// "A site that starts late may need a readmission". Otherwise the operator readmits only a site
+// that has lost its disks, so that a run fails if any other stays in quarantine.
+inline bool late_site_needs_readmission(const ClusterConfig& config) {
+  return config.epoch_recovery && config.wide == WideProtocol::kSteward;
+}
+
+}  // namespace steward::sim::exemptions
