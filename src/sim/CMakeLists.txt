@@ -15,6 +15,7 @@ steward_library(sim
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
     attacks/attacks_pace.cc checks/pace_bound.cc
     attacks/attacks_quarantine.cc faults/lost_site.cc
+    workloads/bulk_writers.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim

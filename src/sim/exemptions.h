@@ -61,6 +61,26 @@ inline bool must_declare_copy_of_site(const ClusterConfig& config) {
 
 // --- Known gaps of availability
 
+// "Some sites may never catch up under load". They keep no backlog, and fetch the state in rounds.
+// `first` is the cluster's first version, because a site that lags may not have executed the raise.
+inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules first) {
+  return config.wide != WideProtocol::kSteward && !config.sites[site].has_executors() &&
+         first.has(Feature::kBacklog);
+}
+
+// The same gap. The rounds do not end if the others discard their states quickly, or if the updates
+// fill the links. Such a site has to catch up only after the load has stopped, and only the bound
+// of progress applies to its clients.
+inline constexpr std::size_t kLinkFillingBytes = 32 << 10;  // of each update
+inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules first,
+                            std::size_t update_bytes) {
+  constexpr Sequence kShortInterval = 16;
+  const bool discards_quickly = config.wide != WideProtocol::kSteward &&
+                                config.ordering.wide_checkpoint_interval <= kShortInterval;
+  return !keeps_backlog(config, site, first) &&
+         (discards_quickly || update_bytes >= kLinkFillingBytes);
+}
+
 // "A site that starts late may need a readmission". Otherwise the operator readmits only a site
 // that has lost its disks, so that a run fails if any other stays in quarantine.
 inline bool late_site_needs_readmission(const ClusterConfig& config) {

@@ -96,6 +96,7 @@ std::vector<PairedFeature> paired_features() {
       {"lost chain file", reached_probe("machine loses its chain file")},
       {"lost site", has_lost_site},
       {"replacement by pace", has_replaced_slow_holder},
+      {"backlog", reached_probe("site executes its backlog to the end")},
       {"epoch recovery", drew_mechanism("recovery by epochs")},
       {"readmission", reached_probe("new epoch ends a quarantine")},
   };

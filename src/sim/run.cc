@@ -13,6 +13,7 @@
 #include "sim/faults/initial_damage.h"
 #include "sim/faults/lost_site.h"
 #include "sim/swarm.h"
+#include "sim/workloads/bulk_writers.h"
 
 namespace steward::sim {
 namespace {
@@ -25,14 +26,9 @@ std::string text(const Latency& latency) {
                      to_ms(latency.median), to_ms(latency.p99), to_ms(latency.max));
 }
 
-// A site that lags can stay behind for as long as the load lasts if the others discard
-// their states quickly, or if the updates fill the links
-// (docs/protocols/catch-up.md).
-bool outruns_transfers(const DrawnRun& drawn) {
-  constexpr Sequence kShortInterval = 16;
-  constexpr std::uint32_t kLargeValue = 16 << 10;
-  return drawn.config.ordering.wide_checkpoint_interval <= kShortInterval ||
-         drawn.world.workload.payload_bytes > kLargeValue;
+std::size_t largest_update(const DrawnRun& drawn) {
+  return std::max<std::size_t>(drawn.world.workload.payload_bytes,
+                               drawn.bulk_pause ? BulkWriters::kUpdateBytes : 0);
 }
 
 // The end of another cut of the same site would end this one too.
@@ -165,6 +161,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   Readmitter readmitter(world);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
   drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer) : world.start_clients();
+  BulkWriters bulk_writers(world);
+  if (drawn.bulk_pause) bulk_writers.start(*drawn.bulk_pause);
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
   };
@@ -184,7 +182,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
       world.disk_faults().tolerable(options.byzantine ? std::set<ServerId>() : plan.outside);
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config), outruns_transfers(drawn)};
+    const Demand demand{options.load, bound, fairness_allowance(config), largest_update(drawn)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

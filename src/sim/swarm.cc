@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kMostChangeBytes = 16 << 10;     // of a simulated operator's step
 constexpr std::size_t kRoomForRestoreStep = 12 << 10;  // Admission wants twice its size.
 
+constexpr std::int64_t kLargeStateOdds = 10;
 constexpr std::uint64_t kFullLoad = 32;  // one run in so many
 constexpr Duration kShortestThought{10'000};
 constexpr Duration kLongestThought{200'000};
@@ -122,6 +123,7 @@ class MechanismDraw {
     }
     draw_epoch_recovery();
     draw_checkpoint_ambush();
+    draw_large_state();
     draw_admission();
     draw_renewal();
     draw_outages();
@@ -354,7 +356,10 @@ class MechanismDraw {
 
   void draw_outages() {
     const ClusterConfig& config = run_.config;
-    if (options_.faults.storms && chosen("a long outage", odds(5, 16))) draw_long_outage();
+    // Under the load of a large state, so long a run would take minutes.
+    if (options_.faults.storms && !run_.bulk_pause && chosen("a long outage", odds(5, 16))) {
+      draw_long_outage();
+    }
     if (!options_.reconfigure || config.site_faults == 0) return;
     if (options_.faults.cuts && chosen("the first site is cut off", 4)) {
       const Duration end = options_.duration + run_.extra_time;
@@ -380,6 +385,35 @@ class MechanismDraw {
     for (ServerIndex i = 0; i < run_.config.sites[victim.site].members(); ++i) {
       add(Crash{{victim.site, i}});
     }
+  }
+
+  // The site misses several megabytes, and more batches than the others keep. The other faults go
+  // on while it fetches, and it may be interrupted. These runs are long, so large clusters have
+  // few.
+  void draw_large_state() {
+    ClusterConfig& config = run_.config;
+    const auto one_in = static_cast<std::uint64_t>(kLargeStateOdds * (1 + weight(config)));
+    if (config.site_faults == 0 || !options_.faults.storms ||
+        !chosen("a site returns to a large state", one_in)) {
+      return;
+    }
+    run_.bulk_pause = random_.between(Duration(0), 500ms);
+    config.ordering.wide_checkpoint_interval = 2 * power_of_two(4);
+    config.ordering.link_queue_bytes = 2 << 20;
+    const SiteId site = some_site();
+    const auto add_outage = [&](Duration from, Duration until) {
+      if (random_.below(2) == 0)
+        return run_.outages.push_back({from, until, false, CutSite{site, true}});
+      for (ServerIndex i = 0; i < config.sites[site].members(); ++i) {
+        run_.outages.push_back({from, until, false, Crash{{site, i}}});
+      }
+    };
+    const Duration back = random_.between(options_.duration * 7 / 10, options_.duration);
+    run_.extra_time = options_.duration / 2;
+    add_outage(some_moment() / 5, back);
+    if (random_.below(2) == 0) return;
+    const Duration again = back + random_.between(run_.extra_time / 5, run_.extra_time / 2);
+    add_outage(again, again + run_.extra_time / 2);
   }
 
   void draw_damage() {
@@ -450,16 +484,6 @@ class MechanismDraw {
     bool& is_audited = run_.config.accountability.enabled;
     is_audited =
         is_audited || (begins_with(Feature::kOrderedGraphPages) && chosen("accountability", 6));
-    // The history would grow faster than a lost or late site could fetch it over the same full
-    // links (docs/protocols/storage.md#limits).
-    if (run_.config.accountability.enabled && loses_site()) {
-      workload.payload_bytes = std::min(workload.payload_bytes, 16U << 10);
-    }
-    // The same holds for any site that lags at the end of an epoch.
-    if (run_.config.accountability.enabled && options_.reconfigure) {
-      workload.payload_bytes = std::min(workload.payload_bytes, 1U << 10);
-      run_.world.bad_client_bytes = 0;
-    }
     workload.reserves = chosen("results outgrow their reservations", 4);
   }
 
@@ -480,7 +504,7 @@ class MechanismDraw {
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
-    if (!chosen("small limits of admission", 3)) return;
+    if (run_.bulk_pause || !chosen("small limits of admission", 3)) return;
     const Workload& workload = run_.world.workload;
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
     replica::Admission::Limits limits;

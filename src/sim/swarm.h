@@ -26,9 +26,10 @@ struct DrawnRun {
   std::optional<LostVoter> loses_voter = {};    // likewise
   std::optional<Random> initial_damage = {};    // likewise (initial_damage.h)
   bool first_site_lies = false;
-  std::vector<Episode> outages = {};  // No other episode ends one of these early.
-  Duration extra_time{0};             // under faults, for a long outage
-  std::optional<Random> pace = {};    // The run ends with the phase of checks/pace_bound.h.
+  std::vector<Episode> outages = {};        // No other episode ends one of these early.
+  Duration extra_time{0};                   // under faults, for a long outage
+  std::optional<Random> pace = {};          // The run ends with the phase of checks/pace_bound.h.
+  std::optional<Duration> bulk_pause = {};  // It has the load of workloads/bulk_writers.h too.
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

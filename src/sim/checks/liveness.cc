@@ -157,6 +157,22 @@ bool lags(const World& world, SiteId site) {
   });
 }
 
+bool is_in_time(World& world, const std::vector<SiteId>& behind, Duration passed, Duration bound) {
+  if (behind.empty() || passed < bound) return true;
+  world.checker().violation(fmt::format("progress: site {} has not caught up in {:.0f} s of load",
+                                        behind.front(), to_ms(bound) / 1e3));
+  return false;
+}
+
+void forget_waits_for_readmission(World& world, const std::vector<SiteId>& sites,
+                                  Duration allowance) {
+  const DiskFaults& disks = world.disk_faults();
+  for (const SiteId site : sites) {
+    const bool waits = disks.may_need_readmission(site) && disks.is_site_in_quarantine(site);
+    if (!exemptions::owes_fairness(waits)) world.clients(site).watch_waits(allowance);
+  }
+}
+
 bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) {
   std::vector<Duration> waits;
   for (const SiteId site : sites) {
@@ -212,28 +228,33 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
-  const auto is_excused = [&](SiteId site) { return demand.excuses_lag && lags(world, site); };
+  const auto is_excused = [&](SiteId site) {
+    return exemptions::may_stay_behind(world.chain().current().config, site,
+                                       Rules(world.keys().directory->rules), demand.update_bytes) &&
+           lags(world, site);
+  };
+  const auto needs_no_load = [&](SiteId site) {
+    return world.corruption().is_byzantine(site) || !lags(world, site) || is_excused(site);
+  };
   std::vector<SiteId> never_excused = sites;
+  std::vector<SiteId> behind = sites;
   Duration longest{0};
   bool stopped = false;
   while (true) {
-    for (const SiteId site : sites) {
-      if (!exemptions::owes_fairness(world.disk_faults().may_need_readmission(site) &&
-                                     world.disk_faults().is_site_in_quarantine(site))) {
-        world.clients(site).watch_waits(demand.allowance);
-      }
-    }
+    forget_waits_for_readmission(world, sites, demand.allowance);
     std::vector<SiteId> keeping_up = sites;
     std::erase_if(keeping_up, is_excused);
     std::erase_if(never_excused, is_excused);
+    std::erase_if(behind, needs_no_load);
     const auto since = waiting_since(world, sites);
     // While one waits the others go on, or their waits would say nothing about its.
     const auto oldest = waiting_since(world, keeping_up);
     const bool asked_in_time = oldest && *oldest < begun + demand.load;
-    if (!stopped && !asked_in_time && world.now() >= begun + demand.load) {
+    if (!stopped && !asked_in_time && behind.empty() && world.now() >= begun + demand.load) {
       world.stop_clients();
       stopped = true;
     }
+    if (!is_in_time(world, behind, world.now() - begun, demand.bound)) return std::nullopt;
     if (since) longest = std::max(longest, world.now() - std::max(*since, begun));
     if (since && longest >= demand.bound) {
       world.checker().violation(

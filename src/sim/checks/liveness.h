@@ -2,6 +2,7 @@
 // request of the core's clients has to be answered in time, and none much later than most.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <set>
 
@@ -19,19 +20,18 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 Duration fairness_allowance(const ClusterConfig& config);
 
 struct Demand {
-  Duration load{0};       // clients ask for so long
-  Duration bound{0};      // see progress_bound
-  Duration allowance{0};  // see fairness_allowance
-  // Only the bound applies to the clients of a site that lags far behind, and the load does not go
-  // on for its sake.
-  bool excuses_lag = false;
+  Duration load{0};              // clients ask for so long
+  Duration bound{0};             // see progress_bound
+  Duration allowance{0};         // see fairness_allowance
+  std::size_t update_bytes = 0;  // of the largest updates of the load
 };
 
 // Heals all servers but those outside, lets clients ask for the load, and on until all that they
-// asked in this time has been answered, and then waits for the last answers. Returns how long one
+// asked in this time has been answered and each site of the core has caught up, and then waits for
+// the last answers. Returns how long one
 // has waited at most, since it asked or since the healing, whichever was later. Nullopt, and a
 // violation, as soon as a client of a site in the core has waited too long, or much longer than
-// most.
+// most, or a site has not caught up within the bound.
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand);
 

@@ -20,6 +20,7 @@
 #include "service/kv/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
 #include "sim/checks/liveness.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -57,8 +58,7 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
     }
   }
   void stop() { has_stopped_ = true; }
-  // From now on, only the updates that are sent later count. A site stops when it has reached the
-  // goal, because one that lags may not catch up under load (docs/protocols/storage.md).
+  // From now on, only the updates that are sent later count.
   void aim_at(Duration goal) {
     goal_ = goal;
     counts_from_ = world_.now();
@@ -75,13 +75,21 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   void send(Stream stream) {
     if (has_stopped_ || world_.corruption().is_byzantine(stream.first)) return;
-    if (best_mean(stream.first) <= goal_) return;
+    if (best_mean(stream.first) <= goal_ && may_outrun_a_site()) return;
     const auto done = [self = shared_from_this(), stream,
                        sent = world_.now()](const Result<Bytes>& result) {
       if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
       self->world_.after(kPauseOfStream, [self, stream] { self->send(stream); });
     };
     world_.clients(stream.first).submit(next_payload(), done);
+  }
+
+  bool may_outrun_a_site() const {
+    const Rules first(world_.keys().directory->rules);
+    for (SiteId site = 0; site < world_.config().sites.size(); ++site) {
+      if (exemptions::may_stay_behind(world_.config(), site, first, 0)) return true;
+    }
+    return false;
   }
 
   Bytes next_payload() {

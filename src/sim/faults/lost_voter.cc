@@ -123,7 +123,7 @@ bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bou
     down->insert(roles.absent.begin(), roles.absent.end());
   }
   const Duration allowed = progress_bound(world.config(), world.now() - begun);
-  const Demand demand{kLoadAfterReturn, allowed, allowed, true};
+  const Demand demand{kLoadAfterReturn, allowed, allowed};
   if (!demand_progress(world, *down, demand)) return false;
   world.stop_clients();
   world.heal();

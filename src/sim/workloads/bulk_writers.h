@@ -1,0 +1,34 @@
+// BulkWriters build a state of many keys and megabytes, and go on changing it, beside the users of
+// each site and for as long as those ask. The checker compares their results like any others. One
+// thread uses it, and it does not move.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "sim/world.h"
+
+namespace steward::sim {
+
+class BulkWriters {
+ public:
+  static constexpr std::size_t kValueBytes = 1 << 10;
+  static constexpr std::size_t kUpdateBytes = 64 * kValueBytes;
+  static constexpr std::uint64_t kKeys = 16 << 10;  // They are then overwritten in turn.
+
+  // `world` must not run after this object is gone.
+  explicit BulkWriters(World& world) : world_(world) {}
+
+  // Each writer waits for `pause` between an answer and its next update.
+  void start(Duration pause);
+
+ private:
+  void write(SiteId site);
+  Bytes next_payload();
+
+  World& world_;
+  Duration pause_{0};
+  std::uint64_t written_ = 0;  // keys
+};
+
+}  // namespace steward::sim
