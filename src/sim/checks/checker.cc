@@ -116,6 +116,7 @@ void Checker::server_rolled_back(ServerId server) {
   const bool may_recover = before == backed_up_.end() || spoken.is_heard;
   if (before != backed_up_.end() && !spoken.is_vote_heard) spoken = before->second;
   spoken.is_heard = may_recover;
+  spoken.is_copy = true;
   if (may_recover) spoken.promised = 0;
 }
 
@@ -129,6 +130,10 @@ void Checker::server_lost_memory(ServerId server) {
 void Checker::site_lost_memory(SiteId site) {
   for (const auto& later : later_) later->site_lost_memory(site);
   std::erase_if(spoken_, [site](const auto& entry) { return entry.first.site == site; });
+  for (ServerIndex i = 0; site < keys_->sites.size() && i < keys_->sites[site].servers.size();
+       ++i) {
+    spoken_[{site, i}].is_copy = true;
+  }
   sites_.site_lost_memory(site);
 }
 
@@ -165,7 +170,8 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
                     status.sequence() < reached.executed;
   if (back) violation("no going back: server " + to_string(server) + " did");
   // A server that finds that its disk is an old copy drops the view change which that copy holds.
-  const bool may_drop_view = status.local_changing() && !status.silent().empty();
+  const bool may_drop_view =
+      spoken_[server].is_copy && status.local_changing() && !status.silent().empty();
   reached = {may_drop_view ? reached.view : status.local_view(), status.local_stable(),
              status.sequence()};
   sites_.server_status(server, status);

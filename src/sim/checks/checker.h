@@ -125,6 +125,7 @@ class Checker {
     Sequence forgotten = 0;      // the highest that it voted for with a memory that it lost
     bool is_heard = false;       // whether any of its frames has arrived since the last backup
     bool is_vote_heard = false;  // whether a vote that it first cast since then has arrived
+    bool is_copy = false;        // whether its disk has been rolled back
     std::set<Bytes> unheard;     // until then, the bodies of the messages with such votes
   };
   struct Reached {

@@ -206,6 +206,20 @@ TEST_F(CheckerTest, NoticesAVoteForASlotThatAWipedServerMayHaveVotedFor) {
   EXPECT_EQ(found(), "one word");
 }
 
+TEST_F(CheckerTest, LetsOnlyACopyDropItsViewChange) {
+  wire::StatusReply changing;
+  changing.set_local_view(2);
+  changing.set_local_changing(true);
+  changing.set_silent("has just started");
+  checker_.server_rolled_back({0, 0});
+  checker_.server_status({0, 0}, changing);
+  checker_.server_status({0, 0}, {});
+  EXPECT_EQ(found(), "");
+  checker_.server_status({0, 1}, changing);
+  checker_.server_status({0, 1}, {});
+  EXPECT_EQ(found(), "no going back");
+}
+
 TEST_F(CheckerTest, NoticesWhatGoesBackBetweenRestarts) {
   wire::StatusReply status;
   status.set_local_view(2);

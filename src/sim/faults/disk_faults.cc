@@ -88,6 +88,10 @@ bool DiskFaults::is_site_in_quarantine(SiteId site) const {
   return !are_tolerated(faulty, {site, 0});
 }
 
+bool DiskFaults::has_no_faulty_server(SiteId site) {
+  return lost_of(site).empty() && quarantined_of(site).empty() && byzantine_of(site).empty();
+}
+
 bool DiskFaults::may_need_readmission(SiteId site) const {
   return env_.config.epoch_recovery &&
          (lost_site() == site || exemptions::late_site_needs_readmission(env_.config));

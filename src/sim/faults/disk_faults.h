@@ -65,6 +65,8 @@ class DiskFaults {
   // The result holds the site's servers that have not yet recovered from state loss, or whose
   // records are not repaired yet. The call unmarks the servers of any site that have recovered.
   std::set<ServerId> lost_of(SiteId site);
+  // Whether none of the site's servers is Byzantine, in quarantine, or recovering from a loss.
+  bool has_no_faulty_server(SiteId site);
   // A marked server has lost state, and may have recovered since.
   bool is_marked_lost(ServerId server) const { return lost_.contains(server); }
   // The result lacks the servers of `outside` that must be healthy while others of their site

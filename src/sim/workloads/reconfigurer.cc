@@ -231,11 +231,17 @@ void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
   });
 }
 
-// Members that join are never absent, so that each new member can be expected to have a state.
+// A member that joins while it is absent starts on an empty store, in quarantine.
+bool Reconfigurer::may_be_absent(const epochs::Member& member) const {
+  if (world_.chain().current().has_member(member.key)) return true;
+  return world_.config().epoch_recovery &&
+         world_.disk_faults().has_no_faulty_server(member.id.site);
+}
+
 void Reconfigurer::give_up() {
   std::set<Bytes> absent = proposal_->absent;
   for (const epochs::Progress::Waiting& one : progress_.waiting) {
-    if (world_.chain().current().has_member(one.member.key)) absent.insert(one.member.key);
+    if (may_be_absent(one.member)) absent.insert(one.member.key);
   }
   if (!overlooks_renewals_) survey_shares();
   auto again = gives_up() || absent == proposal_->absent ? std::nullopt : make_proposal(absent);

@@ -59,6 +59,7 @@ class Reconfigurer {
   void go_on();
   void try_to_raise();
   void finish(const wire::AllReady& ready, bool is_early);
+  bool may_be_absent(const epochs::Member& member) const;
   void give_up();
 
   World& world_;
