@@ -28,6 +28,33 @@ inline bool site_survives_loss(const SiteConfig& site, std::size_t lost, std::si
   return lost == 0 || lost > site.faults || lost + other_faulty <= site.faults;
 }
 
+// Bound f: a run with Byzantine servers may have f of them in each site. It therefore gets no
+// lasting fault, no lost voter, no wrong clock and no lost key share.
+inline bool has_room_for_lasting_fault(bool has_byzantine_servers) {
+  return !has_byzantine_servers;
+}
+
+// Bound f: a server that joins while it is absent is in quarantine, and only epoch recovery lets
+// the simulator see when that ends.
+inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_has_faulty_server) {
+  return config.epoch_recovery && !site_has_faulty_server;
+}
+
+// Bound f: a quorum that has acknowledged a batch may include faulty servers, whose disks lack it.
+inline bool need_not_hold_batch(bool is_byzantine, bool has_lost_state) {
+  return is_byzantine || has_lost_state;
+}
+
+// Bounds f and F: a fault plan names the servers of the first epoch, so no change replaces or adds
+// servers in a site that is faulty as a whole, or is going to be.
+inline bool may_change_members(bool is_byzantine, bool will_lose_disks) {
+  return !is_byzantine && !will_lose_disks;
+}
+
+// Bound F: a Byzantine site can make others skip its own messages, by claiming that they were
+// acknowledged before.
+inline bool link_may_have_gaps(bool sender_is_byzantine) { return sender_is_byzantine; }
+
 // Bound F: a site that loses its disks counts among the F until it votes again, and so does one
 // that is Byzantine or in quarantine at that time.
 inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t byzantine_sites,
@@ -59,7 +86,50 @@ inline bool must_declare_copy_of_site(const ClusterConfig& config) {
   return !config.strict_recovery;
 }
 
+// "Some disk copies go undetected": nobody can expose a server's copy that lacks only votes which
+// never arrived. Such votes had no effect, so the checker forgets them too.
+inline bool forgets_votes_since_copy(bool was_any_heard) { return !was_any_heard; }
+
+// The same gap: a copy that is exposed late drops the view change that it had begun meanwhile.
+inline bool may_drop_view_change(bool is_copy, bool votes) { return is_copy && !votes; }
+
+// "A site that once was the whole cluster": it may execute updates in epoch 0 again, so the checker
+// does not believe it. No client may accept their results.
+inline bool rebuilt_first_site_may_run_alone(bool key_folders_have_chain) {
+  return !key_folders_have_chain;
+}
+
+// --- Known gaps of membership
+
+// "A change can leave a server behind": an executor of a removed site cannot retire once its
+// trusted nodes have, and the operator gives the chain file to a server that knows no remaining
+// member.
+inline bool need_not_retire(bool is_executor, bool is_site_removed) {
+  return is_executor && is_site_removed;
+}
+inline bool gets_chain_from_operator(bool knows_a_member) { return !knows_a_member; }
+
+// "An older cluster version keeps its faults": a run draws a mechanism only if its first version
+// can bear it. Changes of the configuration and leases wait for the raise instead.
+inline bool is_drawn_under(Rules first, Feature needed) { return first.has(needed); }
+
 // --- Known gaps of availability
+
+// "A flood on the links between sites": the servers of a site share them. Attackers therefore send
+// large floods only within their site, and in a cluster of several sites no slow link lasts.
+inline bool may_flood(ServerId from, ServerId to) { return from.site == to.site; }
+inline bool slow_link_may_last(const ClusterConfig& config) { return config.sites.size() == 1; }
+
+// "A client pauses longer after an outage". Its own pauses do not count as unfairness of the
+// servers, but the bound of progress includes them.
+inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration extra_delay) {
+  return has_asked_during_faults || excess <= extra_delay;
+}
+
+// "A small `link_window`": with less, a site gets messages more slowly than the others make them.
+inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
+  return 8 * ordering.wide_window;
+}
 
 // "Some sites may never catch up under load". They keep no backlog, and fetch the state in rounds.
 // `first` is the cluster's first version, because a site that lags may not have executed the raise.

@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "sim/checks/liveness.h"
 #include "sim/checks/pace_bound.h"
+#include "sim/exemptions.h"
 #include "sim/faults/initial_damage.h"
 #include "sim/faults/lost_site.h"
 #include "sim/swarm.h"
@@ -177,9 +178,9 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   const Duration bound = options.bound.value_or(
       progress_bound(config, duration) +
       (changes ? progress_bound(world.chain().current().config, duration) : 0s));
-  // Those who lie are already as many as may be faulty.
-  const std::set<ServerId> outside =
-      world.disk_faults().tolerable(options.byzantine ? std::set<ServerId>() : plan.outside);
+  const std::set<ServerId> outside = world.disk_faults().tolerable(
+      exemptions::has_room_for_lasting_fault(options.byzantine) ? plan.outside
+                                                                : std::set<ServerId>());
   std::optional<Duration> longest_wait;
   if (!stopped()) {
     const Demand demand{options.load, bound, fairness_allowance(config), largest_update(drawn)};

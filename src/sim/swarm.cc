@@ -154,9 +154,12 @@ class MechanismDraw {
   std::uint64_t odds(std::uint64_t with_changes, std::uint64_t without) const {
     return options_.reconfigure ? with_changes : without;
   }
-  // A version is frozen with its faults, so a run draws only what its first version can bear.
-  // Changes of the configuration and leases wait for the raise instead.
-  bool begins_with(Feature feature) const { return Rules(run_.world.rules).has(feature); }
+  bool begins_with(Feature feature) const {
+    return exemptions::is_drawn_under(Rules(run_.world.rules), feature);
+  }
+  bool has_room_for_fault() const {
+    return exemptions::has_room_for_lasting_fault(options_.byzantine);
+  }
   bool loses_site() const {
     return std::ranges::any_of(run_.episodes, [](const Episode& one) {
       return std::holds_alternative<LoseSite>(one.fault) ||
@@ -175,8 +178,7 @@ class MechanismDraw {
     if (chosen("few updates in a proposal", 12)) ordering.max_proposal_items = power_of_two(2);
     if (chosen("the unoptimised form", 16)) ordering.optimised = false;
     if (composed && chosen("small links", 4)) {
-      // With less, a site that only listens gets messages more slowly than the others make them.
-      ordering.link_window = 8 * ordering.wide_window;
+      ordering.link_window = exemptions::least_link_window(ordering);
       ordering.link_queue_bytes = 1 << 20;
     }
   }
@@ -220,14 +222,14 @@ class MechanismDraw {
     }
   }
 
-  // Beside Byzantine servers, the lost peer would be one fault too many. The roles name the servers
-  // of the first epoch. With long checkpoint intervals the run would take too long.
+  // The roles name the servers of the first configuration. With long checkpoint intervals the run
+  // would take too long.
   void draw_checkpoint_ambush() {
     constexpr Sequence kLongestLag = 100;
     Random random(options_.world.seed ^ 0x1057ULL);
     const auto roles = draw_lost_voter(run_.config, random);
     const bool is_possible = roles && roles->lag <= kLongestLag && options_.faults.ambushes &&
-                             !options_.byzantine && !options_.reconfigure;
+                             has_room_for_fault() && !options_.reconfigure;
     if (is_possible && chosen("a peer is lost just before its checkpoint vote", 3)) {
       run_.loses_voter = roles;
     }
@@ -492,10 +494,9 @@ class MechanismDraw {
     run_.world.lease_users = 1;
     run_.world.clocks.seed = random_.next();
     run_.world.has_burst_of_deadlines = chosen("many keys expire at once", 4);
-    // Beside f Byzantine servers, a wrong clock would be one fault too many.
     const auto& sites = run_.config.sites;
     const bool has_two_clocks = sites.size() > 1 || sites[0].holders().peers > 1;
-    if (options_.byzantine || !has_two_clocks || !chosen("a clock is a year ahead", 2)) return;
+    if (!has_room_for_fault() || !has_two_clocks || !chosen("a clock is a year ahead", 2)) return;
     const auto site = static_cast<SiteId>(random_.below(sites.size()));
     const auto holder = static_cast<ServerIndex>(random_.below(sites[site].holders().peers));
     run_.world.clocks.year_ahead = ServerId{site, sites[site].first_holder() + holder};
@@ -532,8 +533,7 @@ class MechanismDraw {
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);
     run_.misses_renewal = options_.byzantine && chosen("servers miss a renewal", 2);
-    // Beside f Byzantine servers, a server without a share would be one fault too many.
-    if (options_.byzantine || !chosen("a server loses its key share", 2)) return;
+    if (!has_room_for_fault() || !chosen("a server loses its key share", 2)) return;
     const auto site = static_cast<SiteId>(random_.below(config.sites.size()));
     if (config.sites[site].faults == 0 || !has_shares(config.sites[site])) return;
     const auto server = static_cast<ServerIndex>(random_.below(config.sites[site].servers.size()));

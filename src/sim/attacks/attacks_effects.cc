@@ -6,6 +6,7 @@
 #include "sim/attacks/attacks.h"
 #include "sim/checks/effects.h"
 #include "sim/checks/steward_words.h"
+#include "sim/exemptions.h"
 #include "wire/limits.h"
 
 namespace steward::sim {
@@ -17,8 +18,7 @@ class PadMessages final : public Strategy {
   std::string name() const override { return "pad messages"; }
 
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
-    // The links between sites are shared, and a flood on them is not tolerated.
-    const bool is_near = parcel.to.site == scene.self.site && parcel.to != scene.self;
+    const bool is_near = exemptions::may_flood(scene.self, parcel.to) && parcel.to != scene.self;
     if (is_near && scene.random.below(one_in_) == 0) {
       pad_somewhere(out.emplace_back(parcel).message.body, scene.random);
     }

@@ -4,6 +4,7 @@
 
 #include "common/features.h"
 #include "sim/checks/steward_words.h"
+#include "sim/exemptions.h"
 #include "wire/client.pb.h"
 #include "wire/offence.h"
 
@@ -114,7 +115,9 @@ void Checker::server_rolled_back(ServerId server) {
   const auto before = backed_up_.find(server);
   Spoken& spoken = spoken_[server];
   const bool may_recover = before == backed_up_.end() || spoken.is_heard;
-  if (before != backed_up_.end() && !spoken.is_vote_heard) spoken = before->second;
+  if (before != backed_up_.end() && exemptions::forgets_votes_since_copy(spoken.is_vote_heard)) {
+    spoken = before->second;
+  }
   spoken.is_heard = may_recover;
   spoken.is_copy = true;
   if (may_recover) spoken.promised = 0;
@@ -169,9 +172,9 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
   const bool back = status.local_view() < reached.view || status.local_stable() < reached.stable ||
                     status.sequence() < reached.executed;
   if (back) violation("no going back: server " + to_string(server) + " did");
-  // A server that finds that its disk is an old copy drops the view change which that copy holds.
   const bool may_drop_view =
-      spoken_[server].is_copy && status.local_changing() && !status.silent().empty();
+      status.local_changing() &&
+      exemptions::may_drop_view_change(spoken_[server].is_copy, status.silent().empty());
   reached = {may_drop_view ? reached.view : status.local_view(), status.local_stable(),
              status.sequence()};
   sites_.server_status(server, status);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/site/blink/link.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -89,8 +90,8 @@ void SiteChecker::take_links(ServerId server, const step::Ordered& ordered) {
   for (const auto& [from, number] : ordered.taken) {
     std::uint64_t& taken =
         site.taken.try_emplace(from, site.forgotten ? number - 1 : 0).first->second;
-    // A Byzantine site can also claim that its messages were acknowledged before.
-    const bool skips_there = number > taken && (skips.contains({from, number}) || distrusts(from));
+    const bool skips_there = number > taken && (skips.contains({from, number}) ||
+                                                exemptions::link_may_have_gaps(distrusts(from)));
     if (number != taken + 1 && !skips_there) {
       violation_("links: " + where + ": took message " + text(number) + " of site " + text(from) +
                  " after " + text(taken));
@@ -183,8 +184,7 @@ void SiteChecker::hear_acknowledgement(SiteId site, Sequence batch, const wire::
   if (known == batches.end() || !vector.ParseFromString(leaf.body())) return;
   const std::string where = "acknowledged: site " + text(site) + ", batch " + text(batch);
   for (const wire::LinkAck& ack : vector.links()) {
-    // A liar can make a site skip its messages, by claiming that they were acknowledged before.
-    if (distrusts(ack.site())) continue;
+    if (exemptions::link_may_have_gaps(distrusts(ack.site()))) continue;
     const auto taken = known->second.taken.find(ack.site());
     if (taken == known->second.taken.end() && sender.forgotten) continue;
     const std::uint64_t last = taken == known->second.taken.end() ? 0 : taken->second;

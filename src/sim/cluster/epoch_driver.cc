@@ -7,6 +7,7 @@
 
 #include "net/links.h"
 #include "sim/checks/durability.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -88,16 +89,17 @@ void EpochDriver::watch_disks(const epochs::EpochPtr& epoch) {
           [this, epoch](SiteId site, Sequence batch) { return quorum_holds(*epoch, site, batch); });
 }
 
-// Servers that are Byzantine or have lost state count as if they held the batch, because they are
-// the f that a quorum allows for. So do servers that have left the epoch and erased its log.
+// Servers that have left the epoch have erased its log, and count as if they held the batch.
 bool EpochDriver::quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence batch) const {
   const SiteConfig& each = epoch.config.sites[site];
   std::uint32_t holders = 0;
   for (ServerIndex index = 0; index < each.servers.size(); ++index) {
     const ServerId id{site, index};
     const Machine& one = cluster_.host(epoch.keys->sites[site].servers[index]);
-    const bool is_excused = env_.checker.of_epoch(epoch.number).distrusts(id) ||
-                            disks_.is_marked_lost(id) || one.epoch() > epoch.number;
+    const bool is_excused =
+        exemptions::need_not_hold_batch(env_.checker.of_epoch(epoch.number).distrusts(id),
+                                        disks_.is_marked_lost(id)) ||
+        one.epoch() > epoch.number;
     const bool holds = one.epoch() == epoch.number && holds_batch(one.disk(), each.protocol, batch);
     holders += is_excused || holds ? 1U : 0U;
   }
@@ -133,10 +135,10 @@ void EpochDriver::on_refused(Machine& sender, const Machine& by) {
   ask_as_member(sender, {by.key(), {}, sender.chain().request()});
 }
 
-// An executor of a removed site cannot retire once its trusted nodes have.
 bool EpochDriver::is_left_behind(const Machine& host) const {
-  return host.is_executor() &&
-         !epochs::find_site(cluster_.chain().current().config, host.member().site);
+  return exemptions::need_not_retire(
+      host.is_executor(),
+      !epochs::find_site(cluster_.chain().current().config, host.member().site));
 }
 
 // A server whose chain ends before it joined does not listen, so nobody can offer it the rest. If
@@ -150,12 +152,12 @@ void EpochDriver::supply_chain_files() {
       const Machine& teller = cluster_.host(other.key);
       return !teller.is_corrupt() && (teller.is_member() || teller.epoch() > late.epoch());
     };
-    if (std::ranges::any_of(cluster_.chain().epochs()[late.epoch()]->members(), can_tell)) continue;
     const auto& invitation = late.invitation();
-    if (invitation && invitation->next->number > late.epoch() &&
-        std::ranges::any_of(invitation->next->members(), can_tell)) {
-      continue;
-    }
+    const bool knows_a_member =
+        std::ranges::any_of(cluster_.chain().epochs()[late.epoch()]->members(), can_tell) ||
+        (invitation && invitation->next->number > late.epoch() &&
+         std::ranges::any_of(invitation->next->members(), can_tell));
+    if (!exemptions::gets_chain_from_operator(knows_a_member)) continue;
     if (env_.tell) env_.tell("OPERATOR", "gives the chain file to server " + to_string(member.id));
     supervisor_.crash(late);
     late.take_chain_file(cluster_.chain());

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "sim/exemptions.h"
+
 namespace steward::sim {
 namespace {
 
@@ -329,8 +331,8 @@ class Planner {
       const ServerId server = pick(site, group, series);
       const Fault fault = makers[random_.below(makers.size())](server);
       plan_.outside.insert(server);
-      // The servers of a site share its links to others: one that is slow makes all slow.
-      if (std::holds_alternative<SlowLinks>(fault) && config_.sites.size() > 1) continue;
+      if (std::holds_alternative<SlowLinks>(fault) && !exemptions::slow_link_may_last(config_))
+        continue;
       plan_.episodes.push_back({duration_, duration_, true, fault});
     }
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sim/exemptions.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -120,8 +121,8 @@ DrawnChange draw_change(const World& world, Random& random) {
     return change_wide_protocol(world, WideProtocol::kSteward);
   }
   const auto site = static_cast<SiteId>(random.below(world.config().sites.size()));
-  const bool may_change_site =
-      !world.corruption().is_byzantine(site) && !world.disk_faults().is_doomed(site);
+  const bool may_change_site = exemptions::may_change_members(world.corruption().is_byzantine(site),
+                                                              world.disk_faults().is_doomed(site));
   const std::uint64_t kind = random.below(8);
   if (kind < 2 && may_change_site) return replace_server(world, site, random);
   if (kind == 2 && may_change_site) return resize_site(world, site);

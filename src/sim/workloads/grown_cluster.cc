@@ -7,6 +7,7 @@
 #include "common/features.h"
 #include "common/probe.h"
 #include "sim/checks/liveness.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -47,10 +48,8 @@ void grow_to_three_sites(epochs::Draft& draft, const Reconfigurer::NewKey& new_k
 void rebuild_first_site(World& world, bool key_folders_have_chain) {
   for (const epochs::Member& member : world.chain().current().members()) {
     if (member.id.site != 0) continue;
-    if (key_folders_have_chain) {
-      world.cluster().host(member.key).back_up_key_folder();
-    } else {
-      // It may execute updates in epoch 0 again. No client may accept their results.
+    if (key_folders_have_chain) world.cluster().host(member.key).back_up_key_folder();
+    if (exemptions::rebuilt_first_site_may_run_alone(key_folders_have_chain)) {
       world.checker().distrust(member.id);
     }
   }

@@ -6,6 +6,7 @@
 #include "common/probe.h"
 #include "protocol/epochs/link_version.h"
 #include "protocol/epochs/safety.h"
+#include "sim/exemptions.h"
 #include "sim/workloads/changes.h"
 #include "sim/world.h"
 
@@ -231,11 +232,10 @@ void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
   });
 }
 
-// A member that joins while it is absent starts on an empty store, in quarantine.
 bool Reconfigurer::may_be_absent(const epochs::Member& member) const {
   if (world_.chain().current().has_member(member.key)) return true;
-  return world_.config().epoch_recovery &&
-         world_.disk_faults().has_no_faulty_server(member.id.site);
+  return exemptions::joining_server_may_be_absent(
+      world_.config(), !world_.disk_faults().has_no_faulty_server(member.id.site));
 }
 
 void Reconfigurer::give_up() {

@@ -6,6 +6,7 @@
 #include "client/cluster_options.h"
 #include "common/probe.h"
 #include "service/kv/kv.pb.h"
+#include "sim/exemptions.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
 
@@ -222,7 +223,8 @@ std::vector<Duration> SiteClients::longest_waits() const {
 
 Duration SiteClients::waited(const User& user) const {
   const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
-  const bool is_excused = user.asked < watched_since_ || wait <= allowance_ + user.extra_delay;
+  const bool is_excused =
+      exemptions::is_own_pause(user.asked < watched_since_, wait - allowance_, user.extra_delay);
   return is_excused ? std::min(wait, allowance_) : wait;
 }
 
