@@ -66,6 +66,14 @@ inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t
 // the bound of progress, but their waits are compared with those of others only afterwards.
 inline bool owes_fairness(bool awaits_readmission) { return !awaits_readmission; }
 
+// Bound F: a site counts among the F until it has caught up, and its clients wait meanwhile. The
+// brake leaves a quarter of a link for the state, so they may wait this much longer than others.
+inline Duration time_to_fetch(const ClusterConfig& config, std::uint64_t state_bytes) {
+  const std::uint64_t bytes_per_ms = config.topology.wide.rate_bits_per_s / 8000 / 4;
+  if (config.sites.size() == 1 || bytes_per_ms == 0) return Duration(0);
+  return 1ms * static_cast<std::int64_t>(state_bytes / bytes_per_ms);
+}
+
 // --- Known gaps of safety
 
 // "Some disk copies go undetected" and "One surviving disk can roll a rebuilt site back". Unless it

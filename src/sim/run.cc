@@ -32,6 +32,14 @@ std::size_t largest_update(const DrawnRun& drawn) {
                                drawn.bulk_pause ? BulkWriters::kUpdateBytes : 0);
 }
 
+// Users overwrite their own keys, so only the history and the bulk writers make a state large.
+std::uint64_t state_bytes(const World& world, const DrawnRun& drawn) {
+  if (drawn.config.accountability.enabled) {
+    return world.checker().updates_executed() * largest_update(drawn);
+  }
+  return drawn.bulk_pause ? BulkWriters::kKeys * BulkWriters::kValueBytes : 0;
+}
+
 // The end of another cut of the same site would end this one too.
 void add_outage(const Episode& outage, FaultPlan& plan) {
   if (const auto* cut = std::get_if<CutSite>(&outage.fault)) {
@@ -183,7 +191,9 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
                                                                 : std::set<ServerId>());
   std::optional<Duration> longest_wait;
   if (!stopped()) {
-    const Demand demand{options.load, bound, fairness_allowance(config), largest_update(drawn)};
+    const Duration fetch = exemptions::time_to_fetch(config, state_bytes(world, drawn));
+    const Demand demand{options.load, bound, fairness_allowance(config) + fetch,
+                        largest_update(drawn)};
     longest_wait = demand_progress(world, outside, demand);
   }
   // What goes wrong is among the violations.

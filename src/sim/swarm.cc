@@ -401,8 +401,9 @@ class MechanismDraw {
     }
     run_.bulk_pause = random_.between(Duration(0), 500ms);
     config.ordering.wide_checkpoint_interval = 2 * power_of_two(4);
-    config.ordering.link_queue_bytes = 2 << 20;
-    const SiteId site = some_site();
+    config.ordering.link_queue_bytes = 1 << 20;
+    // The first site leads, and its failover would take most of the outage.
+    const auto site = static_cast<SiteId>(1 + random_.below(config.sites.size() - 1));
     const auto add_outage = [&](Duration from, Duration until) {
       if (random_.below(2) == 0)
         return run_.outages.push_back({from, until, false, CutSite{site, true}});
@@ -412,7 +413,7 @@ class MechanismDraw {
     };
     const Duration back = random_.between(options_.duration * 7 / 10, options_.duration);
     run_.extra_time = options_.duration / 2;
-    add_outage(some_moment() / 5, back);
+    add_outage(options_.duration / 10 + some_moment() / 10, back);
     if (random_.below(2) == 0) return;
     const Duration again = back + random_.between(run_.extra_time / 5, run_.extra_time / 2);
     add_outage(again, again + run_.extra_time / 2);

@@ -33,9 +33,9 @@ void BulkWriters::write(SiteId site) {
 
 Bytes BulkWriters::next_payload() {
   kv::Request request;
-  kv::Command& command = *request.add_commands();
-  command.add_args("MSET");
   for (std::size_t bytes = 0; bytes < kUpdateBytes; bytes += kValueBytes, ++written_) {
+    kv::Command& command = *request.add_commands();
+    command.add_args("SET");
     command.add_args("bulk" + std::to_string(written_ % kKeys));
     Bytes value = std::to_string(written_);
     value.resize(kValueBytes, '.');
