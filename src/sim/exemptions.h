@@ -123,23 +123,23 @@ inline bool is_drawn_under(Rules first, Feature needed) { return first.has(neede
 
 // --- Known gaps of availability
 
-// "A flood on the links between sites": the servers of a site share them. Attackers therefore send
+// "A compromised server can flood the links between sites". Attackers therefore send
 // large floods only within their site, and in a cluster of several sites no slow link lasts.
 inline bool may_flood(ServerId from, ServerId to) { return from.site == to.site; }
 inline bool slow_link_may_last(const ClusterConfig& config) { return config.sites.size() == 1; }
 
-// "A client pauses longer after an outage". Its own pauses do not count as unfairness of the
+// "Clients pause longer after an outage". Their own pauses do not count as unfairness of the
 // servers, but the bound of progress includes them.
 inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration extra_delay) {
   return has_asked_during_faults || excess <= extra_delay;
 }
 
-// "A small `link_window`": with less, a site gets messages more slowly than the others make them.
+// "Some sites may never catch up": with less, they get messages more slowly than others make them.
 inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
   return 8 * ordering.wide_window;
 }
 
-// "Some sites may never catch up under load". They keep no backlog, and fetch the state in rounds.
+// The same gap: some sites keep no backlog, and fetch the state in rounds.
 // `first` is the cluster's first version, because a site that lags may not have executed the raise.
 inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules first) {
   return config.wide != WideProtocol::kSteward && !config.sites[site].has_executors() &&
@@ -159,7 +159,7 @@ inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules firs
          (discards_quickly || update_bytes >= kLinkFillingBytes);
 }
 
-// "A site that starts late may need a readmission". Otherwise the operator readmits only a site
+// "A site that starts late needs a readmission". Otherwise the operator readmits only a site
 // that has lost its disks, so that a run fails if any other stays in quarantine.
 inline bool late_site_needs_readmission(const ClusterConfig& config) {
   return config.epoch_recovery && config.wide == WideProtocol::kSteward;
