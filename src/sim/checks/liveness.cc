@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <utility>
 
 #include "sim/exemptions.h"
 
@@ -11,6 +13,7 @@ namespace {
 
 constexpr Duration kStep{50'000};
 constexpr Duration kTimeForChanges = 20s;
+constexpr std::uint64_t kMostBytesToCatchUp = 256 << 20;
 constexpr Sequence kMostLag = 32;             // batches
 constexpr Duration kSilentSource{1'000'000};  // server/state/transfer/state_fetch.h: twice 500 ms
 constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
@@ -157,10 +160,20 @@ bool lags(const World& world, SiteId site) {
   });
 }
 
-bool is_in_time(World& world, const std::vector<SiteId>& behind, Duration passed, Duration bound) {
-  if (behind.empty() || passed < bound) return true;
-  world.checker().violation(fmt::format("progress: site {} has not caught up in {:.0f} s of load",
-                                        behind.front(), to_ms(bound) / 1e3));
+using WideBytes = std::map<std::pair<SiteId, SiteId>, std::uint64_t>;
+
+// Under heavy load, the bound of progress would take many minutes to simulate. A site therefore
+// also fails once it has been sent many times the largest state that a run begins this phase with.
+bool may_still_catch_up(World& world, SiteId site, const WideBytes& before, Duration passed,
+                        Duration bound) {
+  std::uint64_t received = 0;
+  for (const auto& [link, bytes] : world.network().wide_bytes()) {
+    if (link.second == site) received += bytes - (before.contains(link) ? before.at(link) : 0);
+  }
+  if (passed < bound && received < kMostBytesToCatchUp) return true;
+  world.checker().violation(
+      fmt::format("progress: site {} has not caught up in {:.0f} s of load, and was sent {} MiB",
+                  site, to_ms(passed) / 1e3, received >> 20));
   return false;
 }
 
@@ -236,6 +249,9 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const auto needs_no_load = [&](SiteId site) {
     return world.corruption().is_byzantine(site) || !lags(world, site) || is_excused(site);
   };
+  const auto is_in_time = [&, before = world.network().wide_bytes()](SiteId site) {
+    return may_still_catch_up(world, site, before, world.now() - begun, demand.bound);
+  };
   std::vector<SiteId> never_excused = sites;
   std::vector<SiteId> behind = sites;
   Duration longest{0};
@@ -254,7 +270,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
       world.stop_clients();
       stopped = true;
     }
-    if (!is_in_time(world, behind, world.now() - begun, demand.bound)) return std::nullopt;
+    if (!std::ranges::all_of(behind, is_in_time)) return std::nullopt;
     if (since) longest = std::max(longest, world.now() - std::max(*since, begun));
     if (since && longest >= demand.bound) {
       world.checker().violation(
