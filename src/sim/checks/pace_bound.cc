@@ -135,9 +135,37 @@ Debts debts_in(const World& world) {
   return debts;
 }
 
+using LinkPositions = std::map<std::pair<ServerId, SiteId>, wire::LinkStatus>;
+
+LinkPositions links_in(const World& world) {
+  LinkPositions links;
+  for (const auto& [id, machine] : world.machines()) {
+    if (!machine->running()) continue;
+    const wire::StatusReply status = machine->server().status();
+    for (const wire::LinkStatus& link : status.links()) links[{id, link.site()}] = link;
+  }
+  return links;
+}
+
+// A link that lost a message during the faults stands still until its pair is replaced.
+void wait_for_old_debts(World& world) {
+  const LinkPositions before = links_in(world);
+  const auto have_arrived = [&] {
+    return std::ranges::all_of(links_in(world), [&](const auto& now) {
+      return !before.contains(now.first) ||
+             now.second.acked() + 1 >= before.at(now.first).next_out();
+    });
+  };
+  world.run_for(kOldDebtsShowWithin / 2);
+  if (have_arrived()) return world.run_for(kOldDebtsShowWithin / 2);
+  const Duration end = world.now() + progress_bound(world.config(), world.now());
+  while (!have_arrived() && world.now() < end) world.run_for(kPaceStep);
+  world.run_for(kOldDebtsShowWithin);
+}
+
 // A debt from the time of the faults may still cost a holder its role, so this looks at the growth.
 void demand_no_new_debt(World& world) {
-  world.run_for(kOldDebtsShowWithin);
+  wait_for_old_debts(world);
   const Debts before = debts_in(world);
   world.run_for(kDebtsAreWatchedFor);
   for (const auto& [key, debt] : debts_in(world)) {
