@@ -98,7 +98,6 @@ std::vector<PairedFeature> paired_features() {
       {"replacement by pace", has_replaced_slow_holder},
       {"backlog", reached_probe("site executes its backlog to the end")},
       {"epoch recovery", drew_mechanism("recovery by epochs")},
-      {"readmission", reached_probe("new epoch ends a quarantine")},
   };
 }
 

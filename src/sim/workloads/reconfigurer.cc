@@ -208,12 +208,22 @@ void Reconfigurer::go_on() {
   }
 }
 
+// Under epoch recovery, the operator's site may answer only after a later change has readmitted it.
 void Reconfigurer::try_to_raise() {
   phase_ = Phase::kOrdering;
-  world_.clients(site_).raise_rules(Rules::newest(), [this](const Result<Bytes>& result) {
+  const std::uint64_t attempt = ++attempt_;
+  world_.clients(site_).raise_rules(Rules::newest(), [this, attempt](const Result<Bytes>& result) {
+    if (attempt != attempt_) return;
+    ++attempt_;
     phase_ = Phase::kPending;
     if (!result || result->empty()) return;
     world_.checker().violation("epochs: the cluster version is raised while a change is pending");
+  });
+  if (!world_.config().epoch_recovery) return;
+  world_.after(kPatienceWithSite, [this, attempt] {
+    if (attempt != attempt_) return;
+    ++attempt_;
+    phase_ = Phase::kPending;
   });
 }
 
