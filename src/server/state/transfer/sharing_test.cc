@@ -34,6 +34,7 @@ struct Contents {
   std::uint64_t changed = 0;  // So many of the records have another value.
 };
 constexpr Contents kLargeRecords{256, 32 << 10};
+constexpr Contents kSmallRecords{2000, 1000};
 
 Pages pages_with(const Contents& contents, const std::shared_ptr<records::Forest>& forest) {
   PageSet set(forest);
@@ -305,6 +306,37 @@ TEST_F(FetchingTogether, ASilentSiteDelaysNoPart) {
   const double seconds = run();
   EXPECT_LT(seconds, 2 * seconds_on_both_links() * 4 / 3 + 1);
   EXPECT_LT(copies_of(kLargeRecords), 1.15);
+}
+
+// The first site gives the list of groups. It keeps each part for a second, and then lacks it.
+TEST_F(FetchingTogether, ASiteThatKeepsRefusingPartsLosesThemToAnother) {
+  prepare(kSmallRecords);
+  fault_ = [](ServerIndex from, wire::StateAnswer& answer) {
+    if (from / 4 != 1 || !answer.list().empty()) return Duration(0);
+    answer.set_lacking(true);
+    return Duration(1s);
+  };
+  EXPECT_LT(run(), 15);
+}
+
+TEST_F(FetchingTogether, ASiteThatGivesOnlyTheListLosesItsPartsToAnother) {
+  prepare(kSmallRecords);
+  fault_ = [](ServerIndex from, wire::StateAnswer& answer) {
+    return from / 4 == 1 && answer.list().empty() ? std::nullopt : std::optional(Duration(0));
+  };
+  EXPECT_LT(run(), 30);
+}
+
+// The second site is the fastest for as long as it gives anything.
+TEST_F(FetchingTogether, ASiteThatWasFastGainsNothingByRefusingParts) {
+  prepare(kSmallRecords);
+  links_[0].load = 0.5;
+  fault_ = [this](ServerIndex from, wire::StateAnswer& answer) {
+    if (from < 8 || !answer.list().empty() || links_[1].bytes < 400'000) return Duration(0);
+    answer.set_lacking(true);
+    return Duration(1s);
+  };
+  EXPECT_LT(run(), 15);
 }
 
 TEST_F(FetchingTogether, AFullLinkIsAvoidedWhileAnotherIsIdle) {

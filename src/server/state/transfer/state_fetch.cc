@@ -196,18 +196,23 @@ StateFetch::Site& StateFetch::site_of(ServerIndex server) {
   return *std::ranges::find_if(sites_, [server](const Site& site) { return server < site.end; });
 }
 
-// Sites of which no server is known to answer come last.
+// Sites of which no server is known to answer come last, and before them those that have failed.
+// These take turns, because a correct one may be among them.
 std::vector<StateFetch::Site*> StateFetch::far_sites_by_speed() {
   std::vector<Site*> far;
   for (std::size_t i = 1; i < sites_.size(); ++i) far.push_back(&sites_[i]);
-  const auto speed = [this](const Site* site) {
+  const auto rank = [this](const Site* site) {
     const bool gives = std::any_of(sources_.begin() + site->begin, sources_.begin() + site->end,
                                    [](const Source& one) { return one.has_given; });
-    return gives ? site->link.bytes_per_s() : -1;
+    return std::tuple(!gives, site->failure, -site->link.bytes_per_s());
   };
   std::stable_sort(far.begin(), far.end(),
-                   [&](const Site* a, const Site* b) { return speed(a) > speed(b); });
+                   [&](const Site* a, const Site* b) { return rank(a) < rank(b); });
   return far;
+}
+
+void StateFetch::note_failure(ServerIndex far) {
+  sources_[far].failure = site_of(far).failure = ++failures_;
 }
 
 // --- answers
@@ -265,9 +270,11 @@ void StateFetch::measure(ServerIndex from, const Request& request,
   const Duration latency = now_ - request.sent;
   if (!request.is_reserved) return site.link.on_round_trip(latency);
   if (!bytes) {
-    if (!request.is_late()) site.link.on_refused(request.part.bytes);
-    return;
+    if (request.is_late()) return;
+    note_failure(from);
+    return site.link.on_refused(request.part.bytes);
   }
+  sources_[from].failure = site.failure = 0;
   if (request.is_late()) site.link.on_request(request.part.bytes);  // It had been written off.
   site.link.on_answer({request.part.bytes, *bytes, latency}, far_sites_by_speed().front() == &site,
                       now_);
@@ -327,7 +334,7 @@ void StateFetch::age(ServerIndex server) {
     if (request.is_reserved) state_.give_back(request.part);
     if (request.is_reserved && server >= near_) {
       site_of(server).link.on_late(request.part.bytes);
-      source.bytes_per_s = 0;
+      note_failure(server);
     }
     source.has_given = false;
     doubt(source);
@@ -410,11 +417,13 @@ void StateFetch::ask_far(Site& site, Actions& actions) {
       send(server, {}, actions);
     }
   }
-  const auto speed = [this](ServerIndex server) {
-    return sources_[server].bytes_per_s.value_or(std::numeric_limits<double>::max());
+  const auto rank = [this](ServerIndex server) {
+    const Source& source = sources_[server];
+    return std::pair(source.failure,
+                     -source.bytes_per_s.value_or(std::numeric_limits<double>::max()));
   };
   std::stable_sort(ready.begin(), ready.end(),
-                   [&](ServerIndex a, ServerIndex b) { return speed(a) > speed(b); });
+                   [&](ServerIndex a, ServerIndex b) { return rank(a) < rank(b); });
   for (const ServerIndex server : ready) {
     const std::uint64_t room = site.link.room(now_);
     if (room == 0) return;

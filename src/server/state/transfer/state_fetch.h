@@ -14,7 +14,9 @@
 //
 // Otherwise the server fetches its share (sharing.h) from far sources, within a window for each
 // site (link_window.h), and asks its peers for what they have fetched. A far source gets parts only
-// after it has given the list of groups, and has to give it again after it was late.
+// after it has given the list of groups, and has to give it again after it was late. Sources and
+// sites that have failed their last part come after the others, so they cannot keep a piece for
+// ever.
 //
 // Sources keep a snapshot that is being fetched (state_donor.h), so a fetch stays with its target
 // as long as a correct source may have it. It goes to the newest one that it was told of when none
@@ -135,13 +137,15 @@ class StateFetch {
     std::uint32_t probes_due = 0;       // answers in time until it is trusted with a part again
     bool has_given = false;             // Its last answer was good, and it has not been late since.
     std::optional<double> bytes_per_s;  // of its last part, if it is far
+    std::uint64_t failure = 0;  // The place of that part among all failed ones; 0: it was given.
   };
   struct Site {
     ServerIndex begin = 0;
     ServerIndex end = 0;
     std::uint32_t faults = 0;
-    LinkWindow link;      // of no use for the own site
-    Sequence lacked = 0;  // the last target that was begun because it lacked the one before
+    LinkWindow link;            // of no use for the own site
+    Sequence lacked = 0;        // the last target that was begun because it lacked the one before
+    std::uint64_t failure = 0;  // as in Source, for the last part of any of its servers
   };
 
   void start(wire::StableCheckpoint target);
@@ -160,6 +164,7 @@ class StateFetch {
   std::vector<ServerIndex> in_order() const;
   Site& site_of(ServerIndex server);
   std::vector<Site*> far_sites_by_speed();
+  void note_failure(ServerIndex far);
 
   void measure(ServerIndex from, const Request& request, std::optional<std::uint64_t> bytes);
   void schedule(Actions& actions);
@@ -175,9 +180,10 @@ class StateFetch {
   const FarOptions options_;
   std::vector<Site> sites_;
   std::vector<Source> sources_;
-  ServerIndex first_ = 0;  // asked first
-  bool far_next_ = false;  // it is the turn of another site to be asked for the list
-  std::uint64_t number_;   // of the next request
+  ServerIndex first_ = 0;       // asked first
+  bool far_next_ = false;       // it is the turn of another site to be asked for the list
+  std::uint64_t number_;        // of the next request
+  std::uint64_t failures_ = 0;  // parts that far sources have refused, or not given in time
   Duration now_{0};
   std::uint32_t ticks_in_vain_ = 0;  // since anything came, or it began
   std::uint32_t extra_ticks_ = 0;    // that a far source has been allowed in that time
