@@ -205,7 +205,8 @@ Held RangeFetch::held_at(Place place) {
     const Place before = std::prev(next)->first;
     if (before.tree == place.tree && before.range.last() >= place.range.first) return {};
   }
-  return {forest_->link_at(trees_.at(place.tree).write(), place.range).value_or(Link()), {}};
+  const Link link = forest_->link_at(trees_.at(place.tree).write(), place.range).value_or(Link());
+  return {link, {}, link.empty()};
 }
 
 Bytes RangeFetch::give(BytesView request, std::size_t max_bytes) {

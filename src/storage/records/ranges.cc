@@ -32,14 +32,15 @@ class Giver {
     }
   }
 
-  void give_held(Forest& forest, const std::function<Held(Place)>& find, Place place, bool whole) {
-    if (is_full()) return;
-    const Held held = find(place);
+  void give_held(Forest& forest, const std::function<Held(Place)>& find, const Held& held,
+                 Place place, bool whole) {
     if (held.branch.empty()) return give(forest, held.link, place, whole);
     append_place(out_, place);
     append_framed(out_, held.branch);
     append_framed(out_, {});
-    for (unsigned i = 0; whole && i < kFanout; ++i) give_held(forest, find, place.child(i), true);
+    for (unsigned i = 0; whole && i < kFanout && !is_full(); ++i) {
+      give_held(forest, find, find(place.child(i)), place.child(i), true);
+    }
   }
 
   Bytes finish(Guess guess) {
@@ -135,7 +136,9 @@ Bytes give_held_ranges(BytesView request, Forest& forest, const std::function<He
     const Place place = read_place(in);
     const bool whole = in.u8() != 0;
     if (!in.ok()) break;
-    giver.give_held(forest, find, place, whole);
+    const Held held = find(place);
+    if (held.was_in_vain) break;
+    giver.give_held(forest, find, held, place, whole);
   }
   return giver.finish(Guess::kFreely);
 }

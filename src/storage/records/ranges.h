@@ -36,9 +36,11 @@ Bytes give_ranges(BytesView request, const std::function<Pin(std::uint8_t)>& tre
 // What a tree that is being fetched has of a range: all of it, only its branch, or nothing.
 struct Held {
   Link link;
-  BytesView branch;  // its content
+  BytesView branch;          // its content
+  bool was_in_vain = false;  // The tree was searched, and the range is damaged or does not exist.
 };
-// The same from such a tree. It is no work to find that a range has yet to come.
+// The same from such a tree. It is no work to find that a range has yet to come. The answer
+// ends at a range that is searched for in vain, because its bytes would not pay for that work.
 Bytes give_held_ranges(BytesView request, Forest& forest, const std::function<Held(Place)>& find,
                        std::size_t max_bytes);
 

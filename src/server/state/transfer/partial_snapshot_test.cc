@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/split_mix.h"
 #include "server/state/transfer/state_donor.h"
@@ -86,6 +87,29 @@ TEST(PartialSnapshot, LacksWhatLiesBelowARangeThatItWants) {
   wire::StateAnswer answer;
   first.state.give(second.state.request(second.next(10'000)), 64 << 10, answer);
   EXPECT_TRUE(answer.lacking());
+}
+
+// Each such range costs a walk down the tree, for which an empty answer would not be charged.
+TEST(PartialSnapshot, EndsAnAnswerAtARangeThatDoesNotExist) {
+  const Fetcher source('n');
+  Fetcher peer('o');
+  peer.state.reset(pages_root(source.own).str());
+  while (!peer.state.is_complete() && !HasFailure()) {
+    const PartialSnapshot::Part part = peer.next(10'000);
+    peer.take(part, answer_request(peer.state.request(part), source.own));
+  }
+  const auto lacks = [&peer](const std::vector<unsigned>& depths) {
+    wire::StateRequest request;
+    for (const unsigned depth : depths) {
+      records::append_place(*request.mutable_ranges(), {0, {0, depth}});
+      append_u8(*request.mutable_ranges(), 0);
+    }
+    wire::StateAnswer answer;
+    peer.state.give(request, 64 << 10, answer);
+    return answer.lacking();
+  };
+  EXPECT_FALSE(lacks({0, 20}));
+  EXPECT_TRUE(lacks({20, 0}));
 }
 
 }  // namespace
