@@ -376,9 +376,22 @@ void StateFetch::ask_for_list(Actions& actions) {
   if (std::ranges::any_of(sources_, is_awaited)) return;
   for (const ServerIndex server : in_order()) {
     if (!usable(server) || sources_[server].asked || doubtful(server)) continue;
-    far_next_ = server < near_;
-    return send(server, {}, actions);
+    const ServerIndex source = server < near_ ? server : least_asked_like(server);
+    far_next_ = source < near_;
+    ++sources_[source].lists_asked;
+    return send(source, {}, actions);
   }
+}
+
+// The servers of a large Byzantine site could otherwise take turns in refusing the list for ever.
+ServerIndex StateFetch::least_asked_like(ServerIndex far) const {
+  for (ServerIndex other = near_; other < sources_.size(); ++other) {
+    const Source& source = sources_[other];
+    if (usable(other) && !source.asked && source.lists_asked + 1 < sources_[far].lists_asked) {
+      far = other;
+    }
+  }
+  return far;
 }
 
 // Equal parts for all but doubtful ones.
