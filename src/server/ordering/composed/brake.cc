@@ -15,6 +15,17 @@ constexpr Duration kBrakeTick = 20ms;
 
 }  // namespace
 
+std::uint64_t fastest_link_bytes_per_s(const ClusterConfig& config, SiteId from) {
+  std::uint64_t fastest = 0;
+  for (SiteId to = 0; to < config.sites.size(); ++to) {
+    if (to == from) continue;
+    const std::uint64_t rate = config.topology.between(from, to).rate_bits_per_s / 8;
+    if (rate == 0) return 0;
+    fastest = std::max(fastest, rate);
+  }
+  return fastest;
+}
+
 void Brake::on_ordered(const std::vector<std::size_t>& update_bytes) {
   if (!began_) return;
   std::uint64_t bytes = std::accumulate(update_bytes.begin(), update_bytes.end(), std::size_t{0});

@@ -14,8 +14,13 @@
 #include "protocol/site/update_window.h"
 #include "server/step/outbox.h"
 #include "server/step/timer.h"
+#include "steward/cluster_config.h"
 
 namespace steward::ordering {
+
+// Returns the rate of the fastest link from this site, which no steady load can exceed. The result
+// is 0 if the cluster file leaves the rate of one of those links open.
+std::uint64_t fastest_link_bytes_per_s(const ClusterConfig& config, SiteId from);
 
 class Brake {
  public:

@@ -22,12 +22,13 @@ class BrakeTest : public ::testing::Test {
     return is_taken;
   }
   // A heavy client offers an update every 10 ms. Returns how many were ordered.
-  int run(Duration time, bool is_needed = true) {
+  int run(Duration time, bool is_needed = true) { return run(brake_, time, is_needed); }
+  int run(Brake& brake, Duration time, bool is_needed = true) {
     int ordered = 0;
     for (const Duration end = box_.now() + time; box_.now() < end; pass(10ms)) {
-      brake_.finish_step(is_needed);
+      brake.finish_step(is_needed);
       if (!admits(kHeavyBytes)) continue;
-      brake_.on_ordered({kHeavyBytes});
+      brake.on_ordered({kHeavyBytes});
       ++ordered;
     }
     return ordered;
@@ -51,6 +52,20 @@ TEST_F(BrakeTest, MeasuresForOneSecondAndAdmitsTwoThirdsForThree) {
     EXPECT_EQ(run(1s), 100);
     for (int second = 0; second < 3; ++second) EXPECT_NEAR(run(1s), 67, 1);
   }
+}
+
+TEST_F(BrakeTest, TakesOnlyAQuarterAlthoughSomeLinksAreSlowerThanTheLoad) {
+  ClusterConfig config;
+  config.sites.resize(3);
+  config.topology.wide.rate_bits_per_s = 8 * 100 * kHeavyBytes;
+  LinkConfig slow;
+  slow.rate_bits_per_s = 8 * 10 * kHeavyBytes;
+  config.topology.overrides = {{0, 2, slow}, {2, 1, slow}};
+  Brake brake(window_, box_, fastest_link_bytes_per_s(config, 0));
+  EXPECT_NEAR(run(brake, 4s), 300, 1);
+
+  config.topology.wide.rate_bits_per_s = 0;
+  EXPECT_EQ(fastest_link_bytes_per_s(config, 0), 0U);
 }
 
 TEST_F(BrakeTest, FinishesItsCycleWhenItIsNoLongerNeeded) {

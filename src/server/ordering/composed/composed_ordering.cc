@@ -13,7 +13,6 @@
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 #include "server/step/timer_owners.h"
-#include "wire/bulk.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -74,7 +73,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
                 state, box),
       router_(epoch, machine_, state.order, queue_, transit_, box),
       early_votes_(epoch.cluster.timeouts.view_change, machine_, queue_),
-      brake_(window_, box, wire::BulkTimes(epoch.cluster).rate() / 8),
+      brake_(window_, box, fastest_link_bytes_per_s(epoch.cluster, epoch.self.site)),
       proposer_(epoch, queue_, window_, flow_, box),
       monitor_(epoch, queue_, transit_, box),
       local_proposals_(false, epoch.site().servers.size(), evidence_, box),
