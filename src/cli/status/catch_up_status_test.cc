@@ -31,7 +31,7 @@ TEST(CatchUpStatus, ASiteCountsAsLostAndShowsTheProgressOfACorrectServer) {
   EXPECT_TRUE(cluster.health().healthy) << "one server may be faulty";
   fetch_with_backlog(cluster.statuses[{2, 1}], 750);
   const Health health = cluster.health();
-  EXPECT_FALSE(health.healthy);
+  EXPECT_TRUE(health.healthy) << "the other sites answer writes";
   EXPECT_TRUE(health.orders);
   EXPECT_TRUE(health.can_lose.ends_with("and no site."));
   ASSERT_EQ(health.problems.size(), 1U);

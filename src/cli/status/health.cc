@@ -435,7 +435,7 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(config, voters, reach);
   health.to_readmit = readmissions.sites;
-  health.healthy = orders && unanswered.empty() && restore.empty() && catch_ups.empty();
+  health.healthy = orders && unanswered.empty() && restore.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
   for (auto&& more : {standstill.problems,

@@ -102,7 +102,7 @@ void Backlog::follow(Sequence checkpoint, View view) {
   page_.set_next(std::max(page_.next(), checkpoint + 1));
   page_.set_stalls(0);
   advance();
-  if (followed() == checkpoint) ask_next_site();
+  if (followed() == checkpoint) ask_next_site(page_.view());
 }
 
 void Backlog::on_message(const agreement::Message& message) {
@@ -110,8 +110,8 @@ void Backlog::on_message(const agreement::Message& message) {
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
   // A site that has more batches to give ends its answer with a Status.
   if (body.has_status() && message.from == page_.asked() && !has_asked_ &&
-      body.status().committed() >= page_.next() && needs_more_answers()) {
-    return ask();
+      body.status().committed() >= page_.next() && (page_.lacks_leader() || has_gap())) {
+    return ask(page_.view());
   }
   const Sequence checkpoint = checkpoint_of(body);
   if (checkpoint > replayed() && checkpoint % config_.ordering.wide_checkpoint_interval == 0) {
@@ -221,8 +221,8 @@ void Backlog::advance() {
     }
     page_.set_next(page_.next() + 1);
     page_.set_view(decision->committed.view());
-    note_progress();
     arrived_ = std::min(arrived_ + 1, most_arrived);
+    note_progress();
     const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
     for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
   }
@@ -230,7 +230,7 @@ void Backlog::advance() {
 
 // --- asking for missed batches
 
-std::optional<agreement::FetchSnapshot> Backlog::on_timer() {
+std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> core_view) {
   if (!is_active()) return std::nullopt;
   page_.set_stalls(page_.stalls() + 1);
   agreement::FetchSnapshot newer{page_.newest_from(), {}};
@@ -239,7 +239,7 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer() {
     page_.set_patience(std::min(2 * page_.patience(), kLongestBacklogPatience));
     return newer;
   }
-  if (page_.stalls() % page_.patience() == 0) ask_next_site();
+  if (page_.stalls() % page_.patience() == 0) ask_next_site(core_view.value_or(page_.view()));
   return std::nullopt;
 }
 
@@ -250,44 +250,46 @@ Sequence Backlog::lag_behind(std::uint32_t sites) const {
   return std::max(votes.at(sites - 1), page_.next()) - page_.next();
 }
 
-// Byzantine sites may give this site just enough to keep it from stalling. Far behind the others, a
-// batch therefore counts as progress only if it brings the site closer than it has been.
+// Byzantine sites may give this site just enough to keep it from stalling, and a slow link may keep
+// it just too far behind to end the backlog. In both cases, a batch counts as progress only if it
+// brings the site closer to the others than it has been.
 void Backlog::note_progress() {
   const Quorums sites = config_.quorums();
-  const Sequence lag = sites.byzantine ? lag_behind(sites.one_correct()) : 0;
-  if (lag > 2 * Sequence{config_.ordering.wide_window} && lag >= page_.least_lag()) return;
+  const Sequence lag = lag_behind(sites.one_correct());
+  const bool is_passed_by = sites.byzantine && lag > 2 * Sequence{config_.ordering.wide_window};
+  const bool is_replayed = followed() - replayed() <= arrived_;
+  if ((is_passed_by || is_replayed) && lag >= page_.least_lag()) return;
   page_.set_least_lag(lag);
   page_.set_stalls(0);
 }
 
 // Links keep their order, so a quorum that has voted for later batches will not repeat this one.
 // Otherwise the leader's link may only be slow, and an answer would carry its batches twice.
-bool Backlog::needs_more_answers() const {
+bool Backlog::has_gap() const {
   const Quorums sites = config_.quorums();
-  const std::uint32_t enough = sites.byzantine ? sites.one_correct() : sites.quorum();
-  return page_.lacks_leader() || lag_behind(enough) > 0;
+  return lag_behind(sites.byzantine ? sites.one_correct() : sites.quorum()) > 0;
 }
 
 // Only one site is asked at a time, so that each batch crosses the wide area once. The leader site
 // comes last, because an answer would hold up its proposals.
-void Backlog::ask_next_site() {
+void Backlog::ask_next_site(View view) {
   const auto sites = static_cast<SiteId>(config_.sites.size());
   page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
   const bool spares_leader = page_.stalls() < page_.patience() * (sites - 2);
   do {
     page_.set_asked((page_.asked() + 1) % sites);
   } while (page_.asked() == self_ || (spares_leader && page_.asked() == page_.view() % sites));
-  ask();
+  ask(view);
 }
 
 // The site claims to have all open proposals, because it has no use for them. The checkpoint that
 // it names is not stable here, but it keeps the others from showing older ones.
-void Backlog::ask() {
+void Backlog::ask(View view) {
   has_asked_ = true;
   page_.set_lacks_leader(true);
   Body body;
   wire::Status& status = *body.mutable_status();
-  status.set_view(page_.view());
+  status.set_view(view);
   status.set_committed(followed());
   status.set_stable(followed() - followed() % config_.ordering.wide_checkpoint_interval);
   status.set_proposed(~std::uint64_t{0});
@@ -296,7 +298,7 @@ void Backlog::ask() {
 
 // --- replaying
 
-void Backlog::replay(const Give& give) {
+void Backlog::replay(const Give& give, View view) {
   if (!is_possible()) return end();
   const Sequence least = replayed() + arrived_;
   std::size_t bytes = 0;
@@ -307,11 +309,21 @@ void Backlog::replay(const Give& give) {
     page_.set_replayed(replayed() + 1);
     if (replayed() > least) bytes += more;
   }
-  // The core would ask all sites at once for what is missing, and fall behind again under load.
-  const bool is_near = lag_behind(config_.quorums().one_correct()) <= config_.ordering.wide_window;
-  if (!is_near && page_.stalls() <= 2 * first_patience(config_)) return;
+  if (!may_end(view)) return;
   probe<"site executes its backlog to the end">();
   end();
+}
+
+// A core that is far behind asks all sites at once, and under load falls further behind. One that
+// lacks the view holds back all votes, and the proof of the view is behind them on the links. Each
+// wait has a limit, because the others may need this site's vote.
+bool Backlog::may_end(View view) const {
+  const Quorums sites = config_.quorums();
+  if (sites.byzantine && view < page_.view()) return page_.stalls() >= 2 * page_.patience();
+  if (lag_behind(sites.one_correct()) <= config_.ordering.wide_window) return true;
+  // Just before this, on_timer() may turn to a newer state.
+  if (!sites.byzantine && has_gap()) return page_.stalls() > 2 * page_.patience() + 1;
+  return page_.stalls() >= 2 * first_patience(config_);
 }
 
 // Under PBFT, the core's window moves only with the votes of others for its checkpoints. If too

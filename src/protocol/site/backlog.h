@@ -46,6 +46,7 @@ class Backlog {
   // All batches after replayed() and up to followed() are here.
   Sequence followed() const { return page_.next() - 1; }
   Sequence replayed() const { return page_.replayed(); }
+  View view() const { return page_.view(); }  // It is that of the last committed batch.
   std::uint64_t bytes() const;
   // The core can use such a vote or certificate at once.
   bool concerns_replayed_checkpoint(const agreement::Message& message) const;
@@ -54,11 +55,13 @@ class Backlog {
   // `view` is the last that the core knows.
   void follow(Sequence checkpoint, View view = 0);
   void on_message(const agreement::Message& message);
-  // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer.
-  std::optional<agreement::FetchSnapshot> on_timer();
+  // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer. A core
+  // that can take the proof of a later view names its own.
+  std::optional<agreement::FetchSnapshot> on_timer(std::optional<View> core_view = std::nullopt);
   // Gives the core some more batches than have arrived since the last call. It ends the backlog if
   // none is left and the other sites are near, or if it cannot go on.
-  void replay(const Give& give);
+  // `view` is the last that the core has installed.
+  void replay(const Give& give, View view = 0);
   void end();
   // `replays` says whether the owner would call replay() in another batch of events.
   void finish_batch(bool replays, LmOutputs& out);
@@ -87,9 +90,10 @@ class Backlog {
   bool replay_batch(Sequence sequence, const Give& give, std::size_t& bytes);
   Sequence lag_behind(std::uint32_t sites) const;
   void note_progress();
-  bool needs_more_answers() const;
-  void ask_next_site();
-  void ask();
+  bool has_gap() const;
+  bool may_end(View view) const;
+  void ask_next_site(View view);
+  void ask(View view);
 
   const ClusterConfig& config_;
   const SiteId self_;

@@ -243,7 +243,8 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
 void WideAgreement::on_message_at_rest(std::shared_ptr<agreement::Message> message,
                                        LmOutputs& out) {
   if (backlog_.is_active()) {
-    if (wanted_.target() || !backlog_.concerns_replayed_checkpoint(*message)) {
+    const bool proves_view = message->body.has_new_view() || message->body.has_view_change();
+    if (wanted_.target() || !(proves_view || backlog_.concerns_replayed_checkpoint(*message))) {
       return backlog_.on_message(*message);
     }
     return step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
@@ -259,7 +260,8 @@ void WideAgreement::on_message_at_rest(std::shared_ptr<agreement::Message> messa
 }
 
 void WideAgreement::on_backlog_timer(LmOutputs& out) {
-  const auto newer = backlog_.on_timer();
+  const auto newer =
+      backlog_.on_timer(wanted_.target() ? std::nullopt : std::optional(progress().installed));
   if (!newer) return;
   probe<"site turns to a newer state because its backlog has a gap">();
   rejections_.increment(counters::kBacklogGap);
@@ -267,16 +269,26 @@ void WideAgreement::on_backlog_timer(LmOutputs& out) {
   wanted_.want(*newer, out);
 }
 
+// Under Paxos, a committed batch shows that its view is installed, and any site may say so.
+void WideAgreement::install_view(View view, LmOutputs& out) {
+  if (view <= progress().installed) return;
+  auto message = std::make_shared<agreement::Message>();
+  message->from = static_cast<SiteId>(view % config_.sites.size());
+  message->body.mutable_new_view()->set_view(view);
+  step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
+}
+
 bool WideAgreement::catch_up(LmOutputs& out) {
   const bool was_active = backlog_.is_active();
   if (const auto& target = wanted_.target()) {
     backlog_.follow(target->certificate.sequence(), progress().installed);
   } else if (was_active && !memory_.asks()) {
+    if (config_.wide == WideProtocol::kPaxos) install_view(backlog_.view(), out);
     const auto give = [&](std::shared_ptr<const agreement::Message> message) {
       step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
       return progress().committed;
     };
-    backlog_.replay(give);
+    backlog_.replay(give, progress().installed);
   }
   backlog_.finish_batch(!wanted_.target() && !memory_.asks(), out);
   return was_active && !backlog_.is_active();

@@ -92,6 +92,7 @@ class WideAgreement {
   // The core then hears nothing, and asks for nothing.
   bool rests() const { return wanted_.lacks_state() || backlog_.is_active(); }
   void on_message_at_rest(std::shared_ptr<agreement::Message> message, LmOutputs& out);
+  void install_view(View view, LmOutputs& out);
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
   bool is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const;
   void send(agreement::Send send, std::deque<agreement::Event>& loopback);

@@ -15,7 +15,7 @@ steward_library(ordering
     pace/slow_holders.cc pace/timeline.cc
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
     composed/link_pace.cc composed/link_schedule.cc composed/brake.cc
-  DEPS steward_verify HEADERS wire JOINED)
+  DEPS steward_verify steward_config HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
     flow_control_test.cc leader_term_test.cc ordering_test.cc recovery/peer_records_test.cc

@@ -75,8 +75,8 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
   }
 }
 
-// Questions take time that busy machines lack. Each covers the whole time since the last one, so
-// rarer ones find the same debt.
+// Questions take time that busy machines lack. Each covers up to four seconds, so rarer ones find
+// about the same debt.
 Duration LinkPace::period() const {
   return std::max(period_,
                   std::min(kBeatsBetweenQuestions * shared_.beats.length(), kRarestQuestions));

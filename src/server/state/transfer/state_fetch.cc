@@ -479,7 +479,10 @@ void StateFetch::abandon() {
   clear();
   state_.set_fetched({});
   for (Site& site : sites_) site.lacked = 0;
-  for (Source& source : sources_) source.lies = false;  // who is slow stays known
+  for (Source& source : sources_) {
+    source.lies = false;  // who is slow stays known
+    source.lists_asked = 0;
+  }
 }
 
 Sequence StateFetch::newest() const {

@@ -81,5 +81,27 @@ TEST(CongestedLink, DoesNotKeepAFetchFromEndingWhileCheckpointsCome) {
   fetch_over_congested_link(4);
 }
 
+TEST(LargeByzantineSite, CannotWithholdTheListOfGroups) {
+  constexpr ServerIndex kLiars = 7;
+  StateFetch fetch(0, 1, 0, 1, {{kLiars, 2, true}, {4, 1, true}});
+  PageSet set;
+  StateFetch::Actions actions;
+  for (int ticks = 0; ticks < 40; ++ticks) {
+    if (!fetch.active()) fetch.begin(certificate_of(set), 1, actions);
+    const auto requests = std::exchange(actions.requests, {});
+    fetch.on_tick(actions);
+    for (const auto& [source, request] : requests) {
+      if (request.wish()) continue;
+      if (source > kLiars) return;
+      wire::StateAnswer refusal;
+      refusal.set_sequence(request.sequence());
+      refusal.set_number(request.number());
+      refusal.set_lacking(true);
+      fetch.on_answer(source, refusal, {}, actions);
+    }
+  }
+  FAIL() << "no correct server was asked";
+}
+
 }  // namespace
 }  // namespace steward::state
