@@ -101,11 +101,11 @@ void Backlog::follow(Sequence checkpoint, View view) {
   page_.set_replayed(checkpoint);
   page_.set_next(std::max(page_.next(), checkpoint + 1));
   page_.set_stalls(0);
-  advance();
+  advance(false);
   if (followed() == checkpoint) ask_next_site(page_.view());
 }
 
-void Backlog::on_message(const agreement::Message& message) {
+void Backlog::on_message(const agreement::Message& message, bool has_state) {
   const Body& body = message.body;
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
   // A site that has more batches to give ends its answer with a Status.
@@ -133,7 +133,8 @@ void Backlog::on_message(const agreement::Message& message) {
   if (!body.has_committed() && !body.has_pre_prepare()) {
     page_.set_highest_vote(site, std::max(page_.highest_vote(site), subject->sequence()));
   }
-  if (store(message, subject->sequence()) && subject->sequence() == page_.next()) advance();
+  if (store(message, subject->sequence()) && subject->sequence() == page_.next())
+    advance(has_state);
 }
 
 // A site's later message of the same kind replaces its earlier one. The next batch is always
@@ -209,7 +210,7 @@ std::optional<Backlog::Decision> Backlog::count_votes(Sequence sequence, Entry p
 }
 
 // The batches that have waited behind a gap do not count as new, or one step would replay them all.
-void Backlog::advance() {
+void Backlog::advance(bool has_state) {
   const Sequence most_arrived = arrived_ + config_.ordering.wide_window;
   while (const auto decision = decide(page_.next())) {
     // A site that has sent too much could otherwise add a false proposal to every batch.
@@ -222,7 +223,8 @@ void Backlog::advance() {
     page_.set_next(page_.next() + 1);
     page_.set_view(decision->committed.view());
     arrived_ = std::min(arrived_ + 1, most_arrived);
-    note_progress();
+    note_progress(has_state && followed() - replayed() <= arrived_,
+                  decision->source.body.has_committed());
     const std::uint64_t proven = decision->source.stored.batch_bytes() + kBytesOfVotes;
     for (std::uint64_t& bytes : *page_.mutable_unproven_bytes()) bytes -= std::min(bytes, proven);
   }
@@ -253,14 +255,19 @@ Sequence Backlog::lag_behind(std::uint32_t sites) const {
 // Byzantine sites may give this site just enough to keep it from stalling, and a slow link may keep
 // it just too far behind to end the backlog. In both cases, a batch counts as progress only if it
 // brings the site closer to the others than it has been.
-void Backlog::note_progress() {
+void Backlog::note_progress(bool is_replayed, bool is_answer) {
   const Quorums sites = config_.quorums();
   const Sequence lag = lag_behind(sites.one_correct());
-  const bool is_passed_by = sites.byzantine && lag > 2 * Sequence{config_.ordering.wide_window};
-  const bool is_replayed = followed() - replayed() <= arrived_;
-  if ((is_passed_by || is_replayed) && lag >= page_.least_lag()) return;
+  const bool hovers = is_replayed && (sites.byzantine || !is_answer);
+  if ((is_passed_by() || hovers) && lag >= page_.least_lag()) return;
   page_.set_least_lag(lag);
   page_.set_stalls(0);
+}
+
+bool Backlog::is_passed_by() const {
+  const Quorums sites = config_.quorums();
+  return sites.byzantine &&
+         lag_behind(sites.one_correct()) > 2 * Sequence{config_.ordering.wide_window};
 }
 
 // Links keep their order, so a quorum that has voted for later batches will not repeat this one.
@@ -274,7 +281,7 @@ bool Backlog::has_gap() const {
 // comes last, because an answer would hold up its proposals.
 void Backlog::ask_next_site(View view) {
   const auto sites = static_cast<SiteId>(config_.sites.size());
-  page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
+  if (is_passed_by()) page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
   const bool spares_leader = page_.stalls() < page_.patience() * (sites - 2);
   do {
     page_.set_asked((page_.asked() + 1) % sites);

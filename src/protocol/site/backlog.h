@@ -54,7 +54,7 @@ class Backlog {
   // The site wants the state at this checkpoint, so the batches after it are to be kept.
   // `view` is the last that the core knows.
   void follow(Sequence checkpoint, View view = 0);
-  void on_message(const agreement::Message& message);
+  void on_message(const agreement::Message& message, bool has_state = false);
   // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer. A core
   // that can take the proof of a later view names its own.
   std::optional<agreement::FetchSnapshot> on_timer(std::optional<View> core_view = std::nullopt);
@@ -86,10 +86,11 @@ class Backlog {
   std::optional<Entry> find(Sequence sequence, Kind kind, SiteId from) const;
   std::optional<Decision> decide(Sequence sequence) const;
   std::optional<Decision> count_votes(Sequence sequence, Entry proposal) const;
-  void advance();
+  void advance(bool has_state);
   bool replay_batch(Sequence sequence, const Give& give, std::size_t& bytes);
   Sequence lag_behind(std::uint32_t sites) const;
-  void note_progress();
+  void note_progress(bool is_replayed, bool is_answer);
+  bool is_passed_by() const;
   bool has_gap() const;
   bool may_end(View view) const;
   void ask_next_site(View view);

@@ -233,7 +233,7 @@ INSTANTIATE_TEST_SUITE_P(Reloads, PbftBacklog, ::testing::Bool());
 // --- following
 
 TEST_P(PaxosBacklog, KeepsTheBatchesWithoutAVoteAndExecutesThemAfterTheState) {
-  EXPECT_EQ(take_questions(), (Questions{{0, kWanted}}));
+  EXPECT_EQ(take_questions(), (Questions{{1, kWanted}})) << "the leader site comes last";
   order(kFirst, kWanted + 40);
   EXPECT_EQ(backlog().followed(), kWanted + 40);
   EXPECT_EQ(executed(), 0U);
@@ -318,6 +318,28 @@ TEST_P(PbftBacklog, RefusesAFloodButAlwaysTakesTheNextBatch) {
 
 // --- asking
 
+TEST_P(PaxosBacklog, EndsAlthoughTheLeaderSitesLinkStaysBehindTheVotes) {
+  constexpr Sequence kLag = 40;
+  for (Sequence n = kFirst; n <= kWanted + kLag; ++n) vote(1, n);
+  install();
+  Sequence last = kWanted;
+  while (backlog().is_active() && last < kWanted + 100) {
+    propose(0, ++last);
+    vote(1, last + kLag);
+    tick();
+  }
+  EXPECT_GT(last, kFirst) << "it did not wait for the link at all";
+  EXPECT_FALSE(backlog().is_active());
+  EXPECT_EQ(executed(), last);
+}
+
+TEST_P(PaxosBacklog, LeavesTheCoreInTheViewOfItsLastBatch) {
+  propose(1, kFirst, 1);
+  vote(0, kFirst, 1);
+  expect_to_execute_up_to(kFirst);
+  EXPECT_EQ(wide_->progress().installed, 1U);
+}
+
 TEST_P(PaxosBacklog, AsksOneSiteAfterTheOtherWhileNoBatchComes) {
   (void)take_questions();
   tick(3);
@@ -325,7 +347,7 @@ TEST_P(PaxosBacklog, AsksOneSiteAfterTheOtherWhileNoBatchComes) {
   tick(3);
   EXPECT_EQ(take_questions(), Questions());
   tick(5);
-  EXPECT_EQ(take_questions(), (Questions{{1, kFirst}, {0, kFirst}}));
+  EXPECT_EQ(take_questions(), (Questions{{0, kFirst}, {1, kFirst}}));
 }
 
 TEST_P(PaxosBacklog, AsksForTheRestOfAnAnswerUnlessTheLeaderSiteIsStillSendingIt) {
@@ -337,14 +359,14 @@ TEST_P(PaxosBacklog, AsksForTheRestOfAnAnswerUnlessTheLeaderSiteIsStillSendingIt
     finish_batch();
     return take_questions();
   };
-  show_committed(0, kFirst);
-  EXPECT_EQ(questions_after_status_of(1), Questions());
-  EXPECT_EQ(questions_after_status_of(0), (Questions{{0, kFirst}}));
+  show_committed(1, kFirst);
+  EXPECT_EQ(questions_after_status_of(0), Questions());
+  EXPECT_EQ(questions_after_status_of(1), (Questions{{1, kFirst}}));
   vote(1, kFirst + 9);
   propose(0, kFirst);
-  EXPECT_EQ(questions_after_status_of(0), Questions());
+  EXPECT_EQ(questions_after_status_of(1), Questions());
   propose(0, kFirst + 9);
-  EXPECT_EQ(questions_after_status_of(0), (Questions{{0, kFirst}}));
+  EXPECT_EQ(questions_after_status_of(1), (Questions{{1, kFirst}}));
 }
 
 TEST_P(PbftBacklog, AsksDespiteATrickleWhenEnoughSitesVoteFarAhead) {

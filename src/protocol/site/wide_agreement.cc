@@ -245,7 +245,7 @@ void WideAgreement::on_message_at_rest(std::shared_ptr<agreement::Message> messa
   if (backlog_.is_active()) {
     const bool proves_view = message->body.has_new_view() || message->body.has_view_change();
     if (wanted_.target() || !(proves_view || backlog_.concerns_replayed_checkpoint(*message))) {
-      return backlog_.on_message(*message);
+      return backlog_.on_message(*message, !wanted_.target());
     }
     return step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
   }

@@ -224,12 +224,17 @@ const std::map<int, bool> kAgreementBinds = {{Agreement::kPrePrepare, true},
                                              {Agreement::kFetchBatch, false},
                                              {Agreement::kBatchShown, false}};
 
-const std::map<int, bool> kIntroductionBinds = {
-    {wire::Introduction::kHello, true},        {wire::Introduction::kAnswer, true},
-    {wire::Introduction::kAwaited, false},     {wire::Introduction::kDoubt, false},
-    {wire::Introduction::kSure, false},        {wire::Introduction::kStartQuestion, false},
-    {wire::Introduction::kStartAnswer, false}, {wire::Introduction::kDigestQuestion, false},
-    {wire::Introduction::kDigestAnswer, false}};
+const std::map<int, bool> kIntroductionBinds = {{wire::Introduction::kHello, true},
+                                                {wire::Introduction::kAnswer, true},
+                                                {wire::Introduction::kAwaited, false},
+                                                {wire::Introduction::kDoubt, false},
+                                                {wire::Introduction::kSure, false},
+                                                {wire::Introduction::kStartQuestion, false},
+                                                {wire::Introduction::kStartAnswer, false},
+                                                {wire::Introduction::kDigestQuestion, false},
+                                                {wire::Introduction::kDigestAnswer, false},
+                                                {wire::Introduction::kQuarantineQuestion, false},
+                                                {wire::Introduction::kQuarantineAnswer, false}};
 
 using Hierarchy = wire::hierarchy::ServerMessage;
 const std::map<int, bool> kHierarchyBinds = {

@@ -350,7 +350,7 @@ TEST_F(QuarantineTest, BeforeItsStartOnlyABlankStoreKnowsThatItHasHeardNothing) 
     start();
     const wire::QuarantineAnswer answer = answer_to({1, 0}, nullptr);
     EXPECT_EQ(answer.has_heard(), !is_blank);
-    EXPECT_EQ(answer.has_ended(), !is_blank);
+    EXPECT_FALSE(answer.has_ended()) << "a store in quarantine counts among the faulty ones";
     EXPECT_FALSE(answer.is_intact());
   }
 }

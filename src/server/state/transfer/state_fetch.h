@@ -134,7 +134,7 @@ class StateFetch {
     std::optional<Request> asked;
     std::uint32_t patience = 0;  // ticks that it was given in vain the last time; 0: it answered
     std::uint32_t times_late = 0;
-    std::uint32_t lists_asked = 0;  // since a fetch was last completed or abandoned
+    std::uint32_t lists_asked = 0;      // since a fetch was last completed or abandoned
     std::uint32_t probes_due = 0;       // answers in time until it is trusted with a part again
     bool has_given = false;             // Its last answer was good, and it has not been late since.
     std::optional<double> bytes_per_s;  // of its last part, if it is far
