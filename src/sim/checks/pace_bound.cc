@@ -37,7 +37,7 @@ constexpr Duration kPaceStep = 50ms;
 constexpr Duration kPauseOfStream = 50ms;
 constexpr std::size_t kUpdatesInMean = 4;
 constexpr std::uint32_t kMostStreams = 7;
-constexpr Duration kOldDebtsShowWithin = 2s;  // Questions about links concern the past.
+constexpr Duration kOldDebtsShowWithin = 4s;  // A question about a link covers so much of the past.
 constexpr Duration kDebtsAreWatchedFor = 1s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
@@ -156,8 +156,6 @@ void wait_for_old_debts(World& world) {
              now.second.acked() + 1 >= before.at(now.first).next_out();
     });
   };
-  world.run_for(kOldDebtsShowWithin / 2);
-  if (have_arrived()) return world.run_for(kOldDebtsShowWithin / 2);
   const Duration end = world.now() + progress_bound(world.config(), world.now());
   while (!have_arrived() && world.now() < end) world.run_for(kPaceStep);
   world.run_for(kOldDebtsShowWithin);
