@@ -97,6 +97,10 @@ bool DiskFaults::may_need_readmission(SiteId site) const {
          (lost_site() == site || exemptions::late_site_needs_readmission(env_.config));
 }
 
+bool DiskFaults::was_lost_unheard(SiteId site) const {
+  return lost_site() == site && doomed_->new_in_epoch == cluster_.chain().current().number;
+}
+
 bool DiskFaults::tolerates_loss_of(ServerId server) {
   if (is_doomed(server.site)) return false;
   std::set<ServerId> faulty = lost_of(server.site);
@@ -320,6 +324,7 @@ void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
   const epochs::Epoch& now = cluster_.chain().current();
   Checker& checker = env_.checker.of_epoch(now.number);
   if (may_count_as_new(fault.site, now, checker, env_.checker.agreed())) {
+    doomed_->new_in_epoch = now.number;
     return checker.site_lost_memory(fault.site);
   }
   watch_quarantine(now.number);

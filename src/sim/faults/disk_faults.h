@@ -59,6 +59,9 @@ class DiskFaults {
   std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost over f.
   // Whether an operator may have to readmit this site. It need not be in quarantine at present.
   bool may_need_readmission(SiteId site) const;
+  // Whether the site has lost its disks in this epoch, so early that it may have skipped
+  // quarantine.
+  bool was_lost_unheard(SiteId site) const;
   // Whether the site's Byzantine servers and those in quarantine are more than it tolerates.
   bool is_site_in_quarantine(SiteId site) const;
 
@@ -80,8 +83,9 @@ class DiskFaults {
     Sequence backed_up = 0;
     bool is_tolerated = false;
     bool is_lost = false;
-    std::vector<ServerId> victims = {};  // of LoseDisks
-    std::set<ServerId> voters = {};      // These victims voted until they stopped.
+    std::optional<std::uint32_t> new_in_epoch = {};  // Too few sites had heard from it there.
+    std::vector<ServerId> victims = {};              // of LoseDisks
+    std::set<ServerId> voters = {};                  // These victims voted until they stopped.
   };
 
   std::set<ServerId> quarantined_of(SiteId site) const;
