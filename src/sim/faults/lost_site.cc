@@ -70,8 +70,12 @@ bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
   probe<"lost site is needed for a quorum">();
   std::set<ServerId> outside;
   const auto sites = static_cast<SiteId>(world.config().sites.size());
-  for (SiteId i = 1; i <= world.config().site_faults; ++i) {
+  // Byzantine sites count among the F.
+  std::size_t faulty = world.corruption().byzantine_site_count();
+  for (SiteId i = 1; i < sites && faulty < world.config().site_faults; ++i) {
     const SiteId other = (site + i) % sites;
+    if (world.corruption().is_byzantine(other)) continue;
+    ++faulty;
     world.inject(CutSite{other, true});
     for (const ServerId id : world.cluster().servers_of(other)) outside.insert(id);
   }
