@@ -317,7 +317,11 @@ TEST_F(CatchUp, SurvivesAChangeOfEpoch) {
   make(half_load());
   world_->reconfigurer();
   ASSERT_NO_FATAL_FAILURE(reach_middle_of_fetch());
+  lost_ = [](ServerId /*from*/, const wire::Envelope& envelope) {
+    return envelope.kind() == wire::KIND_STATE;
+  };
   ASSERT_TRUE(begins_next_epoch());
+  lost_ = nullptr;
   ASSERT_LT(status(kReturningServer).sequence() + 32, world_->checker().agreed());
   ASSERT_TRUE(catches_up());
   expect_to_count();

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "common/probe.h"
 #include "protocol/site/counters.h"
 #include "protocol/site/leaf_header.h"
+#include "protocol/site/wide_proofs.h"
 #include "wire/bulk.h"
 #include "wire/limits.h"
 #include "wire/wide_limits.h"
@@ -82,63 +82,6 @@ bool has_view_changes(const wire::NewView& new_view, const std::map<SiteId, View
     const auto change = seen.find(ref.peer());
     return ref.peer() == self || (change != seen.end() && change->second >= new_view.view());
   });
-}
-
-// Evidence is a message of another site that the sender passes on. Afterwards, `message` is as if
-// that site had sent it.
-bool unwrap_evidence(agreement::Message& message) {
-  if (!message.body.has_evidence()) return true;
-  message.header = message.body.evidence().header();
-  wire::SiteData shown;
-  if (!shown.ParseFromString(message.header) || shown.leaves_size() != 1) return false;
-  message.from = shown.site();
-  return message.body.ParseFromString(Bytes(shown.leaves(0).body()));
-}
-
-google::protobuf::RepeatedPtrField<Bytes>* proofs_in(wire::AgreementMessage& body) {
-  if (body.has_committed()) return body.mutable_committed()->mutable_proofs();
-  if (body.has_stable_checkpoint()) return body.mutable_stable_checkpoint()->mutable_proofs();
-  return nullptr;
-}
-
-// The sender of a certificate is one of its voters, and the message itself proves that. This adds
-// that proof if the others are fewer than a quorum, so that this site can show the certificate to
-// other sites. It returns false if the certificate has grown beyond what they accept.
-bool add_senders_proof(const ClusterConfig& config, Rules rules, SiteId from,
-                       agreement::Message& message) {
-  google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(message.body);
-  if (proofs == nullptr) return true;
-  std::set<SiteId> voters;
-  for (const Bytes& proof : *proofs) {
-    wire::SiteData vote;
-    if (vote.ParseFromString(proof)) voters.insert(vote.site());
-  }
-  if (voters.size() < config.quorums().quorum() && !voters.contains(from)) {
-    *proofs->Add() = message.header;
-  }
-  return !rules.has(Feature::kBoundedSiteOutput) ||
-         message.body.ByteSizeLong() <= limits::max_wide_certificate_bytes(config);
-}
-
-// Leaves in a certificate only what others can check, which is proofs of distinct sites. Sending it
-// proves the sender's own vote, but a proof of that vote stays, so that an adopted certificate need
-// not grow again at the next site. Returns false if the voters are not a quorum.
-bool make_transferable(const ClusterConfig& config, Rules rules, SiteId self,
-                       wire::AgreementMessage& body) {
-  if (config.wide != WideProtocol::kPbft) return true;
-  google::protobuf::RepeatedPtrField<Bytes>* proofs = proofs_in(body);
-  if (proofs == nullptr) return true;
-  std::set<SiteId> voters;
-  if (!rules.has(Feature::kBoundedSiteOutput)) voters.insert(self);
-  google::protobuf::RepeatedPtrField<Bytes> others;
-  for (Bytes& proof : *proofs) {
-    wire::SiteData vote;
-    const bool known = !proof.empty() && vote.ParseFromString(proof);
-    if (known && voters.insert(vote.site()).second) *others.Add() = std::move(proof);
-  }
-  proofs->Swap(&others);
-  voters.insert(self);
-  return voters.size() >= config.quorums().quorum();
 }
 
 // Adds the incarnations of sites that a ViewChange shows.
@@ -445,6 +388,17 @@ bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes
                              [&body](const blink::OutMessage& one) { return one.body == body; });
 }
 
+// A site that lags behind a full link asks for batches that are still on it, and each copy would
+// add to the lag. If it cannot use them when they arrive, it asks again. Empty batches all look
+// alike, and cost nothing.
+bool WideAgreement::is_on_link(SiteId to, const wire::Batch& batch) const {
+  const auto carries_it = [&batch](const blink::OutMessage& one) {
+    return one.attachment && one.attachment->digest == batch.digest;
+  };
+  return application_.rules().has(Feature::kBacklog) && !batch.items.empty() &&
+         std::ranges::any_of(links_.all().at(to).unacknowledged(), carries_it);
+}
+
 void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
   if (backlog_.is_active() && send.body.has_status()) return;
   const Rules rules = application_.rules();
@@ -464,6 +418,7 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
   for (const auto& [site, link] : links_.all()) {
     if (send.to && *send.to != site) continue;
     if (send.to && has_batch && is_in_flight(site, body, send.batch->encoded.size())) continue;
+    if (send.body.has_committed() && is_on_link(site, *send.batch)) continue;
     links_.send(site, wire::LEAF_MESSAGE, body, send.batch);
   }
   if (!send.to || *send.to == self_) {
