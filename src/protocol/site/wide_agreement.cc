@@ -391,16 +391,18 @@ bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes
 // A site that lags behind a full link asks for batches that are still on it, and each copy would
 // add to the lag. If it cannot use them when they arrive, it asks again. Empty batches all look
 // alike, and cost nothing.
-bool WideAgreement::is_on_link(SiteId to, const wire::Batch& batch) const {
+bool WideAgreement::is_needless(const agreement::Send& send) const {
+  if (send.body.has_status()) return backlog_.is_active();  // The backlog asks for itself.
+  if (!send.body.has_committed() || !send.to || *send.to == self_) return false;
+  const wire::Batch& batch = *send.batch;
   const auto carries_it = [&batch](const blink::OutMessage& one) {
     return one.attachment && one.attachment->digest == batch.digest;
   };
   return application_.rules().has(Feature::kBacklog) && !batch.items.empty() &&
-         std::ranges::any_of(links_.all().at(to).unacknowledged(), carries_it);
+         std::ranges::any_of(links_.all().at(*send.to).unacknowledged(), carries_it);
 }
 
 void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
-  if (backlog_.is_active() && send.body.has_status()) return;
   const Rules rules = application_.rules();
   if (!make_transferable(config_, rules, self_, send.body)) {
     return rejections_.increment(counters::kUnprovable);
@@ -408,6 +410,7 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
   if (send.to && ++answers_[*send.to] > kMaxAnswers) {
     return rejections_.increment(counters::kExcessAnswers);
   }
+  if (is_needless(send)) return;  // It counts as an answer, because the search takes time.
   const Bytes body = send.body.SerializeAsString();
   // A message that is too large would block everything behind it on the link (config/rules.cc).
   const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);
@@ -418,7 +421,6 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
   for (const auto& [site, link] : links_.all()) {
     if (send.to && *send.to != site) continue;
     if (send.to && has_batch && is_in_flight(site, body, send.batch->encoded.size())) continue;
-    if (send.body.has_committed() && is_on_link(site, *send.batch)) continue;
     links_.send(site, wire::LEAF_MESSAGE, body, send.batch);
   }
   if (!send.to || *send.to == self_) {
