@@ -394,6 +394,8 @@ bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes
 bool WideAgreement::is_needless(const agreement::Send& send) const {
   if (send.body.has_status()) return backlog_.is_active();  // The backlog asks for itself.
   if (!send.body.has_committed() || !send.to || *send.to == self_) return false;
+  // Under PBFT, the site may need the certificate although it gets the proposal.
+  if (config_.wide != WideProtocol::kPaxos) return false;
   const wire::Batch& batch = *send.batch;
   const auto carries_it = [&batch](const blink::OutMessage& one) {
     return one.attachment && one.attachment->digest == batch.digest;
