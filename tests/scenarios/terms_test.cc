@@ -85,6 +85,16 @@ TEST_F(TermsOfVersion7InOneSite, DoNotLengthenAFailoverUnderLightLoad) {
   EXPECT_GT(updates(), before);
 }
 
+// Each rotation times out once at the crashed server, and has too few batches to halve the timeout.
+TEST_F(TermsOfVersion7InOneSite, DoNotLengthenTheWaitForACrashedServerInEachRotation) {
+  begin(2s, 1500ms);
+  world_->inject(Crash{{0, 2}});
+  world_->run_for(100s);
+  const View view = status({0, 0}).local_view();
+  world_->run_for(40s);
+  EXPECT_GE(status({0, 0}).local_view(), view + 12);
+}
+
 TEST_F(TermsOfVersion7InOneSite, EndThoughTheyExpiredWhileServersCouldNotVote) {
   begin(10s, 100ms);
   world_->run_for(2s);

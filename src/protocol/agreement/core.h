@@ -213,7 +213,8 @@ struct Options {
   // All leaders may be slow here, since their disks are: what counts as late grows with each one
   // that was left for it.
   bool adapts_lateness = false;
-  // Leaders take turns, so a change of view doubles the timeout only where that has expired.
+  // Leaders take turns, so a change of view doubles the timeout only if that has expired. Any other
+  // change halves it if the view has made progress.
   bool has_terms = false;
   // Readmission (server/ordering/recovery/readmission.h): may this core vote at once, when did its
   // memory begin, and that of the peers that ever lost theirs.

@@ -90,8 +90,11 @@ bool ProgressWatch::proposal_came() {
 }
 
 void ProgressWatch::changing() {
-  if (!std::exchange(has_expired_, false) && options_.has_terms) return;
-  doublings_ = std::min(doublings_ + 1, kMaxDoublings);
+  if (std::exchange(has_expired_, false) || !options_.has_terms) {
+    doublings_ = std::min(doublings_ + 1, kMaxDoublings);
+  } else if (progress_ > 0 && doublings_ > 0) {
+    --doublings_;  // Otherwise each rotation past a crashed server would double the timeout.
+  }
   progress_ = 0;
 }
 
