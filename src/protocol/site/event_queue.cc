@@ -11,6 +11,8 @@ namespace {
 
 // How far behind what is held back something is looked for: votes beyond a window of usual size.
 constexpr std::size_t kLookAhead = 1024;
+// The newest acknowledgement of a link waits for at most so many of the link's older messages.
+constexpr std::uint32_t kMostDataBeforeAck = 32;
 
 // A map walked once around, starting behind `last`.
 template <class Map>
@@ -403,7 +405,8 @@ bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
   }
   if (drawer.full()) return false;
   std::shared_ptr<const wire::SiteData> data;
-  if (may_draw(link)) {
+  const bool is_turn_of_ack = link.ack_only && link.data_before_ack >= kMostDataBeforeAck;
+  if (!is_turn_of_ack && may_draw(link)) {
     data = link.waiting.begin()->second.data;
     link.next = link_range(*data).second + 1;
     drop_site_data(link, link.waiting.begin());
@@ -413,6 +416,7 @@ bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
   if (!data) return false;
   link.drawn_ack = std::max(link.drawn_ack, blink::acknowledgement_for(self_, *data).number);
   if (link.ack_only && link.newest_ack <= link.drawn_ack) link.ack_only = nullptr;
+  link.data_before_ack = link.ack_only ? link.data_before_ack + 1 : 0;
   wire::LmEvent event;
   *event.mutable_site_data() = *data;
   drawer.add(event);

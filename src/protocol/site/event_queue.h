@@ -165,8 +165,9 @@ class EventQueue {
     std::uint64_t stamp = 0;       // of the data
     std::uint64_t ack_stamp = 0;
     Duration ack_since{0};
-    std::uint64_t stamped_ack = 0;  // This was the newest when it got that stamp and mark.
-    std::uint64_t let_through = 0;  // up to this link sequence, ready or not
+    std::uint64_t stamped_ack = 0;      // This was the newest when it got that stamp and mark.
+    std::uint64_t let_through = 0;      // up to this link sequence, ready or not
+    std::uint32_t data_before_ack = 0;  // So many were drawn while `ack_only` has waited.
   };
 
   bool fits(const ClientQueue& client, std::size_t size) const;
