@@ -63,7 +63,7 @@ class LargeState(SiteLossCase):
             self.assertFalse([line for line in report["problems"] if "is cut off" in line
                               and report["sites_catching_up"]])
             if progress := [line for line in report["problems"] if "chennai catches up" in line]:
-                self.assertEqual(code, 5)
+                self.assertEqual(code, 0)
                 print(*progress, flush=True)
                 lines += progress
             places = [one.get("sequence", 0) for one in report["servers"]]

@@ -461,8 +461,8 @@ void add_status(process::Verb app, int& exit_code) {
       "For each server, the output shows its views, sequence number, state digest,\n"
       "peers, queues and traffic. Servers at the same sequence number must have the\n"
       "same digest. A summary says which further failures the cluster can tolerate.\n"
-      "The exit code is 0 if the cluster can execute an update now, 5 if it cannot or if\n"
-      "a site is catching up, and 2 if no server answers.");
+      "The exit code is 0 if the cluster can execute an update now, 5 if it cannot, and\n"
+      "2 if no server answers.");
   add_operator_options(verb, flags->connection);
   verb.add_flag("--json", flags->json, "Print everything that the servers report, as JSON");
   verb.add_flag("--counters", flags->counters, "Also print the counters of every server");
