@@ -17,7 +17,7 @@ steward_test(scenarios
     pace_steward_test.cc
     shared_pull_test.cc
     upgraded_change_test.cc
-    pace_calm_test.cc pace_leader_test.cc pace_link_test.cc
+    pace_calm_test.cc pace_leader_test.cc pace_link_test.cc pace_window_test.cc
     lost_chain_test.cc link_version_test.cc
     catch_up_test.cc interrupted_recovery_test.cc quarantine_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})

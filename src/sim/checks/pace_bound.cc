@@ -20,7 +20,6 @@
 #include "service/kv/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
 #include "sim/checks/liveness.h"
-#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -42,6 +41,18 @@ constexpr Duration kDebtsAreWatchedFor = 1s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
 
+// A batch holds its place in the window for up to four crossings. This is twice that time, divided
+// among the updates that the window holds.
+Duration time_for_one_update(const ClusterConfig& config) {
+  constexpr std::uint32_t kBytesOfUpdate = 512;
+  const OrderingConfig& ordering = config.ordering;
+  const std::uint32_t batches =
+      std::min(ordering.wide_window, 2 * ordering.wide_checkpoint_interval);
+  const std::uint32_t in_batch = std::min(updates_per_proposal(ordering),
+                                          std::max(1U, ordering.max_batch_bytes / kBytesOfUpdate));
+  return 8 * longest_latency(config) / (batches * in_batch);
+}
+
 // Each site sends 2f+1 streams of updates. They use different sessions, and thus begin at different
 // entry servers. The fastest stream counts, so the client's choice of server is not under test.
 class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
@@ -54,13 +65,17 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
       faults = std::max({faults, site.faults, site.executor_faults});
     }
     for (SiteId site = 0; site < world_.config().sites.size(); ++site) {
-      for (std::uint32_t i = 0; i < std::min(2 * faults + 1, kMostStreams); ++i) send({site, i});
+      for (std::uint32_t i = 0; i < std::min(2 * faults + 1, kMostStreams); ++i, ++streams_) {
+        send({site, i});
+      }
     }
   }
   void stop() { has_stopped_ = true; }
-  // From now on, only the updates that are sent later count.
+  // From now on, only the updates that are sent later count. Pace bounds the latency only below
+  // saturation, so the streams also slow down to what the settings let the cluster carry.
   void aim_at(Duration goal) {
     goal_ = goal;
+    pause_ = std::max(pause_, streams_ * time_for_one_update(world_.config()));
     counts_from_ = world_.now();
     latencies_.clear();
     best_.clear();
@@ -75,21 +90,13 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   void send(Stream stream) {
     if (has_stopped_ || world_.corruption().is_byzantine(stream.first)) return;
-    if (best_mean(stream.first) <= goal_ && may_outrun_a_site()) return;
+    if (best_mean(stream.first) <= goal_) return;  // Its load could outrun a slower site.
     const auto done = [self = shared_from_this(), stream,
                        sent = world_.now()](const Result<Bytes>& result) {
       if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
-      self->world_.after(kPauseOfStream, [self, stream] { self->send(stream); });
+      self->world_.after(self->pause_, [self, stream] { self->send(stream); });
     };
     world_.clients(stream.first).submit(next_payload(), done);
-  }
-
-  bool may_outrun_a_site() const {
-    const Rules first(world_.keys().directory->rules);
-    for (SiteId site = 0; site < world_.config().sites.size(); ++site) {
-      if (exemptions::may_stay_behind(world_.config(), site, first, 0)) return true;
-    }
-    return false;
   }
 
   Bytes next_payload() {
@@ -114,6 +121,8 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   World& world_;
   bool has_stopped_ = false;
+  std::int64_t streams_ = 0;
+  Duration pause_ = kPauseOfStream;
   std::uint64_t sent_ = 0;
   Duration counts_from_{0};
   Duration goal_{0};

@@ -14,6 +14,26 @@ namespace {
 constexpr Duration kLookAtLeaderSiteEvery = 20ms;
 constexpr Duration kLookAtStalledLeaderSiteEvery = 250ms;
 constexpr std::size_t kMostTimedLateUpdates = 1024;
+constexpr std::uint32_t kBytesOfSmallUpdate = 256;
+
+// The log holds two checkpoint intervals.
+bool has_short_log(const OrderingConfig& ordering) {
+  return 2 * ordering.wide_checkpoint_interval <= ordering.wide_window;
+}
+
+// An update may have to wait until a checkpoint makes room in the log.
+SiteEchoes::Steps allowed_steps(const OrderingConfig& ordering) {
+  return {has_short_log(ordering) ? 4U : 3U, 48};
+}
+
+// This is a full batch, or what half of the window holds if the settings allow no more.
+std::uint64_t saturating_updates(const OrderingConfig& ordering) {
+  const std::uint64_t batches =
+      has_short_log(ordering) ? ordering.wide_checkpoint_interval : (ordering.wide_window + 1) / 2;
+  const std::uint64_t in_batch = std::min(
+      updates_per_proposal(ordering), std::max(1U, ordering.max_batch_bytes / kBytesOfSmallUpdate));
+  return std::min<std::uint64_t>(ordering.max_batch_items, batches * in_batch);
+}
 
 }  // namespace
 
@@ -56,15 +76,20 @@ void LeaderSitePace::finish_step() {
   }
   if (timer_.is_running() || !is_judged()) return;
   if (!router_.has_forwarded() && machine_.pending_updates().empty()) return;
-  const bool is_calm = debt_.is_impatient() || !shared_.site_echoes.with_quorum(kAllowance);
+  const bool is_calm = debt_.is_impatient() || !usual_allowance();
   period_ = is_calm ? kLookAtStalledLeaderSiteEvery : kLookAtLeaderSiteEvery;
   timer_.start(period_);
   look_is_due_ = box_.now() + period_;
 }
 
-// A leader site that executes a full batch within each allowance is saturated, and not slow.
+// An update takes two round trips and four local batches under a correct leader site.
+std::optional<Duration> LeaderSitePace::usual_allowance() const {
+  return shared_.site_echoes.with_quorum(allowed_steps(epoch_.cluster.ordering));
+}
+
+// A leader site that executes so much within each allowance is saturated, and not slow.
 void LeaderSitePace::follow_load() {
-  if (order_.updates() - executed_updates_ < epoch_.cluster.ordering.max_batch_items) return;
+  if (order_.updates() - executed_updates_ < saturating_updates(epoch_.cluster.ordering)) return;
   executed_updates_ = order_.updates();
   excused_at_ = box_.now();
 }
@@ -74,7 +99,7 @@ void LeaderSitePace::on_timer(const Position& now) {
   const Duration passed = box_.now() - std::exchange(looked_at_, box_.now());
   shared_.site_echoes.keep_fresh();
   follow_load();
-  const auto usual = shared_.site_echoes.with_quorum(kAllowance);
+  const auto usual = usual_allowance();
   if (!is_judged() || !now.is_current || !usual || box_.now() > look_is_due_ + kOwnStall) {
     excused_at_ = box_.now();
     return debt_.pass(passed, Duration(0));

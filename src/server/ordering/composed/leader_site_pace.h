@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "protocol/site/logical_machine.h"
 #include "server/ordering/composed/update_router.h"
@@ -18,9 +19,6 @@ namespace steward::ordering {
 
 class LeaderSitePace {
  public:
-  // An update takes two round trips and four local batches under a correct leader site.
-  static constexpr SiteEchoes::Steps kAllowance{3, 48};
-
   struct Position {
     bool is_current = false;  // This server knows what its site has executed.
     ServerIndex local_leader = 0;
@@ -39,6 +37,7 @@ class LeaderSitePace {
  private:
   bool is_judged() const;
   bool is_timed(const site::UpdateKey& key) const;
+  std::optional<Duration> usual_allowance() const;
   void follow_load();
   bool has_overdue_late_update(Duration overdue_if_before);
   void vote();
