@@ -140,22 +140,22 @@ inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
 }
 
 // The same gap: some sites keep no backlog, and fetch the state in rounds.
-// `first` is the cluster's first version, because a site that lags may not have executed the raise.
-inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules first) {
+// `own` is the version of the site's own state, because a site that lags may have missed the raise.
+inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules own) {
   return config.wide != WideProtocol::kSteward && !config.sites[site].has_executors() &&
-         first.has(Feature::kBacklog);
+         own.has(Feature::kBacklog);
 }
 
 // The same gap. The rounds do not end if the others discard their states quickly, or if the updates
 // fill the links. Such a site has to catch up only after the load has stopped, and only the bound
 // of progress applies to its clients.
 inline constexpr std::size_t kLinkFillingBytes = 32 << 10;  // of each update
-inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules first,
+inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules own,
                             std::size_t update_bytes) {
   constexpr Sequence kShortInterval = 16;
   const bool discards_quickly = config.wide != WideProtocol::kSteward &&
                                 config.ordering.wide_checkpoint_interval <= kShortInterval;
-  return !keeps_backlog(config, site, first) &&
+  return !keeps_backlog(config, site, own) &&
          (discards_quickly || update_bytes >= kLinkFillingBytes);
 }
 

@@ -160,6 +160,18 @@ bool lags(const World& world, SiteId site) {
   });
 }
 
+// A site's state has the version of its most advanced correct server.
+std::map<SiteId, Rules> versions_of_sites(const World& world) {
+  std::map<SiteId, Rules> versions;
+  for (const auto& [id, machine] : world.machines()) {
+    Rules& version = versions.try_emplace(id.site, world.keys().directory->rules).first->second;
+    if (!machine->running() || world.checker().distrusts(id)) continue;
+    const Rules own(machine->server().status().rules());
+    if (own.includes(version)) version = own;
+  }
+  return versions;
+}
+
 using WideBytes = std::map<std::pair<SiteId, SiteId>, std::uint64_t>;
 
 // Under heavy load, the bound of progress would take many minutes to simulate. A site therefore
@@ -241,9 +253,10 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
+  const std::map<SiteId, Rules> versions = versions_of_sites(world);
   const auto is_excused = [&](SiteId site) {
-    return exemptions::may_stay_behind(world.chain().current().config, site,
-                                       Rules(world.keys().directory->rules), demand.update_bytes) &&
+    return exemptions::may_stay_behind(world.chain().current().config, site, versions.at(site),
+                                       demand.update_bytes) &&
            lags(world, site);
   };
   const auto needs_no_load = [&](SiteId site) {
