@@ -1,7 +1,8 @@
 // Everything that the simulator does not draw or does not demand stands here, and the code that
 // applies an exemption calls it by its name. Each one cites what justifies it in
 // docs/fault-model.md: a fault bound, or an entry of "Known gaps" by its first words. When a gap is
-// closed, remove its exemption. Never add one to make a seed pass.
+// closed, remove its exemption. Never add one to make a seed pass. The last section lists what only
+// the simulator's own limits leave untested.
 #pragma once
 
 #include <cstddef>
@@ -34,12 +35,6 @@ inline bool has_room_for_lasting_fault(bool has_byzantine_servers) {
   return !has_byzantine_servers;
 }
 
-// Bound f: a server that joins while it is absent is in quarantine, and only epoch recovery lets
-// the simulator see when that ends.
-inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_has_faulty_server) {
-  return config.epoch_recovery && !site_has_faulty_server;
-}
-
 // Bound f: a quorum that has acknowledged a batch may include faulty servers, whose disks lack it.
 inline bool need_not_hold_batch(bool is_byzantine, bool has_lost_state) {
   return is_byzantine || has_lost_state;
@@ -56,18 +51,29 @@ inline bool may_change_members(bool is_byzantine, bool will_lose_disks) {
 inline bool link_may_have_gaps(bool sender_is_byzantine) { return sender_is_byzantine; }
 
 // Bound F: a site that loses its disks counts among the F until it votes again, and so does one
-// that is Byzantine or in quarantine at that time.
+// that is Byzantine, in quarantine, or checking its memory at that time.
 inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t byzantine_sites,
                                         bool is_another_lost) {
   return byzantine_sites < config.site_faults && !is_another_lost;
 }
 
+// Bound F: what a site takes from its links and acknowledges is not checked between the loss of its
+// memory and its next vote.
+inline bool links_are_checked(bool has_voted_since_any_loss) { return has_voted_since_any_loss; }
+
 // Bound F: a site that waits for its readmission is lost. Its clients must still be served within
 // the bound of progress, but their waits are compared with those of others only afterwards.
 inline bool owes_fairness(bool awaits_readmission) { return !awaits_readmission; }
 
-// Bound F: a site counts among the F until it has caught up, and its clients wait meanwhile. The
-// brake leaves a quarter of a link for the state, so they may wait this much longer than others.
+// Bounds f and F: a change of the configuration needs a quorum of two configurations, one after the
+// other. Clients that may have to wait for one get the bound of progress for each.
+inline bool may_wait_for_change(bool draws_changes, bool may_need_readmission) {
+  return draws_changes || may_need_readmission;
+}
+
+// Bound F: a site counts among the F until it has caught up, and its clients wait meanwhile. So do
+// all others if a quorum needs that site. The brake leaves a quarter of a link for the state, so
+// any client may wait this much longer than the rest.
 inline Duration time_to_fetch(const ClusterConfig& config, std::uint64_t state_bytes) {
   const std::uint64_t bytes_per_ms = config.topology.wide.rate_bits_per_s / 8000 / 4;
   if (config.sites.size() == 1 || bytes_per_ms == 0) return Duration(0);
@@ -85,8 +91,23 @@ inline bool loss_is_noticed(const SiteConfig& site, std::size_t byzantine_server
   return byzantine_servers == 0 && servers_beyond_copy >= site.quorums().quorum();
 }
 
+// "One surviving disk can roll a rebuilt site back": a cluster that has grown from one site has no
+// epoch recovery, so its first site is rebuilt only if none of its servers was Byzantine.
+inline bool may_rebuild_first_site(bool had_byzantine_server) { return !had_byzantine_server; }
+
+// The same gap remains under epoch recovery for a site of which too few others have heard in this
+// epoch. It skips quarantine, so the checker forgets what it has said, and the operator readmits it
+// unless all its correct servers vote. Under the Steward protocol, an executed batch ends that.
+inline bool may_count_as_new(const ClusterConfig& config, std::size_t listening_sites,
+                             bool has_epoch_executed) {
+  if (config.wide == WideProtocol::kSteward) return !has_epoch_executed;
+  return config.sites.size() - 1 - listening_sites >= config.quorums().knowers();
+}
+inline bool unheard_site_needs_readmission(bool do_all_vote) { return !do_all_vote; }
+
 // "An undeclared restore can fork history": the operator declares the copy of a server that cannot
-// be Byzantine, and that of a site unless recovery is strict.
+// be Byzantine, and that of a site unless recovery is strict. Strict recovery would cover such a
+// server too, which seeds leave untested.
 inline bool must_declare_copy_of_server(const SiteConfig& site) {
   return !site.quorums().byzantine;
 }
@@ -118,7 +139,8 @@ inline bool need_not_retire(bool is_executor, bool is_site_removed) {
 inline bool gets_chain_from_operator(bool knows_a_member) { return !knows_a_member; }
 
 // "An older cluster version keeps its faults": a run draws a mechanism only if its first version
-// can bear it. Changes of the configuration and leases wait for the raise instead.
+// can bear it, so such a mechanism is untested after a raise too. Changes of the configuration and
+// leases wait for the raise instead.
 inline bool is_drawn_under(Rules first, Feature needed) { return first.has(needed); }
 
 // --- Known gaps of availability
@@ -129,7 +151,7 @@ inline bool may_flood(ServerId from, ServerId to) { return from.site == to.site;
 inline bool slow_link_may_last(const ClusterConfig& config) { return config.sites.size() == 1; }
 
 // "Clients pause longer after an outage". Their own pauses do not count as unfairness of the
-// servers, but the bound of progress includes them.
+// servers, but the bound of progress includes them. `extra_delay` is the client's own estimate.
 inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration extra_delay) {
   return has_asked_during_faults || excess <= extra_delay;
 }
@@ -164,5 +186,36 @@ inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules own,
 inline bool late_site_needs_readmission(const ClusterConfig& config) {
   return config.epoch_recovery && config.wide == WideProtocol::kSteward;
 }
+
+// --- Limits of the simulator. The product has to bear these cases, but seeds do not test them.
+
+// A site that has lost its disks may still count among the F, so no other site stays cut off in the
+// second phase. Single servers could stay faulty, but are healed too. The third phase needs that
+// site for a quorum (faults/lost_site.h).
+inline bool faults_may_last(bool has_lost_site) { return !has_lost_site; }
+
+// The acknowledgements of a site's former life have the same batch numbers as its new ones, so the
+// checker cannot compare them for the rest of the epoch.
+inline bool acknowledgements_are_compared(bool has_lost_memory) { return !has_lost_memory; }
+
+// A server that joins while it is absent counts among the f, and only its quarantine lets the
+// simulator see when that ends.
+inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_has_faulty_server) {
+  return config.epoch_recovery && !site_has_faulty_server;
+}
+
+// The roles of a lost voter and of a slow holder name the servers of the first configuration.
+inline bool knows_roles(bool draws_changes) { return !draws_changes; }
+
+// A readmission waits for a restore, which the simulated operator cannot move to another site.
+inline bool may_lose_disks(bool restores_snapshot) { return !restores_snapshot; }
+
+// A run would take minutes if a peer lagged by more batches before a checkpoint vote is lost, or if
+// a large state met a long outage. The small limits of admission have no room for its writers. The
+// first site never returns to a large state, because its failover would take most of the outage.
+inline constexpr Sequence kLongestLagOfVoter = 100;
+inline bool has_room_for_long_outage(bool has_large_state) { return !has_large_state; }
+inline bool admission_may_be_small(bool has_large_state) { return !has_large_state; }
+inline constexpr SiteId kFirstSiteToReturn = 1;
 
 }  // namespace steward::sim::exemptions

@@ -57,6 +57,13 @@ Duration end_of_faults(const FaultPlan& plan, Duration least) {
   return least;
 }
 
+bool may_readmit(const World& world) {
+  for (SiteId site = 0; site < world.config().sites.size(); ++site) {
+    if (world.disk_faults().may_need_readmission(site)) return true;
+  }
+  return false;
+}
+
 // What a seed may demand of a cluster that is healed.
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
   if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
@@ -181,8 +188,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
     if (options.probe) options.probe(world);
   }
   if (options.reconfigure) world.reconfigurer().draw_changes(false);
-  // A change that is under way takes a quorum of two configurations, one after the other.
-  const bool changes = options.reconfigure || drawn.config.epoch_recovery;
+  const bool changes = exemptions::may_wait_for_change(options.reconfigure, may_readmit(world));
   const Duration bound = options.bound.value_or(
       progress_bound(config, duration) +
       (changes ? progress_bound(world.chain().current().config, duration) : 0s));

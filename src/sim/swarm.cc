@@ -222,14 +222,12 @@ class MechanismDraw {
     }
   }
 
-  // The roles name the servers of the first configuration. With long checkpoint intervals the run
-  // would take too long.
   void draw_checkpoint_ambush() {
-    constexpr Sequence kLongestLag = 100;
     Random random(options_.world.seed ^ 0x1057ULL);
     const auto roles = draw_lost_voter(run_.config, random);
-    const bool is_possible = roles && roles->lag <= kLongestLag && options_.faults.ambushes &&
-                             has_room_for_fault() && !options_.reconfigure;
+    const bool is_possible = roles && roles->lag <= exemptions::kLongestLagOfVoter &&
+                             options_.faults.ambushes && has_room_for_fault() &&
+                             exemptions::knows_roles(options_.reconfigure);
     if (is_possible && chosen("a peer is lost just before its checkpoint vote", 3)) {
       run_.loses_voter = roles;
     }
@@ -293,11 +291,10 @@ class MechanismDraw {
     }
   }
 
-  // A readmission waits for a restore, which the operator would go on with at another site.
   SiteId site_to_lose() {
     const SiteId site = some_site();
-    return site == run_.restorer ? (site + 1) % static_cast<SiteId>(run_.config.sites.size())
-                                 : site;
+    if (exemptions::may_lose_disks(site == run_.restorer)) return site;
+    return (site + 1) % static_cast<SiteId>(run_.config.sites.size());
   }
 
   // Survivors and victims alike may start late. The cuts are those of draw_site_loss.
@@ -358,8 +355,9 @@ class MechanismDraw {
 
   void draw_outages() {
     const ClusterConfig& config = run_.config;
-    // Under the load of a large state, so long a run would take minutes.
-    if (options_.faults.storms && !run_.bulk_pause && chosen("a long outage", odds(5, 16))) {
+    if (options_.faults.storms &&
+        exemptions::has_room_for_long_outage(run_.bulk_pause.has_value()) &&
+        chosen("a long outage", odds(5, 16))) {
       draw_long_outage();
     }
     if (!options_.reconfigure || config.site_faults == 0) return;
@@ -402,8 +400,8 @@ class MechanismDraw {
     run_.bulk_pause = random_.between(Duration(0), 500ms);
     config.ordering.wide_checkpoint_interval = 2 * power_of_two(4);
     config.ordering.link_queue_bytes = 1 << 20;
-    // The first site leads, and its failover would take most of the outage.
-    const auto site = static_cast<SiteId>(1 + random_.below(config.sites.size() - 1));
+    const SiteId first = exemptions::kFirstSiteToReturn;
+    const auto site = static_cast<SiteId>(first + random_.below(config.sites.size() - first));
     const auto add_outage = [&](Duration from, Duration until) {
       if (random_.below(2) == 0)
         return run_.outages.push_back({from, until, false, CutSite{site, true}});
@@ -446,8 +444,8 @@ class MechanismDraw {
     }
   }
 
-  // The first server of a site leads and forwards at the start. The last phase knows the roles only
-  // of the first epoch, and needs a session for each of its streams.
+  // The first server of a site leads and forwards at the start. The last phase needs a session for
+  // each of its streams.
   void draw_pace() {
     if (options_.faults.slow_disks && options_.faults.slow_cpus &&
         chosen("the first leader and forwarder of a site is slow", 8)) {
@@ -458,7 +456,8 @@ class MechanismDraw {
       run_.episodes.push_back({some_moment() / 4, options_.duration, false, fault});
     }
     const bool has_sessions = run_.world.table.sessions == state::ClientTable::Limits().sessions;
-    if (options_.reconfigure || !has_sessions || !chosen("pace is demanded at the end", 3)) return;
+    if (!exemptions::knows_roles(options_.reconfigure) || !has_sessions) return;
+    if (!chosen("pace is demanded at the end", 3)) return;
     run_.pace = random_;
     // With a longer time, the leader's debt nearly always replaces it first.
     TimeoutConfig& timeouts = run_.config.timeouts;
@@ -506,7 +505,8 @@ class MechanismDraw {
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
-    if (run_.bulk_pause || !chosen("small limits of admission", 3)) return;
+    if (!exemptions::admission_may_be_small(run_.bulk_pause.has_value())) return;
+    if (!chosen("small limits of admission", 3)) return;
     const Workload& workload = run_.world.workload;
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
     replica::Admission::Limits limits;

@@ -59,7 +59,7 @@ void SiteChecker::server_executed(ServerId server, const step::Ordered& ordered)
 // The first server of its site to execute this batch.
 void SiteChecker::take(ServerId server, const step::Ordered& ordered) {
   Site& site = sites_[server.site];
-  if (site.checked_from) take_links(server, ordered);
+  if (exemptions::links_are_checked(site.checked_from.has_value())) take_links(server, ordered);
   site.batches[ordered.sequence] = {ordered.batch->digest, ordered.taken, site.taken, {}};
 }
 
@@ -80,10 +80,11 @@ void SiteChecker::take_links(ServerId server, const step::Ordered& ordered) {
     if (ordered.taken.empty()) continue;
     for (const wire::Leaf& leaf : data.leaves()) {
       if (leaf.type() == wire::LEAF_SKIP) skips.emplace(data.site(), leaf.link_sequence());
-      // The acknowledgements of a site's former life have the same batch numbers as its new ones.
       const Site& sender = sites_[data.site()];
       const bool is_comparable =
-          !sender.forgotten || (sender.checked_from && leaf.type() != wire::LEAF_ACK);
+          leaf.type() == wire::LEAF_ACK
+              ? exemptions::acknowledgements_are_compared(sender.forgotten.has_value())
+              : exemptions::links_are_checked(sender.checked_from.has_value());
       if (is_comparable && !distrusts(data.site())) hear_leaf(data.site(), data, leaf);
     }
   }

@@ -29,15 +29,6 @@ bool is_in_quarantine(Machine& host) {
                             : stored->is_blank();
 }
 
-// A site of which too few others have heard in this epoch has promised nothing. It needs no
-// quarantine, and may begin its own order anew.
-bool may_count_as_new(SiteId site, const epochs::Epoch& epoch, const Checker& checker,
-                      Sequence agreed) {
-  const ClusterConfig& config = epoch.config;
-  if (config.wide == WideProtocol::kSteward) return agreed == epoch.initial_state().position();
-  return config.sites.size() - 1 - checker.sites().listeners(site) >= config.quorums().knowers();
-}
-
 }  // namespace
 
 void DiskFaults::apply(const Backup& fault) {
@@ -240,7 +231,9 @@ void DiskFaults::apply(const LoseSite& fault) {
   if (fault.on) {
     if (is_doomed(fault.site)) {
       doomed_->is_tolerated =
-          tolerates_loss_of(fault.site) && !has_silent_site() && is_loss_noticed(fault.site);
+          tolerates_loss_of(fault.site) &&
+          exemptions::cluster_tolerates_site_loss(env_.config, 0, has_silent_site()) &&
+          is_loss_noticed(fault.site);
     }
     for (const ServerId id : servers) supervisor_.hold(id);
     return;
@@ -323,7 +316,8 @@ void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
   if (!byzantine_of(fault.site).empty()) probe<"Byzantine server survives the loss of its site">();
   const epochs::Epoch& now = cluster_.chain().current();
   Checker& checker = env_.checker.of_epoch(now.number);
-  if (may_count_as_new(fault.site, now, checker, env_.checker.agreed())) {
+  if (exemptions::may_count_as_new(now.config, checker.sites().listeners(fault.site),
+                                   env_.checker.agreed() != now.initial_state().position())) {
     doomed_->new_in_epoch = now.number;
     return checker.site_lost_memory(fault.site);
   }
@@ -387,10 +381,9 @@ std::set<ServerId> DiskFaults::lost_of(SiteId site) {
 
 std::set<ServerId> DiskFaults::tolerable(std::set<ServerId> outside) {
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    // Such a site may still count among the F. A later phase demands its vote (lost_site.h).
-    if (lost_site() == site || (may_need_readmission(site) && is_site_in_quarantine(site))) {
-      return {};
-    }
+    const bool is_lost =
+        lost_site() == site || (may_need_readmission(site) && is_site_in_quarantine(site));
+    if (!exemptions::faults_may_last(is_lost)) return {};
     const SiteConfig& each = env_.config.sites[site];
     std::set<ServerId> ill = lost_of(site);
     ill.merge(quarantined_of(site));

@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "sim/checks/liveness.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -45,7 +46,10 @@ void Readmitter::watch_status() {
 bool Readmitter::asks_for_readmission(SiteId site) const {
   const DiskFaults& disks = world_.disk_faults();
   // `steward status` also prints the command for a site whose servers refuse each other.
-  if (disks.was_lost_unheard(site) && !all_correct_servers_vote_in(world_, site)) return true;
+  if (disks.was_lost_unheard(site) &&
+      exemptions::unheard_site_needs_readmission(all_correct_servers_vote_in(world_, site))) {
+    return true;
+  }
   const auto asks = [this](ServerId id) {
     Machine& host = world_.machine(id);
     return host.running() && !host.is_corrupt() &&

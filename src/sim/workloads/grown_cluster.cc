@@ -59,7 +59,8 @@ void rebuild_first_site(World& world, bool key_folders_have_chain) {
 void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration bound) {
   const auto has_lied = [&world](ServerId id) { return world.checker().distrusts(id); };
   if (!world.checker().violations().empty() ||
-      std::ranges::any_of(world.cluster().servers_of(0), has_lied) ||
+      !exemptions::may_rebuild_first_site(
+          std::ranges::any_of(world.cluster().servers_of(0), has_lied)) ||
       !world.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }
