@@ -2,6 +2,7 @@
 
 import shutil
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from changing_cluster import new_address
 from cluster_case import wait_for
@@ -92,6 +93,27 @@ class TrustedNodes(SiteLossCase):
 class StewardProtocol(TrustedNodes):
     wide = "steward"
     local = "pbft"
+
+
+class StewardSiteThatStartsAfterTheChange(SiteLossCase):
+    wide = "steward"
+    local = "pbft"
+    top = ('recovery = "epoch"',)
+
+    def test_the_command_ends_and_asks_for_a_second_change(self):
+        self.assertEqual(self.count(BOSTON, 5), 5)
+        self.lose_disks(BOSTON, 4)
+        with ThreadPoolExecutor() as pool:
+            answer = pool.submit(self.cluster.ask, "cluster readmit", "--site", "boston", code=5)
+            wait_for("the other sites are in epoch 1", lambda: [
+                one.get("epoch") for one in self.cluster.health()[1]["servers"]].count(1) == 8)
+            self.assertEqual(self.count(AMSTERDAM), 6)
+            self.start_site(BOSTON)
+        self.assertEqual(answer.result()["state"], "in force")
+        self.assertRegex(answer.result()["error"],
+                         "quarantine of 1.0, .* has not ended.*`steward cluster readmit --site boston`")
+        self.run_printed_command()
+        self.check_that_it_counts(BOSTON, CHENNAI, 6)
 
 
 if __name__ == "__main__":

@@ -8,9 +8,11 @@
 #include <string>
 #include <thread>
 
+#include "cli/client/witnesses.h"
 #include "cli/reconfigure/change_run.h"
 #include "cli/status/catch_up_status.h"
 #include "cli/status/reach.h"
+#include "cli/status/readmission_status.h"
 #include "process/output.h"
 
 namespace steward::cli {
@@ -154,6 +156,7 @@ std::string SiteReturn::why_not_back(const epochs::Epoch& now, const Statuses& s
   return "waiting for site " + name_ + " to vote: start its servers, or see `steward status`";
 }
 
+// An empty server may enter the epoch in quarantine, and leave it when the other sites answer.
 Result<std::string> SiteReturn::await_votes(ChangeRun& run,
                                             std::optional<ReturnClock::time_point> deadline) const {
   const epochs::Epoch& now = run.chain().current();
@@ -161,9 +164,17 @@ Result<std::string> SiteReturn::await_votes(ChangeRun& run,
       "epoch {} is in force; you may interrupt this wait, because site {} returns by itself\n",
       now.number, name_);
   std::string shown;
+  auto unhindered_at = ReturnClock::now();
   for (auto shown_at = ReturnClock::now();; std::this_thread::sleep_for(kReturnPoll)) {
-    const std::string reason = why_not_back(now, run.ask_for_statuses());
+    const Statuses statuses = run.ask_for_statuses();
+    const std::string reason = why_not_back(now, statuses);
     if (reason.empty()) return "Site " + name_ + " has caught up, and votes.";
+    const auto hindrance = why_quarantine_lasts(now.config, without_executors(now.config, statuses),
+                                                site_, now.number);
+    if (!hindrance) unhindered_at = ReturnClock::now();
+    if (hindrance && ReturnClock::now() - unhindered_at >= kPatienceWithQuarantine) {
+      return Error{ErrorCode::kUnhealthy, "the change is in force, but " + *hindrance};
+    }
     if (deadline && ReturnClock::now() >= *deadline) {
       return Error{ErrorCode::kUnhealthy,
                    "the change is in force, but the site is not back yet: " + reason};

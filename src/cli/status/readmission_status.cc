@@ -82,4 +82,35 @@ Readmissions find_readmissions(const ClusterConfig& config, const Statuses& vote
   return found;
 }
 
+std::optional<std::string> why_quarantine_lasts(const ClusterConfig& config, const Statuses& voters,
+                                                SiteId site, std::uint32_t epoch) {
+  std::set<ServerId> held;
+  std::set<SiteId> awaited;
+  std::uint32_t others = 0;
+  for (const auto& [id, status] : voters) {
+    if (id.site != site) continue;
+    if (!status.has_quarantine() || status.epoch() < epoch) {
+      ++others;
+      continue;
+    }
+    held.insert(id);
+    for (const SiteId silent : status.wait().sites()) {
+      if (silent < config.sites.size()) awaited.insert(silent);
+    }
+  }
+  if (held.empty() || others >= config.sites[site].quorums().quorum()) return std::nullopt;
+  const std::string readmit = "`steward cluster readmit --site " + config.sites[site].name + "`";
+  if (awaited.empty()) {
+    return fmt::format(
+        "the quarantine of {} has not ended, because the other sites had not answered before the "
+        "change, or state was lost again since: keep all servers of the site running, and run {}",
+        list(held), readmit);
+  }
+  return fmt::format(
+      "the quarantine of {0} has not ended, because site {1} does not answer: start or reconnect "
+      "that site, or run `steward gone --site {1}` if it is lost for good; then run {2} if "
+      "`steward status` still asks for it",
+      list(held), config.sites[*awaited.begin()].name, readmit);
+}
+
 }  // namespace steward::cli

@@ -1,6 +1,8 @@
 // What `steward status` says about sites and servers that cannot regain their vote by themselves.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,5 +20,10 @@ struct Readmissions {
 // `voters` are the statuses without those of executors.
 Readmissions find_readmissions(const ClusterConfig& config, const Statuses& voters,
                                const Reach& reach);
+
+// Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
+// and too few of their peers run to free them. The answers of other sites may still do so.
+std::optional<std::string> why_quarantine_lasts(const ClusterConfig& config, const Statuses& voters,
+                                                SiteId site, std::uint32_t epoch);
 
 }  // namespace steward::cli
