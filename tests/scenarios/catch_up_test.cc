@@ -33,6 +33,7 @@ struct WriteLoad {
   std::size_t value_bytes = 16'000;
   std::uint32_t clients = 64;  // Each has at most one write under way.
   SiteId site = 0;
+  bool has_trusted_leader = false;
 };
 void PrintTo(const WriteLoad& load, std::ostream* out) { *out << load.name; }
 
@@ -45,6 +46,8 @@ class CatchUp : public ReturningSiteCase {
   void make(const WriteLoad& load, LocalProtocol local = LocalProtocol::kPbft) {
     load_ = load;
     ClusterConfig config = cluster_around(kReturningSite, local, load.wide);
+    if (load.has_trusted_leader)
+      config.sites[0] = cluster_around(0, LocalProtocol::kTrusted).sites[0];
     config.topology.wide.rate_bits_per_s = 8 * kSlowLinkBytesPerS;
     config.ordering.wide_checkpoint_interval = kInterval;
     config.accountability.enabled = load.accounts;
@@ -85,8 +88,9 @@ class CatchUp : public ReturningSiteCase {
     ASSERT_NO_FATAL_FAILURE(miss_and_return());
     ASSERT_TRUE(within(60s, [this] {
       const wire::StatusReply now = status(kReturningServer);
+      const ServerId holder{kReturningSite, world_->config().sites[kReturningSite].first_holder()};
       return now.backlog().is_fetching() && now.backlog().bytes() > 0 &&
-             now.transfer().fetched_bytes() > 1'000'000;
+             status(holder).transfer().fetched_bytes() > 1'000'000;
     }));
   }
 
@@ -220,7 +224,9 @@ class FullLink : public UnderLoad {};
 INSTANTIATE_TEST_SUITE_P(
     CatchUp, FullLink,
     testing::Values(WriteLoad{"SmallValues", 0, 100, false, WideProtocol::kPaxos, 16'000, 16},
-                    WriteLoad{"LargeValues", 0, 16, false, WideProtocol::kPaxos, 100'000, 8}),
+                    WriteLoad{"LargeValues", 0, 16, false, WideProtocol::kPaxos, 100'000, 8},
+                    WriteLoad{"TrustedLeader", 0, 16, false, WideProtocol::kPaxos, 100'000, 8, 0,
+                              true}),
     testing::PrintToStringParamName());
 
 TEST_P(FullLink, OfTheOnlySourceCarriesTheStateBecauseOfTheBrake) {
@@ -324,6 +330,75 @@ TEST_F(CatchUp, SurvivesAChangeOfEpoch) {
   lost_ = nullptr;
   ASSERT_LT(status(kReturningServer).sequence() + 32, world_->checker().agreed());
   ASSERT_TRUE(catches_up());
+  expect_to_count();
+}
+
+// --- with trusted nodes
+
+class TrustedUnderLoad : public UnderLoad {};
+
+INSTANTIATE_TEST_SUITE_P(
+    CatchUp, TrustedUnderLoad,
+    testing::Values(WriteLoad{"NewKeys50", 50}, WriteLoad{"Overwrites90", 90, 200},
+                    WriteLoad{"WidePbft90", 90, 200, false, WideProtocol::kPbft}),
+    testing::PrintToStringParamName());
+
+TEST_P(TrustedUnderLoad, TheSiteInstallsOneStateAndTheOthersKeepTheirRate) {
+  make(GetParam(), LocalProtocol::kTrusted);
+  ASSERT_NO_FATAL_FAILURE(miss_and_return());
+  ASSERT_TRUE(catches_up(60s));
+  EXPECT_EQ(counted(kReturningServer, "machine.wide state: installed"), 1U) << describe();
+  expect_clients_to_keep_three_quarters();
+  expect_to_count();
+}
+
+class TrustedCatchUp : public CatchUp {
+ protected:
+  // The members 0 to 2 are the nodes, and 3 to 5 the executors.
+  static std::vector<ServerId> three_from(ServerIndex first) {
+    return {{kReturningSite, first}, {kReturningSite, first + 1}, {kReturningSite, first + 2}};
+  }
+  testing::AssertionResult nodes_install() {
+    return within(
+        60s, [this] { return world_->machine(kReturningServer).server().executed() > kInterval; },
+        1ms);
+  }
+};
+
+// The site needs only one state, because it keeps its backlog throughout.
+TEST_F(TrustedCatchUp, SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk) {
+  make({"", 90}, LocalProtocol::kTrusted);
+  ASSERT_NO_FATAL_FAILURE(reach_middle_of_fetch());
+  const Sequence wanted = status(kReturningServer).backlog().executed();
+  cut_power(three_from(0));
+  world_->run_for(1s);
+  cut_power(three_from(3));
+  world_->inject(Wipe{{kReturningSite, 1}});
+  world_->inject(Restart{{kReturningSite, 1}});
+  ASSERT_TRUE(within(10s, [this] { return status({kReturningSite, 1}).backlog().bytes() > 0; }));
+  ASSERT_TRUE(nodes_install());
+  cut_power(three_from(3), 1s);
+  EXPECT_EQ(status(kReturningServer).backlog().executed(), wanted + 2 * kInterval) << describe();
+  cut_power(three_from(0));
+  ASSERT_TRUE(catches_up(60s));
+  EXPECT_EQ(counted(kReturningServer, "machine.wide state: behind what others keep"), 0U)
+      << describe();
+  expect_to_count();
+}
+
+TEST_F(TrustedCatchUp, TakesANewerStateIfTheExecutorsLoseTheInstalledOne) {
+  make({"", 50}, LocalProtocol::kTrusted);
+  ASSERT_NO_FATAL_FAILURE(miss_and_return());
+  ASSERT_TRUE(nodes_install());
+  strike<Wipe>(three_from(3));
+  // The sources forget the wish when they restart, and the state when they have gone on.
+  cut_power({{0, 0}, {1, 0}});
+  const Sequence agreed = world_->checker().agreed();
+  ASSERT_TRUE(within(60s, [&] { return world_->checker().agreed() > agreed + 4 * kInterval; }));
+  strike<Restart>(three_from(3));
+  ASSERT_TRUE(catches_up(120s));
+  EXPECT_EQ(counted(kReturningServer, "machine.backlog: the executors do not follow"), 1U)
+      << describe();
   expect_to_count();
 }
 

@@ -13,6 +13,7 @@ set(ci_scenarios
   ByzantineSeeds.ThreeSites
   CatchUp.*
   CatchUp/CopiesThatCross.*
+  CatchUp/TrustedUnderLoad.*
   CatchUp/UnderLoad.*/NewKeys50
   CatchUp/UnderLoad.*/Overwrites*
   ChangeRoute.TheFirstSiteLiesAboutResults
@@ -100,6 +101,7 @@ set(ci_scenarios
   ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
   Transfer.AWipedServerBecomesLevelUnderLoad
+  TrustedCatchUp.*
   TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
   TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
   TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate

@@ -23,7 +23,7 @@ struct UpdateKey {
   auto operator<=>(const UpdateKey&) const = default;
 };
 
-// Holds a site's backlog on disk (backlog.h). The content is replicated within the site, is part of
+// Holds a site's backlog durably (backlog.h). The content is replicated within the site, is part of
 // its snapshots, and outlasts Application::install.
 class BacklogStore {
  public:
@@ -63,7 +63,7 @@ class Application {
   virtual std::optional<crypto::Digest> initial_state() const { return std::nullopt; }
   // Whether operators have proposed a change of the configuration.
   virtual bool is_changing() const { return false; }
-  // It is null if the application has no room for a backlog, as in a trusted node.
+  // It is null if the application has no room for a backlog.
   virtual BacklogStore* backlog() { return nullptr; }
 };
 

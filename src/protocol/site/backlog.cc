@@ -79,6 +79,16 @@ bool Backlog::is_possible() const {
 
 std::uint64_t Backlog::bytes() const { return is_possible() ? application_.backlog()->bytes() : 0; }
 
+bool Backlog::is_full() const {
+  return config_.sites[self_].has_executors() && bytes() > kMaxBytesInMemory;
+}
+
+// The Byzantine sites together get a quarter of a backlog that is in memory.
+std::uint64_t Backlog::most_unproven_bytes() const {
+  const bool is_scarce = config_.sites[self_].has_executors() && config_.quorums().byzantine;
+  return is_scarce ? kMaxBytesInMemory / 4 / std::max(config_.site_faults, 1U) : kMaxUnprovenBytes;
+}
+
 bool Backlog::concerns_replayed_checkpoint(const agreement::Message& message) const {
   const Sequence checkpoint = checkpoint_of(message.body);
   return checkpoint > 0 && checkpoint <= replayed();
@@ -147,7 +157,8 @@ bool Backlog::store(const agreement::Message& message, Sequence sequence) {
   if (message.batch) entry.set_batch_bytes(message.batch->encoded.size());
   const Bytes value = entry.SerializeAsString();
   const int site = static_cast<int>(message.from);
-  const bool is_flood = page_.unproven_bytes(site) > kMaxUnprovenBytes && sequence != page_.next();
+  const bool is_flood =
+      page_.unproven_bytes(site) > most_unproven_bytes() && sequence != page_.next();
   if (is_flood ||
       std::max<std::size_t>(value.size(), entry.batch_bytes()) > BacklogStore::kMaxValueBytes) {
     rejections_.increment(counters::kBacklogFlood);
@@ -216,7 +227,8 @@ void Backlog::advance(bool has_state) {
     // A site that has sent too much could otherwise add a false proposal to every batch.
     for (SiteId site = 0; site < config_.sites.size(); ++site) {
       const bool is_used = site == decision->source.from && decision->source.body.has_pre_prepare();
-      if (is_used || page_.unproven_bytes(static_cast<int>(site)) <= kMaxUnprovenBytes) continue;
+      if (is_used || page_.unproven_bytes(static_cast<int>(site)) <= most_unproven_bytes())
+        continue;
       if (!find(page_.next(), Body::kPrePrepare, site)) continue;
       application_.backlog()->put(batch_name(page_.next(), Body::kPrePrepare, site), {});
     }
@@ -305,12 +317,13 @@ void Backlog::ask(View view) {
 
 // --- replaying
 
-void Backlog::replay(const Give& give, View view) {
+void Backlog::replay(const Give& give, View view, std::optional<Sequence> last) {
   if (!is_possible()) return end();
   const Sequence least = replayed() + arrived_;
   std::size_t bytes = 0;
   while (replayed() < followed()) {
     if (replayed() >= least + kReplayBatches || bytes >= kReplayBytes) return;
+    if (last && replayed() >= *last) return;
     std::size_t more = 0;
     if (!replay_batch(replayed() + 1, give, more)) return end();
     page_.set_replayed(replayed() + 1);

@@ -28,6 +28,8 @@ class Backlog {
   // A site may have sent so much more than was committed. A correct one comes near this only while
   // the batches before its messages are missing for long.
   static constexpr std::uint64_t kMaxUnprovenBytes = 256 << 20;
+  // Trusted nodes have their backlog in memory, and drop it when it is larger than this.
+  static constexpr std::uint64_t kMaxBytesInMemory = 256 << 20;
   // It gives the core a message, and returns the last batch that the core has committed.
   using Give = std::function<Sequence(std::shared_ptr<const agreement::Message>)>;
 
@@ -48,6 +50,7 @@ class Backlog {
   Sequence replayed() const { return page_.replayed(); }
   View view() const { return page_.view(); }  // It is that of the last committed batch.
   std::uint64_t bytes() const;
+  bool is_full() const;
   // The core can use such a vote or certificate at once.
   bool concerns_replayed_checkpoint(const agreement::Message& message) const;
 
@@ -60,8 +63,8 @@ class Backlog {
   std::optional<agreement::FetchSnapshot> on_timer(std::optional<View> core_view = std::nullopt);
   // Gives the core some more batches than have arrived since the last call. It ends the backlog if
   // none is left and the other sites are near, or if it cannot go on.
-  // `view` is the last that the core has installed.
-  void replay(const Give& give, View view = 0);
+  // `view` is the last that the core has installed. The batches after `last` have to wait.
+  void replay(const Give& give, View view = 0, std::optional<Sequence> last = std::nullopt);
   void end();
   // `replays` says whether the owner would call replay() in another batch of events.
   void finish_batch(bool replays, LmOutputs& out);
@@ -82,6 +85,7 @@ class Backlog {
     Entry source;
   };
 
+  std::uint64_t most_unproven_bytes() const;
   bool store(const agreement::Message& message, Sequence sequence);
   std::optional<Entry> find(Sequence sequence, Kind kind, SiteId from) const;
   std::optional<Decision> decide(Sequence sequence) const;

@@ -59,7 +59,7 @@ class BacklogLimits : public ::testing::Test {
     }
   }
 
-  const ClusterConfig config_ = testing::cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft);
+  ClusterConfig config_ = testing::cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft);
   StoringApplication application_;
   metrics::Counters rejections_;
   MachineTimers timers_;
@@ -91,6 +91,14 @@ TEST_F(BacklogLimits, FalseProposalsForEachNextBatchDoNotAddUp) {
     });
   }
   EXPECT_EQ(given, kLast + 1);
+}
+
+TEST_F(BacklogLimits, AByzantineSiteCannotFillTheMemoryOfTrustedNodes) {
+  config_.sites[3].executors.resize(3);
+  const wire::BatchPtr junk = wire::make_batch({Bytes(2 << 20, 'x')});
+  backlog_.follow(kState);
+  for (Sequence n = kState + 2; n < kState + 200; ++n) propose(1, n, junk);
+  EXPECT_LT(backlog_.bytes(), Backlog::kMaxBytesInMemory / 4 + (4 << 20));
 }
 
 TEST_F(BacklogLimits, AFilledGapDoesNotReplayAllBehindItInOneStep) {

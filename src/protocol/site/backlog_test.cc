@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -25,12 +26,14 @@ class MapOfRecords final : public BacklogStore {
     return found == records_.end() ? std::nullopt : std::optional(found->second);
   }
   void put(BytesView name, BytesView value) override { records_[Bytes(name)] = value; }
-  void clear() override { records_.clear(); }
+  void clear() override { *this = MapOfRecords(); }
   std::uint64_t bytes() const override {
-    std::uint64_t sum = 0;
+    std::uint64_t sum = other_bytes;
     for (const auto& [name, value] : records_) sum += value.size();
     return sum;
   }
+
+  std::uint64_t other_bytes = 0;  // It stands for large records.
 
  private:
   std::map<Bytes, Bytes> records_;
@@ -51,10 +54,11 @@ class BacklogCase : public ::testing::TestWithParam<bool> {
   static constexpr Sequence kWanted = 3 * kInterval;
   static constexpr Sequence kFirst = kWanted + 1;
 
-  explicit BacklogCase(WideProtocol wide)
+  explicit BacklogCase(WideProtocol wide, bool has_executors = false)
       : is_pbft_(wide == WideProtocol::kPbft),
         self_(is_pbft_ ? 3 : 2),
         config_(testing::cluster(self_ + 1, 4, LocalProtocol::kPbft, wide)) {
+    if (has_executors) config_.sites[self_].executors.resize(3);
     construct();
     show_checkpoint(1, kWanted);
   }
@@ -197,7 +201,7 @@ class BacklogCase : public ::testing::TestWithParam<bool> {
 
   const bool is_pbft_;
   const SiteId self_;
-  const ClusterConfig config_;
+  ClusterConfig config_;
   std::size_t padding_ = 0;
   ApplicationWithBacklog application_;
   metrics::Counters rejections_;
@@ -479,6 +483,77 @@ TEST_P(PaxosBacklog, DoesNotBeginInVersion7) {
   show_checkpoint(1, 2 * kWanted);
   EXPECT_EQ(wanted(), 2 * kWanted);
   EXPECT_FALSE(backlog().is_active());
+}
+
+// --- in a site with trusted nodes
+
+class BacklogOfNodes : public BacklogCase {
+ protected:
+  explicit BacklogOfNodes(WideProtocol wide = WideProtocol::kPaxos) : BacklogCase(wide, true) {}
+
+  void confirm(Sequence checkpoint) {
+    wire::TimerExpired said;
+    said.set_digest(state_at(checkpoint).checkpoint().str());
+    wire::SignedHeader proof;
+    proof.set_body(said.SerializeAsString());
+    wire::LmTimeout vote;
+    vote.set_generation(checkpoint);
+    vote.add_proofs(proof.SerializeAsString());
+    ASSERT_TRUE(wide_->awaits_digest(checkpoint));
+    wide_->on_digest_vote(vote, out_);
+    finish_batch();
+  }
+  void expect_replay_to_follow_the_executors() {
+    order(kFirst, kWanted + 5 * kInterval - 1);
+    install();
+    for (Sequence n = kWanted + kInterval; n <= kWanted + 3 * kInterval; n += kInterval) {
+      finish_batch();
+      ASSERT_TRUE(backlog().is_active());
+      EXPECT_EQ(executed(), n + kInterval);
+      EXPECT_FALSE(timers_.is_armed(kReplayTimer));
+      confirm(n);
+    }
+    EXPECT_TRUE(has_ended_);
+    EXPECT_EQ(application_.executed(), state_at(kWanted + 5 * kInterval - 1).executed());
+    EXPECT_FALSE(timers_.is_armed(kExecutorsTimer));
+  }
+};
+class PbftBacklogOfNodes : public BacklogOfNodes {
+ protected:
+  PbftBacklogOfNodes() : BacklogOfNodes(WideProtocol::kPbft) {}
+};
+INSTANTIATE_TEST_SUITE_P(Reloads, BacklogOfNodes, ::testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Reloads, PbftBacklogOfNodes, ::testing::Bool());
+
+TEST_P(BacklogOfNodes, WaitsForTheExecutors) { expect_replay_to_follow_the_executors(); }
+TEST_P(PbftBacklogOfNodes, WaitsForTheExecutors) { expect_replay_to_follow_the_executors(); }
+
+TEST_P(BacklogOfNodes, EndsOnlyIfTheExecutorsConfirmNothingForAWholeTimeout) {
+  order(kFirst, kWanted + 5 * kInterval);
+  install();
+  const auto generation = std::ranges::find(out_.timers, kExecutorsTimer, &LmTimerArm::timer);
+  ASSERT_NE(generation, out_.timers.end());
+  const std::uint64_t first = generation->generation;
+  tick();
+  EXPECT_TRUE(timers_.is_armed(kExecutorsTimer, first));
+  confirm(kWanted + kInterval);
+  EXPECT_FALSE(timers_.is_armed(kExecutorsTimer, first));
+  ASSERT_TRUE(timers_.is_armed(kExecutorsTimer));
+  EXPECT_TRUE(wide_->on_executors_timer());
+  EXPECT_FALSE(wide_->is_held());
+  EXPECT_EQ(backlog().bytes(), 0U);
+}
+
+TEST_P(BacklogOfNodes, BeginsAgainWhenItIsFullAndTurnsToANewerState) {
+  order(kFirst, kWanted + kInterval);
+  application_.records.other_bytes = Backlog::kMaxBytesInMemory;
+  finish_batch();
+  EXPECT_EQ(backlog().bytes(), 0U);
+  EXPECT_EQ(backlog().followed(), kWanted);
+  order(kFirst + kInterval, kFirst + 2 * kInterval);
+  show_checkpoint(1, kWanted + 2 * kInterval);
+  for (int i = 0; i < 200 && wanted() == kWanted; ++i) tick();
+  expect_to_execute_up_to(kFirst + 2 * kInterval);
 }
 
 }  // namespace

@@ -104,6 +104,12 @@ inline constexpr metrics::Counter kBacklogGap{{
 inline constexpr metrics::Counter kBacklogFlood{{
     "machine_backlog_flood", kMessages, "backlog: too much from one site",
     "A site sent far more than was committed while this site fetched a state."}};
+inline constexpr metrics::Counter kBacklogFull{{
+    "machine_backlog_full", kEvents, "backlog: full",
+    "The trusted nodes dropped their backlog, because it had reached its limit."}};
+inline constexpr metrics::Counter kBacklogUnconfirmed{{
+    "machine_backlog_unconfirmed", kEvents, "backlog: the executors do not follow",
+    "The trusted nodes dropped their backlog, because their executors confirmed no checkpoint."}};
 inline constexpr metrics::Counter kLeaderSiteCensors{{
     "machine_leader_site_censors", kEvents, "leader site: passes over an update",
     "This site suspected the leader site of censoring an update."}};

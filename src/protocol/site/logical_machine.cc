@@ -133,7 +133,7 @@ bool LogicalMachine::has_timer(LmTimerId timer) const {
     return !links().empty();
   }
   if (vote == SiteVote::kCheckpoint) return !links().empty() || has_executors;
-  if (vote == SiteVote::kDigest) return has_executors;
+  if (vote == SiteVote::kDigest || timer == kExecutorsTimer) return has_executors;
   if (vote == SiteVote::kSlowLeaderSite || timer == kBacklogTimer || timer == kReplayTimer) {
     return !links().empty();
   }
@@ -183,6 +183,7 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   if (kind == kWideTimer) wide_.step(agreement::TimerFired{static_cast<std::uint32_t>(timer)}, out);
   if (kind == kPendingTimer) wide_.on_pending_timer(out);
   if (kind == kBacklogTimer) wide_.on_backlog_timer(out);
+  if (kind == kExecutorsTimer && wide_.on_executors_timer()) ask_all_sites_again(out);
   if (kind == kAckTimer) links_.on_ack_timer();
   if (kind == kLinkTimer) links_.on_link_timeout(timeout, out);
   if (kind == kIncarnationTimers) incarnation_.on_timer(timer, out);

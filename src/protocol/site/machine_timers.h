@@ -32,9 +32,10 @@ inline constexpr LmTimerId kSilentSitesTimer = kIncarnationTimers;
 inline constexpr LmTimerId kRemindTimer = kIncarnationTimers + 1;
 inline constexpr LmTimerId kEmptyTimer = kIncarnationTimers + 2;
 // Backlog asks for missing batches with the first of these. The second brings another local batch,
-// in which the site executes more of its backlog.
+// in which the site executes more of its backlog. The third ends its wait for its executors.
 inline constexpr LmTimerId kBacklogTimer = 13ULL << 32;
 inline constexpr LmTimerId kReplayTimer = 14ULL << 32;
+inline constexpr LmTimerId kExecutorsTimer = 15ULL << 32;
 
 constexpr LmTimerId timer_kind(LmTimerId timer) { return timer >> 32 << 32; }
 

@@ -32,6 +32,9 @@ constexpr std::size_t kWidePageBytes = 64 << 10;
 constexpr int kStatusPart = 4;
 constexpr int kPendingPart = 4;
 
+// A backlog waits so long for the executors to confirm the next checkpoint.
+constexpr Duration kWaitForExecutors = 10s;
+
 std::unique_ptr<agreement::Core> fresh_wide_core(const ClusterConfig& config, SiteId self) {
   agreement::Options options;
   options.self = self;
@@ -221,19 +224,41 @@ void WideAgreement::install_view(View view, LmOutputs& out) {
   step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
 }
 
+// Returns the end of the core's window while the executors may still move that.
+std::optional<Sequence> WideAgreement::replay_limit() const {
+  const Sequence high = progress().stable + 2 * Sequence{config_.ordering.wide_checkpoint_interval};
+  return has_executors() && confirmed_ < high ? std::optional(high) : std::nullopt;
+}
+
+// The executors may have lost the state. Only a core that runs can ask for a newer one.
+bool WideAgreement::on_executors_timer() {
+  if (wanted_.target()) return false;
+  rejections_.increment(counters::kBacklogUnconfirmed);
+  backlog_.end();
+  return true;
+}
+
 bool WideAgreement::catch_up(LmOutputs& out) {
   const bool was_active = backlog_.is_active();
+  if (backlog_.is_full()) {
+    rejections_.increment(counters::kBacklogFull);
+    backlog_.end();
+  }
   if (const auto& target = wanted_.target()) {
     backlog_.follow(target->certificate.sequence(), progress().installed);
-  } else if (was_active && !memory_.asks()) {
+  } else if (backlog_.is_active() && !memory_.asks()) {
     if (config_.wide == WideProtocol::kPaxos) install_view(backlog_.view(), out);
     const auto give = [&](std::shared_ptr<const agreement::Message> message) {
       step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
       return progress().committed;
     };
-    backlog_.replay(give, progress().installed);
+    backlog_.replay(give, progress().installed, replay_limit());
   }
-  backlog_.finish_batch(!wanted_.target() && !memory_.asks(), out);
+  const bool replays = backlog_.is_active() && !wanted_.target() && !memory_.asks();
+  const bool waits = replays && replay_limit() == backlog_.replayed();
+  if (waits) probe<"backlog waits for the executors">();
+  timers_.keep_armed(kExecutorsTimer, waits, kWaitForExecutors, out);
+  backlog_.finish_batch(replays && !waits, out);
   return was_active && !backlog_.is_active();
 }
 
@@ -487,6 +512,7 @@ void WideAgreement::on_digest_vote(const wire::LmTimeout& vote, LmOutputs& out) 
 
 void WideAgreement::confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out) {
   confirmed_ = checkpoint;
+  timers_.disarm(kExecutorsTimer, out);
   step(agreement::CheckpointTaken{checkpoint, digest}, out);
 }
 

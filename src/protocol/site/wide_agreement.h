@@ -65,6 +65,8 @@ class WideAgreement {
   void on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
   void on_pending_timer(LmOutputs& out);
   void on_backlog_timer(LmOutputs& out);
+  // The result is as for on_state_vote.
+  [[nodiscard]] bool on_executors_timer();
   void on_digest_vote(const wire::LmTimeout& vote, LmOutputs& out);
   // A quorum of the servers holds the wanted state durably, or has found that nobody gives it.
   // Returns true if the site must ask all others again, because it has dropped their messages.
@@ -92,6 +94,7 @@ class WideAgreement {
   // The core then hears nothing, and asks for nothing.
   bool rests() const { return wanted_.lacks_state() || backlog_.is_active(); }
   void on_message_at_rest(std::shared_ptr<agreement::Message> message, LmOutputs& out);
+  std::optional<Sequence> replay_limit() const;
   void install_view(View view, LmOutputs& out);
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
   bool is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const;

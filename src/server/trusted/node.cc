@@ -70,10 +70,10 @@ class Node final : public replica::Server {
   ExecutorReports reports_;
   NodeSnapshots snapshots_;
   state::ForkWatch forks_;
+  Relay relay_;
   NodeTransfers transfers_;
   ordering::ComposedOrdering ordering_;
   Feed feed_;
-  Relay relay_;
   Pace pace_;
   LogCheck log_check_;
   bool has_started_ = false;
@@ -94,13 +94,13 @@ Node::Node(Options& options, const step::layout::Stored& stored)
       reports_(epoch_.site()),
       snapshots_(table_, box_),
       forks_(epoch_.cluster, box_),
-      transfers_(epoch_, table_, snapshots_, reports_, forks_, box_),
+      relay_(epoch_.cluster, box_),
+      transfers_(epoch_, table_, snapshots_, reports_, forks_, relay_, box_),
       ordering_(
           epoch_,
           {std::move(options.share), quarantine_.open(stored, options.restored, options.memory)},
           stored, {table_, table_, table_, snapshots_, transfers_}, box_),
       feed_(epoch_, ordering_.machine(), table_.change(), reports_, box_),
-      relay_(epoch_.cluster, box_),
       pace_(box_),
       log_check_(epoch_, box_) {}
 

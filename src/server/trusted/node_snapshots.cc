@@ -24,7 +24,7 @@ bool NodeSnapshots::open(const step::layout::Stored& stored) {
 
 bool NodeSnapshots::load(const delivery::PageImage& pages) {
   machine_ = delivery::PageImage(pages.contents(0, state::kExecutionPage));
-  return table_.load(pages);
+  return table_.load(pages) && table_.backlog()->load(pages);
 }
 
 // A quorum of the site has certified it, so a failure to load it is this program's bug.
@@ -66,6 +66,7 @@ void NodeSnapshots::store_checkpoint_beside() {
 crypto::Digest NodeSnapshots::store(Sequence sequence) {
   delivery::PageImage pages = machine_;
   pages.add(table_.pages());
+  table_.backlog()->add_to(pages);
   step::Output& out = box_.output();
   if (std::exchange(has_beside_, false)) {
     step::layout::erase_beside(step::layout::Beside::kOlderA, out.write);

@@ -1,6 +1,6 @@
-// The snapshots of a trusted node, which hold its logical machine and its order table. It stores
-// the newest, and the last checkpoint too if that is older. It gives the last few to the other
-// trusted nodes of its site. Not thread-safe.
+// The snapshots of a trusted node, which hold its logical machine, its order table and its backlog.
+// It stores the newest, and the last checkpoint too if that is older. It gives the last few to the
+// other trusted nodes of its site. Not thread-safe.
 #pragma once
 
 #include <map>

@@ -39,6 +39,22 @@ TEST_F(NodeSnapshotsTest, ARestartFindsTheNewestSnapshot) {
   EXPECT_TRUE(other_table_.settled(key(1)));
 }
 
+TEST_F(NodeSnapshotsTest, TheBacklogIsInTheSnapshotAndOutlastsAStateOfOtherSites) {
+  const crypto::Digest without = snapshots_.take(4, {}, false);
+  const delivery::PageImage sessions = table_.pages();
+  table_.backlog()->put("name", "value");
+  EXPECT_NE(snapshots_.take(8, {}, false), without);
+  ASSERT_TRUE(other_.open(write_and_read()));
+  EXPECT_EQ(other_table_.checkpoint(), sessions.digest());
+  other_table_.backlog()->clear();
+  EXPECT_EQ(other_.take(12, {}, false), without);
+
+  other_table_.execute(1, wire::make_batch({update(1)}));
+  table_.hold(1, other_table_.pages());
+  table_.install(1);
+  EXPECT_EQ(table_.backlog()->get("name"), "value");
+}
+
 TEST_F(NodeSnapshotsTest, DamagedPagesAreRefused) {
   snapshots_.take(4, {{1, "one"}}, false);
   step::layout::Stored stored = write_and_read();

@@ -16,12 +16,13 @@ Sequence as_gone(Sequence checkpoint) { return std::max<Sequence>(checkpoint, 1)
 
 NodeTransfers::NodeTransfers(const ordering::EpochConfig& epoch, OrderTable& table,
                              NodeSnapshots& snapshots, const ExecutorReports& reports,
-                             const state::ForkWatch& forks, step::Outbox& box)
+                             const state::ForkWatch& forks, const Relay& relay, step::Outbox& box)
     : epoch_(epoch),
       table_(table),
       snapshots_(snapshots),
       reports_(reports),
       forks_(forks),
+      relay_(relay),
       box_(box),
       own_(step::timer_id(step::TimerClass::kFetch, 0), epoch.nonce << 32, box),
       sessions_(step::timer_id(step::TimerClass::kFetch, 1), epoch.nonce << 32, box) {}

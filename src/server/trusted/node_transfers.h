@@ -10,6 +10,7 @@
 #include "server/trusted/executor_reports.h"
 #include "server/trusted/node_snapshots.h"
 #include "server/trusted/page_fetch.h"
+#include "server/trusted/relay.h"
 
 namespace steward::trusted {
 
@@ -17,7 +18,8 @@ class NodeTransfers final : public step::Transfers {
  public:
   // All references outlive it.
   NodeTransfers(const ordering::EpochConfig& epoch, OrderTable& table, NodeSnapshots& snapshots,
-                const ExecutorReports& reports, const state::ForkWatch& forks, step::Outbox& box);
+                const ExecutorReports& reports, const state::ForkWatch& forks, const Relay& relay,
+                step::Outbox& box);
   // Takes the sessions that an earlier run has fetched.
   void open(const step::layout::Stored& stored);
 
@@ -30,6 +32,7 @@ class NodeTransfers final : public step::Transfers {
   bool holds_wide(Sequence sequence) const override { return table_.holds(sequence); }
   void store_held() override {}  // The sessions are stored when they arrive.
   void drop_wide() override;
+  bool is_fetched_by(SiteId site) const override { return relay_.is_fetched_by(site); }
   bool is_disputed() const override { return forks_.is_disputed(); }
 
   [[nodiscard]] step::Fetched on_answer(ServerIndex from, const wire::PagesAnswer& answer);
@@ -53,6 +56,7 @@ class NodeTransfers final : public step::Transfers {
   NodeSnapshots& snapshots_;
   const ExecutorReports& reports_;
   const state::ForkWatch& forks_;
+  const Relay& relay_;
   step::Outbox& box_;
   PageFetch own_;
   wire::StableCheckpoint target_;

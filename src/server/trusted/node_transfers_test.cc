@@ -40,7 +40,8 @@ class NodeTransfersTest : public NodePartTest {
   NodeSnapshots snapshots_{table_, box_};
   ExecutorReports reports_{epoch_.site()};
   state::ForkWatch forks_{epoch_.cluster, box_};
-  NodeTransfers transfers_{epoch_, table_, snapshots_, reports_, forks_, box_};
+  Relay relay_{epoch_.cluster, box_};
+  NodeTransfers transfers_{epoch_, table_, snapshots_, reports_, forks_, relay_, box_};
 };
 
 TEST_F(NodeTransfersTest, FetchesASnapshotFromAnotherNodeAndNamesTheNextOne) {

@@ -63,11 +63,12 @@ const delivery::PageImage& OrderTable::pages() {
 }
 
 bool OrderTable::load(const delivery::PageImage& pages) {
-  const auto stored = progress_.load(pages.contents(state::kExecutionPage, state::kTablePages),
-                                     pages.contents(state::kChangePage, 0, state::kChangePage));
+  const auto stored =
+      progress_.load(pages.contents(state::kExecutionPage, state::kTablePages),
+                     pages.contents(state::kChangePage, kFirstBacklogPage, state::kChangePage));
   if (!stored) return false;
   set_rules(*stored);
-  pages_ = delivery::PageImage(pages.contents(state::kExecutionPage, 0));
+  pages_ = delivery::PageImage(pages.contents(state::kExecutionPage, kFirstBacklogPage));
   return sessions_.load(pages.contents(state::kTablePages, state::kChangePage, state::kTablePages));
 }
 

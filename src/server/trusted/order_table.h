@@ -14,6 +14,7 @@
 #include "server/state/sessions.h"
 #include "server/step/outbox.h"
 #include "server/step/replicated_state.h"
+#include "server/trusted/backlog_pages.h"
 
 namespace steward::trusted {
 
@@ -31,6 +32,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   bool has_reply(const site::UpdateKey& key, BytesView origin) const override;
   std::optional<crypto::Digest> initial_state() const override { return progress_.initial_state(); }
   bool is_changing() const override { return change().has_pending(); }
+  BacklogPages* backlog() override { return &backlog_; }
   Rules rules() const override { return progress_.rules(); }
   Sequence executed() const override { return progress_.executed(); }
   // A client-side batch counts as one update, except in a state of other sites.
@@ -49,7 +51,8 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   bool has_ended() const { return progress_.has_ended(); }
   Sequence position() const { return progress_.position(); }
 
-  // Its pages have the keys from state::kExecutionPage on.
+  // Its pages have the keys from state::kExecutionPage on. These two leave the backlog out, because
+  // that belongs to the site.
   const delivery::PageImage& pages();
   bool load(const delivery::PageImage& pages);
 
@@ -70,6 +73,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   state::ExecutionProgress progress_;
   state::Sessions sessions_;
   delivery::PageImage pages_;
+  BacklogPages backlog_;
   std::optional<std::pair<Sequence, delivery::PageImage>> held_;
   std::vector<site::UpdateKey> finished_;
 };

@@ -18,6 +18,7 @@ void Relay::pass(const wire::StateRequest& request) {
       !allowance_of(route.asker()).take_request(request.ByteSizeLong())) {
     return box_.count(counters::kRequestOverBudget);
   }
+  if (request.wish()) wished_at_[step::asker_of(route)] = box_.now();
   int& open = unanswered_[{step::asker_of(route), step::source_of(route)}];
   if (!request.wish()) open = std::min(open + 1, kMostUnanswered);
   const auto next = step::next_hop(config_, route, box_.self(), step::Towards::kSource);
@@ -39,6 +40,13 @@ void Relay::pass(const wire::StateAnswer& answer) {
   }
   const auto next = step::next_hop(config_, route, box_.self(), step::Towards::kAsker);
   box_.send({next.value()}, wire::KIND_STATE, answer);
+}
+
+bool Relay::is_fetched_by(SiteId site) const {
+  const auto wishes = std::ranges::count_if(wished_at_, [&](const auto& wish) {
+    return wish.first.site == site && box_.now() < wish.second + kWishLasts;
+  });
+  return wishes >= config_.sites[site].holders().one_correct();
 }
 
 void Relay::on_timer() {

@@ -16,6 +16,8 @@ class Relay {
  public:
   // An asker repeats a request that is late, and the answers to both may come.
   static constexpr int kMostUnanswered = 3;
+  // A server that fetches repeats its wish on every route, several times within this time.
+  static constexpr Duration kWishLasts{10'000'000};
 
   // Both outlive it.
   Relay(const ClusterConfig& config, step::Outbox& box)
@@ -25,6 +27,8 @@ class Relay {
   void pass(const wire::StateRequest& request);
   void pass(const wire::StateAnswer& answer);
   void on_timer();
+  // Whether so many servers of that site have lately wished for a state that one is correct.
+  bool is_fetched_by(SiteId site) const;
 
  private:
   step::RelayAllowance& allowance_of(ServerIndex executor);
@@ -34,6 +38,7 @@ class Relay {
   step::Timer timer_;
   std::map<std::pair<ServerId, ServerId>, int> unanswered_;  // requests, by asker and source
   std::map<ServerIndex, step::RelayAllowance> allowances_;
+  std::map<ServerId, Duration> wished_at_;
 };
 
 }  // namespace steward::trusted

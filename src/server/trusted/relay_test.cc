@@ -69,6 +69,16 @@ TEST_F(RelayTest, PassesOneAnswerForARequestAndNoneForAWish) {
   EXPECT_FALSE(answer(in_));
 }
 
+TEST_F(RelayTest, ASiteFetchesWhileACorrectServerOfItWishes) {
+  for (const ServerIndex source : {3U, 4U}) ask(route({1, 4}, {0, source}), 0, true);
+  EXPECT_FALSE(relay_.is_fetched_by(1));
+  ask(route({1, 5}, {0, 3}), 0, true);
+  EXPECT_TRUE(relay_.is_fetched_by(1));
+  EXPECT_FALSE(relay_.is_fetched_by(2));
+  box_.set_time(Relay::kWishLasts);
+  EXPECT_FALSE(relay_.is_fetched_by(1));
+}
+
 TEST_F(RelayTest, ALateAnswerLeavesRoomForTheAnswerToTheRepeatedRequest) {
   for (int i = 0; i < 2 * Relay::kMostUnanswered; ++i) EXPECT_TRUE(ask(in_));
   for (int i = 0; i < Relay::kMostUnanswered; ++i) EXPECT_TRUE(answer(in_));

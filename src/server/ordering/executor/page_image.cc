@@ -33,6 +33,11 @@ void PageImage::apply(const PageChanges& changes, PageKey base) {
   }
 }
 
+const Bytes* PageImage::find(PageKey key) const {
+  const auto page = pages_.find(key);
+  return page == pages_.end() ? nullptr : page->second.content.get();
+}
+
 crypto::Digest PageImage::digest() const {
   Bytes list;
   for (const auto& [key, page] : pages_) {

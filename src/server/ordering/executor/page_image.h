@@ -23,6 +23,7 @@ class PageImage {
   // Takes the pages of `other` as well, whose keys must all be new.
   void add(const PageImage& other) { pages_.insert(other.pages_.begin(), other.pages_.end()); }
 
+  const Bytes* find(PageKey key) const;  // It is null if there is no such page.
   crypto::Digest digest() const;
   std::uint64_t bytes() const;  // including a fixed cost for each page
   // The contents from `first` up to `end`, or to the last if that is 0, with keys relative to
