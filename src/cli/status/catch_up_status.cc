@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "cli/status/reach.h"
@@ -23,18 +24,42 @@ double fraction_fetched(const wire::TransferStatus& transfer) {
   return 1 - static_cast<double>(transfer.missing()) / static_cast<double>(transfer.pages());
 }
 
-// The holders of the site's state that report a catch-up, those that are furthest first.
-std::vector<const wire::StatusReply*> reports_of_catch_up(const ClusterConfig& config,
-                                                          const Statuses& statuses, SiteId site) {
-  std::vector<const wire::StatusReply*> reports;
+// Returns null if the site has no trusted node that has answered.
+const wire::StatusReply* furthest_node(const ClusterConfig& config, const Statuses& statuses,
+                                       SiteId site) {
+  const wire::StatusReply* furthest = nullptr;
   for (const auto& [id, status] : statuses) {
-    const bool holds_state = id.site == site && config.sites[site].holds_state(id.server);
-    if (holds_state && wire::is_catching_up(status)) reports.push_back(&status);
+    if (id.site != site || config.sites[site].holds_state(id.server)) continue;
+    const bool is_further =
+        furthest == nullptr || std::pair(status.epoch(), status.local_committed()) >
+                                   std::pair(furthest->epoch(), furthest->local_committed());
+    if (is_further) furthest = &status;
+  }
+  return furthest;
+}
+
+// The trusted nodes keep the backlog, and the executors fetch the state.
+wire::StatusReply with_backlog_of(const wire::StatusReply* node, wire::StatusReply holder) {
+  if (node == nullptr || !node->has_backlog()) return holder;
+  if (!node->backlog().is_fetching()) return *node;
+  *holder.mutable_backlog() = node->backlog();
+  return holder;
+}
+
+// The holders of the site's state that report a catch-up, those that are furthest first.
+std::vector<wire::StatusReply> reports_of_catch_up(const ClusterConfig& config,
+                                                   const Statuses& statuses, SiteId site) {
+  const wire::StatusReply* node = furthest_node(config, statuses, site);
+  std::vector<wire::StatusReply> reports;
+  for (const auto& [id, status] : statuses) {
+    if (id.site != site || !config.sites[site].holds_state(id.server)) continue;
+    wire::StatusReply report = with_backlog_of(node, status);
+    if (wire::is_catching_up(report)) reports.push_back(std::move(report));
   }
   // A server that is not fetching has finished, or has not begun, and so shows no progress.
-  std::ranges::sort(reports, std::greater(), [](const wire::StatusReply* status) {
-    return std::tuple(wire::executes_backlog(*status), status->backlog().executed(),
-                      status->transfer().sequence() != 0, fraction_fetched(status->transfer()));
+  std::ranges::sort(reports, std::greater(), [](const wire::StatusReply& status) {
+    return std::tuple(wire::executes_backlog(status), status.backlog().executed(),
+                      status.transfer().sequence() != 0, fraction_fetched(status.transfer()));
   });
   return reports;
 }
@@ -85,12 +110,12 @@ bool catches_up(const ClusterConfig& config, const Statuses& statuses, SiteId si
 // A server that has fetched its state waits for the others, so the site advances while any does.
 std::string describe_catch_up(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
   const auto reports = reports_of_catch_up(config, statuses, site);
-  const wire::StatusReply& believed = *reports.at(config.sites[site].holders().one_correct() - 1);
+  const wire::StatusReply& believed = reports.at(config.sites[site].holders().one_correct() - 1);
   std::string line = fmt::format("site {} catches up, and does not vote until it has: {}",
                                  config.sites[site].name, describe_progress(believed));
   Duration stalled = Duration::max();
-  for (const wire::StatusReply* status : reports) {
-    stalled = std::min(stalled, duration_of(*status, runtime::counters::kCatchUpStalledMs));
+  for (const wire::StatusReply& status : reports) {
+    stalled = std::min(stalled, duration_of(status, runtime::counters::kCatchUpStalledMs));
   }
   if (stalled < kCatchUpStalledAfter) return line;
   if (wire::executes_backlog(believed)) {

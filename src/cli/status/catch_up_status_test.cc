@@ -64,6 +64,33 @@ TEST(CatchUpStatus, ASiteWithoutTheStateOfItsEpochCatchesUpToo) {
   EXPECT_EQ(cluster.health().catching_up, std::set<SiteId>{1});
 }
 
+TEST(CatchUpStatus, TrustedNodesShowTheBacklogAndTheirExecutorsTheFetch) {
+  ConnectedSites cluster;
+  SiteConfig& site = cluster.config.sites[2];
+  site.protocol = LocalProtocol::kTrusted;
+  site.servers.resize(3);
+  site.executors.resize(3);
+  site.executor_faults = 1;
+  for (ServerIndex member = 0; member < 6; ++member) {
+    wire::StatusReply& status = cluster.statuses[{2, member}];
+    fetch_with_backlog(status, 750);
+    if (site.is_executor(member)) status.clear_backlog();
+    if (!site.is_executor(member)) status.clear_transfer();
+  }
+  ASSERT_TRUE(catches_up(cluster.config, cluster.statuses, 2));
+  EXPECT_TRUE(
+      describe_catch_up(cluster.config, cluster.statuses, 2)
+          .ends_with("(25%, about 76 seconds left), and has kept 72 batches (2.5 MB) since"));
+
+  wire::StatusReply& furthest = cluster.statuses[{2, 1}];
+  furthest.set_local_committed(1);
+  furthest.mutable_backlog()->set_is_fetching(false);
+  EXPECT_TRUE(describe_catch_up(cluster.config, cluster.statuses, 2)
+                  .ends_with("it executes a backlog of 72 batches (2.5 MB)"));
+  furthest.clear_backlog();
+  EXPECT_FALSE(catches_up(cluster.config, cluster.statuses, 2));
+}
+
 TEST(CatchUpStatus, AnAbsurdClaimGivesABoundedTime) {
   wire::StatusReply status;
   fetch_with_backlog(status, UINT64_MAX);

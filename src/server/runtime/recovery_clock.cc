@@ -38,6 +38,8 @@ void RecoveryClock::look_at_catch_up(const wire::StatusReply& status) {
   }
   const std::uint64_t fetched = status.transfer().fetched_bytes();
   if (std::exchange(fetched_bytes_, fetched) != fetched || left_ < least_left_) advanced_at_ = now_;
+  // A trusted node does not see how far its executors have fetched the state.
+  if (phase == Phase::kFetching && !status.has_transfer()) advanced_at_ = now_;
   least_left_ = std::min(least_left_, left_);
 }
 

@@ -42,7 +42,14 @@ TEST_F(RecoveryClockTest, TheTimeWithoutVotesBeginsAnewWithEachReasonAndAfterAFe
   EXPECT_EQ(seconds_at(502, counters::kNotVotingMs), 2U);
 }
 
+TEST_F(RecoveryClockTest, ATrustedNodeReportsNoStallOfTheFetch) {
+  set_backlog(128, 130, true);
+  EXPECT_EQ(seconds_at(10, counters::kCatchUpStalledMs), 0U);
+  EXPECT_EQ(seconds_at(25, counters::kCatchUpStalledMs), 0U);
+}
+
 TEST_F(RecoveryClockTest, AFetchAdvancesOnlyWithItsBytes) {
+  status_.mutable_transfer()->set_sequence(128);
   set_backlog(128, 130, true);
   EXPECT_EQ(seconds_at(10, counters::kCatchUpStalledMs), 0U);
   set_backlog(128, 900, true);
