@@ -163,9 +163,8 @@ inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
 
 // The same gap: some sites keep no backlog, and fetch the state in rounds.
 // `own` is the version of the site's own state, because a site that lags may have missed the raise.
-inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules own) {
-  return config.wide != WideProtocol::kSteward && !config.sites[site].has_executors() &&
-         own.has(Feature::kBacklog);
+inline bool keeps_backlog(const ClusterConfig& config, SiteId /*site*/, Rules own) {
+  return config.wide != WideProtocol::kSteward && own.has(Feature::kBacklog);
 }
 
 // The same gap. The rounds do not end if the others discard their states quickly, or if the updates
