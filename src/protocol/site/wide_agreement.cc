@@ -172,11 +172,11 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
     }
     if (memory_.starts() > 0) add_shown_incarnations(*message);
   }
-  if (rests()) return on_message_at_rest(std::move(message), out);
-  if (message->body.has_view_change()) {
+  if (message->body.has_view_change() && !(rests() && wanted_.target())) {
     View& seen = view_changes_seen_[message->from];
     seen = std::max<View>(seen, message->body.view_change().view());
   }
+  if (rests()) return on_message_at_rest(std::move(message), out);
   // This only spares the core the making of what send() drops, so all cluster versions do it.
   const auto given = answers_.find(message->from);
   message->answerable = given == answers_.end() || given->second < kMaxAnswers;

@@ -91,7 +91,7 @@ class WideAgreement {
             PageKey end);
 
  private:
-  // The core then hears nothing, and asks for nothing.
+  // The core then accepts no proposal, and asks for nothing.
   bool rests() const { return wanted_.lacks_state() || backlog_.is_active(); }
   void on_message_at_rest(std::shared_ptr<agreement::Message> message, LmOutputs& out);
   std::optional<Sequence> replay_limit() const;
