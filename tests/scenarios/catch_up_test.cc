@@ -83,6 +83,14 @@ class CatchUp : public ReturningSiteCase {
     returned_ = mark();
     (void)take_probe_counts();
   }
+  // The links keep what the site has missed.
+  void miss_briefly(Duration outage) {
+    ASSERT_TRUE(acknowledges(kReturningSite));
+    world_->inject(CutSite{kReturningSite, true});
+    write();
+    world_->run_for(outage);
+    world_->inject(CutSite{kReturningSite, false});
+  }
   // Afterwards the site has a backlog and a part of the state.
   void reach_middle_of_fetch() {
     ASSERT_NO_FATAL_FAILURE(miss_and_return());
@@ -240,6 +248,26 @@ TEST_P(FullLink, OfTheOnlySourceCarriesTheStateBecauseOfTheBrake) {
   expect_clients_to_keep_three_quarters();
 }
 
+class LongQueue : public CatchUp, public testing::WithParamInterface<WriteLoad> {};
+
+INSTANTIATE_TEST_SUITE_P(
+    CatchUp, LongQueue,
+    testing::Values(WriteLoad{"SmallValues", 80, 16, false, WideProtocol::kPaxos, 50'000},
+                    WriteLoad{"LargeValues", 80, 16, false, WideProtocol::kPaxos, 200'000}),
+    testing::PrintToStringParamName());
+
+// The link needs many timeouts for its queue, and each new pair would repeat what is in flight.
+TEST_P(LongQueue, DrainsWithoutFurtherChangesOfThePair) {
+  make(GetParam());
+  ASSERT_NO_FATAL_FAILURE(miss_briefly(GetParam().value_bytes < 100'000 ? 8s : 24s));
+  const auto peer = [this] { return status({0, 0}).links(1).peer(); };
+  world_->run_for(6s);
+  const std::uint32_t settled = peer();
+  EXPECT_FALSE(within(20s, [&] { return peer() != settled; }));
+  EXPECT_TRUE(catches_up(120s));
+  EXPECT_EQ(counted(kReturningServer, "machine.wide state: installed"), 0U);
+}
+
 // --- with faults during the fetch
 
 WriteLoad half_load() { return {"", 50, 200}; }
@@ -337,11 +365,12 @@ TEST_F(CatchUp, SurvivesAChangeOfEpoch) {
 
 class TrustedUnderLoad : public UnderLoad {};
 
-INSTANTIATE_TEST_SUITE_P(
-    CatchUp, TrustedUnderLoad,
-    testing::Values(WriteLoad{"NewKeys50", 50}, WriteLoad{"Overwrites90", 90, 200},
-                    WriteLoad{"WidePbft90", 90, 200, false, WideProtocol::kPbft}),
-    testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(CatchUp, TrustedUnderLoad,
+                         testing::Values(WriteLoad{"NewKeys50", 50}, WriteLoad{"NewKeys90", 90},
+                                         WriteLoad{"Overwrites90", 90, 200},
+                                         WriteLoad{"WidePbft90", 90, 200, false,
+                                                   WideProtocol::kPbft}),
+                         testing::PrintToStringParamName());
 
 TEST_P(TrustedUnderLoad, TheSiteInstallsOneStateAndTheOthersKeepTheirRate) {
   make(GetParam(), LocalProtocol::kTrusted);

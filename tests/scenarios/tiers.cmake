@@ -14,6 +14,7 @@ set(ci_scenarios
   CatchUp.*
   CatchUp/CopiesThatCross.*
   CatchUp/TrustedUnderLoad.*
+  CatchUp/LongQueue.*/SmallValues
   CatchUp/UnderLoad.*/NewKeys50
   CatchUp/UnderLoad.*/Overwrites*
   ChangeRoute.TheFirstSiteLiesAboutResults
@@ -126,6 +127,7 @@ set(soak_scenarios
   Accountability.SitesAgreeOnTheGraph
   ByzantineSeeds.OneSite
   CatchUp/FullLink.*
+  CatchUp/LongQueue.*/LargeValues
   CatchUp/NeglectedSite.*
   CatchUp/UnderLoad.*/Accountability*
   CatchUp/UnderLoad.*/NewKeys90

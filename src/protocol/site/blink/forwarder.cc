@@ -19,6 +19,14 @@ constexpr std::uint64_t kUsualFailures = 2;
 
 }  // namespace
 
+// Acknowledgements may take half a second. More data would only wait in the network, and so would
+// its copies after a change of the pair, until that pair looked slow too.
+std::size_t bytes_that_fill(const LinkConfig& link) {
+  if (link.rate_bits_per_s == 0) return kMaxWindowBytes;
+  const auto milliseconds = static_cast<std::uint64_t>((2 * link.latency + 500ms) / 1ms);
+  return std::max<std::size_t>(link.rate_bits_per_s / 8000 * milliseconds, 2 * kMinWindowBytes);
+}
+
 VirtualLink Forwarder::current(SiteId site, const Link& link) const {
   return virtual_link(config_.sites[self_.site], config_.sites[site], link.replaced());
 }
@@ -76,6 +84,7 @@ bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& sta
   state.replaced = link.replaced();
   state.sent_up_to = link.acknowledged();
   state.repeats_up_to = link.next_out() - 1;
+  state.doubted_up_to = 0;
   state.window_bytes = slow ? kMinWindowBytes : kInitialWindowBytes;
   state.ack_sent = 0;
   state.backoff.repeated();
@@ -88,7 +97,9 @@ void Forwarder::send_messages(SiteId site, const LogicalMachine& machine,
   const Link& link = machine.links().at(site);
   const ServerId peer{site, current(site, link).peer};
   const std::uint64_t last_allowed = link.acknowledged() + config_.ordering.link_window;
+  const std::size_t filling = bytes_that_fill(config_.topology.between(self_.site, site));
   std::size_t in_flight = 0;
+  std::size_t largest = 0;  // The link would stand idle while the other site stores this message.
   std::optional<wire::SiteData> data;
   std::size_t data_bytes = 0;
   const auto flush = [&] {
@@ -100,11 +111,13 @@ void Forwarder::send_messages(SiteId site, const LogicalMachine& machine,
     const std::size_t bytes = message.bytes();
     if (message.link_sequence <= state.sent_up_to) {
       in_flight += bytes;
+      largest = std::max(largest, bytes);
       continue;
     }
     const bool skip = message.type == wire::LEAF_SKIP;
     if (message.link_sequence > last_allowed && !skip) break;
     if (in_flight > 0 && in_flight + bytes > state.window_bytes) break;
+    if (in_flight - largest >= filling) break;
     const Bytes* signature = signing.signature(message.batch);
     if (signature == nullptr) {
       actions.wanted.push_back(message.batch);
@@ -115,6 +128,7 @@ void Forwarder::send_messages(SiteId site, const LogicalMachine& machine,
     *data->add_leaves() = to_leaf(message, site);
     data_bytes += bytes;
     in_flight += bytes;
+    largest = std::max(largest, bytes);
     state.sent_up_to = message.link_sequence;
     // The batch's acknowledgement rides along; it is the last leaf of its tree.
     const auto& ack = machine.latest_ack();
@@ -159,12 +173,18 @@ void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
   Outgoing& state = outgoing_[site];
   if (!std::exchange(state.timer, false)) return;
   const Link& link = machine.links().at(site);
+  // The first timeout repeats only the oldest messages. The others may merely be in a queue, and
+  // their copies would cause the next timeout on a link that is almost full.
+  std::uint64_t resumes_after = 0;
   if (state.backoff.tick()) {
+    if (link.acknowledged() >= state.doubted_up_to) resumes_after = state.sent_up_to;
+    state.doubted_up_to = std::max(state.doubted_up_to, state.sent_up_to);
     state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
     state.sent_up_to = link.acknowledged();
     state.window_bytes = kMinWindowBytes;
   }
   pump(site, machine, signing, actions);
+  state.sent_up_to = std::max(state.sent_up_to, resumes_after);
 }
 
 // The timer runs while a message is not acknowledged, and any progress restarts it. The forwarder

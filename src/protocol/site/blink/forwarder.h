@@ -37,6 +37,9 @@ struct ForwarderActions {
   std::vector<std::pair<ServerId, Duration>> ack_timers;  // answered by on_ack_timer
 };
 
+// A forwarder keeps about so many bytes in flight on a link of known rate, and one message more.
+std::size_t bytes_that_fill(const LinkConfig& link);
+
 class Forwarder {
  public:
   Forwarder(const ClusterConfig& config, ServerId self) : config_(config), self_(self) {}
@@ -88,6 +91,7 @@ class Forwarder {
     Replaced replaced;
     std::uint64_t sent_up_to = 0;
     std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
+    std::uint64_t doubted_up_to = 0;  // These were in flight when a timeout came.
     std::size_t window_bytes = 0;
     BatchNumber ack_sent = 0;  // signing batch of the last acknowledgement sent
   };

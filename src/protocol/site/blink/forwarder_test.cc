@@ -195,6 +195,28 @@ TEST(Forwarder, GoesBackAfterASilentTimeOutWithASmallWindowAndMorePatience) {
   EXPECT_EQ(sequences(site.pump()), (Sequences{2, 3, 4}));
 }
 
+TEST(Forwarder, RepeatsOnlyTheOldestMessageAfterASingleTimeout) {
+  Sending site(0);
+  for (int i = 0; i < 4; ++i) site.propose(40'000);
+  site.pump();
+  EXPECT_EQ(sequences(site.time_passes()), Sequences{1});
+  site.acknowledge(1);
+  EXPECT_TRUE(site.pump().sends.empty());
+  Sequences repeated;
+  for (int i = 0; i < 4 && repeated.empty(); ++i) repeated = sequences(site.time_passes());
+  EXPECT_EQ(repeated, Sequences{2});
+  site.acknowledge(2);
+  EXPECT_FALSE(site.pump().sends.empty());
+}
+
+TEST(Forwarder, KeepsNoMoreInFlightThanFillsTheLink) {
+  ClusterConfig config = Sending::two_sites();
+  config.topology.wide = {.latency = 50ms, .rate_bits_per_s = 4'000'000};  // 300 kB fill it.
+  Sending site(0, config);
+  for (int i = 0; i < 8; ++i) site.propose(100'000);
+  EXPECT_EQ(sequences(site.pump()), (Sequences{1, 2, 3, 4}));
+}
+
 TEST(Forwarder, RepeatsNothingWhileAcknowledgementsTakeAsLongAsBefore) {
   Sending site(0);
   for (std::uint64_t sequence = 1; sequence <= 4; ++sequence) {
