@@ -67,6 +67,7 @@ class StewardCore : public Core {
   }
   void on(const SnapshotInstalled& event) { reconciliation_.on_snapshot(event.checkpoint); }
   void on(const SnapshotGone& event) { reconciliation_.on_snapshot_gone(event.sequence); }
+  void on(const Recalled& event) { reconciliation_.on_recalled(event); }
 
   void receive(const std::shared_ptr<const Message>& message);
   void receive_from_site(const std::shared_ptr<const Message>& message);

@@ -100,9 +100,15 @@ struct SnapshotGone {
   Sequence sequence = 0;
 };
 
-using Event =
-    std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
-                 SuspectRepresentative, TermOver, CheckpointTaken, SnapshotInstalled, SnapshotGone>;
+// The next batch, from the host's backlog. Its votes were verified when they arrived.
+struct Recalled {
+  std::vector<SiteWordPtr> votes;  // the Proposal, and then the Accepts that order it
+  wire::BatchPtr batch;
+};
+
+using Event = std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
+                           SuspectRepresentative, TermOver, CheckpointTaken, SnapshotInstalled,
+                           SnapshotGone, Recalled>;
 
 // To servers of the own site or another one; `to` may hold the sender itself.
 struct Send {

@@ -2,14 +2,12 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "protocol/steward/assign_global_order.h"
 
 namespace steward::hierarchy {
 namespace {
 
-// In one answer.
-constexpr Sequence kOrderedItems = 16;
-constexpr std::size_t kOrderedBytes = 1 << 20;
 // To one server, between two ticks.
 constexpr std::uint32_t kAnswers = 8;
 // So many checkpoint intervals stay below the stable checkpoint, for those that lag.
@@ -206,15 +204,30 @@ void Reconciliation::on_ordered(const Message& message) {
     return ask_for_more(message.from);  // another server of the site was quicker
   }
   if (n > context_.window_end()) return context_.reject(counters::kOrderedBeyondWindow);
-  context_.history.keep_batch(n, message.batch, context_.out->appends);
+  order(message.sites, message.batch);
+  ask_for_more(message.from);
+}
+
+// The site may not sign the checkpoints that a backlog passes, and the history must not grow with
+// the backlog. Other sites have gone beyond these batches, and keep them or a later checkpoint.
+void Reconciliation::on_recalled(const Recalled& recalled) {
+  const Sequence n = recalled.votes.front()->body.proposal().sequence();
+  STEWARD_CHECK(n == context_.history.aru() + 1);
+  order(recalled.votes, recalled.batch);
+  const Sequence interval = context_.options.checkpoint_interval;
+  if (n % interval == 0 && n - interval > stable()) forget_below(n - interval);
+}
+
+void Reconciliation::order(const std::vector<SiteWordPtr>& votes, const wire::BatchPtr& batch) {
+  const Sequence n = votes.front()->body.proposal().sequence();
+  context_.history.keep_batch(n, batch, context_.out->appends);
   if (!context_.history.ordered(n)) {
-    context_.history.order(n, proposal, {message.sites.begin() + 1, message.sites.end()},
+    context_.history.order(n, votes.front(), {votes.begin() + 1, votes.end()},
                            context_.out->appends);
   }
   while (auto commit = context_.history.take_ordered()) {
     context_.out->commits.push_back(std::move(*commit));
   }
-  ask_for_more(message.from);
 }
 
 // The next answer of another site takes long to come. Half of the last one is on its way meanwhile,
@@ -272,14 +285,20 @@ void Reconciliation::on_checkpoint_taken(Sequence sequence, const crypto::Digest
 void Reconciliation::keep_stable(const SiteWordPtr& word) {
   stable_ = word;
   context_.out->appends.push_back({{0, kStableRecord, word->certificate}, false});
-  const Sequence horizon = next_horizon();
+  forget_below(stable());
+}
+
+void Reconciliation::forget_below(Sequence checkpoint) {
+  const Sequence horizon = horizon_below(checkpoint);
   if (horizon <= context_.history.horizon()) return;
   context_.history.forget(horizon);
   context_.out->truncate = horizon;
 }
 
-Sequence Reconciliation::next_horizon() const {
-  const auto below = [this](Sequence retained) { return stable() - std::min(stable(), retained); };
+Sequence Reconciliation::horizon_below(Sequence checkpoint) const {
+  const auto below = [checkpoint](Sequence kept) {
+    return checkpoint - std::min(checkpoint, kept);
+  };
   const Sequence wished = below(std::max(kRetainedWindows * context_.options.global_window,
                                          fetch_ticks_ > 0 ? kRetainedForFetch : 0));
   Sequence horizon = below(kRetainedIntervals * context_.options.checkpoint_interval);

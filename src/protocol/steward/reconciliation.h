@@ -24,6 +24,10 @@
 
 namespace steward::hierarchy {
 
+// An answer ends with the batch that reaches these bytes. Within a site, it has at most so many.
+inline constexpr std::size_t kOrderedBytes = 1 << 20;
+inline constexpr Sequence kOrderedItems = 16;
+
 class Reconciliation {
  public:
   Reconciliation(Context& context, const ConstructLocalConstraint& constraint)
@@ -32,6 +36,7 @@ class Reconciliation {
 
   void on_standing(ServerId from, const proto::Standing& standing);
   void on_ordered(const Message& message);
+  void on_recalled(const Recalled& recalled);
   void on_fetch(ServerId from, const proto::FetchPayload& fetch);
   void on_payload(const Message& message);
   void on_checkpoint_taken(Sequence sequence, const crypto::Digest& digest);
@@ -63,7 +68,9 @@ class Reconciliation {
   bool answers(ServerId to, const proto::Standing& standing) const;
   void fetch_payload(Sequence n, const crypto::Digest& digest);
   void keep_stable(const SiteWordPtr& word);
-  Sequence next_horizon() const;
+  void order(const std::vector<SiteWordPtr>& votes, const wire::BatchPtr& batch);
+  void forget_below(Sequence checkpoint);
+  Sequence horizon_below(Sequence checkpoint) const;
 
   Context& context_;
   const ConstructLocalConstraint& constraint_;

@@ -25,6 +25,8 @@ class Ordering {
   struct Options {
     crypto::SiteKeySharePtr share;  // may be null if the ordering is only replayed
     bool restored = false;          // an operator declares that the store is a backup
+    // It is empty, is in no snapshot, and outlives the ordering. Only the Steward protocol uses it.
+    site::BacklogStore* backlog = nullptr;
   };
   // The last stable checkpoints.
   struct Stable {
@@ -101,6 +103,9 @@ class Ordering {
   virtual void add_status(wire::StatusReply& reply) const = 0;
   virtual void add_core_counters(wire::StatusReply& reply) const = 0;
   virtual void check_invariants() const = 0;
+
+  // Before each `finish_step`, this names the checkpoint whose own snapshot is being fetched, or 0.
+  virtual void on_fetch_target(Sequence /*target*/) {}
 };
 
 }  // namespace steward::ordering

@@ -17,6 +17,7 @@
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
 #include "server/replica/process_memory.h"
+#include "server/state/backlog_records.h"
 #include "server/state/backup/snapshot_holder.h"
 #include "server/state/checkpoint_store.h"
 #include "server/state/client_answers.h"
@@ -105,6 +106,7 @@ class WiredServer final : public Server {
   EpochExchange exchange_;
   Handover handover_;
   Quarantine quarantine_;
+  state::BacklogRecords own_backlog_{snapshots_.pages().forest()};
   std::unique_ptr<ordering::Ordering> ordering_;
   bool is_loaded_ = false;    // the service holds the snapshot
   bool has_started_ = false;  // the log has been replayed, and the ordering runs
@@ -177,6 +179,7 @@ Status WiredServer::open_ordering(ordering::Ordering::Options options,
     ordering_ = std::move(executor);
     return opened;
   }
+  options.backlog = &own_backlog_;
   auto ordering = ordering::Ordering::open(epoch_, std::move(options), stored, state, box_);
   if (!ordering) return ordering.error();
   ordering_ = std::move(*ordering);
@@ -456,6 +459,7 @@ step::Output WiredServer::finish_step() {
   }
 
   // 2. The ordering may still execute batches.
+  ordering_->on_fetch_target(snapshots_.fetch_target());
   ordering_->finish_step();
   snapshots_.store_older(ordering_->oldest_needed_checkpoint());
   snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());

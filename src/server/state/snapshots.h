@@ -75,6 +75,7 @@ class Snapshots {
   [[nodiscard]] Outcome on(ServerId from, const wire::StateAnswer& in);
   [[nodiscard]] Outcome on_fetch_timer(bool wide = false);  // TimerClass::kFetch
   bool fetching() const { return own_.fetching(); }
+  Sequence fetch_target() const { return own_.target(); }
   bool transferring() const { return fetching() || wants_wide(); }
   void forget_fetched();
   // While the server has no state in a new epoch, fetches reuse what it has of `older` instead.

@@ -47,6 +47,8 @@ class BatchExecutor {
 
   void step(hierarchy::Event event);
   void on_fetched(const step::Fetched& fetched);
+  void send(hierarchy::Send send);
+  void send(const hierarchy::SendWord& send);
   // Returns what has been executed since the last call, apart from replays.
   NewUpdates take_new_updates() { return std::exchange(new_updates_, {}); }
 
@@ -56,8 +58,6 @@ class BatchExecutor {
  private:
   void perform(hierarchy::Actions actions);
   void report_execution();
-  void send(hierarchy::Send send);
-  void send(const hierarchy::SendWord& send);
   void execute(const std::vector<agreement::Commit>& commits);
   void count_new_updates(const wire::Batch& batch, std::uint64_t updates);
   bool wants(const hierarchy::SiteWord& checkpoint) const;

@@ -37,6 +37,7 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       messages_(epoch, signing_, signer_, box),
       pool_(epoch, state.order, window_, transit_, box),
       executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box),
+      catch_up_(epoch, state.order, options.backlog, executor_, box),
       waits_(epoch, state.order, pool_, window_, box),
       pace_(epoch, waits_, shared_, box) {
   evidence_.load(stored.evidence);
@@ -130,6 +131,7 @@ void IntegratedOrdering::on_server_message(ServerId from, const verify::Hierarch
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
   if (body.has_standing()) pace_.on_standing(from, body.standing().aru());
+  if (body.has_ordered()) catch_up_.on_ordered(**in.message);
   executor_.step(hierarchy::Received{in.message});
 }
 
@@ -141,6 +143,8 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   const Sequence checkpoint = message.body.site_checkpoint().sequence();
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
+  if (checkpoint > progress().aru && catch_up_.suffices()) return;
+  catch_up_.on_site_message(from, *in.word);
   executor_.step(hierarchy::Heard{from, in.word});
   // A site's view is proved only once, which may be before pace begins.
   if (is_paced() || message.body.has_local_view_proof()) pace_.on_site_message(message, progress());
@@ -171,6 +175,7 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kCore:
       return on_core_timer(timer);
     case Own::kLate:
+      if (timer.number > 0) return catch_up_.on_timer(timer.number);
       if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
       return;
     case Own::kForward:
@@ -225,6 +230,7 @@ void IntegratedOrdering::follow_gate(const VotingGate::Actions& actions) {
 
 void IntegratedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
+  catch_up_.finish_step();
 
   // 1. Everything below depends on whether this server, and then its site, may vote.
   follow_gate(gate_.observe(guard_.standing(progress())));
@@ -380,6 +386,7 @@ void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   gate_.add_status(reply);
   guard_.add_status(reply);
   pool_.add_status(reply);
+  catch_up_.add_status(reply);
   if (!is_paced()) return;
   shared_.add_status(*reply.mutable_pace());
   pace_.add_status(*reply.mutable_pace());

@@ -9,6 +9,7 @@
 #include "server/ordering/shared_parts.h"
 #include "server/ordering/steward/batch_executor.h"
 #include "server/ordering/steward/representative_pace.h"
+#include "server/ordering/steward/server_catch_up.h"
 #include "server/ordering/steward/update_waits.h"
 
 namespace steward::ordering {
@@ -31,6 +32,7 @@ class IntegratedOrdering final : public Ordering {
   void on_timer(step::TimerName timer) override;
   void on_signing_result(const site::SigningResult& result) override;
   void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
+  void on_fetch_target(Sequence target) override { catch_up_.on_fetch_target(target); }
   std::uint64_t renew_keys(const Bytes& command) override;
   void declare_gone(const wire::GoneRequest& statement) override;
   void throttle(std::set<Bytes> clients, std::set<Bytes> liable) override {
@@ -96,6 +98,7 @@ class IntegratedOrdering final : public Ordering {
   SiteMessages messages_;
   UpdatePool pool_;
   BatchExecutor executor_;
+  ServerCatchUp catch_up_;
   UpdateWaits waits_;
   RepresentativePace pace_;
 

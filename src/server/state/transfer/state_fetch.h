@@ -67,6 +67,7 @@ class StateFetch {
              FarOptions options = {});
 
   bool active() const { return target_.has_value(); }
+  Sequence target() const { return target_ ? target_->sequence() : 0; }
   void set_time(Duration now) { now_ = now; }  // before each event
 
   // Pages fetched for some target before a restart.

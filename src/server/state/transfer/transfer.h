@@ -62,6 +62,7 @@ class Transfer {
   void stop() { fetch_.stop(); }
   void abandon() { fetch_.abandon(); }
   bool fetching() const { return fetch_.active(); }
+  Sequence target() const { return fetch_.target(); }
   Sequence newest() const { return fetch_.newest(); }
   StateFetch::Progress progress() const { return fetch_.progress(); }
 

@@ -1,0 +1,262 @@
+#include "server/ordering/steward/server_catch_up.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "common/probe.h"
+#include "protocol/steward/context.h"
+#include "protocol/steward/reconciliation.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr std::uint64_t kCatchUpTick = 1;
+constexpr std::uint64_t kRecalledAreDurable = 2;
+constexpr int kAsksBeforeLeaderSite = 3;
+
+// One step executes so much. The leader site needs more than one sync for a window of batches.
+constexpr Sequence kRecalledWindows = 4;
+constexpr std::size_t kRecalledBytes = 1 << 20;
+
+Sequence checkpoint_of(const hierarchy::SiteWordPtr& message) {
+  return message ? message->body.site_checkpoint().sequence() : 0;
+}
+
+}  // namespace
+
+Sequence ServerCatchUp::followed() const {
+  const Sequence base = std::max(target_, executed());
+  return kept_ ? kept_->followed_from(base) : base;
+}
+
+Sequence ServerCatchUp::window_end() const {
+  return executed() + epoch_.cluster.ordering.wide_window + hierarchy::kWindowSlack;
+}
+
+// After the fetch, the backlog begins no batch that the core can take, and so it runs out.
+bool ServerCatchUp::keeps(Sequence n) const {
+  return kept_ && n > std::max(floor_, executed()) &&
+         (target_ > 0 || n > window_end() || n <= kept_->highest());
+}
+
+// --- inputs
+
+void ServerCatchUp::on_fetch_target(Sequence target) {
+  if (store_ == nullptr || !order_.rules().has(Feature::kBacklog)) return;
+  if (target <= executed()) target = 0;
+  if (std::exchange(target_, target) == target) return;
+  target_proof_ = nullptr;
+  most_behind_ = 2 * (behind() + epoch_.cluster.ordering.checkpoint_interval);
+  if (target == 0) return;
+  floor_ = kept_ ? std::min(floor_, target) : target;
+  if (!kept_) kept_.emplace(*store_, epoch_.cluster.sites.size());
+  for (const hierarchy::SiteWordPtr& shown : {last_shown_, newest_shown_}) {
+    if (checkpoint_of(shown) == target) target_proof_ = shown;
+  }
+  // The batches after a checkpoint are discarded soon, so there is no reason to wait for them.
+  awaited_ = followed() + 1;
+  awaited_since_ = box_.now() - grace();
+  next_showing_ = box_.now();
+  next_asking_ = box_.now() + epoch_.cluster.timeouts.status_interval;
+  on_tick();
+}
+
+void ServerCatchUp::on_checkpoint(const hierarchy::SiteWordPtr& checkpoint) {
+  last_shown_ = checkpoint;
+  if (checkpoint_of(checkpoint) > checkpoint_of(newest_shown_)) newest_shown_ = checkpoint;
+  // Later batches may still be on a slow link, but these are about to be discarded.
+  const Sequence sequence = checkpoint_of(checkpoint);
+  const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+  overdue_ = std::max(overdue_, sequence - std::min(sequence, interval));
+}
+
+// A link that brings Proposals in their order is only slow. A request would add to its queue.
+void ServerCatchUp::on_proposal(Sequence n) {
+  if (n <= proposed_) return;
+  proposed_ = n;
+  if (awaited_ > std::max(proposed_, overdue_)) awaited_since_ = box_.now();
+}
+
+// The core distributes what lies within its window, and the same rule applies beyond that.
+void ServerCatchUp::on_site_message(ServerId from, const hierarchy::SiteWordPtr& message) {
+  const wire::hierarchy::SiteMessage& body = message->body;
+  if (body.has_site_checkpoint()) return on_checkpoint(message);
+  const Sequence n = body.has_accept() ? body.accept().sequence() : body.proposal().sequence();
+  if (message->batch) on_proposal(n);
+  if (!kept_ || !keeps(n) || !kept_->add_vote(n, message)) return;
+  const std::size_t bytes = message->batch ? message->batch->encoded.size() : 0;
+  largest_batch_bytes_ = std::max(largest_batch_bytes_, bytes);
+  const bool distributes = from.site != epoch_.self.site ||
+                           executor_.core().progress().representative == epoch_.self.server;
+  if (distributes && n > window_end() && message->site != epoch_.self.site) {
+    executor_.send(hierarchy::SendWord{box_.others(), message});
+  }
+}
+
+// A full answer that ends with a new batch has probably not closed the gap.
+void ServerCatchUp::on_ordered(const hierarchy::Message& ordered) {
+  const Sequence n = ordered.sites.front()->body.proposal().sequence();
+  if (!kept_ || !keeps(n)) return;
+  const bool is_new = kept_->add_ordered(n, ordered);
+  const bool is_far = ordered.from.site != epoch_.self.site;
+  largest_batch_bytes_ = std::max(largest_batch_bytes_, ordered.batch->encoded.size());
+  if (is_new && is_far && n > window_end()) {
+    probe<"server of Steward shares a batch that its backlog lacked">();
+    executor_.send(hierarchy::Send{box_.others(), ordered.body, ordered.batch});
+  }
+  if (is_far && ordered.from != source_) return;
+  if (is_far) {
+    next_asking_ = box_.now() + grace();
+    has_source_helped_ = has_source_helped_ || is_new;
+  }
+  Answer& answer = answers_[ordered.from];
+  ++answer.batches;
+  answer.bytes += ordered.batch->encoded.size();
+  const Sequence most = is_far ? window_end() - executed() : hierarchy::kOrderedItems;
+  if (answer.batches < most && answer.bytes < hierarchy::kOrderedBytes) return;
+  answer = {};
+  if (is_far && is_new) ask({ordered.from});
+  if (!is_far && followed() > asked_from_) ask(box_.others());
+}
+
+void ServerCatchUp::on_timer(std::uint64_t number) {
+  (number == kCatchUpTick ? is_ticking_ : waits_for_disk_) = false;
+  if (number == kCatchUpTick && kept_) on_tick();
+}
+
+// --- asking for missing batches
+
+void ServerCatchUp::on_tick() {
+  const Duration now = box_.now();
+  if (target_proof_ && now >= next_showing_) {
+    next_showing_ = now + epoch_.cluster.timeouts.retransmit;
+    executor_.send(hierarchy::SendWord{box_.others(), target_proof_});
+  }
+  if (followed() >= awaited_) {
+    awaited_ = std::max({proposed_, overdue_, followed() + 1});
+    awaited_since_ = now;
+    source_turn_ = 0;
+  }
+  if (followed() == executed()) return;  // The core asks for the same batches.
+  ask(box_.others());
+  const std::vector<ServerId> far = is_due_to_ask() ? sources() : std::vector<ServerId>();
+  if (far.empty()) return;
+  source_ = far[source_turn_++ % far.size()];
+  has_source_helped_ = false;
+  next_asking_ = now + grace();
+  ask({*source_});
+}
+
+// A batch that is on its way arrives within this time.
+Duration ServerCatchUp::grace() const {
+  return epoch_.cluster.timeouts.retransmit + times_.across(2 * largest_batch_bytes_);
+}
+
+// The servers take turns, so that few copies cross the wide area and no faulty one holds up the
+// others. The representative begins, and so does a server whose last request has brought batches.
+bool ServerCatchUp::is_due_to_ask() const {
+  const Duration late = box_.now() - awaited_since_ - grace();
+  if (late < Duration(0) || box_.now() < next_asking_) return false;
+  const std::size_t answer_bytes = std::min<std::size_t>(
+      hierarchy::kOrderedBytes, (window_end() - executed()) * largest_batch_bytes_);
+  const auto turn = static_cast<std::uint64_t>(late / (grace() + times_.across(answer_bytes)));
+  const std::uint64_t first = executor_.core().progress().representative;
+  return (first + turn) % epoch_.servers_of(epoch_.self.site) == epoch_.self.server ||
+         (turn == 0 && has_source_helped_);
+}
+
+// These are the counterparts. The leader site's link is the fullest, and what is added to its queue
+// delays all later Proposals, so the others are asked several times before it.
+std::vector<ServerId> ServerCatchUp::sources() const {
+  const auto [own_site, own_index] = epoch_.self;
+  const SiteId leader_site = executor_.core().progress().leader_site;
+  const auto sites = static_cast<SiteId>(epoch_.cluster.sites.size());
+  std::vector<ServerId> all;
+  for (SiteId after = 1; after <= sites; ++after) {
+    const SiteId site = (leader_site + after) % sites;
+    if (site == leader_site) {
+      const std::vector<ServerId> once = all;
+      for (int i = 1; i < kAsksBeforeLeaderSite; ++i)
+        all.insert(all.end(), once.begin(), once.end());
+    }
+    if (site == own_site) continue;
+    const ServerIndex servers = epoch_.servers_of(site);
+    const ServerIndex smaller = std::min(servers, epoch_.servers_of(own_site));
+    for (ServerIndex server = own_index % smaller; server < servers; server += smaller) {
+      all.push_back({site, server});
+    }
+  }
+  return all;
+}
+
+// The request is the core's own report, with the end of the backlog as the position.
+void ServerCatchUp::ask(std::vector<ServerId> servers) {
+  if (servers.empty()) return;
+  for (const ServerId server : servers) answers_.erase(server);
+  const hierarchy::Progress now = executor_.core().progress();
+  wire::hierarchy::ServerMessage message;
+  wire::hierarchy::Standing& standing = *message.mutable_standing();
+  hierarchy::set_view(now.view, standing);
+  standing.set_global_installed(now.global_installed);
+  // The core asks for the constraint by itself.
+  standing.set_constrained_global(now.view.global);
+  standing.set_constrained_local(now.view.local);
+  standing.set_wanted_local(now.view.local + (now.waits_for_local ? 1 : 0));
+  asked_from_ = followed();
+  standing.set_aru(asked_from_);
+  standing.set_attempt(++attempt_);
+  executor_.send(hierarchy::Send{std::move(servers), std::move(message), nullptr});
+}
+
+// --- executing
+
+// The next portion waits for the disk, so that writes do not pile up in memory.
+void ServerCatchUp::execute_some() {
+  if (!kept_ || waits_for_disk_ || !has_next()) return;
+  Sequence left = kRecalledWindows * epoch_.cluster.ordering.wide_window;
+  for (std::size_t bytes = 0; has_next() && left > 0 && bytes < kRecalledBytes; --left) {
+    hierarchy::Recalled recalled = kept_->read(executed() + 1);
+    bytes += recalled.batch->encoded.size();
+    executor_.step(std::move(recalled));
+  }
+  probe<"server of Steward executes batches of its backlog">();
+  waits_for_disk_ = true;
+  box_.output().when_durable.push_back(
+      step::timer_id(step::TimerClass::kLate, kRecalledAreDurable));
+}
+
+// While Proposals queue on their link, Accepts arrive beyond the window and keep the backlog alive.
+// That is intended, because the core's own requests would add a copy for each server to the queue.
+// The last votes may never order anything, or their batches may be lost. Reconciliation settles
+// those. Beyond the window, the backlog stays for the next checkpoint.
+bool ServerCatchUp::is_finished() const {
+  if (!kept_ || target_ > 0 || has_next() || kept_->highest() > window_end()) return false;
+  return kept_->highest() <= executed() || box_.now() - awaited_since_ > grace();
+}
+
+void ServerCatchUp::finish_step() {
+  execute_some();
+  if (kept_) kept_->release_some(executed());
+  if (is_finished()) {
+    kept_.reset();
+    answers_.clear();
+    source_ = std::nullopt;
+    has_source_helped_ = false;
+    largest_batch_bytes_ = 0;
+  }
+  if (!kept_ || std::exchange(is_ticking_, true)) return;
+  box_.set_timer(step::timer_id(step::TimerClass::kLate, kCatchUpTick),
+                 epoch_.cluster.timeouts.status_interval);
+}
+
+void ServerCatchUp::add_status(wire::StatusReply& reply) const {
+  if (!kept_) return;
+  wire::BacklogStatus& status = *reply.mutable_backlog();
+  status.set_executed(std::max(target_, executed()));
+  status.set_followed(followed());
+  status.set_bytes(kept_->bytes());
+  status.set_is_fetching(target_ > 0);
+}
+
+}  // namespace steward::ordering

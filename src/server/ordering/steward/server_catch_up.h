@@ -1,0 +1,104 @@
+// ServerCatchUp lets a server of the Steward protocol follow the order while it fetches a state
+// (docs/protocols/steward.md#catching-up). It keeps the batches after that state in a backlog, asks
+// for those that it misses, and gives them to the core once the state is installed.
+//
+// Nothing here is replicated or outlives the process, and nothing here leads to a vote. It is not
+// thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "server/ordering/steward/batch_executor.h"
+#include "server/ordering/steward/kept_batches.h"
+#include "wire/bulk.h"
+
+namespace steward::ordering {
+
+class ServerCatchUp {
+ public:
+  // All arguments outlive this object. Without a store, it does nothing.
+  ServerCatchUp(const EpochConfig& epoch, const step::OrderState& order, site::BacklogStore* store,
+                BatchExecutor& executor, step::Outbox& box)
+      : epoch_(epoch),
+        order_(order),
+        store_(store),
+        executor_(executor),
+        box_(box),
+        times_(epoch.cluster) {}
+
+  // The server fetches the state of this checkpoint, or none if it is 0.
+  void on_fetch_target(Sequence target);
+  // The core is given these messages too.
+  void on_site_message(ServerId from, const hierarchy::SiteWordPtr& message);
+  void on_ordered(const hierarchy::Message& ordered);
+  void on_timer(std::uint64_t number);  // TimerClass::kLate, with a number above 0
+  void finish_step();
+
+  // Whether the backlog will bring the server up to date, so that it needs no newer state. One that
+  // cannot execute as fast as batches come needs it all the same.
+  bool suffices() const { return target_ == 0 && has_next() && behind() <= most_behind_; }
+  void add_status(wire::StatusReply& reply) const;
+
+ private:
+  struct Answer {
+    Sequence batches = 0;
+    std::size_t bytes = 0;
+  };
+
+  Sequence executed() const { return order_.executed(); }
+  bool has_next() const { return kept_ && kept_->followed_from(executed()) > executed(); }
+  Sequence behind() const {
+    return kept_ ? std::max(kept_->highest(), executed()) - executed() : 0;
+  }
+  Sequence followed() const;
+  Sequence window_end() const;
+  bool keeps(Sequence n) const;
+  void on_checkpoint(const hierarchy::SiteWordPtr& checkpoint);
+  void on_proposal(Sequence n);
+  void on_tick();
+  Duration grace() const;
+  bool is_due_to_ask() const;
+  std::vector<ServerId> sources() const;
+  void ask(std::vector<ServerId> servers);
+  void execute_some();
+  bool is_finished() const;
+
+  const EpochConfig& epoch_;
+  const step::OrderState& order_;
+  site::BacklogStore* const store_;
+  BatchExecutor& executor_;
+  step::Outbox& box_;
+  const wire::BulkTimes times_;
+
+  std::optional<KeptBatches> kept_;
+  Sequence floor_ = 0;  // Nothing up to here is kept.
+  Sequence target_ = 0;
+  Sequence most_behind_ = 0;
+  // A fetch begins with the checkpoint that was shown last, or moves to the newest one.
+  hierarchy::SiteWordPtr last_shown_;
+  hierarchy::SiteWordPtr newest_shown_;
+  hierarchy::SiteWordPtr target_proof_;
+  Duration next_showing_{0};
+
+  Sequence proposed_ = 0;  // by the highest Proposal
+  Sequence overdue_ = 0;   // No link will bring the batches up to here.
+  std::size_t largest_batch_bytes_ = 0;
+  Sequence awaited_ = 0;
+  Duration awaited_since_{0};
+  Duration next_asking_{0};
+  Sequence asked_from_ = 0;
+  std::uint64_t attempt_ = 0;
+  std::size_t source_turn_ = 0;
+  std::optional<ServerId> source_;      // that was asked last in another site
+  bool has_source_helped_ = false;      // since then
+  std::map<ServerId, Answer> answers_;  // as far as they have arrived
+
+  bool is_ticking_ = false;
+  bool waits_for_disk_ = false;
+};
+
+}  // namespace steward::ordering

@@ -1,0 +1,128 @@
+#include "server/ordering/steward/server_catch_up.h"
+
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "server/ordering/testing/backlog_votes.h"
+#include "server/ordering/testing/part_test.h"
+#include "server/step/timer.h"
+
+namespace steward::ordering {
+namespace {
+
+// The server represents site 2, and fetches the checkpoint 1, which it can also reach by itself.
+class ServerCatchUpTest : public PartTest {
+ protected:
+  ServerCatchUpTest() : PartTest({2, 0}, three_sites(WideProtocol::kSteward)) {
+    EXPECT_TRUE(executor_.open({}).ok());
+    executor_.replay();
+    executor_.resume();
+    wire::hierarchy::SiteMessage body;
+    body.mutable_site_checkpoint()->set_sequence(1);
+    catch_up_.on_site_message({1, 0}, site_message_of(1, body));
+    catch_up_.on_fetch_target(1);
+  }
+
+  void hear_ordered(Sequence first, Sequence last) {
+    for (Sequence n = first; n <= last; ++n) {
+      catch_up_.on_site_message({0, 0}, proposal_by(0, 0, n, batch_));
+      catch_up_.on_site_message({1, 0}, accept_by(1, 0, n, batch_));
+    }
+  }
+  void reach_checkpoint() {
+    executor_.step(
+        hierarchy::Recalled{{proposal_by(0, 0, 1, batch_), accept_by(1, 0, 1, batch_)}, batch_});
+    catch_up_.on_fetch_target(0);
+  }
+  void make_durable() {
+    for (const step::TimerId id : std::exchange(box_.output().when_durable, {})) {
+      catch_up_.on_timer(step::TimerName::of(id).number);
+    }
+  }
+  // Returns the sites that the server asks for batches at its next tick.
+  std::vector<SiteId> tick_after(Duration time) {
+    box_.set_time(box_.now() + time);
+    box_.output() = {};
+    catch_up_.on_timer(1);
+    std::vector<SiteId> asked;
+    for (const step::Outgoing& request : take_sent(wire::KIND_HIERARCHY)) {
+      if (request.to.at(0).site != 2) asked.push_back(request.to.at(0).site);
+    }
+    return asked;
+  }
+  wire::StatusReply shown() const {
+    wire::StatusReply reply;
+    catch_up_.add_status(reply);
+    return reply;
+  }
+
+  const wire::BatchPtr batch_ = wire::make_batch({});
+  const Sequence wide_window_ = epoch_.cluster.ordering.wide_window;
+  BacklogInMemory store_;
+  PromiseGuard guard_{epoch_, state_, gate_, start_wait_, box_};
+  SiteMessages messages_{epoch_, signing_, signer_, box_};
+  UpdatePool pool_{epoch_, state_, window_, transit_, box_};
+  BatchExecutor executor_{epoch_, {transit_, flow_, guard_, messages_, pool_}, state_.all(), box_};
+  ServerCatchUp catch_up_{epoch_, state_, &store_, executor_, box_};
+};
+
+TEST_F(ServerCatchUpTest, ShowsItsTargetAndEachNewVoteToItsSiteOnce) {
+  EXPECT_EQ(take_sent(wire::KIND_SITE_WORD).size(), 1U);
+  hear_ordered(1000, 1000);
+  hear_ordered(1000, 1000);
+  const std::vector<step::Outgoing> sent = take_sent(wire::KIND_SITE_WORD);
+  ASSERT_EQ(sent.size(), 2U);
+  EXPECT_EQ(sent[0].to, box_.others());
+  EXPECT_EQ(sent[0].attachment, batch_);
+}
+
+TEST_F(ServerCatchUpTest, ExecutesAPortionForEachSyncAndThenEnds) {
+  hear_ordered(2, 6 * wide_window_);
+  EXPECT_TRUE(shown().backlog().is_fetching());
+  EXPECT_EQ(shown().backlog().followed(), 6 * wide_window_);
+  reach_checkpoint();
+  catch_up_.finish_step();
+  catch_up_.finish_step();
+  EXPECT_EQ(state_.executed(), 1 + 4 * wide_window_);
+  EXPECT_TRUE(catch_up_.suffices());
+  make_durable();
+  catch_up_.finish_step();
+  EXPECT_EQ(state_.executed(), 6 * wide_window_);
+  EXPECT_FALSE(shown().has_backlog());
+  EXPECT_EQ(store_.bytes(), 0U);
+  executor_.check_invariants();
+}
+
+TEST_F(ServerCatchUpTest, KeepsTheHistoryShortWithoutAStableCheckpoint) {
+  const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
+  const Sequence last = 8 * (interval + wide_window_);
+  hear_ordered(2, last);
+  reach_checkpoint();
+  for (; catch_up_.suffices(); make_durable()) catch_up_.finish_step();
+  EXPECT_EQ(state_.executed(), last);
+  EXPECT_LE(executor_.core().progress().slots, last / 2);
+}
+
+TEST_F(ServerCatchUpTest, NeedsANewerStateIfTheBacklogDoubles) {
+  const Sequence length = 2 * (wide_window_ + epoch_.cluster.ordering.checkpoint_interval);
+  hear_ordered(2, length);
+  reach_checkpoint();
+  EXPECT_TRUE(catch_up_.suffices());
+  hear_ordered(length + 1, 4 * length);
+  EXPECT_FALSE(catch_up_.suffices());
+}
+
+TEST_F(ServerCatchUpTest, AsksASiteThatDoesNotLeadOnlyForAGap) {
+  const Duration wait = epoch_.cluster.timeouts.retransmit;
+  for (Sequence n = 2; n < 5; ++n) {
+    hear_ordered(n, n);
+    EXPECT_TRUE(tick_after(wait).empty());
+  }
+  hear_ordered(9, 9);
+  EXPECT_EQ(tick_after(wait), std::vector<SiteId>{1});
+  EXPECT_TRUE(tick_after(wait).empty());  // It is the turn of the next server.
+}
+
+}  // namespace
+}  // namespace steward::ordering
