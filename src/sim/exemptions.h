@@ -165,6 +165,9 @@ inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
 // `own` is the version of the site's own state, because a site that lags may have missed the raise.
 inline bool keeps_backlog(const ClusterConfig& config, SiteId /*site*/, Rules own) {
   return config.wide != WideProtocol::kSteward && own.has(Feature::kBacklog);
+// `first` is the cluster's first version, because a site that lags may not have executed the raise.
+inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules first) {
+  return !config.sites[site].has_executors() && first.has(Feature::kBacklog);
 }
 
 // The same gap. The rounds do not end if the others discard their states quickly, or if the updates

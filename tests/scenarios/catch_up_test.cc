@@ -50,6 +50,7 @@ class CatchUp : public ReturningSiteCase {
       config.sites[0] = cluster_around(0, LocalProtocol::kTrusted).sites[0];
     config.topology.wide.rate_bits_per_s = 8 * kSlowLinkBytesPerS;
     config.ordering.wide_checkpoint_interval = kInterval;
+    if (load.wide == WideProtocol::kSteward) config.ordering.checkpoint_interval = kInterval;
     config.accountability.enabled = load.accounts;
     WorldOptions options;
     options.workload.users = load.clients;  // They never start, but leave room for these writes.
@@ -73,6 +74,7 @@ class CatchUp : public ReturningSiteCase {
     world_->run_for(2s);
     const Mark before = mark();
     ASSERT_TRUE(within(120s, [this] {
+      if (load_.wide == WideProtocol::kSteward) return world_->checker().agreed() > 6 * kInterval;
       return world_->checker().agreed() > 3 * kInterval + 16 &&
              counted({0, 0}, "machine.link: pruned") > 0;
     }));
@@ -377,6 +379,28 @@ TEST_P(TrustedUnderLoad, TheSiteInstallsOneStateAndTheOthersKeepTheirRate) {
   ASSERT_NO_FATAL_FAILURE(miss_and_return());
   ASSERT_TRUE(catches_up(60s));
   EXPECT_EQ(counted(kReturningServer, "machine.wide state: installed"), 1U) << describe();
+// --- under the Steward protocol, where each server keeps a backlog of its own
+
+class StewardCatchUp : public CatchUp {
+ protected:
+  // Only one site supplies the state, over the link that also carries the batches.
+  void make_with_one_source(std::uint32_t percent) {
+    make({"", percent, 0, false, WideProtocol::kSteward});
+    lost_ = [](ServerId from, const wire::Envelope& envelope) {
+      return from.site != 0 && envelope.kind() == wire::KIND_STATE;
+    };
+  }
+  // How many states the servers have installed since the site has returned.
+  static std::uint64_t installations() {
+    return take_probe_counts()["server of Steward installs a snapshot"];
+  }
+};
+
+TEST_F(StewardCatchUp, EachServerInstallsOneStateAtHalfLoad) {
+  make_with_one_source(50);
+  ASSERT_NO_FATAL_FAILURE(miss_and_return());
+  ASSERT_TRUE(catches_up(60s));
+  EXPECT_EQ(installations(), 4U);
   expect_clients_to_keep_three_quarters();
   expect_to_count();
 }
@@ -428,6 +452,25 @@ TEST_F(TrustedCatchUp, TakesANewerStateIfTheExecutorsLoseTheInstalledOne) {
   ASSERT_TRUE(catches_up(120s));
   EXPECT_EQ(counted(kReturningServer, "machine.backlog: the executors do not follow"), 1U)
       << describe();
+TEST_F(StewardCatchUp, EachServerInstallsOneStateAtNineTenthsOfTheLink) {
+  make({"", 90, 0, false, WideProtocol::kSteward});
+  ASSERT_NO_FATAL_FAILURE(miss_and_return());
+  ASSERT_TRUE(catches_up(40s));
+  EXPECT_EQ(installations(), 4U);
+  expect_clients_to_keep_three_quarters();
+  EXPECT_LE(copies(), 1.3);
+  expect_to_count();
+}
+
+// The backlogs are lost, and the next ones have to do.
+TEST_F(StewardCatchUp, SurvivesPowerCutsOfTheRepresentativeAndOfTheSite) {
+  make({"", 90, 0, false, WideProtocol::kSteward});
+  ASSERT_NO_FATAL_FAILURE(reach_middle_of_fetch());
+  cut_power({kReturningServer}, 1s);
+  world_->run_for(3s);
+  cut_power(members_of(kReturningSite), 1s);
+  ASSERT_TRUE(catches_up(90s));
+  expect_clients_to_keep_three_quarters();
   expect_to_count();
 }
 

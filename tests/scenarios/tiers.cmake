@@ -80,6 +80,7 @@ set(ci_scenarios
   Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
   Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
   StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
+  StewardCatchUp.*HalfLoad
   Steward.ABusySiteIsServedLikeTheOthers
   Steward.ADeadRepresentativeIsReplaced
   Steward.ALeaderSiteThatIsCutOffIsReplacedAndComesBack
@@ -158,6 +159,8 @@ set(soak_scenarios
   Refresh.CrashesDuringRenewalsLeaveUsableShares
   Sizes/OneSite.*/1
   Stalls.ALeaderThatOrdersNoAcknowledgementsIsReplaced
+  StewardCatchUp.*NineTenths*
+  StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
   Swarm.FlatPbftOf4
   Swarm.FlatPbftOf7
