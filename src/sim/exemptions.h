@@ -156,31 +156,22 @@ inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration
   return has_asked_during_faults || excess <= extra_delay;
 }
 
-// "Some sites may never catch up": with less, they get messages more slowly than others make them.
+// "A site can stay behind under load": with less, they get messages more slowly than others make
+// them.
 inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
   return 8 * ordering.wide_window;
 }
 
-// The same gap: some sites keep no backlog, and fetch the state in rounds.
-// `own` is the version of the site's own state, because a site that lags may have missed the raise.
-inline bool keeps_backlog(const ClusterConfig& config, SiteId /*site*/, Rules own) {
-  return config.wide != WideProtocol::kSteward && own.has(Feature::kBacklog);
-// `first` is the cluster's first version, because a site that lags may not have executed the raise.
-inline bool keeps_backlog(const ClusterConfig& config, SiteId site, Rules first) {
-  return !config.sites[site].has_executors() && first.has(Feature::kBacklog);
-}
-
-// The same gap. The rounds do not end if the others discard their states quickly, or if the updates
-// fill the links. Such a site has to catch up only after the load has stopped, and only the bound
-// of progress applies to its clients.
+// "An older cluster version keeps its faults": a site whose `own` state is older keeps no backlog,
+// and it may have missed the raise. Its rounds of fetching do not end if the others discard their
+// states quickly, or if the updates fill the links. Such a site has to catch up only after the load
+// has stopped, and only the bound of progress applies to its clients.
 inline constexpr std::size_t kLinkFillingBytes = 32 << 10;  // of each update
-inline bool may_stay_behind(const ClusterConfig& config, SiteId site, Rules own,
-                            std::size_t update_bytes) {
+inline bool may_stay_behind(const ClusterConfig& config, Rules own, std::size_t update_bytes) {
   constexpr Sequence kShortInterval = 16;
   const bool discards_quickly = config.wide != WideProtocol::kSteward &&
                                 config.ordering.wide_checkpoint_interval <= kShortInterval;
-  return !keeps_backlog(config, site, own) &&
-         (discards_quickly || update_bytes >= kLinkFillingBytes);
+  return !own.has(Feature::kBacklog) && (discards_quickly || update_bytes >= kLinkFillingBytes);
 }
 
 // "A site that starts late needs a readmission". Otherwise the operator readmits only a site

@@ -379,28 +379,6 @@ TEST_P(TrustedUnderLoad, TheSiteInstallsOneStateAndTheOthersKeepTheirRate) {
   ASSERT_NO_FATAL_FAILURE(miss_and_return());
   ASSERT_TRUE(catches_up(60s));
   EXPECT_EQ(counted(kReturningServer, "machine.wide state: installed"), 1U) << describe();
-// --- under the Steward protocol, where each server keeps a backlog of its own
-
-class StewardCatchUp : public CatchUp {
- protected:
-  // Only one site supplies the state, over the link that also carries the batches.
-  void make_with_one_source(std::uint32_t percent) {
-    make({"", percent, 0, false, WideProtocol::kSteward});
-    lost_ = [](ServerId from, const wire::Envelope& envelope) {
-      return from.site != 0 && envelope.kind() == wire::KIND_STATE;
-    };
-  }
-  // How many states the servers have installed since the site has returned.
-  static std::uint64_t installations() {
-    return take_probe_counts()["server of Steward installs a snapshot"];
-  }
-};
-
-TEST_F(StewardCatchUp, EachServerInstallsOneStateAtHalfLoad) {
-  make_with_one_source(50);
-  ASSERT_NO_FATAL_FAILURE(miss_and_return());
-  ASSERT_TRUE(catches_up(60s));
-  EXPECT_EQ(installations(), 4U);
   expect_clients_to_keep_three_quarters();
   expect_to_count();
 }
@@ -452,6 +430,35 @@ TEST_F(TrustedCatchUp, TakesANewerStateIfTheExecutorsLoseTheInstalledOne) {
   ASSERT_TRUE(catches_up(120s));
   EXPECT_EQ(counted(kReturningServer, "machine.backlog: the executors do not follow"), 1U)
       << describe();
+  expect_to_count();
+}
+
+// --- under the Steward protocol, where each server keeps a backlog of its own
+
+class StewardCatchUp : public CatchUp {
+ protected:
+  // Only one site supplies the state, over the link that also carries the batches.
+  void make_with_one_source(std::uint32_t percent) {
+    make({"", percent, 0, false, WideProtocol::kSteward});
+    lost_ = [](ServerId from, const wire::Envelope& envelope) {
+      return from.site != 0 && envelope.kind() == wire::KIND_STATE;
+    };
+  }
+  // How many states the servers have installed since the site has returned.
+  static std::uint64_t installations() {
+    return take_probe_counts()["server of Steward installs a snapshot"];
+  }
+};
+
+TEST_F(StewardCatchUp, EachServerInstallsOneStateAtHalfLoad) {
+  make_with_one_source(50);
+  ASSERT_NO_FATAL_FAILURE(miss_and_return());
+  ASSERT_TRUE(catches_up(60s));
+  EXPECT_EQ(installations(), 4U);
+  expect_clients_to_keep_three_quarters();
+  expect_to_count();
+}
+
 TEST_F(StewardCatchUp, EachServerInstallsOneStateAtNineTenthsOfTheLink) {
   make({"", 90, 0, false, WideProtocol::kSteward});
   ASSERT_NO_FATAL_FAILURE(miss_and_return());

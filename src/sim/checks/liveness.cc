@@ -255,7 +255,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
   const std::map<SiteId, Rules> versions = versions_of_sites(world);
   const auto is_excused = [&](SiteId site) {
-    return exemptions::may_stay_behind(world.chain().current().config, site, versions.at(site),
+    return exemptions::may_stay_behind(world.chain().current().config, versions.at(site),
                                        demand.update_bytes) &&
            lags(world, site);
   };
