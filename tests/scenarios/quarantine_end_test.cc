@@ -59,6 +59,22 @@ TEST_F(QuarantineEnd, ASiteThatNeedsReadmissionNamesTheSilentSitesThatItWaitsFor
   }));
 }
 
+TEST_F(QuarantineEnd, AServerThatTooFewPeersRememberVotesInTheNextEpoch) {
+  const ServerId absent{kCopied, 0};
+  ASSERT_NO_FATAL_FAILURE(
+      start_with(test_cluster(3, 7, LocalProtocol::kPbft, WideProtocol::kSteward)));
+  world_->inject(Wipe{absent});
+  for (ServerIndex i = 1; i <= 3; ++i) {
+    world_->inject(Wipe{{kCopied, i}});
+    world_->inject(Restart{{kCopied, i}});
+    ASSERT_TRUE(within(60s, [&] { return serves(kCopied) && votes_in(0, {kCopied, i}); }));
+  }
+  world_->inject(Restart{absent});
+  EXPECT_FALSE(within(5s, [&] { return votes_in(0, absent); }));
+  ASSERT_TRUE(changes(adding_client("first")));
+  EXPECT_TRUE(within(10s, [&] { return votes_in(1, absent); }));
+}
+
 TEST_F(QuarantineEnd, AContradictedSiteThatHadNoAnswersBeforeTheChangeNeedsNoSecondOne) {
   const ServerId copy{kCopied, 0};
   ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 1, LocalProtocol::kSingle)));
