@@ -26,6 +26,13 @@ constexpr std::size_t kReplayBytes = 256 << 10;
 constexpr Sequence kReplayBatches = 64;
 // A correct site's votes for one batch take less than this.
 constexpr std::uint64_t kBytesOfVotes = 16 << 10;
+// The names and the index of a message and its batch take less memory than this.
+constexpr std::uint64_t kBytesAroundMessage = 320;
+
+// Whether Byzantine sites can add to a backlog that is in memory.
+bool is_backlog_scarce(const ClusterConfig& config, SiteId self) {
+  return config.sites[self].has_executors() && config.quorums().byzantine;
+}
 
 // An answer has up to 1 MiB, and shares its link with the state.
 std::uint32_t first_patience(const ClusterConfig& config) {
@@ -85,8 +92,8 @@ bool Backlog::is_full() const {
 
 // The Byzantine sites together get a quarter of a backlog that is in memory.
 std::uint64_t Backlog::most_unproven_bytes() const {
-  const bool is_scarce = config_.sites[self_].has_executors() && config_.quorums().byzantine;
-  return is_scarce ? kMaxBytesInMemory / 4 / std::max(config_.site_faults, 1U) : kMaxUnprovenBytes;
+  if (!is_backlog_scarce(config_, self_)) return kMaxUnprovenBytes;
+  return kMaxBytesInMemory / 4 / std::max(config_.site_faults, 1U);
 }
 
 bool Backlog::concerns_replayed_checkpoint(const agreement::Message& message) const {
@@ -148,7 +155,8 @@ void Backlog::on_message(const agreement::Message& message, bool has_state) {
 }
 
 // A site's later message of the same kind replaces its earlier one. The next batch is always
-// taken, so that a site that has sent too much can still end the wait.
+// taken, so that a site that has sent too much can still end the wait. A backlog in memory keeps
+// what was replaced, so it takes that batch from such a site only with its certificate.
 bool Backlog::store(const agreement::Message& message, Sequence sequence) {
   const Kind kind = message.body.message_case();
   wire::BacklogEntry entry;
@@ -157,14 +165,17 @@ bool Backlog::store(const agreement::Message& message, Sequence sequence) {
   if (message.batch) entry.set_batch_bytes(message.batch->encoded.size());
   const Bytes value = entry.SerializeAsString();
   const int site = static_cast<int>(message.from);
-  const bool is_flood =
-      page_.unproven_bytes(site) > most_unproven_bytes() && sequence != page_.next();
+  const bool is_scarce = is_backlog_scarce(config_, self_);
+  const bool is_awaited = sequence == page_.next() && (!is_scarce || kind == Body::kCommitted);
+  const bool is_flood = page_.unproven_bytes(site) > most_unproven_bytes() && !is_awaited;
   if (is_flood ||
       std::max<std::size_t>(value.size(), entry.batch_bytes()) > BacklogStore::kMaxValueBytes) {
     rejections_.increment(counters::kBacklogFlood);
     return false;
   }
-  page_.set_unproven_bytes(site, page_.unproven_bytes(site) + value.size() + entry.batch_bytes());
+  const std::uint64_t around = is_scarce ? kBytesAroundMessage : 0;
+  page_.set_unproven_bytes(
+      site, page_.unproven_bytes(site) + value.size() + entry.batch_bytes() + around);
   BacklogStore& records = *application_.backlog();
   records.put(entry_name(sequence, kind, message.from), value);
   if (message.batch) records.put(batch_name(sequence, kind, message.from), message.batch->encoded);

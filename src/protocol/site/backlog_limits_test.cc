@@ -26,6 +26,7 @@ class BacklogLimits : public ::testing::Test {
     void put(BytesView name, BytesView value) override {
       std::size_t& size = sizes[Bytes(name)];
       total = total - size + value.size();
+      appended += 128 + name.size() + value.size();
       size = value.size();
       values[Bytes(name)] = size < 1024 ? value : BytesView();
     }
@@ -35,6 +36,7 @@ class BacklogLimits : public ::testing::Test {
     std::map<Bytes, Bytes> values;
     std::map<Bytes, std::size_t> sizes;
     std::uint64_t total = 0;
+    std::uint64_t appended = 0;  // A trusted node counts this, because it frees nothing.
   };
   struct StoringApplication : testing::RecordingApplication {
     BacklogStore* backlog() override { return &store; }
@@ -99,6 +101,37 @@ TEST_F(BacklogLimits, AByzantineSiteCannotFillTheMemoryOfTrustedNodes) {
   backlog_.follow(kState);
   for (Sequence n = kState + 2; n < kState + 200; ++n) propose(1, n, junk);
   EXPECT_LT(backlog_.bytes(), Backlog::kMaxBytesInMemory / 4 + (4 << 20));
+}
+
+TEST_F(BacklogLimits, ProposalsForTheNextBatchCannotFillTheMemoryOfTrustedNodes) {
+  config_.sites[3].executors.resize(3);
+  const wire::BatchPtr junk = wire::make_batch({Bytes(2 << 20, 'x')});
+  const wire::BatchPtr batch = wire::make_batch({"update"});
+  backlog_.follow(kState);
+  for (int i = 0; i < 100; ++i) propose(1, kState + 1, junk);
+  for (Sequence n = kState + 1; n <= kState + 100; ++n) {
+    propose(1, n, junk);
+    propose(0, n, batch);
+    commit(n, batch);
+    // The site that has sent too much can still end the wait.
+    agreement::Message shown;
+    shown.from = 1;
+    shown.batch = batch;
+    shown.body.mutable_committed()->set_sequence(n);
+    shown.body.mutable_committed()->set_digest(batch->digest.str());
+    backlog_.on_message(shown);
+    ASSERT_EQ(backlog_.followed(), n);
+  }
+  EXPECT_LT(application_.store.appended, Backlog::kMaxBytesInMemory / 4 + (4 << 20));
+}
+
+TEST_F(BacklogLimits, EmptyProposalsCannotFillTheMemoryOfTrustedNodes) {
+  config_.sites[3].executors.resize(3);
+  const wire::BatchPtr empty = wire::make_batch({});
+  backlog_.follow(kState);
+  config_.site_faults = 16;  // This makes the share of each site small.
+  for (Sequence n = kState + 2; n < 20'000; ++n) propose(1, n, empty);
+  EXPECT_LT(application_.store.appended, Backlog::kMaxBytesInMemory / 4 / 16);
 }
 
 TEST_F(BacklogLimits, AFilledGapDoesNotReplayAllBehindItInOneStep) {
