@@ -292,6 +292,27 @@ TEST_F(EpochRecovery, ALostSiteFormsNoQuorumWithOneThatHasNeverHeardFromIt) {
   readmit_and_lose_another_site();
 }
 
+// The site executes the first batch with its own Accept, which no other site has seen.
+TEST_F(EpochRecovery, AStewardSiteThatAloneHasExecutedABatchDoesNotCountAsNew) {
+  make(cluster_around(kStruckSite, LocalProtocol::kPbft, WideProtocol::kSteward));
+  world_->reconfigurer();
+  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    return from.site != to.site && to.site != kStruckSite && envelope.ParseFromString(frame) &&
+           (envelope.kind() == wire::KIND_SITE_WORD || envelope.kind() == wire::KIND_HIERARCHY);
+  });
+  ASSERT_TRUE(acknowledges(kStruckSite));
+  ASSERT_EQ(status({0, 0}).sequence(), 0U);
+  const std::vector<ServerId> all = members_of(kStruckSite);
+  wipe(all);
+  world_->run_for(1s);
+  ASSERT_EQ(status(all[0]).quarantine().reason(), wire::QUARANTINE_EMPTY);
+  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
+  ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_EMPTY));
+  ASSERT_NO_FATAL_FAILURE(readmit());
+  expect_acknowledged_writes_at(kStruckSite);
+}
+
 // --- copies
 
 class CopiesOfDifferentMoments : public EpochRecovery,

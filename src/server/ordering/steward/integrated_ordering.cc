@@ -360,9 +360,10 @@ void IntegratedOrdering::seal_output() {
 // --- questions
 
 // A server may have executed a batch for which another site has voted without seeing that vote.
+// The other site may also have executed a Proposal with its own Accept, which it has not sent yet.
 bool IntegratedOrdering::has_heard_from(ServerId other) const {
   if (other.site == epoch_.self.site) return gate_.has_met(other.server);
-  return state_.order.executed() > 0 ||
+  return executor_.core().last_possible_vote() > hierarchy::Position{} ||
          executor_.core().last_votes().of(other.site) > hierarchy::Position{};
 }
 
