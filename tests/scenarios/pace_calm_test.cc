@@ -288,6 +288,22 @@ TEST_F(PaceIsCalm, BesideAFollowerThatKeepsLargeUpdatesFromTheLeader) {
   expect_calm();
 }
 
+// A forwarder loses a whole window, as when its connections are reset.
+TEST_F(PaceIsCalm, AfterAShortLossOnABusyLink) {
+  ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);
+  config.topology.wide = {.latency = 100ms, .rate_bits_per_s = 20'000'000};
+  WorldOptions options = with_users(36);
+  options.workload.payload_bytes = 16'000;
+  begin(config, options);
+  run(1500ms);
+  const Duration end = world_->now() + 300ms;
+  world_->network().lose([this, end](ServerId from, ServerId to, const Bytes& /*frame*/) {
+    return world_->now() < end && from == ServerId{0, 0} && to.site != 0;
+  });
+  run(4s);
+  expect_nobody_replaced();
+}
+
 // Server 1 hears of each batch late, so it alone is impatient. Server 3 agrees with it in private.
 TEST_F(PaceIsCalm, WhenAByzantineServerUrgesOneImpatientServerToLeave) {
   begin(test_cluster(1, 4), with_users(4));

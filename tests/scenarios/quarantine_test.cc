@@ -313,6 +313,23 @@ TEST_F(EpochRecovery, AStewardSiteThatAloneHasExecutedABatchDoesNotCountAsNew) {
   expect_acknowledged_writes_at(kStruckSite);
 }
 
+// A composed site votes only after others have confirmed its start, also in a later epoch.
+TEST_F(EpochRecovery, ASiteThatNoOtherHasHeardInItsEpochAcknowledgesNothing) {
+  make(cluster_around(kStruckSite, LocalProtocol::kPaxos));
+  ASSERT_TRUE(acknowledges(kStruckSite));
+  world_->network().lose([this](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    return from.site == kStruckSite && to.site != kStruckSite &&
+           world_->machine(from).epoch() > 0 && envelope.ParseFromString(frame) &&
+           envelope.kind() == wire::KIND_SITE_DATA;
+  });
+  ASSERT_TRUE(begins_next_epoch());
+  ASSERT_TRUE(acknowledges(0));
+  world_->run_for(2 * wide_view_change(world_->config()));
+  world_->inject(CutSite{2, true});
+  EXPECT_FALSE(acknowledges(kStruckSite));
+}
+
 // --- copies
 
 class CopiesOfDifferentMoments : public EpochRecovery,

@@ -45,6 +45,7 @@ set(ci_scenarios
   PaceOfEntry.*
   PaceEdge/*
   PaceFromVersion7.ReplacesSlowLeadersAfterARollingRestartAndTheRaise
+  PaceIsCalm.AfterAShortLossOnABusyLink
   PaceIsCalm.BesideSlanderingFollowers
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInOneSite
   PaceIsCalm.WithAThousandClientsInOneSite
@@ -63,6 +64,7 @@ set(ci_scenarios
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.ALeaderSiteThatComesAndGoes
   Quarantine/CopiesOfDifferentMoments.*
+  QuarantineEnd.AServerThatTooFewPeersRememberVotesInTheNextEpoch
   Quarantine/FirstStart.*
   Quarantine/ManyLostDisks.*
   Quarantine/ReadmittedSite.*

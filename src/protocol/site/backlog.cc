@@ -8,7 +8,6 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
-#include "wire/bulk.h"
 
 namespace steward::site {
 namespace {
@@ -16,10 +15,7 @@ namespace {
 using Body = wire::AgreementMessage;
 
 constexpr Duration kBacklogTick = 250ms;
-// The site waits for so many ticks before it asks another site. That doubles whenever it turns to
-// a newer state, because the answers may only have been slow.
-constexpr std::uint32_t kFirstBacklogPatience = 4;
-constexpr std::uint32_t kLongestBacklogPatience = 64;
+constexpr std::uint32_t kLongestBacklogPatience = 8 * Backlog::kFirstPatience;
 // One batch of events executes so much of the backlog in addition to what it has brought. The
 // limits keep the step as short as an ordinary one.
 constexpr std::size_t kReplayBytes = 256 << 10;
@@ -32,14 +28,6 @@ constexpr std::uint64_t kBytesAroundMessage = 320;
 // Whether Byzantine sites can add to a backlog that is in memory.
 bool is_backlog_scarce(const ClusterConfig& config, SiteId self) {
   return config.sites[self].has_executors() && config.quorums().byzantine;
-}
-
-// An answer has up to 1 MiB, and shares its link with the state.
-std::uint32_t first_patience(const ClusterConfig& config) {
-  const std::uint64_t bytes_in_tick = wire::BulkTimes(config).rate() / 8 / (1s / kBacklogTick);
-  const std::uint64_t ticks = bytes_in_tick == 0 ? 0 : (2 << 20) / bytes_in_tick;
-  return static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(kFirstBacklogPatience + ticks, kLongestBacklogPatience));
 }
 
 Bytes entry_name(Sequence sequence, Body::MessageCase kind, SiteId from) {
@@ -109,7 +97,7 @@ void Backlog::follow(Sequence checkpoint, View view) {
   if (!is_active()) {
     probe<"site follows the order while it fetches the state">();
     page_.mutable_highest_vote()->Resize(static_cast<int>(config_.sites.size()), 0);
-    page_.set_patience(first_patience(config_));
+    page_.set_patience(kFirstPatience);
     page_.set_view(view);
     page_.set_asked(self_);
   }
@@ -354,7 +342,7 @@ bool Backlog::may_end(View view) const {
   if (lag_behind(sites.one_correct()) <= config_.ordering.wide_window) return true;
   // Just before this, on_timer() may turn to a newer state.
   if (!sites.byzantine && has_gap()) return page_.stalls() > 2 * page_.patience() + 1;
-  return page_.stalls() >= 2 * first_patience(config_);
+  return page_.stalls() >= 2 * kFirstPatience;
 }
 
 // Under PBFT, the core's window moves only with the votes of others for its checkpoints. If too

@@ -30,6 +30,10 @@ class Backlog {
   static constexpr std::uint64_t kMaxUnprovenBytes = 256 << 20;
   // Trusted nodes have their backlog in memory, and drop it when it is larger than this.
   static constexpr std::uint64_t kMaxBytesInMemory = 256 << 20;
+  // The site waits for so many ticks before it asks another site. That doubles whenever it turns to
+  // a newer state, because the answers may only have been slow. The rates of links may differ
+  // between the servers' files, so it is the servers that stretch each tick on a slow link.
+  static constexpr std::uint32_t kFirstPatience = 4;
   // It gives the core a message, and returns the last batch that the core has committed.
   using Give = std::function<Sequence(std::shared_ptr<const agreement::Message>)>;
 

@@ -66,7 +66,7 @@ class BacklogLimits : public ::testing::Test {
   metrics::Counters rejections_;
   MachineTimers timers_;
   SiteMemory memory_{3, config_.quorums(), kState};
-  SiteLinks links_{config_, 3, application_, memory_, timers_, rejections_};
+  SiteLinks links_{config_, 3, memory_, timers_, rejections_};
   Backlog backlog_{config_, 3, application_, timers_, links_, rejections_};
 };
 

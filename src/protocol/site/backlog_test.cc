@@ -208,7 +208,7 @@ class BacklogCase : public ::testing::TestWithParam<bool> {
   LmOutputs out_;
   MachineTimers timers_;
   SiteMemory memory_{self_, config_.quorums(), kInterval};
-  SiteLinks links_{config_, self_, application_, memory_, timers_, rejections_};
+  SiteLinks links_{config_, self_, memory_, timers_, rejections_};
   std::optional<WantedState> wanted_;
   std::optional<WideAgreement> wide_;
   std::vector<std::pair<SiteId, Body>> sent_;

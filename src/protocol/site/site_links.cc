@@ -6,7 +6,6 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
-#include "wire/bulk.h"
 #include "wire/limits.h"
 
 namespace steward::site {
@@ -16,36 +15,11 @@ namespace {
 // site that catches up is larger than the smallest bound.
 constexpr std::size_t kMoreWhileAcknowledged = limits::kMaxBatchBytes;
 
-// Returns the last message that a timer of this link can demand. That is what the link carries in
-// half the timeout, and the large messages for which servers extend their wait.
-std::uint64_t last_in_one_timeout(const ClusterConfig& config, const blink::Link& link) {
-  constexpr std::uint64_t kRateIfUnknown = 100'000'000;
-  const std::uint64_t known_rate = wire::BulkTimes(config).rate();
-  const std::uint64_t bytes_per_ms = (known_rate == 0 ? kRateIfUnknown : known_rate) / 8000;
-  const std::uint64_t most = bytes_per_ms * static_cast<std::uint64_t>(config.timeouts.link / 2ms);
-  std::uint64_t small = 0;
-  std::uint64_t all = 0;
-  for (const blink::OutMessage& message : link.unacknowledged()) {
-    all += message.bytes();
-    if (message.bytes() < wire::kBulkBytes) small += message.bytes();
-    if (small > most || all > most + wire::BulkTimes::kMostBytes / 2) {
-      probe<"link timer covers only a part of the queue">();
-      return message.link_sequence;
-    }
-  }
-  return link.next_out() - 1;
-}
-
 }  // namespace
 
-SiteLinks::SiteLinks(const ClusterConfig& config, SiteId self, const Application& application,
-                     const SiteMemory& memory, MachineTimers& timers, metrics::Counters& rejections)
-    : config_(config),
-      self_(self),
-      application_(application),
-      memory_(memory),
-      timers_(timers),
-      rejections_(rejections) {
+SiteLinks::SiteLinks(const ClusterConfig& config, SiteId self, const SiteMemory& memory,
+                     MachineTimers& timers, metrics::Counters& rejections)
+    : config_(config), self_(self), memory_(memory), timers_(timers), rejections_(rejections) {
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     if (site != self) links_[site];
   }
@@ -92,8 +66,8 @@ SiteLinks::Acknowledged SiteLinks::acknowledge(SiteId from, std::uint64_t cumula
   return was_silent && !link.silent() ? Acknowledged::kResumed : Acknowledged::kMore;
 }
 
-// The timer covers many messages, and not only the first. A forwarder therefore cannot buy time by
-// delivering one message in each timeout.
+// The timer covers all that was outstanding when it was armed, and not only the first message. A
+// forwarder therefore cannot buy time by delivering one message in each timeout.
 void SiteLinks::restart_timer_if_covered(SiteId site, LmOutputs& out) {
   blink::Link& link = links_.at(site);
   if (!link.monitored() || !link.covered_all()) return;
@@ -136,8 +110,7 @@ void SiteLinks::monitor_all(LmOutputs& out) {
 
 void SiteLinks::monitor(SiteId site, blink::Link& link, LmOutputs& out) {
   if (link.monitored() || link.unacknowledged().empty()) return;
-  const bool is_paced = application_.rules().has(Feature::kPace);
-  link.monitor(is_paced ? last_in_one_timeout(config_, link) : link.next_out() - 1);
+  link.monitor();
   // The timeout doubles after each full cycle through the virtual links, up to 32-fold.
   const std::uint64_t links = blink::virtual_links(config_.sites[self_], config_.sites[site]);
   const std::uint64_t cycles = std::min<std::uint64_t>(link.failures() / links, 5);

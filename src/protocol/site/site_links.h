@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "common/metrics.h"
-#include "protocol/site/application.h"
 #include "protocol/site/blink/link.h"
 #include "protocol/site/machine_outputs.h"
 #include "protocol/site/machine_timers.h"
@@ -33,8 +32,8 @@ class SiteLinks {
   enum class Acknowledged { kNothingNew, kMore, kResumed };
 
   // The references outlive this object.
-  SiteLinks(const ClusterConfig& config, SiteId self, const Application& application,
-            const SiteMemory& memory, MachineTimers& timers, metrics::Counters& rejections);
+  SiteLinks(const ClusterConfig& config, SiteId self, const SiteMemory& memory,
+            MachineTimers& timers, metrics::Counters& rejections);
 
   const std::map<SiteId, blink::Link>& all() const { return links_; }
   const std::optional<blink::OutMessage>& latest_ack() const { return latest_ack_; }
@@ -79,7 +78,6 @@ class SiteLinks {
 
   const ClusterConfig& config_;
   const SiteId self_;
-  const Application& application_;
   const SiteMemory& memory_;
   MachineTimers& timers_;
   metrics::Counters& rejections_;

@@ -37,6 +37,7 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
   Outgoing& state = outgoing_[site];
   state.failing = link.failures() > kUsualFailures;
   follow_acknowledgements(link, state);
+  follow_queue(site, link, state);
   if (follow_virtual_link(site, link, state)) {
     if (!state.paused) {
       send_messages(site, machine, signing, state, actions);
@@ -67,11 +68,30 @@ bool Forwarder::is_overdue(SiteId site) const {
 void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {
   if (link.acknowledged() <= state.acknowledged) return;
   const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
-  state.backoff.answered();
+  // The rest may have been lost with the oldest messages, and must not wait longer for its repeat.
+  const bool is_in_doubt =
+      link.acknowledged() < state.doubted_up_to && state.doubted_up_to <= state.sent_up_to;
+  is_in_doubt ? state.backoff.restart() : state.backoff.answered();
   state.acknowledged = link.acknowledged();
   state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
   if (late && state.sent_up_to < state.repeats_up_to) return;
   state.window_bytes = std::min(2 * state.window_bytes, kMaxWindowBytes);
+}
+
+void Forwarder::follow_queue(SiteId site, const Link& link, Outgoing& state) const {
+  if (link.acknowledged() < state.milestone) return;
+  if (std::exchange(state.milestone, 0) > 0) state.has_drained = true;
+  if (link.unacknowledged().empty()) state.has_drained = false;
+  constexpr std::uint64_t kRateIfUnknown = 100'000'000;
+  const std::uint64_t rate = config_.topology.between(self_.site, site).rate_bits_per_s;
+  std::uint64_t portion = (rate == 0 ? kRateIfUnknown : rate) / 8000 *
+                          static_cast<std::uint64_t>(config_.timeouts.link / 2ms);
+  if (link.queued_bytes() <= portion) return;
+  for (const OutMessage& message : link.unacknowledged()) {
+    state.milestone = message.link_sequence;
+    if (message.bytes() >= portion) return;
+    portion -= message.bytes();
+  }
 }
 
 // Returns false if another server is the forwarder.

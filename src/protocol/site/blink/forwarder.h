@@ -73,6 +73,9 @@ class Forwarder {
   Duration extra_delay() const;
   // Whether this link has waited a whole `retransmit` period for an acknowledgement.
   bool is_overdue(SiteId site) const;
+  // Whether the link has a long queue, and has carried half a timeout's worth of it since the last
+  // call. The machine's timer demands the whole queue, which no pair could deliver in time.
+  bool has_drained_enough(SiteId site) { return std::exchange(outgoing_[site].has_drained, false); }
   void check_invariants() const;
 
  private:
@@ -85,7 +88,9 @@ class Forwarder {
     bool failing = false;  // more virtual links in a row have failed than is usual
     bool paused = false;
     bool timer = false;
-    std::uint64_t timer_at = 0;  // `acknowledged` when the timer was set
+    std::uint64_t timer_at = 0;   // `acknowledged` when the timer was set
+    std::uint64_t milestone = 0;  // This message ends the next portion of a long queue.
+    bool has_drained = false;
     // Kept by the forwarder:
     bool active = false;
     Replaced replaced;
@@ -97,6 +102,7 @@ class Forwarder {
   };
 
   static void follow_acknowledgements(const Link& link, Outgoing& state);
+  void follow_queue(SiteId site, const Link& link, Outgoing& state) const;
   bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;
   void send_messages(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                      Outgoing& state, ForwarderActions& actions);

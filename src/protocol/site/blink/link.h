@@ -62,12 +62,12 @@ class Link {
     return !unacknowledged_.empty() && unacknowledged_.front().type == wire::LEAF_SKIP;
   }
 
-  // --- monitoring: a timer covers the messages up to a chosen one
+  // --- monitoring: a timer covers all that was outstanding when it was set
   const Replaced& replaced() const { return replaced_; }
   std::uint64_t failures() const { return failures_; }
   bool monitored() const { return covers_ != 0; }
   bool covered_all() const { return acknowledged_ >= covers_; }
-  void monitor(std::uint64_t last) { covers_ = last; }
+  void monitor() { covers_ = next_out_ - 1; }
   void stop_monitoring() { covers_ = 0; }
   void replace_virtual_link();
   void replace_forwarder();  // where a peer is known not to be the reason

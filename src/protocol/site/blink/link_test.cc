@@ -85,7 +85,7 @@ TEST(Link, MonitoringCoversWhatIsOutstandingAtItsStart) {
   Link link;
   push(link, 1);
   push(link, 1);
-  link.monitor(2);
+  link.monitor();
   EXPECT_TRUE(link.monitored());
   push(link, 2);
   link.acknowledge(1);
@@ -146,8 +146,7 @@ TEST(Link, SnapshotsCarryAnyHistory) {
         if (what == 4) each->acknowledge(ack);
         if (what == 5 && each->queued_bytes() > 500) silence(*each, batch);
         if (what == 6) each->received(each->next_in());
-        if (what == 7)
-          each->replace_virtual_link(), each->monitor(batch), each->saw_ack_number(batch);
+        if (what == 7) each->replace_virtual_link(), each->monitor(), each->saw_ack_number(batch);
       }
       if (random() % 5 != 0) continue;
       update_pages(pages, link);

@@ -52,7 +52,7 @@ class MachinePartsTest : public ::testing::Test {
   LmOutputs out_;
   MachineTimers timers_;
   SiteMemory memory_{0, config_.quorums(), kInterval};
-  SiteLinks links_{config_, 0, application_, memory_, timers_, rejections_};
+  SiteLinks links_{config_, 0, memory_, timers_, rejections_};
   WantedState wanted_{0, kInterval, application_, timers_, rejections_};
   WideAgreement wide_{config_, 0, application_, memory_, timers_, links_, wanted_, rejections_};
   SiteIncarnation incarnation_{config_, 0, memory_, timers_, links_, wide_, rejections_};

@@ -231,6 +231,9 @@ void ComposedOrdering::on_introduction(ServerId from, const verify::Introduced& 
 void ComposedOrdering::on_timer(step::TimerName timer) {
   using Own = step::ComposedTimer;
   const Duration extension = extension_of(timer, epoch_.cluster, transit_, sender_, votes_);
+  if (starts_again(timer, sender_, votes_)) {
+    return box_.set_timer(timer.id(), epoch_.cluster.timeouts.link);
+  }
   if (transit_.draws_out(timer.id(), extension)) return;
   const agreement::Progress now = agreement_.progress();
   const auto [type, number] = timer;

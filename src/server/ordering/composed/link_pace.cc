@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "protocol/site/blink/forwarder.h"
 #include "protocol/site/machine_timers.h"
 
 namespace steward::ordering {
@@ -47,7 +48,9 @@ void LinkPace::finish_step(bool is_current) {
       link.schedule = LinkSchedule(epoch_.cluster, site);
       continue;
     }
-    link.schedule.follow({state, machine_.latest_ack(), shared_.signing, box_.now(), grace});
+    const LinkConfig& path = epoch_.cluster.topology.between(epoch_.self.site, site);
+    link.schedule.follow({state, machine_.latest_ack(), shared_.signing, box_.now(), grace,
+                          site::blink::bytes_that_fill(path)});
     if (!timer_.is_running() && link.schedule.has_work_since(box_.now() - covered_time(site))) {
       timer_.start(varied_period(period(), epoch_.nonce, rounds_));
     }

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "protocol/site/blink/acknowledgement.h"
-#include "protocol/site/blink/forwarder.h"
 #include "wire/bulk.h"
 
 namespace steward::ordering {
@@ -47,13 +46,11 @@ void LinkSchedule::follow_messages(const Inputs& in) {
   std::size_t in_flight = 0;
   for (auto sent = messages.begin(); sent != next; ++sent) in_flight += sent->bytes();
   const std::uint64_t last_allowed = in.link.acknowledged() + config_->ordering.link_window;
-  const std::size_t filling =
-      site::blink::bytes_that_fill({.rate_bits_per_s = wire::BulkTimes(*config_).rate()});
   // The first messages of a new pair may queue behind the copies that its predecessor has sent.
   const std::size_t copies = last_due_ || messages.size() == 1 ? 1 : 2;
   for (; next != messages.end() && in.signing.can_combine(next->batch); ++next) {
     const bool has_room =
-        in_flight == 0 || (in_flight < filling && in_flight + next->bytes() <= kScheduledBytes);
+        in_flight == 0 || (in_flight < in.filling && in_flight + next->bytes() <= kScheduledBytes);
     if (next->link_sequence > last_allowed || !has_room) return;
     in_flight += next->bytes();
     messages_.add({due_time(copies * next->bytes(), in), next->link_sequence}, in.now);

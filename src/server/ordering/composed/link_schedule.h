@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 #include "protocol/signing/threshold_sign.h"
@@ -22,6 +23,7 @@ class LinkSchedule {
     const site::ThresholdSign& signing;
     Duration now{0};
     Duration grace{0};  // The forwarder may take so long to send what it could send now.
+    std::size_t filling = SIZE_MAX;  // It keeps about so many bytes in flight.
   };
 
   // `config` outlives this object. The link leads to `site`.

@@ -30,6 +30,7 @@ class SiteSender {
   Duration extra_delay() const { return forwarder_.extra_delay(); }
   // The large messages that are in flight to this site.
   std::size_t large_bytes_to(SiteId site) const;
+  bool has_drained_enough(SiteId site) { return forwarder_.has_drained_enough(site); }
   // Whether every link waits for an acknowledgement that is overdue or behind a large message.
   bool are_all_links_busy() const;
   void add_status(wire::StatusReply& reply) const;

@@ -5,6 +5,7 @@
 #include "common/probe.h"
 #include "protocol/agreement/progress_watch.h"
 #include "protocol/agreement/status_exchange.h"
+#include "protocol/site/backlog.h"
 #include "protocol/site/machine_timers.h"
 
 namespace steward::ordering {
@@ -19,6 +20,13 @@ Duration time_for_slowness(site::LmTimerId timer, const ClusterConfig& config, D
   if (timer != (site::kWideTimer | agreement::ProgressWatch::kLateTimer)) return Duration(0);
   // As within a site, the threshold grows from a quarter of the timeout to all of it.
   return std::min(extra, wide_view_change(config) * 3 / 4);
+}
+
+// An answer to a backlog has up to 1 MiB, and shares its link with the state.
+Duration time_for_answer(const wire::BulkTimes& times) {
+  constexpr std::uint64_t kBits = 8 * (2 << 20);
+  if (times.rate() == 0) return Duration(0);
+  return std::min<Duration>(Duration(kBits * 1'000'000 / times.rate()), 15s);
 }
 
 }  // namespace
@@ -46,8 +54,19 @@ Duration extension_of(step::TimerName timer, const ClusterConfig& config, const 
   if (timer_class == step::TimerClass::kRetransmit || kind == site::kLinkTimer) {
     return times.across(expected + sender.large_bytes_to(site));
   }
+  if (kind == site::kBacklogTimer) return time_for_answer(times) / site::Backlog::kFirstPatience;
   if (kind != site::kWideTimer) return Duration(0);
   return times.across(expected) + time_for_slowness(number, config, sender.extra_delay());
+}
+
+bool starts_again(step::TimerName timer, SiteSender& sender, const TimeoutVotes& votes) {
+  const auto [timer_class, number] = timer;
+  const bool is_of_link = timer_class == step::TimerClass::kLogicalMachine &&
+                          site::timer_kind(number) == site::kLinkTimer;
+  if (!is_of_link || votes.has_voted(number)) return false;
+  if (!sender.has_drained_enough(static_cast<SiteId>(number))) return false;
+  probe<"link keeps its pair while it drains a long queue">();
+  return true;
 }
 
 // While no other site has acknowledged this site's messages, their votes are not overdue. A Status

@@ -12,6 +12,9 @@ namespace steward::ordering {
 Duration extension_of(step::TimerName timer, const ClusterConfig& config, const Transit& transit,
                       const SiteSender& sender, const TimeoutVotes& votes);
 
+// Whether this timer of a link starts again, because the link drains a long queue fast enough.
+bool starts_again(step::TimerName timer, SiteSender& sender, const TimeoutVotes& votes);
+
 // Whether this server must not vote for the expiry of this timer yet.
 bool waits_for_links(site::LmTimerId timer, const SiteSender& sender);
 
