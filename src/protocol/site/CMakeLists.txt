@@ -3,7 +3,8 @@ steward_library(site
     blink/acknowledgement.cc machine_timers.cc site_incarnation.cc site_links.cc wanted_state.cc
     wide_agreement.cc pending_updates.cc blink/forwarder.cc blink/link.cc blink/virtual_links.cc
     backlog.cc update_window.cc wide_proofs.cc
-  DEPS steward_signing steward_agreement steward_crypto steward_wire steward_common HEADERS wire JOINED)
+  DEPS steward_signing steward_agreement steward_crypto steward_wire steward_config steward_common
+  HEADERS wire JOINED)
 steward_test(site
   SOURCES event_queue_limits_test.cc event_queue_test.cc logical_machine_limits_test.cc
     logical_machine_state_test.cc logical_machine_test.cc machine_timers_test.cc
