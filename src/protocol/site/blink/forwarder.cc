@@ -198,13 +198,12 @@ void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
   std::uint64_t resumes_after = 0;
   if (state.backoff.tick()) {
     if (link.acknowledged() >= state.doubted_up_to) resumes_after = state.sent_up_to;
-    state.doubted_up_to = std::max(state.doubted_up_to, state.sent_up_to);
     state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
     state.sent_up_to = link.acknowledged();
     state.window_bytes = kMinWindowBytes;
   }
   pump(site, machine, signing, actions);
-  state.sent_up_to = std::max(state.sent_up_to, resumes_after);
+  if (state.sent_up_to < resumes_after) state.sent_up_to = state.doubted_up_to = resumes_after;
 }
 
 // The timer runs while a message is not acknowledged, and any progress restarts it. The forwarder
