@@ -66,6 +66,19 @@ Sequence checkpoint_of(const Body& body) {
   return body.has_checkpoint() ? body.checkpoint().sequence() : body.stable_checkpoint().sequence();
 }
 
+void keep_if_newest(const wire::StableCheckpoint& shown, SiteId from, wire::BacklogPage& page) {
+  wire::StableCheckpoint newest;
+  (void)newest.ParseFromString(page.newest());
+  if (!crypto::Digest::from(shown.digest()) || shown.sequence() <= newest.sequence()) return;
+  page.set_newest(shown.SerializeAsString());
+  page.set_newest_from(from);
+}
+
+bool is_vote_for(const Body& vote, const wire::Committed& batch) {
+  const auto subject = subject_of(vote);
+  return subject && subject->view() == batch.view() && subject->digest() == batch.digest();
+}
+
 }  // namespace
 
 bool Backlog::is_possible() const {
@@ -121,13 +134,7 @@ void Backlog::on_message(const agreement::Message& message, bool has_state) {
   const Sequence checkpoint = checkpoint_of(body);
   if (checkpoint > replayed() && checkpoint % config_.ordering.wide_checkpoint_interval == 0) {
     if (config_.wide == WideProtocol::kPbft) store(message, checkpoint);
-    wire::StableCheckpoint newest;
-    (void)newest.ParseFromString(page_.newest());
-    if (crypto::Digest::from(body.stable_checkpoint().digest()) && checkpoint > newest.sequence()) {
-      page_.set_newest(body.stable_checkpoint().SerializeAsString());
-      page_.set_newest_from(message.from);
-    }
-    return;
+    return keep_if_newest(body.stable_checkpoint(), message.from, page_);
   }
   const auto subject = subject_of(body);
   if (!subject) return;
@@ -207,9 +214,7 @@ std::optional<Backlog::Decision> Backlog::count_votes(Sequence sequence, Entry p
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
     if (is_pbft || site != proposal.from) {
       const auto vote = find(sequence, is_pbft ? Body::kCommit : Body::kAccept, site);
-      const auto subject = vote ? subject_of(vote->body) : std::nullopt;
-      if (!subject || subject->view() != committed.view()) continue;
-      if (subject->digest() != committed.digest()) continue;
+      if (!vote || !is_vote_for(vote->body, committed)) continue;
       if (is_pbft) committed.add_proofs(vote->stored.header());
     }
     if (++votes == config_.quorums().quorum()) {

@@ -54,6 +54,20 @@ TEST(EventQueueLimits, AFullLinkTakesWhatIsAwaitedOnlyOnce) {
   EXPECT_EQ(queue.bytes(), bytes);
 }
 
+TEST(EventQueueLimits, AnAcknowledgementDoesNotWaitForAllTheDataBeforeIt) {
+  EventQueue queue({});
+  for (std::uint64_t i = 1; i <= 100; ++i) queue.add_site_data(messages(1, i, i, 10));
+  wire::AckVector vector;
+  vector.set_number(1);
+  auto ack = std::make_shared<wire::SiteData>(*messages(1, 0, 0, 0));
+  ack->mutable_leaves(0)->set_type(wire::LEAF_ACK);
+  ack->mutable_leaves(0)->set_body(vector.SerializeAsString());
+  ASSERT_TRUE(queue.add_site_data(ack));
+  wire::LmEvent event;
+  ASSERT_TRUE(event.ParseFromString(queue.take().at(32)));
+  EXPECT_EQ(event.site_data().leaves(0).type(), wire::LEAF_ACK);
+}
+
 TEST(EventQueueLimits, WhatWasDrawnCanComeAgainOnceASnapshotHasReplacedTheState) {
   EventQueue queue({});
   ASSERT_TRUE(queue.add_update({"client", 1, 1}, "drawn"));

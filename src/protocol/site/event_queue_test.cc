@@ -274,14 +274,6 @@ TEST(EventQueue, AnAcknowledgementThatRidesMakesThoseBeforeItNeedless) {
   EXPECT_TRUE(queue.empty());
 }
 
-TEST(EventQueue, AnAcknowledgementDoesNotWaitForAllTheDataBeforeIt) {
-  EventQueue queue({});
-  for (std::uint64_t i = 1; i <= 100; ++i) queue.add_site_data(with_ack(plain(1, i, i), i));
-  const Drawn all = drawn(queue);
-  ASSERT_EQ(all.size(), 101U);
-  EXPECT_EQ(all[32], "a1:100");
-}
-
 TEST(EventQueue, ForgettingDropsWhatTheMachineHas) {
   EventQueue queue({});
   for (std::uint64_t i = 1; i <= 5; ++i) queue.add_site_data(messages(1, 2 * i - 1, 2 * i));

@@ -57,9 +57,9 @@ TEST_F(BrakeTest, MeasuresForOneSecondAndAdmitsTwoThirdsForThree) {
 TEST_F(BrakeTest, TakesOnlyAQuarterAlthoughSomeLinksAreSlowerThanTheLoad) {
   ClusterConfig config;
   config.sites.resize(3);
-  config.topology.wide.rate_bits_per_s = 8 * 100 * kHeavyBytes;
+  config.topology.wide.rate_bits_per_s = kHeavyBytes * 8 * 100;
   LinkConfig slow;
-  slow.rate_bits_per_s = 8 * 10 * kHeavyBytes;
+  slow.rate_bits_per_s = kHeavyBytes * 8 * 10;
   config.topology.overrides = {{0, 2, slow}, {2, 1, slow}};
   Brake brake(window_, box_, fastest_link_bytes_per_s(config, 0));
   EXPECT_NEAR(run(brake, 4s), 300, 1);
