@@ -512,6 +512,10 @@ class MechanismDraw {
     replica::Admission::Limits limits;
     limits.source_bytes = frame * workload.users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
+    // A pack holds the payload twice, and admission wants twice its size.
+    const std::size_t room_for_pack =
+        workload.as_gateway ? frame + std::size_t{4} * workload.payload_bytes : 0;
+    limits.total_bytes = std::max(limits.total_bytes, room_for_pack);
     const bool changes = options_.reconfigure || run_.config.epoch_recovery;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);
