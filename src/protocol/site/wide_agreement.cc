@@ -414,8 +414,7 @@ bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes
 }
 
 // A site that lags behind a full link asks for batches that are still on it, and each copy would
-// add to the lag. If it cannot use them when they arrive, it asks again. Empty batches all look
-// alike, and cost nothing.
+// add to the lag. Empty batches all look alike, and cost nothing.
 bool WideAgreement::is_needless(const agreement::Send& send) const {
   if (send.body.has_status()) return backlog_.is_active();  // The backlog asks for itself.
   if (!send.body.has_committed() || !send.to || *send.to == self_) return false;
@@ -437,7 +436,13 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
   if (send.to && ++answers_[*send.to] > kMaxAnswers) {
     return rejections_.increment(counters::kExcessAnswers);
   }
-  if (is_needless(send)) return;  // It counts as an answer, because the search takes time.
+  if (is_needless(send)) {  // It counts as an answer, because the search takes time.
+    // The site may have dropped that batch before it asked. A Status makes it ask again.
+    const bool is_last = send.to && send.body.has_committed() &&
+                         send.body.committed().sequence() == progress().committed;
+    if (is_last) loopback.emplace_back(agreement::LinkSkipped{*send.to});
+    return;
+  }
   const Bytes body = send.body.SerializeAsString();
   // A message that is too large would block everything behind it on the link (config/rules.cc).
   const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);

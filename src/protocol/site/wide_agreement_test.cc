@@ -39,6 +39,24 @@ TEST_F(WideAgreementTest, ExecutesAnUpdateOnceAnotherSiteAcceptsIt) {
   EXPECT_FALSE(wide_.pending().knows(update_key(update_).value()));
 }
 
+// Site 2 may have dropped the proposal, and its acknowledgement may come after its question.
+TEST_F(WideAgreementTest, AnswersWithItsPositionInsteadOfABatchThatIsStillOnTheLink) {
+  wide_.on_client_update(update_, out_);
+  wide_.propose_pending(out_);
+  wire::SiteData data = accept(0, 1, flush().at(0).message.attachment->digest.str());
+  wide_.on_message(data, data.leaves(0), out_);
+  flush();
+  wire::AgreementMessage body;
+  body.mutable_status();
+  data.set_site(2);
+  data.mutable_leaves(0)->set_body(body.SerializeAsString());
+  wide_.on_message(data, data.leaves(0), out_);
+  const auto answer = flush();
+  ASSERT_EQ(answer.size(), 1U);
+  ASSERT_TRUE(body.ParseFromString(answer[0].message.body));
+  EXPECT_EQ(body.status().committed(), 1U);
+}
+
 TEST_F(WideAgreementTest, IsNotReadyForVotesThatTheCoreWouldLose) {
   using Readiness = WideAgreement::Readiness;
   EXPECT_EQ(wide_.readiness(accept(0, 2 * kInterval)), Readiness::kReady);
