@@ -61,7 +61,7 @@ bool Readmitter::asks_for_readmission(SiteId site) const {
          disks.is_site_in_quarantine(site);
 }
 
-bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
+bool demand_votes_in(World& world, SiteId site, Duration bound) {
   const Duration end = world.now() + bound;
   while (!all_correct_servers_vote_in(world, site)) {
     if (world.now() >= end) {
@@ -70,7 +70,11 @@ bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
     }
     world.run_for(kStatusPause);
   }
-  if (!world.settle(bound)) return false;
+  return true;
+}
+
+bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
+  if (!demand_votes_in(world, site, bound) || !world.settle(bound)) return false;
   probe<"lost site is needed for a quorum">();
   std::set<ServerId> outside;
   const auto sites = static_cast<SiteId>(world.config().sites.size());

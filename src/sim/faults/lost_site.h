@@ -24,8 +24,10 @@ class Readmitter {
 };
 
 // The cluster is healed and at rest. It is a violation, and the result is false, unless every
-// correct server of the site votes, and the site then forms a quorum that serves its clients while
-// F other sites are cut off.
+// correct server of the site votes within the bound.
+bool demand_votes_in(World& world, SiteId site, Duration bound);
+
+// The site must then also form a quorum that serves its clients while F other sites are cut off.
 bool demand_vote_of_site(World& world, SiteId site, Duration bound);
 
 }  // namespace steward::sim

@@ -5,6 +5,7 @@
 
 #include "common/probe.h"
 #include "sim/checks/liveness.h"
+#include "sim/faults/lost_site.h"
 
 namespace steward::sim {
 namespace {
@@ -113,6 +114,10 @@ std::optional<std::set<ServerId>> lose_voter(World& world, const LostVoter& role
 // The load may be too light to reach the checkpoint in time. The bare quorum must serve it anyway.
 bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bound) {
   world.run_for(kUntilUsersRest);
+  // A server that still recovers counts among the f, all of which the roles need.
+  for (SiteId site = 0; site < world.config().sites.size(); ++site) {
+    if (!demand_votes_in(world, site, bound)) return false;
+  }
   const Duration begun = world.now();
   world.start_clients();
   std::optional<std::set<ServerId>> down = lose_voter(world, roles, bound);
