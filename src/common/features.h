@@ -61,6 +61,10 @@ enum class Feature : std::uint8_t {
   kPace,
   kBacklog,
   kEpochRecovery,
+  kCountedScriptWork,
+  kExactScriptNumbers,
+  kOwnTime,
+  kPromptRemoval,
   kCount,
 };
 
@@ -154,6 +158,14 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A site that fetches the state of other sites keeps the batches that follow it on disk."},
     {Feature::kEpochRecovery, 8,
      "A cluster can let a site that may have forgotten a promise vote only in the next epoch."},
+    {Feature::kCountedScriptWork, 8, "A script pays for the work that the interpreter counts."},
+    {Feature::kExactScriptNumbers, 8,
+     "A script's numbers depend on neither the processor nor the C library, and all functions of "
+     "`math` but the random ones exist."},
+    {Feature::kOwnTime, 8,
+     "A request finds no key whose deadline has passed by the clock of its sender."},
+    {Feature::kPromptRemoval, 8,
+     "A batch removes at least as many expired keys as it has given deadlines."},
 }};
 
 // New clusters begin with these rules.
