@@ -19,6 +19,7 @@ using Peers = std::vector<std::vector<ServerId>>;
 
 std::vector<ServerId> members_of_site(const ClusterConfig& config, SiteId site) {
   std::vector<ServerId> members;
+  members.reserve(config.sites[site].members());
   for (ServerIndex i = 0; i < config.sites[site].members(); ++i) members.push_back({site, i});
   return members;
 }
@@ -79,8 +80,8 @@ std::optional<LostVoter> draw_lost_voter(const ClusterConfig& config, Random& ra
     return std::nullopt;
   }
   roles.interval = config.ordering.checkpoint_interval;
-  roles.lag =
-      roles.interval + 2 * std::max<Sequence>(roles.interval, 2 * config.ordering.wide_window);
+  const Sequence window = config.ordering.wide_window;
+  roles.lag = roles.interval + 2 * std::max<Sequence>(roles.interval, 2 * window);
   rotate_at_random(sites, random);
   for (std::size_t i = quorum; i < sites.size(); ++i) add_peer(roles.absent, sites[i]);
   for (std::size_t i = 0; i < quorum; ++i) {

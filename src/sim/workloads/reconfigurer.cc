@@ -123,7 +123,8 @@ void Reconfigurer::begin(const Edit& edit, const std::set<Bytes>& absent) {
   assign_addresses(draft.config());
   raise_to_valid_limits(draft.config());
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
-  if (!overlooks_renewals_ && !(draws_ && renews && random_.below(3) == 0)) survey_shares();
+  const bool overlooks = overlooks_renewals_ || (draws_ && renews && random_.below(3) == 0);
+  if (!overlooks) survey_shares();
   if (auto proposal = make_proposal(absent)) propose(std::move(*proposal));
 }
 

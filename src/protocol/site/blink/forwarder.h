@@ -73,8 +73,9 @@ class Forwarder {
   Duration extra_delay() const;
   // Whether this link has waited a whole `retransmit` period for an acknowledgement.
   bool is_overdue(SiteId site) const;
-  // Whether the link has a long queue, and has carried half a timeout's worth of it since the last
-  // call. The machine's timer demands the whole queue, which no pair could deliver in time.
+  // Whether the link has carried half a timeout's worth of a long queue since the last call, and
+  // has not been empty since then. The machine's timer demands the whole queue, which no pair could
+  // deliver in time.
   bool has_drained_enough(SiteId site) { return std::exchange(outgoing_[site].has_drained, false); }
   void check_invariants() const;
 

@@ -172,6 +172,7 @@ void StateFetch::doubt(Source& source) {
 // late servers is first, or a large one that is silent would use up the time of the fetch.
 std::vector<ServerIndex> StateFetch::in_order() const {
   std::vector<ServerIndex> all;
+  all.reserve(sources_.size());
   for (std::size_t i = 0; i < sources_.size(); ++i) {
     all.push_back(static_cast<ServerIndex>((first_ + i) % sources_.size()));
   }
@@ -234,8 +235,9 @@ void StateFetch::on_answer(ServerIndex from, const wire::StateAnswer& answer, co
   const std::uint64_t bytes_before = state_.bytes();
   const bool is_news = request.part.step != Step::kList || state_.step() == Step::kList;
   // Who is in time for so long owes half as much the next time that it is late.
-  if (!request.is_late() && source.probes_due > 0 && --source.probes_due == 0) {
-    source.times_late /= 2;
+  if (!request.is_late() && source.probes_due > 0) {
+    --source.probes_due;
+    if (source.probes_due == 0) source.times_late /= 2;
   }
   source.has_given = !answer.lacking() && state_.take(request.part, answer, own, actions.fetched);
   if (answer.lacking()) {
