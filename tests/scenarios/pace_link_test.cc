@@ -247,6 +247,24 @@ TEST_F(PaceOfLeaderSite, ReplacesAPbftSiteThatDelaysEveryone) {
   expect_replaced(LocalProtocol::kPbft);
 }
 
+// The leader site orders the victim's updates at once, so no other site can find it slow.
+TEST_F(PaceOfLeaderSite, CannotDelayASiteByKeepingItsProposalsFromIt) {
+  begin_in_four_sites(LocalProtocol::kSingle);
+  world_->corruption().corrupt_site(0, std::make_unique<Rewriting>(pass_on));
+  delay_messages([](ServerId from, ServerId to, const wire::Envelope& /*message*/) {
+    return from.site == 0 && to.site == 2 ? 2s : 0s;
+  });
+  run(8s);
+  const auto answered = [this](SiteId site) {
+    return world_->clients(site).update_latencies().size();
+  };
+  const std::size_t victim = answered(2);
+  const std::size_t other = answered(1);
+  run(4s);
+  EXPECT_GE(4 * (answered(2) - victim), 3 * (answered(1) - other));
+  EXPECT_EQ(status({1, 0}).wide_view(), 0U);
+}
+
 TEST_F(PaceOfLeaderSite, IsNotBlamedForSlowEntryServers) {
   expect_no_site_deposed({{1, 3}, {2, 3}, {3, 3}},
                          [](ServerId from, ServerId, const wire::Envelope& message) {

@@ -112,6 +112,12 @@ struct SuspectLeader {
 // behaves as under Options::has_terms. A saved core does not remember this.
 struct HostJudgesSpeed {};
 
+// The host has executed this batch, and has not yet reported a checkpoint that includes it. The
+// core may pass it on to peers that suspect the leader, because the leader may neglect them.
+struct RelayCommit {
+  Sequence sequence = 0;
+};
+
 // A core opened with `voting` off may vote from now on; its records are all that it ever promised,
 // or it has left behind what it has forgotten.
 struct StartVoting {};
@@ -130,7 +136,7 @@ struct PeerReborn {
 
 using Event = std::variant<Received, Propose, TimerFired, CheckpointTaken, SnapshotInstalled,
                            SnapshotGone, WorkExpected, LinkSkipped, SuspectLeader, HostJudgesSpeed,
-                           StartVoting, MemoryLost, PeerReborn>;
+                           RelayCommit, StartVoting, MemoryLost, PeerReborn>;
 
 // Durable state of a core: records under (sequence, kind), a later one replacing an earlier one.
 struct Record {

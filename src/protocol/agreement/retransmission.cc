@@ -1,9 +1,11 @@
 #include "protocol/agreement/retransmission.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
+#include "common/probe.h"
 #include "protocol/agreement/ballot.h"
 #include "protocol/agreement/counters.h"
 #include "protocol/agreement/slot.h"
@@ -122,6 +124,21 @@ void Retransmission::on_committed(const Message& message, Actions& actions) {
   if (passed_over) actions.released.push_back(slot->proposal->batch);
   const auto& proofs = committed.proofs();
   log_.choose(n, Chosen{view, message.batch, {proofs.begin(), proofs.end()}}, actions);
+}
+
+void Retransmission::relay(Sequence n, Actions& actions) const {
+  const auto slot = log_.slots().find(n);
+  if (view_.is_leader() || slot == log_.slots().end() || !slot->second.chosen) return;
+  const Chosen& chosen = *slot->second.chosen;
+  PeerId peer = options_.self;
+  for (std::uint32_t left = options_.quorums.faults; left > 0;) {
+    peer = (peer + options_.quorums.peers - 1) % options_.quorums.peers;
+    if (peer == view_.leader()) continue;
+    --left;
+    if (!suspicion_.is_suspected_by(peer)) continue;
+    probe<"batch relayed to a site that suspects the leader site">();
+    actions.sends.push_back({peer, committed_body(n, chosen), chosen.batch, false});
+  }
 }
 
 void Retransmission::resend_promises(Actions& actions) const {

@@ -21,6 +21,11 @@ ProgressWatch::Waiting Suspicion::waiting() const {
   return possible ? Waiting::kNewView : Waiting::kNothing;
 }
 
+bool Suspicion::is_suspected_by(PeerId peer) const {
+  const auto found = suspecting_.find(peer);
+  return found != suspecting_.end() && found->second == view_.number();
+}
+
 void Suspicion::on_status(PeerId peer, const wire::Status& status) {
   if (status.impatient()) {
     suspecting_[peer] = status.view();

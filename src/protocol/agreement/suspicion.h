@@ -44,6 +44,8 @@ class Suspicion {
   bool enabled() const { return watch_.enabled(); }
   // This returns true if this peer suspects its leader and waits for others to do so too.
   bool suspects() const { return suspects_until_.has_value(); }
+  // This returns true if that peer last said that it suspects the present leader.
+  bool is_suspected_by(PeerId peer) const;
   bool expects_work() const { return expects_work_; }
   ProgressWatch::Waiting waiting() const;
 

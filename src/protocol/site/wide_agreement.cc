@@ -429,8 +429,7 @@ bool WideAgreement::is_needless(const agreement::Send& send) const {
 }
 
 void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
-  const Rules rules = application_.rules();
-  if (!make_transferable(config_, rules, self_, send.body)) {
+  if (!make_transferable(config_, application_.rules(), self_, send.body)) {
     return rejections_.increment(counters::kUnprovable);
   }
   if (send.to && ++answers_[*send.to] > kMaxAnswers) {
@@ -443,6 +442,11 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
     if (is_last) loopback.emplace_back(agreement::LinkSkipped{*send.to});
     return;
   }
+  transmit(std::move(send), loopback);
+}
+
+void WideAgreement::transmit(agreement::Send send, std::deque<agreement::Event>& loopback) {
+  const Rules rules = application_.rules();
   const Bytes body = send.body.SerializeAsString();
   // A message that is too large would block everything behind it on the link (config/rules.cc).
   const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);
@@ -469,6 +473,9 @@ void WideAgreement::execute(const agreement::Commit& commit,
   application_.execute(commit.sequence, commit.batch);
   for (const Bytes& update : commit.batch->items) {
     if (const auto key = update_key(update)) pending_.forget(*key);
+  }
+  if (judges_leader_site(config_, application_.rules()) && !rests()) {
+    loopback.emplace_back(agreement::RelayCommit{commit.sequence});
   }
   if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0 && !has_executors()) {
     probe<"wide checkpoint taken">();

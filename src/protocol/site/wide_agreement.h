@@ -100,6 +100,7 @@ class WideAgreement {
   bool is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const;
   bool is_needless(const agreement::Send& send) const;
   void send(agreement::Send send, std::deque<agreement::Event>& loopback);
+  void transmit(agreement::Send send, std::deque<agreement::Event>& loopback);
   void execute(const agreement::Commit& commit, std::deque<agreement::Event>& loopback);
   void take_back(const agreement::Released& released);
   void confirm(Sequence checkpoint, const crypto::Digest& digest, LmOutputs& out);
