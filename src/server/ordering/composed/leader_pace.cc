@@ -177,6 +177,7 @@ void LeaderPace::follow_view(const Position& now) {
     watched_.clear();
   }
   shared_.impatience.follow(view_, now.votes);
+  shared_.impatience.await(now.local.view);
 }
 
 void LeaderPace::charge() {

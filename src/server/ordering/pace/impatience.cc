@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
+
 namespace steward::ordering {
 namespace {
 
@@ -26,7 +28,20 @@ void Impatience::complain() {
 
 void Impatience::on_message(ServerIndex from, const wire::Impatient& message) {
   heard_[from] = {message.view(), message.agrees(), box_.now()};
-  if (votes_ && message.view() == view_ && (agrees_ || has_enough_complaints())) speak();
+  if (!votes_) return;
+  if (message.view() == view_ && (agrees_ || has_enough_complaints())) return speak();
+  if (message.view() >= view_ && message.view() < promised_) {
+    agree_from_later_view(from, message.view());
+  }
+}
+
+// Each peer has its own pause, so that a Byzantine one cannot use up the answers with other views.
+void Impatience::agree_from_later_view(ServerIndex asker, View view) {
+  const auto [last, is_first] = answered_at_.try_emplace(asker, box_.now());
+  if (!is_first && box_.now() - last->second < kRepeatComplaintAfter) return;
+  last->second = box_.now();
+  probe<"server that has left its view agrees with a complaint">();
+  send(view, true);
 }
 
 bool Impatience::has_enough_complaints() const {
@@ -46,9 +61,13 @@ void Impatience::speak() {
   }
   if (!is_news && spoke_at_ && box_.now() - *spoke_at_ < kRepeatComplaintAfter) return;
   spoke_at_ = box_.now();
+  send(view_, agrees_);
+}
+
+void Impatience::send(View view, bool agrees) {
   wire::PaceMessage message;
-  message.mutable_impatient()->set_view(view_);
-  message.mutable_impatient()->set_agrees(agrees_);
+  message.mutable_impatient()->set_view(view);
+  message.mutable_impatient()->set_agrees(agrees);
   box_.send(box_.others(), wire::KIND_PACE, message);
 }
 

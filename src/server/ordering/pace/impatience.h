@@ -21,6 +21,9 @@ class Impatience {
 
   // This is the last view that the server has installed. It says nothing unless it `votes`.
   void follow(View view, bool votes);
+  // The server has promised to vote in no view below this one, which it has not installed. It then
+  // agrees with each complaint of a leader before that, or the others could lack a quorum.
+  void await(View promised) { promised_ = promised; }
   // The server finds the leader too slow. That lapses unless the owner repeats it.
   void complain();
   void on_message(ServerIndex from, const wire::Impatient& message);
@@ -39,14 +42,18 @@ class Impatience {
 
   bool has_enough_complaints() const;
   void speak();
+  void agree_from_later_view(ServerIndex asker, View view);
+  void send(View view, bool agrees);
 
   const Quorums quorums_;
   step::Outbox& box_;
   View view_ = 0;
+  View promised_ = 0;
   bool votes_ = false;
   bool agrees_ = false;
   std::optional<Duration> spoke_at_;
   std::map<ServerIndex, Heard> heard_;  // It includes this server.
+  std::map<ServerIndex, Duration> answered_at_;
 };
 
 }  // namespace steward::ordering

@@ -50,6 +50,20 @@ TEST_F(ImpatienceTest, RepeatsItsAgreementAtMostFourTimesInASecond) {
   EXPECT_TRUE(sent.back().second.impatient().agrees());
 }
 
+TEST_F(ImpatienceTest, AServerThatHasLeftAgreesAboutEachViewThatItHasGivenUp) {
+  impatience_.await(7);
+  for (const View view : {3U, 7U}) impatience_.on_message(2, complaint(false, view));
+  EXPECT_TRUE(take_pace().empty());
+  for (int i = 0; i < 10; ++i) impatience_.on_message(2, complaint(false, 4));
+  impatience_.on_message(3, complaint(false, 6));
+  const auto sent = take_pace();
+  ASSERT_EQ(sent.size(), 2U);
+  EXPECT_EQ(sent[0].second.impatient().view(), 4U);
+  EXPECT_EQ(sent[1].second.impatient().view(), 6U);
+  EXPECT_TRUE(sent[0].second.impatient().agrees() && sent[1].second.impatient().agrees());
+  EXPECT_FALSE(impatience_.agrees());
+}
+
 TEST_F(ImpatienceTest, AServerThatDoesNotVoteSaysNothing) {
   impatience_.follow(4, false);
   impatience_.complain();
