@@ -150,6 +150,17 @@ inline bool is_drawn_under(Rules first, Feature needed) { return first.has(neede
 inline bool may_flood(ServerId from, ServerId to) { return from.site == to.site; }
 inline bool slow_link_may_last(const ClusterConfig& config) { return config.sites.size() == 1; }
 
+// "A faulty holder can buy more time" under heavy load, so the check of pace stays below
+// saturation. A batch holds its place in the window for up to four crossings, and the check's
+// updates may use half of the window.
+inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_in_window) {
+  return 8 * crossing / updates_in_window;
+}
+
+// "A site can stay behind under load" if it orders more slowly than a quorum of the others. The
+// check of pace therefore ends the updates of each site that has met the bound.
+inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_mean <= bound; }
+
 // "Clients pause longer after an outage". Their own pauses do not count as unfairness of the
 // servers, but the bound of progress includes them. `extra_delay` is the client's own estimate.
 inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration extra_delay) {

@@ -20,6 +20,7 @@
 #include "service/kv/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
 #include "sim/checks/liveness.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -41,8 +42,6 @@ constexpr Duration kDebtsAreWatchedFor = 1s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
 
-// A batch holds its place in the window for up to four crossings. This is twice that time, divided
-// among the updates that the window holds.
 Duration time_for_one_update(const ClusterConfig& config) {
   constexpr std::uint32_t kBytesOfUpdate = 512;
   const OrderingConfig& ordering = config.ordering;
@@ -50,7 +49,7 @@ Duration time_for_one_update(const ClusterConfig& config) {
       std::min(ordering.wide_window, 2 * ordering.wide_checkpoint_interval);
   const std::uint32_t in_batch = std::min(updates_per_proposal(ordering),
                                           std::max(1U, ordering.max_batch_bytes / kBytesOfUpdate));
-  return 8 * longest_latency(config) / (batches * in_batch);
+  return exemptions::pause_below_saturation(longest_latency(config), batches * in_batch);
 }
 
 // Each site sends 2f+1 streams of updates. They use different sessions, and thus begin at different
@@ -90,7 +89,7 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
 
   void send(Stream stream) {
     if (has_stopped_ || world_.corruption().is_byzantine(stream.first)) return;
-    if (best_mean(stream.first) <= goal_) return;  // Its load could outrun a slower site.
+    if (exemptions::pace_updates_end(best_mean(stream.first), goal_)) return;
     const auto done = [self = shared_from_this(), stream,
                        sent = world_.now()](const Result<Bytes>& result) {
       if (result.ok() && sent >= self->counts_from_) self->count(stream, sent);
