@@ -469,6 +469,15 @@ TEST_F(StewardCatchUp, EachServerInstallsOneStateAtNineTenthsOfTheLink) {
   expect_to_count();
 }
 
+// The others still have the batches that the site has missed, but those reach beyond its window.
+TEST_F(StewardCatchUp, NeedsNoStateAfterAShortOutageOnABusyLink) {
+  make({"", 80, 16, false, WideProtocol::kSteward});
+  ASSERT_NO_FATAL_FAILURE(miss_briefly(2s));
+  (void)take_probe_counts();
+  ASSERT_TRUE(catches_up(15s));
+  EXPECT_EQ(installations(), 0U);
+}
+
 // The backlogs are lost, and the next ones have to do.
 TEST_F(StewardCatchUp, SurvivesPowerCutsOfTheRepresentativeAndOfTheSite) {
   make({"", 90, 0, false, WideProtocol::kSteward});

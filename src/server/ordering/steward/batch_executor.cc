@@ -87,7 +87,13 @@ void BatchExecutor::report_execution() {
 
 void BatchExecutor::perform(hierarchy::Actions actions) {
   write_log(actions.appends, actions.truncate, box_);
-  for (hierarchy::Send& one : actions.sends) send(std::move(one));
+  for (hierarchy::Send& one : actions.sends) {
+    if (withholds_far_requests_ && one.body.has_standing()) {
+      std::erase_if(one.to, [this](ServerId to) { return to.site != epoch_.self.site; });
+      if (one.to.empty()) continue;
+    }
+    send(std::move(one));
+  }
   for (const hierarchy::SendWord& one : actions.words) send(one);
   for (hierarchy::Sign& one : actions.signs) {
     parts_.messages.sign(std::move(one), parts_.guard.promises(core_->progress()));

@@ -46,6 +46,8 @@ class BatchExecutor {
   void resume();
 
   void step(hierarchy::Event event);
+  // While this is set, the core's requests for ordered batches do not go to other sites.
+  void withhold_far_requests(bool withholds) { withholds_far_requests_ = withholds; }
   void on_fetched(const step::Fetched& fetched);
   void send(hierarchy::Send send);
   void send(const hierarchy::SendWord& send);
@@ -68,6 +70,7 @@ class BatchExecutor {
   step::Outbox& box_;
   std::unique_ptr<hierarchy::Core> core_;
   bool replaying_ = false;
+  bool withholds_far_requests_ = false;
   NewUpdates new_updates_;
   std::deque<hierarchy::Event> unreported_;  // checkpoints and progress
 };

@@ -40,10 +40,14 @@ bool ServerCatchUp::keeps(Sequence n) const {
          (target_ > 0 || n > window_end() || n <= kept_->highest());
 }
 
+bool ServerCatchUp::may_keep_backlog() const {
+  return store_ != nullptr && order_.rules().has(Feature::kBacklog);
+}
+
 // --- inputs
 
 void ServerCatchUp::on_fetch_target(Sequence target) {
-  if (store_ == nullptr || !order_.rules().has(Feature::kBacklog)) return;
+  if (!may_keep_backlog()) return;
   if (target <= executed()) target = 0;
   if (std::exchange(target_, target) == target) return;
   target_proof_ = nullptr;
@@ -78,12 +82,25 @@ void ServerCatchUp::on_proposal(Sequence n) {
   if (awaited_ > std::max(proposed_, overdue_)) awaited_since_ = box_.now();
 }
 
+// The core drops this vote and all that follow, so each batch would have to cross the wide area
+// again. A Proposal shows that there is a gap, but an Accept may only have overtaken a slow link.
+void ServerCatchUp::begin_beyond_window(Sequence n, bool is_proposal) {
+  probe<"server of Steward begins a backlog beyond its window">();
+  kept_.emplace(*store_, epoch_.cluster.sites.size());
+  floor_ = executed();
+  most_behind_ = 2 * (n - executed() + epoch_.cluster.ordering.checkpoint_interval);
+  awaited_ = std::max({proposed_, overdue_, executed() + 1});
+  awaited_since_ = is_proposal ? box_.now() - grace() : box_.now();
+  source_turn_ = 0;
+}
+
 // The core distributes what lies within its window, and the same rule applies beyond that.
 void ServerCatchUp::on_site_message(ServerId from, const hierarchy::SiteWordPtr& message) {
   const wire::hierarchy::SiteMessage& body = message->body;
   if (body.has_site_checkpoint()) return on_checkpoint(message);
   const Sequence n = body.has_accept() ? body.accept().sequence() : body.proposal().sequence();
   if (message->batch) on_proposal(n);
+  if (!kept_ && n > window_end() && may_keep_backlog()) begin_beyond_window(n, body.has_proposal());
   if (!kept_ || !keeps(n) || !kept_->add_vote(n, message)) return;
   const std::size_t bytes = message->batch ? message->batch->encoded.size() : 0;
   largest_batch_bytes_ = std::max(largest_batch_bytes_, bytes);
@@ -101,7 +118,7 @@ void ServerCatchUp::on_ordered(const hierarchy::Message& ordered) {
   const bool is_new = kept_->add_ordered(n, ordered);
   const bool is_far = ordered.from.site != epoch_.self.site;
   largest_batch_bytes_ = std::max(largest_batch_bytes_, ordered.batch->encoded.size());
-  if (is_new && is_far && n > window_end()) {
+  if (is_new && is_far && (n > window_end() || asks_for_core())) {
     probe<"server of Steward shares a batch that its backlog lacked">();
     executor_.send(hierarchy::Send{box_.others(), ordered.body, ordered.batch});
   }
@@ -138,8 +155,7 @@ void ServerCatchUp::on_tick() {
     awaited_since_ = now;
     source_turn_ = 0;
   }
-  if (followed() == executed()) return;  // The core asks for the same batches.
-  ask(box_.others());
+  if (followed() > executed()) ask(box_.others());  // Otherwise the core asks them the same.
   const std::vector<ServerId> far = is_due_to_ask() ? sources() : std::vector<ServerId>();
   if (far.empty()) return;
   source_ = far[source_turn_++ % far.size()];
@@ -245,6 +261,7 @@ void ServerCatchUp::finish_step() {
     has_source_helped_ = false;
     largest_batch_bytes_ = 0;
   }
+  executor_.withhold_far_requests(asks_for_core());
   if (!kept_ || std::exchange(is_ticking_, true)) return;
   box_.set_timer(step::timer_id(step::TimerClass::kLate, kCatchUpTick),
                  epoch_.cluster.timeouts.status_interval);

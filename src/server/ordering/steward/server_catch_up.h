@@ -1,6 +1,6 @@
-// ServerCatchUp lets a server of the Steward protocol follow the order while it fetches a state
-// (docs/protocols/steward.md#catching-up). It keeps the batches after that state in a backlog, asks
-// for those that it misses, and gives them to the core once the state is installed.
+// ServerCatchUp lets a server of the Steward protocol follow the order while it fetches a state or
+// lags by more than its window (docs/protocols/steward.md#catching-up). It keeps the later batches
+// in a backlog, asks for those that it misses, and gives them to the core once it can take them.
 //
 // Nothing here is replicated or outlives the process, and nothing here leads to a vote. It is not
 // thread-safe.
@@ -57,6 +57,10 @@ class ServerCatchUp {
   Sequence followed() const;
   Sequence window_end() const;
   bool keeps(Sequence n) const;
+  bool may_keep_backlog() const;
+  // Whether the servers take turns in asking other sites, in place of each server's core.
+  bool asks_for_core() const { return kept_ && target_ == 0; }
+  void begin_beyond_window(Sequence n, bool is_proposal);
   void on_checkpoint(const hierarchy::SiteWordPtr& checkpoint);
   void on_proposal(Sequence n);
   void on_tick();
