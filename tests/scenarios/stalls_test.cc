@@ -188,6 +188,28 @@ TEST_F(Stalls, ALeaderThatOrdersNoTimeOutsIsReplaced) {
   EXPECT_GT(server({2, 1}).executed(), before) << where_they_are();
 }
 
+// Its empty batches keep the progress timers from expiring, and pace judges nobody before the
+// start.
+TEST_F(Stalls, ALeaderThatOrdersNoStartOfItsSiteIsReplaced) {
+  ClusterConfig config = three_sites();
+  config.timeouts.fair = 3s;
+  make(config, 0);
+  world_->corrupt({{1, 0}}, std::make_unique<DeafToTimers>());
+  for (int tick = 0; tick < 60; ++tick, world_->run_for(100ms)) {
+    wire::Introduction request;
+    request.mutable_awaited()->set_sequence(status({1, 0}).local_committed() + 1);
+    wire::Envelope envelope;
+    envelope.set_kind(wire::KIND_INTRODUCTION);
+    envelope.set_site(1);
+    envelope.set_server(1);
+    envelope.set_body(request.SerializeAsString());
+    world_->machine({1, 0}).receive({1, 1},
+                                    std::make_shared<const Bytes>(envelope.SerializeAsString()));
+  }
+  EXPECT_GT(status({1, 1}).local_committed(), 8U) << where_they_are();
+  EXPECT_EQ(status({1, 1}).site_silence(), wire::SITE_VOTES) << where_they_are();
+}
+
 TEST_F(Stalls, ALeaderThatOrdersNoAcknowledgementsIsReplaced) {
   make(three_sites());
   world_->run_for(1s);

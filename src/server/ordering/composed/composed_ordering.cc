@@ -284,7 +284,9 @@ void ComposedOrdering::on_watch_timer() {
     return router_.where(key) < UpdateRouter::Place::kQueued;
   });
   const agreement::Progress now = agreement_.progress();
-  if (monitor_.on_timer(now, sender_.extra_delay(), !is_paced() && !catch_up_.lags())) {
+  // Pace judges nobody during the restart handshake, which the leader can prolong.
+  const bool judges = (!is_paced() || recovery_.is_unsure()) && !catch_up_.lags();
+  if (monitor_.on_timer(now, sender_.extra_delay(), judges)) {
     executor_.step(agreement::SuspectLeader{now.view});
   }
 }
