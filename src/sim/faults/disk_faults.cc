@@ -76,7 +76,9 @@ bool DiskFaults::is_site_in_quarantine(SiteId site) const {
   std::set<ServerId> faulty = quarantined_of(site);
   if (faulty.empty() || corruption_.is_byzantine(site)) return false;
   faulty.merge(byzantine_of(site));
-  return !are_tolerated(faulty, {site, 0});
+  const SiteConfig& now = cluster_.chain().current().config.sites[site];
+  std::erase_if(faulty, [&now](ServerId id) { return now.is_executor(id.server); });
+  return !exemptions::site_tolerates(now, false, faulty.size());
 }
 
 bool DiskFaults::has_no_faulty_server(SiteId site) {
@@ -84,8 +86,9 @@ bool DiskFaults::has_no_faulty_server(SiteId site) {
 }
 
 bool DiskFaults::may_need_readmission(SiteId site) const {
-  return env_.config.epoch_recovery &&
-         (lost_site() == site || exemptions::late_site_needs_readmission(env_.config));
+  const ClusterConfig& config = cluster_.chain().current().config;
+  return config.epoch_recovery &&
+         (lost_site() == site || exemptions::late_site_needs_readmission(config));
 }
 
 bool DiskFaults::was_lost_unheard(SiteId site) const {

@@ -34,7 +34,7 @@ Readmitter::Readmitter(World& world) : world_(world) {
 // A site that has restarted may wait for the lost one, and is needed to order the change.
 void Readmitter::watch_status() {
   world_.after(kStatusPause, [this] { watch_status(); });
-  for (SiteId site = 0; site < world_.config().sites.size(); ++site) {
+  for (SiteId site = 0; site < world_.chain().current().config.sites.size(); ++site) {
     int& reports = reports_[site];
     reports = asks_for_readmission(site) ? reports + 1 : 0;
     if (reports < kReportsBeforeReadmission) continue;
@@ -50,14 +50,14 @@ bool Readmitter::asks_for_readmission(SiteId site) const {
       exemptions::unheard_site_needs_readmission(all_correct_servers_vote_in(world_, site))) {
     return true;
   }
-  const auto asks = [this](ServerId id) {
-    Machine& host = world_.machine(id);
-    return host.running() && !host.is_corrupt() &&
+  const auto asks = [this, site](const epochs::Member& member) {
+    Machine& host = world_.cluster().host(member.key);
+    return member.id.site == site && host.running() && !host.is_corrupt() &&
            host.epoch() == world_.chain().current().number &&
            host.server().status().quarantine().needs_readmission();
   };
   return disks.may_need_readmission(site) &&
-         std::ranges::any_of(world_.cluster().servers_of(site), asks) &&
+         std::ranges::any_of(world_.chain().current().members(), asks) &&
          disks.is_site_in_quarantine(site);
 }
 
