@@ -17,7 +17,8 @@ class Timed {
 
   // Called between updates. The service keeps the latest time as part of its state.
   virtual void advance_time(UnixMs now) = 0;
-  // Called after each batch. It removes a bounded part of what has expired.
+  // Called after each batch. It removes a part of what has expired, which is bounded by
+  // kRemovedEachBatch and a multiple of what the batch has added.
   virtual void remove_expired() = 0;
 
   // Servers ask after every step, so it has to be cheap.

@@ -33,6 +33,18 @@ class Expiry(ClusterCase):
             redis.pipeline([("SET", f"k{i}", "v", "PX", "1000") for i in range(5000)])
             wait_for("all are removed", lambda: redis.command("DBSIZE") == 0)
 
+    def test_expired_keys_do_not_pile_up_under_pipelines(self):
+        keys = 8000
+        with self.redis() as redis:
+            redis.command("FLUSHDB")
+            for prefix in "ab":
+                # Agreed time has passed all earlier deadlines once the last key can be taken.
+                wait_for("all have expired", lambda: redis.command("SET", "last", "", "NX"))
+                writes = [("SET", f"{prefix}{i}", "v", "PX", "100") for i in range(keys - 1)]
+                redis.pipeline([*writes, ("PEXPIRE", "last", "100")])
+                self.assertLessEqual(redis.command("DBSIZE"), keys)
+            redis.command("FLUSHDB")
+
     def test_watch_sees_a_write_at_another_site(self):
         with self.redis(0) as near, self.redis(2) as far:
             transaction = [("MULTI",), ("INCR", "count"), ("EXEC",)]

@@ -174,6 +174,11 @@ void AuditedService::advance_time(UnixMs now) {
   if (timed_ != nullptr) timed_->advance_time(now);
 }
 
+void AuditedService::remove_expired() {
+  const std::size_t earned = dynamic_cast<const NamesRecords&>(*live_.service).earned_removals();
+  live_.remove_expired(kRemovedEachBatch + earned, *account_);
+}
+
 std::optional<UnixMs> AuditedService::next_expiry(UnixMs after) const {
   return timed_ == nullptr ? std::nullopt : timed_->next_expiry(after);
 }

@@ -59,7 +59,7 @@ class AuditedService final : public StateMachine,
   void move_to_records(std::uint64_t bytes) override;
 
   void advance_time(UnixMs now) override;
-  void remove_expired() override { live_.remove_expired(kRemovedEachBatch, *account_); }
+  void remove_expired() override;
   bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 

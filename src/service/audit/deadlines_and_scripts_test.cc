@@ -65,6 +65,27 @@ TEST_F(LaterCommands, RegenerationExecutesEachUpdateAtItsOwnTime) {
   EXPECT_EQ(read(bob_, "lease"), "nil");
 }
 
+TEST_F(LaterCommands, ExpiredKeysOfScriptsPileUpNeitherInTheLiveNorInTheRegeneratedState) {
+  constexpr std::uint64_t kKeys = 1200;
+  static_assert(kKeys > kRemovedEachBatch);
+  const Bytes script = "for i=1,ARGV[2] do redis.call('psetex',ARGV[1]..i,100,'') end";
+  for (const char* prefix : {"a", "b", "c"}) {
+    service_->begin_batch();
+    service_->advance_time(time_ += 200);
+    run(ann_, {"EVAL", script, "0", prefix, std::to_string(kKeys)});
+    service_->remove_expired();
+    EXPECT_EQ(service_->size(), kKeys);
+  }
+  run(eve_, {"SET", "junk", ""});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  service_->begin_batch();
+  adopt_clean_state();
+  EXPECT_EQ(service_->size(), kKeys);
+  // The batch of the adoption has added no deadline, whatever the regeneration has replayed.
+  pass_time(time_ + 200);
+  EXPECT_EQ(service_->size(), kKeys - kRemovedEachBatch);
+}
+
 TEST_F(LaterCommands, AScriptDependsOnWhatItReadsAndWritesOnlyWhatItChanges) {
   run(eve_, {"SET", "bad", "1"});
   mark(MARK_CORRUPT_UPDATE, last_);

@@ -13,6 +13,7 @@ constexpr std::size_t kHeaderBytes = 16;
 constexpr std::size_t kContextBytes = 12;
 constexpr std::uint64_t kHasContext = std::uint64_t{1} << 63;  // in the number of the update
 // Expired keys leave a replayed state at least as fast as updates without scripts can add them.
+// From Feature::kPromptRemoval on, earned_removals() covers scripts too.
 constexpr std::size_t kRemovedForEachUpdate = 16;
 constexpr std::size_t kBytesOfShortestDeadline = 16;
 constexpr std::size_t kMostDifferentNamed = 100;
@@ -52,6 +53,8 @@ Bytes Executed::apply_to(State& state, const Account& account,
     if (more) amendments->push_back(std::move(*more));
   }
   state.note(trace.touched(), update, account);
+  const std::size_t earned = exact == nullptr ? 0 : exact->earned_removals();
+  if (earned > 0) state.remove_expired(earned, account);
   return now;
 }
 

@@ -86,6 +86,10 @@ class NamesRecords {
   virtual Bytes replay(BytesView payload, Rules rules) = 0;
   // A regenerated state replaces `live`, and takes over what the history does not hold.
   virtual void continue_from(const TraceableService& live) = 0;
+
+  // How many more expired records may be removed for the deadlines that this batch has added, or
+  // that the last replay() has. It is 0 without Feature::kPromptRemoval.
+  virtual std::size_t earned_removals() const = 0;
 };
 
 Touched touched_by(const TraceableService& service, BytesView payload, Rules rules);

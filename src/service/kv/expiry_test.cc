@@ -106,10 +106,73 @@ TEST_F(TimedStore, KeysThatExpireTogetherAreRemovedInBoundedSteps) {
     say({"setex", std::to_string(i), "1", "v"});
   store_.advance_time(2'000'000);
   for (const std::size_t left : {kRemovedEachBatch + 1, std::size_t{1}, std::size_t{0}}) {
+    store_.begin_batch();
     store_.remove_expired();
     EXPECT_EQ(store_.size(), left);
   }
   EXPECT_EQ(store_.memory().used, 0U);
+}
+
+class ExpiredBacklog : public TimedStore {
+ protected:
+  static constexpr std::size_t kBacklog = 2 * kRemovedEachBatch;
+
+  void begin_with_backlog(Rules rules) {
+    store_ = new_store(rules);
+    allow("all");
+    for (std::size_t i = 0; i < kBacklog; ++i) say({"psetex", std::to_string(i), "1", "v"});
+    store_.advance_time(2'000'000);
+    store_.begin_batch();
+  }
+  std::uint64_t removed_after_batch() {
+    const std::uint64_t before = store_.size();
+    store_.remove_expired();
+    return before - store_.size();
+  }
+  void add_twelve_deadlines() {
+    say({"set", "a", "v", "px", "100"});
+    say({"set", "b", "v"});
+    say({"expire", "b", "100"});
+    say({"eval", "for i=1,10 do redis.call('psetex','s'..i,100,'') end", "0"});
+  }
+};
+
+TEST_F(ExpiredBacklog, ABatchRemovesTwoMoreKeysForEachDeadlineThatItAdds) {
+  begin_with_backlog(Rules::newest());
+  add_twelve_deadlines();
+  EXPECT_EQ(removed_after_batch(), kRemovedEachBatch + 24);
+}
+
+TEST_F(ExpiredBacklog, Version7RemovesAFixedNumber) {
+  begin_with_backlog(Rules(7));
+  add_twelve_deadlines();
+  EXPECT_EQ(removed_after_batch(), kRemovedEachBatch);
+}
+
+// A server that has restarted knows nothing of earlier batches.
+TEST_F(ExpiredBacklog, EarlierBatchesAndUndoneOrReplacedDeadlinesEarnNothing) {
+  begin_with_backlog(Rules::newest());
+  add_twelve_deadlines();
+  store_.begin_batch();
+  say({"eval", "redis.call('psetex','undone',100,'') string.rep('x',1e9)", "0"});
+  say({"expire", "a", "200"});
+  say({"del", "b"});
+  EXPECT_EQ(removed_after_batch(), kRemovedEachBatch);
+}
+
+TEST_F(ExpiredBacklog, NoneFormsUnderPipelinesOfShortLivedKeys) {
+  for (int round = 0; round < 4; ++round) {
+    std::vector<Words> pipeline;
+    pipeline.reserve(kBacklog);
+    for (std::size_t i = 0; i < kBacklog; ++i) {
+      pipeline.push_back({"psetex", std::to_string(round) + "." + std::to_string(i), "100", "v"});
+    }
+    store_.begin_batch();
+    store_.advance_time(client_time_ += 200);
+    send(request_with(pipeline));
+    store_.remove_expired();
+    EXPECT_EQ(store_.size(), kBacklog);
+  }
 }
 
 TEST_F(TimedStore, OlderRulesKnowNoneOfIt) {

@@ -10,6 +10,17 @@ namespace steward::kv {
 namespace {
 
 constexpr PageKey kScriptsPage = Keyspace::kPages;
+// It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
+constexpr std::size_t kRemovedForEachAdded = 2;
+
+std::uint64_t count_deadlines(const Keyspace& map) {
+  return map.has_deadlines() ? map.deadlines().size() : 0;
+}
+
+std::uint32_t deadlines_added_since(std::uint64_t before, const Keyspace& map, Rules rules) {
+  if (!rules.has(Feature::kPromptRemoval)) return 0;
+  return static_cast<std::uint32_t>(std::max(count_deadlines(map), before) - before);
+}
 
 Bytes only_error(std::string_view message) {
   Response response;
@@ -19,7 +30,7 @@ Bytes only_error(std::string_view message) {
 
 void tell_memory(const Keyspace& map, Response& response) {
   const MemoryFigures memory = map.memory();
-  response.mutable_memory()->set_deadlines(map.has_deadlines() ? map.deadlines().size() : 0);
+  response.mutable_memory()->set_deadlines(count_deadlines(map));
   response.mutable_memory()->set_used(memory.used);
   response.mutable_memory()->set_limit(memory.limit);
 }
@@ -44,8 +55,16 @@ Bytes run_request(BytesView payload, Run run, std::size_t most_bytes = limits::k
 
 }  // namespace
 
+void KvStore::begin_batch() {
+  spent_.emplace();
+  added_deadlines_ = 0;
+}
+
 Bytes KvStore::apply_from(const Author& author, BytesView payload) {
-  return run(author, payload, Access::kReadWrite);
+  const std::uint64_t before = count_deadlines(map_);
+  Bytes result = run(author, payload, Access::kReadWrite);
+  added_deadlines_ += deadlines_added_since(before, map_, rules_);
+  return result;
 }
 
 Bytes KvStore::apply_read_only(const Author& author, BytesView payload) {
@@ -78,7 +97,10 @@ Bytes KvStore::replay(BytesView payload, Rules rules) {
     const Setting setting{rules, request.client_time_ms(), &scripts_, &trace_, true};
     run_update(map_, request, setting, 0, response, Access::kReadWrite);
   };
-  return run_request(payload, run, kMaxKeptRequestBytes);
+  const std::uint64_t before = count_deadlines(map_);
+  Bytes result = run_request(payload, run, kMaxKeptRequestBytes);
+  added_deadlines_ = deadlines_added_since(before, map_, rules);
+  return result;
 }
 
 std::uint64_t KvStore::spent_by(BytesView client) const {
@@ -131,14 +153,18 @@ std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
     probe<"expired key removed">();
     removed.push_back({record_of(key), map_.remove(key)});
   }
+  if (removed.size() > kRemovedEachBatch) probe<"added deadlines remove more expired keys">();
   return removed;
 }
+
+std::size_t KvStore::earned_removals() const { return kRemovedForEachAdded * added_deadlines_; }
 
 // --- the state
 
 void KvStore::continue_from(const TraceableService& live) {
   const auto& store = dynamic_cast<const KvStore&>(live);
   map_.continue_from(store.map_);
+  added_deadlines_ = store.added_deadlines_;
   scripts_ = store.scripts_;
   scripts_.mark_changed();
 }

@@ -35,7 +35,7 @@ class KvStore final : public TraceableService,
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
   void set_rules(std::uint32_t rules) override { rules_ = Rules(rules); }
-  void begin_batch() override { spent_.emplace(); }
+  void begin_batch() override;
   void adopt_hash_key(BytesView key) override { map_.adopt_hash_key(key); }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
@@ -54,12 +54,13 @@ class KvStore final : public TraceableService,
   void move_to_records(std::uint64_t bytes) override { map_.move_to_records(bytes); }
 
   void advance_time(UnixMs now) override { map_.advance_time(now); }
-  void remove_expired() override { (void)take_expired(kRemovedEachBatch); }
+  void remove_expired() override { (void)take_expired(kRemovedEachBatch + earned_removals()); }
   bool has_deadlines() const override { return map_.has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
   UnixMs time() const override { return map_.time(); }
   std::vector<audit::Expired> take_expired(std::size_t most) override;
+  std::size_t earned_removals() const override;
   Bytes replay(BytesView payload, Rules rules) override;
   void continue_from(const TraceableService& live) override;
   audit::Tags saved_tags() const override;
@@ -97,6 +98,8 @@ class KvStore final : public TraceableService,
   ScriptStore scripts_;
   RequestTrace trace_;             // of the last update
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
+  // In this batch, or in the last replay. Snapshots are taken between batches, and so omit it.
+  std::uint32_t added_deadlines_ = 0;
   std::optional<Bytes> order_;
   mutable Cost cost_;  // of the last request
   // The work of each client key in this batch. A store that is told of no batches has no budgets.
