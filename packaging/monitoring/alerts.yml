@@ -402,6 +402,49 @@ groups:
             Delete keys, or raise the limit with `steward maxmemory`, before writes are refused. See
             docs/operations.md#limit-how-much-clients-store.
 
+      # --- Clocks
+
+      # A server reads its clock up to a second before it is scraped. Prometheus' own clock cancels
+      # out in the difference from the median, which takes three servers.
+      - record: steward:member:clock_lead
+        expr: |
+          max by (cluster, site, role, server, instance) (
+            steward_clock_seconds{role=~"server|executor"} - timestamp(steward_clock_seconds)
+              > -1e13 < 1e13)
+      - record: steward:member:clock_offset
+        expr: |
+          steward:member:clock_lead - on (cluster) group_left
+          quantile by (cluster) (0.5, steward:member:clock_lead)
+            and on (cluster) count by (cluster) (steward:member:clock_lead) >= 3
+
+      - alert: StewardClockOff
+        expr: abs(steward:member:clock_offset) > 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of server {{ $labels.server }} differs from most others by over 2 s.
+          description: >-
+            Synchronise it, for example with NTP, because it counts as a fault when keys expire. See
+            docs/operations.md#clocks.
+
+      # A member measures the lag by its own clock and state, so both have to be in order.
+      - alert: StewardAgreedTimeLags
+        expr: |
+          max by (cluster, site) (
+            count by (cluster, site, role) (
+              max by (cluster, site, role, instance) (
+                steward_agreed_time_lag_seconds{role=~"server|executor"} > 10)
+              unless on (cluster, instance)
+              (steward:member:clock_offset > 2 or steward:process:ready == 0)
+            ) >= steward:group:witnesses)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Keys in site {{ $labels.site }} outlive their deadlines by over 10 s.
+          description: >-
+            Run `steward status`. Bring back what is down or cut off, and check the servers' clocks.
+            See docs/operations.md#clocks.
+
       # --- Certificates
 
       - alert: StewardCertificateExpiring

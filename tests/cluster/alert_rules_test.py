@@ -67,7 +67,8 @@ class Model:
             values |= {"hears_site_quorum": 1, "standstill_seconds": 0}
         if role != "trusted":
             values |= {"state_digest": 2**48 - 1, "stored_bytes": 95, "stored_limit_bytes": 0,
-                       "server_damaged_ranges": 0}
+                       "server_damaged_ranges": 0, "clock_seconds": clock(0),
+                       "agreed_time_lag_seconds": 0}
         for metric, value in values.items():
             self.set(name, metric, value)
 
@@ -98,6 +99,11 @@ class Model:
 
 def rising(step):
     return f"0+{step}x{MINUTES}"
+
+
+def clock(offset_s):
+    """Prometheus' own clock begins at 0, and so is a day behind a right one."""
+    return f"{DAY_S + offset_s}+60x{MINUTES}"
 
 
 def each(alert, names):
@@ -202,8 +208,20 @@ def resource_cases():
             "b", "gateway_certificate_expiry_time_seconds", days * DAY_S), ["CertificateExpiring b"]
 
 
+def clock_cases():
+    lag = "agreed_time_lag_seconds"
+    yield "clocks are off", Model().set("0.1", "clock_seconds", clock(3)).set(
+        "2.4", "clock_seconds", clock(-3)).set("0.2", "clock_seconds", clock(-1)), each(
+        "ClockOff", "0.1 2.4")
+    yield "one of two clocks is off", Model([SINGLE] * 2).set("0.0", "clock_seconds", clock(99)), []
+    yield "agreed time lags", Model().set("0.0 0.1 2.3 2.4", lag, 11), each("AgreedTimeLags", "a c")
+    yield "one server claims a lag", Model().set("0.0 2.3", lag, 99), []
+    yield "a fast clock sees a lag", Model().set("1.0", "clock_seconds", clock(99)).set(
+        "1.0", lag, 99), ["ClockOff 1.0"]
+
+
 def cases():
-    return [*availability_cases(), *integrity_cases(), *resource_cases()]
+    return [*availability_cases(), *integrity_cases(), *resource_cases(), *clock_cases()]
 
 
 def promtool_case(name, model, expected, among='instance!="nobody"'):

@@ -2,6 +2,7 @@
 
 import socket
 import subprocess
+import time
 import unittest
 
 from cluster_case import ClusterCase, ClusterError, wait_for
@@ -59,6 +60,29 @@ class Sites(StatusCase):
         finally:
             self.cluster.cut(2, heal=True)
         self.wait_status(self.HEALTHY)
+
+    def test_agreed_time_lags_at_a_site_that_is_cut_off(self):
+        def lag():
+            return self.cluster.health()[1]["agreed_time"]["lag_s"]
+
+        self.wait_status(self.HEALTHY)
+        self.addCleanup(self.cluster.cut, 2, heal=True)
+        for life_s in 1, 4, 16:  # The cut has to come before the deadline.
+            deadline_ms = int(1000 * (time.time() + life_s))
+            with self.redis(2) as redis:
+                redis.command("SET", "lease", "", "PXAT", str(deadline_ms))
+            self.cluster.cut(2)
+            if 1000 * time.time() < deadline_ms:
+                break
+            self.cluster.cut(2, heal=True)
+        wait_for("the deadline is overdue", lambda: lag() > 0.3)
+        self.assertIn("Agreed time lags by ", self.cluster.run_as("operator", "status"))
+        clocks = [server["clock"] for server in self.cluster.health()[1]["servers"]]
+        self.assertEqual([clock["offset_s"] for clock in clocks], [0, 0, 0])
+        self.assertLess(clocks[2]["agreed_ms"], deadline_ms)
+        self.assertGreater(clocks[2]["own_ms"], deadline_ms)
+        self.cluster.cut(2, heal=True)
+        wait_for("agreed time has caught up", lambda: lag() == 0)
 
     def test_only_one_site_answers_us(self):
         others = [(0, 0), (1, 0)]

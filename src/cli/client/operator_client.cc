@@ -74,6 +74,7 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
     members.push_back(epochs::member_of(config, (*own)->keys(), id));
   connect::ServerPoll poll(*(*own)->signer, {.max_answer_bytes = limits::kMaxFrameBytes});
   if (Status opened = poll.keep_connected(members); !opened) return opened.error();
+  const auto asked_at = connect::ServerPoll::Clock::now();
   poll.send(members, request, [&](const epochs::Member& from, wire::ClientMessage& message) {
     if (!is_answer(message)) return false;
     if (message.has_status_reply())
@@ -87,6 +88,7 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
     const connect::ServerPoll::Peer& peer = poll.peer(member);
     if (peer.answer) {
       heard.answers[member.id] = *peer.answer;
+      heard.round_trips[member.id] = {asked_at, peer.answered_at};
     } else {
       heard.failures[member.id] = presentable(peer.first_failure.value_or("it says nothing"));
     }

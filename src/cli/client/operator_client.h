@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/round_trip.h"
 #include "common/ids.h"
 #include "common/result.h"
 #include "common/time.h"
@@ -39,6 +40,7 @@ Result<ClusterConfig> config_as_named(const OperatorOptions& options);
 struct Heard {
   std::map<ServerId, wire::ClientMessage> answers;
   std::map<ServerId, std::string> failures;  // why there is no answer
+  RoundTrips round_trips;  // of the answers, with the time that it took to connect
 };
 
 // Sends `request` to each server of `servers` and takes the first answer of each that `is_answer`

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/client/presentable.h"
+#include "cli/status/clock_status.h"
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
 #include "cli/status/slowness.h"
@@ -239,7 +240,8 @@ void summarize(const Findings& found, ClusterView& view) {
 
 }  // namespace
 
-ClusterView view_cluster(const ClusterConfig& config, Statuses statuses) {
+ClusterView view_cluster(const ClusterConfig& config, Statuses statuses,
+                         const RoundTrips& round_trips) {
   const Statuses witnesses = find_witnesses(config, statuses);
   const Reach reach(config, statuses);
   ClusterView view;
@@ -250,7 +252,9 @@ ClusterView view_cluster(const ClusterConfig& config, Statuses statuses) {
     view.updates = reached(config, witnesses, &wire::StatusReply::updates_executed);
   }
   attribute_claims(statuses, view.leader);
-  const Health health = judge(config, statuses);
+  Health health = judge(config, statuses);
+  const Clocks clocks = judge_clocks(config, statuses, round_trips);
+  health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
   const Statuses sound = without_convicted(statuses, health);
   const Reach sound_reach(config, sound);
   const Findings found{config, statuses, witnesses, reach, sound_reach, health};

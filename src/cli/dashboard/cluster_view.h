@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/round_trip.h"
 #include "cli/client/witnesses.h"
 #include "common/time.h"
 
@@ -77,7 +78,8 @@ struct ClusterView {
   std::vector<std::string> slowness;  // the lines of cli/status/slowness.h
 };
 
-// `statuses` are presentable (presentable.h).
-ClusterView view_cluster(const ClusterConfig& config, Statuses statuses);
+// `statuses` are presentable (presentable.h). Only clocks with a round trip are compared.
+ClusterView view_cluster(const ClusterConfig& config, Statuses statuses,
+                         const RoundTrips& round_trips = {});
 
 }  // namespace steward::cli::dashboard

@@ -2,7 +2,9 @@
 // thread serves it, and the main thread waits for a signal.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -45,7 +47,7 @@ class Recorder {
   // Returns the new state as JSON.
   std::string record(const Poll& poll, Clock::time_point asked_at) {
     const std::int64_t unix_ms = std::chrono::system_clock::now().time_since_epoch() / 1ms;
-    const ClusterView view = view_cluster(config_, poll.statuses);
+    const ClusterView view = view_cluster(config_, poll.statuses, poll.round_trips);
     rates_.add(std::chrono::duration_cast<Duration>(asked_at.time_since_epoch()), view,
                poll.statuses);
     log_.add(unix_ms, config_, view);
@@ -93,12 +95,22 @@ Result<Watch> watch_members(const process::OwnClient& own, SiteId site) {
   return Watch{epoch, std::move(servers), std::make_unique<Recorder>(client)};
 }
 
+// An answer may belong to an earlier poll, so the id of a request is the time at which it is sent.
+std::uint64_t request_id_at(Clock::time_point time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch() / 1us);
+}
+
+RoundTrip round_trip_of(const connect::ServerPoll::Peer& peer) {
+  const Duration asked(std::min(peer.answer->status_reply().id(), request_id_at(peer.answered_at)));
+  return {Clock::time_point(asked), peer.answered_at};
+}
+
 // It returns when every server that can be reached has answered, or at the deadline. A slower
 // server is represented by its previous answer for `timeout`, so it cannot hold up the page.
 Poll poll_statuses(const Watch& watch, Clock::time_point deadline, Duration timeout) {
   const std::vector<epochs::Member> members = watch.epoch->members();
   wire::ClientMessage request;
-  request.mutable_status_request()->set_id(1);
+  request.mutable_status_request()->set_id(request_id_at(Clock::now()));
   const auto is_status = [epoch = watch.epoch](const epochs::Member& from,
                                                wire::ClientMessage& message) {
     if (!message.has_status_reply()) return false;
@@ -112,6 +124,7 @@ Poll poll_statuses(const Watch& watch, Clock::time_point deadline, Duration time
     const connect::ServerPoll::Peer& peer = watch.servers->peer(member);
     if (peer.answer && Clock::now() - peer.answered_at <= timeout) {
       poll.statuses[member.id] = peer.answer->status_reply();
+      poll.round_trips[member.id] = round_trip_of(peer);
     } else {
       poll.failures[member.id] = presentable(peer.failure.value_or("it says nothing"));
     }

@@ -19,6 +19,7 @@ namespace steward::cli::dashboard {
 struct Poll {
   Statuses statuses;                         // They are presentable (presentable.h).
   std::map<ServerId, std::string> failures;  // They say why there is no status.
+  RoundTrips round_trips;                    // There is one for each status.
 };
 
 struct State {

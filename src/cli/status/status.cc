@@ -1,6 +1,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -8,6 +9,7 @@
 #include "cli/client/operator_client.h"
 #include "cli/commands.h"
 #include "cli/status/catch_up_status.h"
+#include "cli/status/clock_status.h"
 #include "cli/status/health.h"
 #include "cli/status/record_status.h"
 #include "cli/status/slowness.h"
@@ -250,8 +252,26 @@ const char* role_of(const ClusterConfig& config, ServerId id) {
   return site.is_executor(id.server) ? "executor" : "trusted";
 }
 
+nlohmann::json signed_seconds(std::chrono::milliseconds time) {
+  return std::chrono::duration<double>(time).count();
+}
+
+nlohmann::json agreed_time_of(const Clocks& clocks) {
+  return {{"unix_ms", clocks.agreed_ms ? nlohmann::json(*clocks.agreed_ms) : nullptr},
+          {"lag_s", clocks.lag ? signed_seconds(*clocks.lag) : nullptr}};
+}
+
+nlohmann::json clock_of(ServerId id, const wire::StatusReply& status, const Clocks& clocks) {
+  if (!status.has_clock()) return nullptr;
+  const auto offset = clocks.offsets.find(id);
+  return {{"own_ms", status.clock().own_ms()},
+          {"agreed_ms", status.clock().agreed_ms()},
+          {"lag_s", static_cast<double>(status.clock().lag_ms()) / 1e3},
+          {"offset_s", offset == clocks.offsets.end() ? nullptr : signed_seconds(offset->second)}};
+}
+
 void print_json(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
-                const Health& health) {
+                const Health& health, const Clocks& clocks) {
   nlohmann::json out = {{"cluster", config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
@@ -261,6 +281,7 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
   const MemoryFigures memory = believed_memory(config, statuses);
   out["memory"] = {
       {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
+  out["agreed_time"] = agreed_time_of(clocks);
   out["replaced_for_slowness"] = nlohmann::json::array();
   for (const Replacement& one : confirmed_replacements(config, statuses)) {
     out["replaced_for_slowness"].push_back(to_json(one.reporter, one.holder));
@@ -270,6 +291,7 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
     const auto status = statuses.find(id);
     if (status != statuses.end()) {
       out["servers"].push_back(to_json(status->second));
+      out["servers"].back()["clock"] = clock_of(id, status->second, clocks);
     } else {
       out["servers"].push_back({{"site", id.site},
                                 {"server", id.server},
@@ -382,7 +404,7 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
 }
 
 void print_table(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
-                 const Health& health) {
+                 const Health& health, const Clocks& clocks) {
   fmt::print(
       "{:<12} {:>7} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>8} {:>6} {:>7} {:>8} {:>8} "
       "{:>7}  {}\n",
@@ -406,6 +428,7 @@ void print_table(const ClusterConfig& config, const Statuses& statuses, const Fa
   const MemoryFigures memory = believed_memory(config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
+  fmt::print("{}", describe_time_lag(clocks));
   const std::vector<std::string> slowness = describe_slowness(config, statuses);
   for (const std::string& line : slowness) fmt::print("{}\n", line);
   if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
@@ -441,10 +464,12 @@ int run(const StatusFlags& flags) {
        {epochs::warning_about_size(chain), epochs::warning_about_recovery(chain.current())}) {
     if (warning) health.problems.push_back(*warning);
   }
+  const Clocks clocks = judge_clocks(*config, statuses, heard->round_trips);
+  health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
   if (flags.json) {
-    print_json(*config, statuses, heard->failures, health);
+    print_json(*config, statuses, heard->failures, health, clocks);
   } else {
-    print_table(*config, statuses, heard->failures, health);
+    print_table(*config, statuses, heard->failures, health, clocks);
     if (flags.counters) print_counters(statuses);
   }
   if (statuses.empty()) return process::report({ErrorCode::kUnavailable, "no server answers"});

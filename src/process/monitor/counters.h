@@ -54,6 +54,15 @@ inline constexpr metrics::Gauge kStored{{
 inline constexpr metrics::Gauge kStoredLimit{{
     "stored_limit", kBytes, "",
     "The most that clients may store (maxmemory), or 0 if there is no limit."}};
+inline constexpr metrics::Gauge kClock{{
+    "clock", kMilliseconds, "",
+    "This server's time of day when it last updated its metrics, in Unix time."}};
+inline constexpr metrics::Gauge kAgreedTime{{
+    "agreed_time", kMilliseconds, "",
+    "The time by which keys expire, in Unix time. It stands still between deadlines."}};
+inline constexpr metrics::Gauge kAgreedTimeLag{{
+    "agreed_time_lag", kMilliseconds, "",
+    "For how long a deadline has passed by this server's clock, but not by agreed time."}};
 inline constexpr metrics::Gauge kClusterVersion{{
     "cluster_version", kObjects, "",
     "The cluster version that the state follows."}};

@@ -180,6 +180,12 @@ void add_recovery(const StatusReply& status, Samples& samples) {
   samples.add(counters::kBacklogBytes, status.backlog().bytes());
 }
 
+void add_clock(const wire::ClockStatus& clock, Samples& samples) {
+  samples.add(counters::kClock, clock.own_ms());
+  samples.add(counters::kAgreedTime, clock.agreed_ms());
+  samples.add(counters::kAgreedTimeLag, clock.lag_ms());
+}
+
 void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kKeys, status.keys());
   samples.add(counters::kStored, status.stored_bytes());
@@ -216,6 +222,7 @@ Report server_report(const ClusterConfig& config, const StatusReply& status, Sam
   samples.add(counters::kTransferGiven, status.transfer().given_bytes());
   add_recovery(status, samples);
   if (site.holds_state(status.server())) add_state(status, samples);
+  if (status.has_clock()) add_clock(status.clock(), samples);
   if (!site.is_executor(status.server())) {
     add_ordering(config, status, samples);
     add_accusations(config, status, samples);

@@ -51,6 +51,18 @@ TEST_F(ServerReport, AServerIsReadyWithAQuorumOfItsSite) {
   EXPECT_EQ(why_not_ready(), "hears no quorum of its site");
 }
 
+TEST_F(ServerReport, AClockIsExportedInSecondsIfTheServerHasOne) {
+  become({2, 0}, {});
+  EXPECT_FALSE(exports("steward_clock_seconds"));
+  become({2, 3}, {});
+  status_.mutable_clock()->set_own_ms(1'800'000'012'500);
+  status_.mutable_clock()->set_agreed_ms(1'800'000'000'000);
+  status_.mutable_clock()->set_lag_ms(2500);
+  EXPECT_TRUE(exports("\nsteward_clock_seconds 1800000012.5"));
+  EXPECT_TRUE(exports("\nsteward_agreed_time_seconds 1800000000"));
+  EXPECT_TRUE(exports("\nsteward_agreed_time_lag_seconds 2.5"));
+}
+
 TEST_F(ServerReport, APeerWithAnotherClusterFileDoesNotCount) {
   become({0, 0}, {{0, 1}, {0, 2}, {0, 3}, {1, 0}, {1, 1}});
   status_.mutable_peers(0)->add_differs("checkpoint_interval");

@@ -39,12 +39,19 @@ void ClockReporter::finish_step() {
 
 std::optional<verify::CheckedUpdate> ClockReporter::on_timer(UnixMs clock) {
   timer_.on_fired();
+  lag_ms_ = lag_at(clock);
   if (!may_have_work()) return std::nullopt;
   if (std::exchange(position_, execution_.position()) != execution_.position()) since_batch_ = 0ms;
   const UnixMs due = due_at(clock).value_or(clock + kIntervalMs);
   auto made = due <= clock ? report(clock) : std::nullopt;
   wait(due <= clock ? kInterval : std::min(due - clock, kIntervalMs) * 1ms);
   return made;
+}
+
+UnixMs ClockReporter::lag_at(UnixMs clock) const {
+  const Timed* deadlines = execution_.service().deadlines();
+  if (deadlines == nullptr) return 0;
+  return clock - std::min(clock, deadlines->next_expiry(execution_.clock().now()).value_or(clock));
 }
 
 std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {

@@ -29,10 +29,14 @@ class ClockReporter {
   void finish_step();
   // TimerClass::kClock. Returns a report that the caller has to submit like a client's update.
   std::optional<verify::CheckedUpdate> on_timer(UnixMs clock);
+  // For how long the oldest deadline that agreed time has not passed was overdue at the last
+  // timer. It reads no records, so it may be called outside a step.
+  UnixMs lag_ms() const { return lag_ms_; }
 
  private:
   // The clock reading from which on a report is of use, if there is one.
   std::optional<UnixMs> due_at(UnixMs clock) const;
+  UnixMs lag_at(UnixMs clock) const;
   bool may_have_work() const;
   std::optional<verify::CheckedUpdate> report(UnixMs clock);
   void wait(Duration time);
@@ -46,6 +50,7 @@ class ClockReporter {
   std::array<std::uint64_t, wire::kClockSessions> timestamps_{};  // last used in each session
   std::uint64_t reports_ = 0;
   UnixMs reported_ = 0;
+  UnixMs lag_ms_ = 0;
   Sequence position_ = 0;
   // These are sums of timer periods, because the time of day may jump.
   Duration since_report_ = kPatience;

@@ -513,6 +513,9 @@ wire::StatusReply WiredServer::status() {
     execution_.add_status(reply);
     reply.set_unmoved_bytes(execution_.service().unmoved_bytes());
   }
+  wire::ClockStatus& clock = *reply.mutable_clock();  // The host adds its time of day.
+  clock.set_agreed_ms(execution_.clock().now());
+  clock.set_lag_ms(reporter_.lag_ms());
   wire::add_counters(reply, "server.", box_.counters());
   ordering_->add_status(reply);
   maintenance_.add_status(reply);

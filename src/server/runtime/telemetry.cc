@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "common/log.h"
+#include "common/wall_clock.h"
 #include "server/runtime/counters.h"
 #include "wire/status_counters.h"
 
@@ -105,6 +106,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   add_round_trips(links, reply);
   reply.set_resident_bytes(resident_bytes());
   reply.set_release(STEWARD_VERSION);
+  if (reply.has_clock()) reply.mutable_clock()->set_own_ms(wall_clock());
   latency_.fill(reply);
   std::uint64_t dropped = 0;
   for (const net::PeerStats& stats : links.peers) dropped += stats.dropped_frames;
