@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "gateway/colliding_arguments.h"
 #include "gateway/describe.h"
 #include "service/audit/views.h"
 #include "service/kv/command_table.h"
@@ -434,6 +435,7 @@ const LocalCommand* find_local(const kv::Command& command) {
 }
 
 std::optional<std::string> check_command(const kv::Command& command) {
+  if (auto error = check_script_arguments(command)) return error;
   if (kv::find_command(command.args(0)) != nullptr) return kv::check_call(command, Rules::newest());
   const LocalCommand* row = find_local(command);
   if (row == nullptr) {
