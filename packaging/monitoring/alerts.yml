@@ -166,6 +166,16 @@ groups:
             The page http://{{ $labels.instance }}/ready gives the reason. A state transfer ends by
             itself. If /health fails too, check the disk and restart the process.
 
+      - alert: StewardServerStuck
+        expr: |
+          max by (cluster, site, role, server, instance) (steward_stuck_seconds{role!="gateway"}) > 60
+        labels: {severity: warning}
+        annotations:
+          summary: Server {{ $labels.server }} has been stuck in one step for over a minute.
+          description: >-
+            Run `steward status`. If only this server is stuck, check its disk. If many are, an
+            update does not end. See docs/recovery.md#servers-are-stuck-in-one-step.
+
       - alert: StewardProcessRestarting
         expr: |
           steward:process:ready and on (cluster, instance) changes(steward_start_time_seconds[15m]) >= 3

@@ -20,6 +20,7 @@ add_library(steward_verbs OBJECT
   status/recovery_status.cc status/status.cc status/stored.cc
   status/slowness.cc
   status/clock_status.cc
+  status/stuck_status.cc
   status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
   cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
@@ -60,6 +61,7 @@ steward_test(cli
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
     status/slowness.cc status/slowness_test.cc
     status/clock_status.cc status/clock_status_test.cc
+    status/stuck_status.cc status/stuck_status_test.cc
     status/catch_up_status.cc status/catch_up_status_test.cc
     status/readmission_status.cc status/readmission_status_test.cc
     cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc

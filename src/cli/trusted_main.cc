@@ -29,6 +29,7 @@ int main(int argc, char** argv) {
   namespace process = steward::process;
   process::occupy_standard_files();
   process::ServerFlags flags;
+  flags.may_end_process = true;
   int exit_code = process::kExitOk;
   const auto equip = [](steward::runtime::ServerHostOptions& options) {
     options.open_server = steward::trusted::open_node;

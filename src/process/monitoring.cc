@@ -25,6 +25,7 @@ Result<std::unique_ptr<monitor::Endpoint>> open_endpoint(const std::string& addr
 void publish_on(monitor::Pages& pages, const std::string& folder,
                 runtime::ServerHostOptions& options) {
   const auto config = std::make_shared<const ClusterConfig>(options.config);
+  options.on_stuck = [&pages](Duration lasted) { pages.report_stuck(lasted); };
   options.publish = [&pages, config, folder](wire::StatusReply status, metrics::Samples latencies) {
     auto report = [config, folder, status = std::move(status), latencies = std::move(latencies)] {
       monitor::Report made = monitor::server_report(*config, status, latencies);

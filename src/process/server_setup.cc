@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <thread>
 
@@ -94,6 +95,7 @@ Result<runtime::ServerHostOptions> read_flags(const ServerFlags& flags) {
     return listen.error();
   }
   options.verify_threads = flags.threads;
+  options.is_frozen = flags.frozen;
   return options;
 }
 
@@ -277,8 +279,10 @@ class Process {
     }
     if (*host == nullptr) return kExitOk;
     announce(**host);
-    const bool told_to_stop = wait_for_stop_signal();
+    bool told_to_stop = wait_for_stop_signal();
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
+    while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
+    if (!(*host)->stop_unless_stuck()) give_up_on_step();
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
@@ -295,6 +299,16 @@ class Process {
     }
     log::info("stopped");
     return failure_ ? exit_code_after(*failure_, kExitError) : kExitOk;
+  }
+
+  // A thread cannot be ended inside a step, and no destructor may run beside it. An exit without
+  // destructors is like a crash, which is safe at any moment.
+  void give_up_on_step() const {
+    if (flags_.may_end_process) {
+      log::warning("stopped inside a step that is stuck");
+      std::_Exit(kExitOk);
+    }
+    log::warning("waiting for a step that is stuck; it is safe to end this process with SIGKILL");
   }
 
   void announce(const runtime::ServerHost& host) const {
@@ -441,6 +455,9 @@ void add_server_options(Verb verb, ServerFlags& flags) {
                   "Size of the memory cache for keys and values, which are all stored\n"
                   "on disk")
       .show_default();
+  verb.add_flag("--frozen", flags.frozen,
+                "Replay the log, but execute nothing new. This lets you take a snapshot\n"
+                "of servers that get stuck in an update (docs/recovery.md)");
 }
 
 int run_host(const ServerFlags& flags, const Role& role) {

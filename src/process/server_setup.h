@@ -29,6 +29,9 @@ struct ServerFlags {
   std::string listen;
   std::uint32_t damage_exit_code = kExitError;
   std::string http;
+  bool frozen = false;
+  // No option sets this. Only Steward's own programs may exit while the protocol thread is stuck.
+  bool may_end_process = false;
 };
 
 // What a program can run.
@@ -43,6 +46,8 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node = true
 void add_server_options(Verb verb, ServerFlags& flags);
 
 // Runs until SIGTERM, SIGINT or a failed disk. The exit code; what went wrong is on standard error.
+// If a step is stuck at the signal, it ends the process with `may_end_process`, and otherwise
+// waits.
 int run_host(const ServerFlags& flags, const Role& role);
 
 }  // namespace steward::process

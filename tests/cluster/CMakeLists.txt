@@ -94,6 +94,7 @@ cluster_test(recipes soak ALONE)
 cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
 cluster_test(site_return soak ALONE)
+cluster_test(stuck soak)
 
 # Selenium and redis-py are installed for Debian's Python, which may not be the first on the PATH.
 block()

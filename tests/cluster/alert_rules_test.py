@@ -124,6 +124,8 @@ def availability_cases():
     yield "a server is down", Model().down("0.1"), ["ProcessDown 0.1", "NoServerToSpare a"]
     yield "one of seven is down", Model([{"server": (7, 5, 3)}], quorum=1).down("0.1"), [
         "ProcessDown 0.1"]
+    yield "one of two long steps goes on", Model().set("0.1", "stuck_seconds", 61).set(
+        "0.2", "stuck_seconds", 20), ["ServerStuck 0.1"]
     yield "a gateway is down", Model().down("a"), ["ProcessDown a"]
     yield "an executor is not ready", Model().set("2.4", "ready", 0), [
         "ProcessNotReady 2.4", "NoServerToSpare c"]

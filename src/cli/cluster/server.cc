@@ -7,6 +7,7 @@ namespace steward::cli {
 
 void add_server(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<process::ServerFlags>();
+  flags->may_end_process = true;
   const process::Verb verb = app.add_subcommand(
       "server",
       "Run one server of the cluster.\n"

@@ -13,6 +13,7 @@
 #include "cli/status/readmission_status.h"
 #include "cli/status/record_status.h"
 #include "cli/status/recovery_status.h"
+#include "cli/status/stuck_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 #include "wire/status_counters.h"
@@ -50,6 +51,7 @@ std::vector<std::string> find_diverged(const ClusterConfig& config, const Status
   std::map<Sequence, std::map<std::string, std::set<ServerId>>> by_state;
   for (const auto& [id, status] : statuses) {
     if (status.has_quarantine() || (status.epoch() > 0 && status.sequence() == 0)) continue;
+    if (status.stuck_us() > 0) continue;  // It cannot compute its digest.
     by_state[status.sequence()][status.state_digest()].insert(id);
   }
   std::vector<std::string> problems;
@@ -157,7 +159,7 @@ std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
 std::vector<std::string> find_silent(const Statuses& statuses) {
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
-    if (status.silent().empty()) continue;
+    if (status.silent().empty() || status.stuck_us() > 0) continue;
     problems.push_back(
         fmt::format("server {} does not vote: it {}", to_string(id), status.silent()));
   }
@@ -435,10 +437,12 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(config, voters, reach);
   health.to_readmit = readmissions.sites;
-  health.healthy = orders && unanswered.empty() && restore.empty();
+  const StuckServers stuck = find_stuck(config, statuses);
+  health.healthy = orders && unanswered.empty() && restore.empty() && !stuck.include_correct;
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
-  for (auto&& more : {standstill.problems,
+  for (auto&& more : {stuck.problems,
+                      standstill.problems,
                       unanswered,
                       reach.problems(),
                       std::move(sites),

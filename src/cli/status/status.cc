@@ -191,6 +191,7 @@ nlohmann::json to_json(const wire::StatusReply& status) {
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
   out["release"] = status.release().empty() ? nullptr : nlohmann::json(status.release());
+  out["stuck_s"] = seconds(status.stuck_us());
   out["unmoved_bytes"] = status.unmoved_bytes();
   add_recovery(status, out);
   out["records"] = to_json(wire::RecordHealth::of(status));

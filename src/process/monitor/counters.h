@@ -18,6 +18,9 @@ inline constexpr metrics::Gauge kHealthy{{
 inline constexpr metrics::Gauge kReady{{
     "ready", kBoolean, "",
     "Whether /ready succeeds."}};
+inline constexpr metrics::Gauge kStuckStep{{
+    "stuck", kMicroseconds, "",
+    "For how long a server has been in one step. It is 0 for the first 3 s, and on a gateway."}};
 inline constexpr metrics::Gauge kStartTime{{
     "start_time", kSeconds, "",
     "When this process started, in Unix time."}};

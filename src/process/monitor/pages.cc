@@ -39,7 +39,10 @@ void Pages::publish(Source source, Clock::time_point now) {
           Change::kPublish);
 }
 
-void Pages::withdraw() { replace(nullptr, Change::kWithdraw); }
+void Pages::withdraw() {
+  report_stuck(Duration(0));
+  replace(nullptr, Change::kWithdraw);
+}
 
 void Pages::announce_stop(Clock::time_point now) {
   const auto source = [] { return Report{{}, kStopping}; };
@@ -74,11 +77,14 @@ void Pages::refresh(Clock::time_point now) {
     latest = latest_;
   }
   const bool is_stale = latest && now - latest->time > kStaleAfter;
+  const Duration stuck_for = stuck_for_;
+  const bool is_alike = std::exchange(shown_stuck_for_, stuck_for) == stuck_for;
   // Without a current publication the page is short, and is made anew for its processor time.
-  if (latest && latest == shown_ && !is_stale) return;
+  if (latest && latest == shown_ && !is_stale && is_alike) return;
   shown_ = std::move(latest);
   // Old figures are left out, because they would pass for current ones.
   if (is_stale) return render({{}, kStuck}, false);
+  if (stuck_for > Duration(0)) return render({{}, "is stuck in one step"}, true);
   render(shown_ ? shown_->source() : Report{{}, kStarting}, true);
 }
 
@@ -88,6 +94,7 @@ void Pages::render(Report report, bool is_healthy) {
   report.samples.add(counters::kInfo, 1, identity_);
   report.samples.add_flag(counters::kHealthy, is_healthy_);
   report.samples.add_flag(counters::kReady, why_not_ready_.empty());
+  report.samples.add(counters::kStuckStep, static_cast<std::uint64_t>(shown_stuck_for_.count()));
   report.samples.add(counters::kStartTime, start_unix_s_);
   report.samples.add(counters::kCpu, cpu_time_us());
   text_ = exposition(report.samples);

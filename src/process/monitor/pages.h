@@ -5,6 +5,7 @@
 // for the first thread. When the publications stop, the process is unhealthy.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -12,6 +13,7 @@
 #include <mutex>
 #include <string>
 
+#include "common/time.h"
 #include "net/http/server.h"
 #include "process/monitor/report.h"
 
@@ -20,7 +22,7 @@ namespace steward::monitor {
 class Pages {
  public:
   using Clock = std::chrono::steady_clock;
-  // Called on the HTTP thread, at most once. It owns all that it reads.
+  // Called on the HTTP thread, once unless a step gets stuck. It owns all that it reads.
   using Source = std::function<Report()>;
 
   static constexpr std::chrono::seconds kStaleAfter{10};
@@ -34,6 +36,9 @@ class Pages {
   void withdraw();
   // The process is not ready, and publications are ignored until the next withdrawal.
   void announce_stop(Clock::time_point now);
+
+  // Any thread may call this. The process is not ready until it reports 0 or is withdrawn.
+  void report_stuck(Duration lasted) { stuck_for_ = lasted; }
 
   // Only one thread may call this.
   http::Response answer(const std::string& path, Clock::time_point now);
@@ -56,9 +61,11 @@ class Pages {
   std::mutex mutex_;  // guards the next two
   std::shared_ptr<const Publication> latest_;
   bool is_stopping_ = false;
+  std::atomic<Duration> stuck_for_{Duration(0)};
 
   // What `answer` has made of a publication.
   std::shared_ptr<const Publication> shown_;
+  Duration shown_stuck_for_{0};
   bool is_healthy_ = true;
   std::string why_not_ready_;
   std::string text_;

@@ -79,6 +79,17 @@ TEST_F(PagesTest, HealthFailsWhileNothingIsPublished) {
   EXPECT_TRUE(shows("steward_ready 1"));
 }
 
+TEST_F(PagesTest, AStuckStepShowsDuringTheStartAndAfterIt) {
+  pages_.report_stuck(60s);
+  EXPECT_TRUE(shows("steward_stuck_seconds 60"));
+  EXPECT_EQ(get("/health").status, 200U) << "a liveness probe must not end a long replay";
+  publish();
+  EXPECT_EQ(get("/ready").body, "not ready: it is stuck in one step\n");
+  pages_.report_stuck(0s);
+  EXPECT_TRUE(shows("steward_stuck_seconds 0"));
+  EXPECT_EQ(get("/ready").status, 200U);
+}
+
 TEST_F(PagesTest, ProcessorTimeRisesWhileStartingOrStuck) {
   EXPECT_GT(rise_of_processor_seconds(), 0.019);
   publish();

@@ -57,4 +57,11 @@ Settings more_agreed_settings(const ClusterConfig& config) {
   return {{"accountability_memory", std::to_string(config.accountability.memory_bytes) + "B"}};
 }
 
+Settings settings_to_compare(const ClusterConfig& config, const Bytes& cluster_id) {
+  Settings settings = {{"name", config.name}, {"keys", to_hex(cluster_id).substr(0, 16)}};
+  for (auto& setting : agreed_settings(config)) settings.push_back(std::move(setting));
+  for (auto& setting : more_agreed_settings(config)) settings.push_back(std::move(setting));
+  return settings;
+}
+
 }  // namespace steward::runtime

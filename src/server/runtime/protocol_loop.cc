@@ -16,16 +16,29 @@ ProtocolLoop::ProtocolLoop(std::function<void(TimerId)> on_timer)
 ProtocolLoop::~ProtocolLoop() { stop(); }
 
 void ProtocolLoop::start() {
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] {
+    run();
+    const std::lock_guard lock(mutex_);
+    has_ended_ = true;
+    ended_.notify_all();
+  });
 }
 
 void ProtocolLoop::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
+  stop_within(Duration(0));
   if (thread_.joinable()) thread_.join();
+}
+
+bool ProtocolLoop::stop_within(Duration patience) {
+  std::unique_lock lock(mutex_);
+  stopping_ = true;
+  wake_.notify_all();
+  return ended_.wait_for(lock, patience, [this] { return has_ended_; });
+}
+
+std::optional<std::uint64_t> ProtocolLoop::running_task() const {
+  const std::uint64_t edges = edges_;
+  return edges % 2 == 1 ? std::optional(edges) : std::nullopt;
 }
 
 void ProtocolLoop::post(Task task) {
@@ -62,7 +75,7 @@ void ProtocolLoop::run() {
       if (stopping_) return;
       batch.swap(tasks_);
     }
-    for (Task& task : batch) task();
+    for (const Task& task : batch) run_task(task);
     batch.clear();
     fire_due_timers();
   }
@@ -74,8 +87,15 @@ void ProtocolLoop::fire_due_timers() {
     const TimerId timer = timers_by_time_.begin()->second;
     timers_by_time_.erase(timers_by_time_.begin());
     deadlines_.erase(timer);
-    on_timer_(timer);
+    run_task([this, timer] { on_timer_(timer); });
   }
+}
+
+void ProtocolLoop::run_task(const Task& task) {
+  if (stopping_) return;
+  ++edges_;
+  task();
+  ++edges_;
 }
 
 }  // namespace steward::runtime

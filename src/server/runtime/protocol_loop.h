@@ -1,6 +1,7 @@
 // The protocol thread: runs posted tasks and expired timers, one after the other.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -34,6 +35,11 @@ class ProtocolLoop {
   void start();
   // Ends the thread after the task that runs; the rest is dropped.
   void stop();
+  // It asks for the same, and returns whether the thread has run its last task within `patience`.
+  bool stop_within(Duration patience);
+
+  // Any thread. It returns a number that no other task or timer has, or nullopt if none runs.
+  std::optional<std::uint64_t> running_task() const;
 
   // Any thread.
   void post(Task task);
@@ -46,6 +52,7 @@ class ProtocolLoop {
 
   void run();
   void fire_due_timers();
+  void run_task(const Task& task);
 
   std::function<void(TimerId)> on_timer_;
   std::map<TimerId, Clock::time_point> deadlines_;            // loop's thread only
@@ -53,7 +60,10 @@ class ProtocolLoop {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Task> tasks_;
-  bool stopping_ = false;
+  std::condition_variable ended_;
+  bool has_ended_ = false;
+  std::atomic<bool> stopping_ = false;    // It changes only under the mutex.
+  std::atomic<std::uint64_t> edges_ = 0;  // It counts the beginnings and the ends of tasks.
   std::thread thread_;
 };
 

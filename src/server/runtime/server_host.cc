@@ -28,6 +28,8 @@ constexpr step::TimerId kClientsTimer = 3;
 constexpr step::TimerId kPublishTimer = 4;
 
 constexpr Duration kPublishInterval = 1s;
+constexpr Duration kStopPoll = 100ms;
+constexpr Duration kPatienceWithDisk = 2s;
 // Checking a protected key share takes a while, and an operator asks ten times a second.
 constexpr Duration kReadinessHolds = 3s;
 
@@ -35,15 +37,6 @@ constexpr Duration kReadinessHolds = 3s;
 constexpr Duration kLongestUnwritten = 10ms;
 // A server that has more waiting is in the pool's way, and not in that of the protocol.
 constexpr std::size_t kBytesOfFewVotes = 4 << 10;
-
-// What others are to have in their cluster file, too. The name changes nothing, but two clusters
-// that are mixed up differ in it; so do two ceremonies in their keys.
-net::Settings settings_to_compare(const ClusterConfig& config, const Bytes& cluster_id) {
-  net::Settings settings = {{"name", config.name}, {"keys", to_hex(cluster_id).substr(0, 16)}};
-  for (auto& setting : agreed_settings(config)) settings.push_back(std::move(setting));
-  for (auto& setting : more_agreed_settings(config)) settings.push_back(std::move(setting));
-  return settings;
-}
 
 // An envelope begins with its kind, or is refused.
 bool is_of_kind(BytesView frame, wire::Kind kind) {
@@ -85,7 +78,9 @@ ServerHost::ServerHost(ServerHostOptions options)
       verifying_(options_.verify_threads),
       verifying_clients_(options_.verify_threads),
       signing_(options_.signing_threads),
-      writer_(*options_.store) {}
+      writer_(*options_.store),
+      watch_([this] { return loop_.running_task(); },
+             std::bind_front(&ServerHost::on_stuck, this)) {}
 
 Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options) {
   std::unique_ptr<ServerHost> host(new ServerHost(std::move(options)));
@@ -111,7 +106,9 @@ Status ServerHost::open() {
   auto server = options_.open_server(std::move(server_options), *options_.store);
   if (!server) return server.error();
   server_ = std::move(*server);
-  keep_older_programs_out(server_->status().rules());
+  const wire::StatusReply before_replay = server_->status();
+  keep_older_programs_out(before_replay.rules());
+  watch_.remember(before_replay);
   if (Status opened = open_links(); !opened) return opened;
   open_ = true;
   loop_.post([this] {
@@ -120,6 +117,7 @@ Status ServerHost::open() {
     if (options_.publish) publish();
   });
   loop_.start();
+  watch_.start();
   return {};
 }
 
@@ -167,6 +165,7 @@ Status ServerHost::open_links() {
 
 ServerHost::~ServerHost() {
   loop_.stop();
+  watch_.stop();
   if (!failed_) operators_.note_updates();
   write(false, {});
   signing_.stop();
@@ -174,6 +173,43 @@ ServerHost::~ServerHost() {
   verifying_.stop();
   verifying_clients_.stop();
   links_.reset();
+}
+
+bool ServerHost::stop_unless_stuck() {
+  for (Duration stuck{0}; !loop_.stop_within(kStopPoll);) {
+    stuck = watch_.is_stuck() ? stuck + kStopPoll : Duration(0);
+    if (stuck > (has_saved_steps_ ? Duration(0) : kPatienceWithDisk)) return false;
+  }
+  return true;
+}
+
+// --- while the protocol thread is stuck
+
+bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
+                                 const wire::StatusRequest& request) {
+  auto status = watch_.status();
+  if (!status) return false;
+  status->set_id(request.id());
+  Telemetry::add_process_status(*status, links_->stats());
+  wire::ClientMessage message;
+  *message.mutable_status_reply() = std::move(*status);
+  links_->send_client(connection, message.SerializeAsString());
+  return true;
+}
+
+void ServerHost::on_stuck(Duration lasted) {
+  if (lasted == Duration(0)) has_saved_steps_ = false;
+  if (lasted == StuckWatch::kStuckAfter) signing_.post([this] { save_finished_steps(); });
+  if (options_.on_stuck) options_.on_stuck(lasted);
+}
+
+// The write timer cannot fire now, and clients may have had answers from the unwritten steps.
+void ServerHost::save_finished_steps() {
+  const std::lock_guard lock(unwritten_mutex_);
+  writer_.enqueue(std::exchange(unwritten_, {}), true, [this](const Status& status) {
+    if (!status) fail(status.error());
+    has_saved_steps_ = status.ok();
+  });
 }
 
 // --- in
@@ -239,6 +275,7 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     telemetry_.reject(counters::kRejectedClientFrame, message.error().message);
     return links_->close_client(connection);
   }
+  if (ours.has_status_request() && answer_if_stuck(connection, ours.status_request())) return;
   if (const auto* update = std::get_if<verify::CheckedUpdate>(&**message)) {
     const site::UpdateKey opened{key, update->session, update->timestamp};
     from_clients_.opened(opened, frame.size());
@@ -324,6 +361,7 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 
 void ServerHost::step(replica::Input input) {
   if (failed_ || has_ended_) return;
+  if (options_.is_frozen && std::holds_alternative<replica::FromServer>(input)) return;
   operators_.before_step();
   const Duration now = steady_time();
   heavy_keys_.before_step(input, now);
@@ -356,6 +394,7 @@ void ServerHost::tell_changes() {
   wire::StatusReply status = server_->status();
   keep_older_programs_out(status.rules());
   server_->expect_rules(Rules(operators_.marked_rules()));
+  watch_.remember(status);
   telemetry_.look(std::move(status), now);
 }
 
@@ -440,8 +479,10 @@ void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promise
     };
   }
   if (output.write.empty() && promises.empty() && !then) return;
+  std::unique_lock lock(unwritten_mutex_);
   const bool waits = !unwritten_.empty();
   storage::merge(unwritten_, std::move(output.write));
+  lock.unlock();
   if (output.sync || !promises.empty() || then) {
     write(output.sync, std::move(promises), std::move(then));
   } else if (!waits) {
@@ -459,6 +500,7 @@ void ServerHost::write(bool sync, std::vector<step::Outgoing> promises,
     transmit(std::move(promises));
     if (then) then();
   };
+  const std::lock_guard lock(unwritten_mutex_);
   writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
 }
 
@@ -491,6 +533,7 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
 void ServerHost::add_host_status(wire::StatusReply& status) {
   const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
   telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
+  if (options_.is_frozen) status.set_silent("was started with --frozen");
 }
 
 // The server knows nothing of the files and addresses that the process will need.

@@ -27,6 +27,7 @@
 #include "server/runtime/inbox.h"
 #include "server/runtime/operator_requests.h"
 #include "server/runtime/protocol_loop.h"
+#include "server/runtime/stuck_watch.h"
 #include "server/runtime/telemetry.h"
 #include "server/runtime/worker_pool.h"
 #include "server/verify/verifier.h"
@@ -75,6 +76,10 @@ struct ServerHostOptions {
   std::function<void(step::Then)> on_end;
   // Why this process could not take part in that epoch. The protocol thread calls it.
   std::function<Status(const epochs::Epoch& next)> check_next;
+  StuckWatch::Listener on_stuck;  // This is optional.
+  // The server gets no message of any server, not even its own. It therefore executes only what its
+  // log has recorded as committed, which earlier steps have executed to the end.
+  bool is_frozen = false;
 };
 
 class ServerHost {
@@ -86,6 +91,10 @@ class ServerHost {
   ~ServerHost();
   ServerHost(const ServerHost&) = delete;
   ServerHost& operator=(const ServerHost&) = delete;
+
+  // It ends the protocol thread, or returns false if that is stuck in one step. The destructor
+  // would then wait for the step. The earlier steps are on disk by then, unless the disk hangs.
+  bool stop_unless_stuck();
 
   // Those on which it listens, for the log.
   std::string addresses() const { return links_->addresses(); }
@@ -103,6 +112,10 @@ class ServerHost {
                            Inbox::Ticket ticket);
   void serve_operator(net::ClientConnectionId connection, const Bytes& key,
                       const wire::ClientMessage& ours, Inbox::Ticket ticket);
+
+  bool answer_if_stuck(net::ClientConnectionId connection, const wire::StatusRequest& request);
+  void on_stuck(Duration lasted);
+  void save_finished_steps();
 
   void on_refused(ServerId by);                    // protocol thread
   void hear_vote(ServerId from, BytesView frame);  // likewise
@@ -137,7 +150,9 @@ class ServerHost {
   Telemetry telemetry_;
   OperatorRequests operators_;
   replica::HeavyKeys heavy_keys_;
+  std::mutex unwritten_mutex_;     // It guards `unwritten_` until that is in the writer's queue.
   storage::WriteBatch unwritten_;  // that nothing waits for
+  std::atomic<bool> has_saved_steps_ = false;  // Those before the stuck one are durable.
   Inbox from_servers_;
   Inbox from_clients_;
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
@@ -155,6 +170,7 @@ class ServerHost {
   WorkerPool verifying_clients_;
   WorkerPool signing_;
   storage::LogWriter writer_;
+  StuckWatch watch_;
 };
 
 }  // namespace steward::runtime

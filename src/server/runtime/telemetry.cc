@@ -96,16 +96,20 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   add_earlier_runs(status, now);
 }
 
+void Telemetry::add_process_status(wire::StatusReply& reply, const net::LinksStats& links) {
+  add_peers(links, reply);
+  reply.set_resident_bytes(resident_bytes());
+  reply.set_release(STEWARD_VERSION);
+}
+
 void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                            Clock::time_point now) {
   standstill_.look(reply, now);
   standstill_.fill(reply);
   recovery_.look(reply, now);
   recovery_.fill(reply);
-  add_peers(links, reply);
+  add_process_status(reply, links);
   add_round_trips(links, reply);
-  reply.set_resident_bytes(resident_bytes());
-  reply.set_release(STEWARD_VERSION);
   if (reply.has_clock()) reply.mutable_clock()->set_own_ms(wall_clock());
   latency_.fill(reply);
   std::uint64_t dropped = 0;

@@ -56,6 +56,8 @@ class Telemetry {
   // Adds to a server's status what only its host knows.
   void add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                   Clock::time_point now);
+  // Any thread may call this. It adds the part of that which needs no earlier status.
+  static void add_process_status(wire::StatusReply& reply, const net::LinksStats& links);
   metrics::Samples latencies() const { return latency_.histograms(); }
 
  private:
