@@ -8,6 +8,7 @@ steward_library(gateway
 target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VERSION}")
 steward_test(gateway
   SOURCES access_test.cc buffers_test.cc connection_test.cc users_test.cc exposure_test.cc foreign_test.cc
+    connection_time_test.cc
     open_files_test.cc packer_test.cc passwords_test.cc resp_test.cc scheduler_test.cc
     colliding_arguments_test.cc
   DEPS steward_gateway ${RAPIDCHECK_LIBRARY} HEADERS wire JOINED)

@@ -299,9 +299,8 @@ void Client::work(Budget& budget) {
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;
-    common_.scheduler.add(number_, request->update, request->load, common_.now());
     request_ = std::move(request);
-    return;
+    return schedule_request();
   }
   if (request) connection_->complete(stops());
   if (!write(budget)) return;
@@ -313,6 +312,22 @@ void Client::work(Budget& budget) {
   } else {
     wait_readable();
   }
+}
+
+// A request takes no room in the scheduler while it pauses.
+void Client::schedule_request() {
+  const Duration pause = std::exchange(request_->pause, 0ms);
+  if (pause == 0ms) {
+    return common_.scheduler.add(number_, request_->update, request_->load, common_.now());
+  }
+  deadline_.emplace(common_.context, pause);
+  deadline_->async_wait([weak = weak_from_this()](const ErrorOf& error) {
+    const auto self = weak.lock();
+    // If the gateway has begun to stop meanwhile, it has refused the request.
+    if (error || !self || !self->connection_ || !self->request_) return;
+    self->schedule_request();
+    self->common_.settle();
+  });
 }
 
 // False: the turn is over before all is written.

@@ -116,6 +116,7 @@ class Client : public std::enable_shared_from_this<Client> {
   void take_turn(Budget budget);
   bool read(Budget& budget);
   void work(Budget& budget);
+  void schedule_request();
   bool write(Budget& budget);
   void note_moved(std::size_t bytes);
   void note_holding();
@@ -126,7 +127,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Stream stream_;
   std::unique_ptr<Connection> connection_;  // null once closed
   Phase phase_ = Phase::kServing;
-  std::optional<boost::asio::steady_timer> deadline_;  // of the handshake
+  std::optional<boost::asio::steady_timer> deadline_;  // of the handshake, or of a pause
   Bytes outgoing_;
   std::size_t sent_ = 0;         // of outgoing_
   std::size_t undelivered_ = 0;  // in the socket, at waits_since_

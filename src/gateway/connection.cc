@@ -137,6 +137,7 @@ std::size_t Connection::held_input() const {
 
 std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (waiting_) return std::nullopt;
+  if (timing_.has_given_up()) return fill_all("TRYAGAIN " + timing_.why("gateway")), std::nullopt;
   if (pieces_) return ask_next_piece();
   const bool whole = gather(turn.work);
   const bool asks = request_.commands_size() > 0;
@@ -175,14 +176,13 @@ Connection::Request Connection::make_request(std::size_t values) {
   const bool whole =
       request_.atomic() || (out.update && shared_.accountability &&
                             reader_.size() + round_arguments_ >= limits::kMaxDependencies);
-  const UnixMs now = wall_clock();
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
     more.add(request_.commands(asked_));
     if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
-    if (kv::may_use_time(request_.commands(asked_))) request_.set_client_time_ms(now);
   }
+  out.pause = timing_.stamp(request_, asked_, shared_.clock, wall_clock());
   asked_values_ = out.load.values;
   // The result of a read is not kept, and cannot be lost.
   if (out.update) {
@@ -208,6 +208,7 @@ Connection::Request Connection::ask_next_piece() {
   kv::Request scan;
   *scan.add_commands() = pieces_->next_command();
   scan.set_reserved_bytes(limits::kMaxResultBytes);
+  timing_.stamp(scan, 1, shared_.clock, wall_clock());
   Request out{false, scan.SerializeAsString(), {}};
   out.load.add(scan.commands(0));
   wrap(out);
@@ -500,6 +501,7 @@ void Connection::fill(const Bytes& result) {
       response.values_size() > most) {
     return fill_all("ERR the service's answer makes no sense");
   }
+  timing_.note(response);
   if (pieces_) return take_piece(response);
   if (stop == kv::STOP_NEEDS_ROOM) {
     reservation_.was_too_small(response.needed_bytes(), !response.values().empty());
@@ -585,6 +587,7 @@ void Connection::fill_all(std::string_view error) {
 void Connection::finish_round() {
   request_ = kv::Request();  // Clear() would keep the memory
   pieces_.reset();
+  timing_.finish();
   slots_.clear();
   slots_.shrink_to_fit();
   round_cost_ = round_arguments_ = ready_bytes_ = 0;

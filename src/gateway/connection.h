@@ -17,6 +17,7 @@
 #include "gateway/reservation.h"
 #include "gateway/session.h"
 #include "gateway/users.h"
+#include "service/kv/request_timing.h"
 
 namespace steward::gateway {
 
@@ -26,6 +27,7 @@ class Connection {
     bool update = false;  // to be ordered; else a query will do
     Bytes payload;        // a kv::Request, within an audit::Request if there is accountability
     Load load;
+    Duration pause{0};  // before it is sent, so that agreed time can catch up
   };
   // What one call of advance() may do.
   struct Turn {
@@ -139,6 +141,7 @@ class Connection {
   int asked_ = 0;                 // the first commands of request_, which are under way
   std::size_t asked_values_ = 0;  // replies to them that may be long
   Reservation reservation_;
+  kv::RequestTiming timing_;
   std::optional<KeysInPieces> pieces_;  // of the first command of request_
   std::vector<ParsedCommand> to_run_;   // what is left of a transaction after EXEC, the next last
   std::size_t to_run_cost_ = 0;

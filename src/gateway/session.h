@@ -10,12 +10,14 @@
 #include <utility>
 #include <vector>
 
+#include "crypto/secret.h"
 #include "gateway/access.h"
 #include "gateway/resp.h"
 #include "gateway/users.h"
 #include "gateway/watched_keys.h"
 #include "net/occasional_log.h"
 #include "service/audit/audit.pb.h"
+#include "service/kv/sender_clock.h"
 
 namespace steward::gateway {
 
@@ -77,6 +79,7 @@ struct Shared {
   Clock::time_point started = Clock::now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
+  kv::SenderClock clock{read_u64(crypto::SecretBytes::random(8).view(), 0)};
 };
 
 }  // namespace steward::gateway

@@ -2,15 +2,19 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <future>
 #include <thread>
 
 #include "common/wall_clock.h"
+#include "crypto/secret.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
 #include "process/backend.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
+#include "service/kv/request_timing.h"
+#include "service/kv/sender_clock.h"
 
 namespace steward {
 namespace {
@@ -27,10 +31,8 @@ CommandReply reply_of(const kv::Value& value) {
   return reply;
 }
 
-Result<CommandReply> decode_reply(const Result<Bytes>& result) {
-  if (!result) return result.error();
-  kv::Response response;
-  if (!response.ParseFromString(*result) || response.values_size() != 1) {
+Result<CommandReply> decode_reply(const kv::Response& response) {
+  if (response.values_size() != 1) {
     return bad_input("ERR this cluster runs another service than the key-value store");
   }
   if (response.values(0).has_error()) return bad_input(response.values(0).error());
@@ -106,29 +108,63 @@ class Client::Impl {
   }
 
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
-    kv::Request request;
-    kv::Command& command = *request.add_commands();
+    const auto pending = std::make_shared<PendingCommand>(context_, std::move(done));
+    kv::Command& command = *pending->request.add_commands();
     for (Bytes& word : words) command.add_args(std::move(word));
     if (const auto problem = kv::check_call(command, Rules::newest()))
-      return done(bad_input(*problem));
-    if (kv::may_use_time(command)) request.set_client_time_ms(wall_clock());
-    const bool update = kv::find_command(command.args(0))->write != nullptr;
-    Bytes payload = request.SerializeAsString();
-    if (accountability_) payload = provenance_.request(std::move(payload), update);
-    ask(update, std::move(payload),
-        [this, done = std::move(done), named = provenance_.now()](Result<Bytes> result) {
-          if (result && accountability_) result = provenance_.result(*result, named);
-          done(decode_reply(result));
-        });
+      return pending->done(bad_input(*problem));
+    attempt(pending);
   }
 
  private:
+  // A command that may have to be repeated until agreed time has caught up.
+  struct PendingCommand {
+    PendingCommand(boost::asio::io_context& context, Done<CommandReply> then)
+        : timer(context), done(std::move(then)) {}
+    kv::Request request;
+    kv::RequestTiming timing;
+    boost::asio::steady_timer timer;
+    Done<CommandReply> done;
+  };
+
+  void attempt(const std::shared_ptr<PendingCommand>& pending) {
+    const Duration pause = pending->timing.stamp(pending->request, 1, clock_, wall_clock());
+    if (pause == 0ms) return send(pending);
+    ++open_;
+    pending->timer.expires_after(pause);
+    pending->timer.async_wait([this, pending](const boost::system::error_code& /*never*/) {
+      send(pending);
+      --open_;
+    });
+  }
+
+  void send(const std::shared_ptr<PendingCommand>& pending) {
+    const bool update = kv::find_command(pending->request.commands(0).args(0))->write != nullptr;
+    Bytes payload = pending->request.SerializeAsString();
+    if (accountability_) payload = provenance_.request(std::move(payload), update);
+    ask(update, std::move(payload),
+        [this, pending, named = provenance_.now()](Result<Bytes> result) {
+          if (result && accountability_) result = provenance_.result(*result, named);
+          result ? take(pending, *result) : pending->done(result.error());
+        });
+  }
+
+  void take(const std::shared_ptr<PendingCommand>& pending, const Bytes& result) {
+    kv::Response response;
+    if (!response.ParseFromString(result)) response.Clear();
+    if (response.stop() != kv::STOP_AWAITS_TIME) return pending->done(decode_reply(response));
+    pending->timing.note(response);
+    if (!pending->timing.has_given_up()) return attempt(pending);
+    pending->done(Error{ErrorCode::kUnavailable, pending->timing.why("client")});
+  }
+
   boost::asio::io_context context_{1};
   std::unique_ptr<connect::ClusterBackend> backend_;
   Sequence seen_ = 0;
   std::shared_ptr<gateway::Packer> packer_;
   bool accountability_ = false;
   audit::Provenance provenance_;
+  kv::SenderClock clock_{read_u64(crypto::SecretBytes::random(8).view(), 0)};
   std::atomic<std::size_t> open_ = 1;  // requests, and the owner
   std::thread thread_;
 };

@@ -8,6 +8,7 @@ steward_library(service
     audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/number_commands.cc
     kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
     kv/set_options.cc kv/unsupported.cc
+    kv/own_time.cc kv/request_timing.cc kv/sender_times.cc
     kv/search_commands.cc kv/string_commands.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
@@ -18,5 +19,6 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
     audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
     kv/kv_store_test.cc kv/legacy/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
     audit/history_in_records_test.cc kv/request_runner_test.cc kv/keyspace_test.cc
+    kv/own_time_test.cc kv/request_timing_test.cc kv/sender_times_test.cc
     kv/expiry_test.cc audit/deadlines_and_scripts_test.cc
   DEPS steward_service HEADERS wire JOINED)

@@ -18,6 +18,15 @@ class LaterCommands : public AuditedServiceTest {
                          Provenance().request(order.SerializeAsString(), true));
   }
 
+  // An update of a gateway that heeds its own time.
+  Response heeding(UnixMs time, std::initializer_list<std::vector<Bytes>> commands) {
+    kv::Request request;
+    request.ParseFromString(kv_request(commands, time));
+    request.set_heeds_own_time(true);
+    request.set_sender(77);
+    return apply(bob_.key, Provenance().request(request.SerializeAsString(), true));
+  }
+
   void pass_time(UnixMs now) {
     service_->advance_time(time_ = now);
     service_->remove_expired();
@@ -84,6 +93,44 @@ TEST_F(LaterCommands, ExpiredKeysOfScriptsPileUpNeitherInTheLiveNorInTheRegenera
   // The batch of the adoption has added no deadline, whatever the regeneration has replayed.
   pass_time(time_ + 200);
   EXPECT_EQ(service_->size(), kKeys - kRemovedEachBatch);
+}
+
+TEST_F(LaterCommands, AnUpdateThatAwaitsTimeEntersTheHistoryOnlyAsFarAsItRan) {
+  run(ann_, {"SET", "a", "1", "PX", "100"});
+  const Response stopped = heeding(1200, {{"GET", "a"}, {"SET", "b", "1"}, {"INCR", "a"}});
+  EXPECT_TRUE(stopped.has_written());
+  EXPECT_FALSE(heeding(1200, {{"INCR", "a"}}).has_written());
+  EXPECT_FALSE(heeding(1200, {{"EVAL", "redis.call('incr', 'b') redis.call('get', 'a')", "0"}})
+                   .has_written());
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "a"), "1");
+  EXPECT_EQ(read(bob_, "b"), "1");
+}
+
+TEST_F(LaterCommands, AReplayDoesNotStopAtAKeyThatIsOverdueOnlyWithoutABadUpdate) {
+  run(ann_, {"SET", "a", "1", "PX", "100"});
+  run(eve_, {"PERSIST", "a"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  heeding(1200,
+          {{"INCR", "a"}, {"EVAL", "redis.call('incrby', 'a', redis.call('get', 'a'))", "0"}});
+  regenerate(VIEW_CLEAN_AND_SUSPECT);
+  EXPECT_EQ(read(bob_, "a", VIEW_CLEAN_AND_SUSPECT), "4");
+}
+
+TEST_F(LaterCommands, AReplayedScriptIsToldTheSameTime) {
+  heeding(5000, {{"TIME"}});
+  heeding(3000, {{"EVAL", "redis.call('set', 'at', redis.call('time')[1])", "0"}});
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "at"), "5");
+  heeding(3000, {{"EVAL", "redis.call('set', 'later', redis.call('time')[1])", "0"}});
+  EXPECT_EQ(read(bob_, "later"), "5");
+}
+
+TEST_F(LaterCommands, AnOverdueKeyIsNoAlternative) {
+  run(ann_, {"SET", "a", "1", "PX", "100"});
+  run(eve_, {"SET", "b", "1"});
+  EXPECT_EQ(heeding(1050, {{"GETANY", "a", "b"}}).read_any_size(), 2);
+  EXPECT_EQ(heeding(1200, {{"GETANY", "a", "b"}}).read_any_size(), 0);
 }
 
 TEST_F(LaterCommands, AScriptDependsOnWhatItReadsAndWritesOnlyWhatItChanges) {

@@ -25,6 +25,8 @@ struct Setting {
   ScriptStore* scripts = nullptr;
   RequestTrace* trace = nullptr;
   bool is_replay = false;  // The provenance log executes the request again.
+  UnixMs own_time = 0;     // from own_time_of()
+  UnixMs sender_time = 0;  // TIME returns at least this.
 };
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without

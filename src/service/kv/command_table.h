@@ -30,11 +30,6 @@ std::optional<std::string> check_call(const Command& command, Rules rules);
 
 // Whether it is unknown to older rules, or has an option that is.
 bool is_of_newer_rules(const CommandSpec& spec, const Command& command);
-// Whether its request needs the client's time.
-inline bool may_use_time(const Command& command) {
-  const CommandSpec* spec = find_command(command.args(0));
-  return spec != nullptr && is_of_newer_rules(*spec, command);
-}
 // How many keys a script is given, or 0 if the number is wrong.
 int declared_keys(const Command& script);
 bool returns_values(const CommandSpec& spec, const Command& command);  // one for each of its keys

@@ -68,7 +68,7 @@ void run_expire(Keyspace& map, const Call& call, Value& reply) {
   set_integer(reply, sets ? 1 : 0);
 }
 
-// A key whose deadline only the client's clock has passed has a time to live of 0.
+// Only a request that does not heed its own time finds an overdue key. Its time to live is 0.
 void run_ttl(const Keyspace& map, const Call& call, Value& reply) {
   if (!map.length(key_of(call))) return set_integer(reply, -2);
   const auto deadline = map.deadline(key_of(call));
@@ -108,7 +108,7 @@ void run_persist(Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_time(const Keyspace& map, const Call& call, Value& reply) {
-  const UnixMs now = time_of(map, call);
+  const UnixMs now = std::max(time_of(map, call), call.setting.sender_time);
   reply.mutable_array()->add_values()->set_bulk(std::to_string(now / 1000));
   reply.mutable_array()->add_values()->set_bulk(std::to_string(now % 1000 * 1000));
 }

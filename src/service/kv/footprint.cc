@@ -8,6 +8,7 @@
 
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
+#include "service/kv/own_time.h"
 #include "service/kv/set_options.h"
 #include "service/kv/watch.h"
 #include "wire/sessions.h"
@@ -26,12 +27,7 @@ bool parse(BytesView payload, Request& request) {
 // A write that leaves the same behind whatever was there. DEL counts what it deletes, but a key is
 // gone either way.
 bool is_blind(const CommandSpec& spec, const Command& command, Rules rules) {
-  if (spec.name != "set") {
-    return spec.name == "del" || spec.name == "unlink" || spec.name == "mset" ||
-           spec.name.ends_with("setex");
-  }
-  const auto options = parse_set_options(command, rules);
-  return options && !options->is_conditional() && !options->get && !options->keeps_deadline;
+  return spec.name == "del" || spec.name == "unlink" || replaces_blindly(spec, command, rules);
 }
 
 bool deletes(const CommandSpec& spec) {
@@ -138,6 +134,7 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
   }
   // Beside other commands its keys are ordinary reads. A missing key is no alternative.
   if (request.commands_size() == 1 && is_getany(request.commands(0)) && request.watches().empty()) {
+    const Keyspace::OwnTimeScope scope(map_, own_time_of(map_, request, rules_));
     for (const audit::RecordId& record : touched.reads) {
       (exists(record) ? touched.reads_any : touched.reads_beside).push_back(record);
     }
@@ -216,14 +213,17 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
     if (is_kept(request.commands(i), i, response.values(i))) kept.push_back(i);
   }
+  const bool heeds = heeds_own_time(request, rules_);
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
-      !response.has_memory() && trace_.sources.empty()) {
+      !response.has_memory() && trace_.sources.empty() && !(heeds && request.sender() != 0)) {
     return std::nullopt;
   }
   Request done;
   Response answered;
   done.set_atomic(request.atomic());
   if (rules_.has(Feature::kExpiry)) done.set_client_time_ms(request.client_time_ms());
+  done.set_heeds_own_time(heeds);
+  done.set_sender(trace_.sender_time);
   for (const int i : kept) {
     spell_out_script(*request.mutable_commands(i), trace_.sources);
     done.add_commands()->Swap(request.mutable_commands(i));

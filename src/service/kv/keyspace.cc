@@ -137,7 +137,14 @@ void Keyspace::advance_time(UnixMs now) {
   time_ = std::max(time_, now);
 }
 
-bool Keyspace::has_expired(BytesView key) const { return deadline(key).value_or(time_) < time_; }
+bool Keyspace::has_expired(BytesView key) const {
+  const auto end = deadline(key);
+  if (!end) return false;
+  if (*end < time_) return true;
+  if (*end > own_.time) return false;
+  own_.latest_hidden = std::max(own_.latest_hidden, *end);
+  return true;
+}
 
 std::optional<UnixMs> Keyspace::deadline(BytesView key) const {
   return has_deadlines() ? trees_->deadlines.of(place_of(key)) : std::nullopt;

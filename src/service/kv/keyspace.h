@@ -55,6 +55,22 @@ class Keyspace {
   const Deadlines& deadlines() const { return trees_->deadlines; }
   std::uint64_t remove(BytesView expired);  // returns its tag
 
+  // While it lives, a key also counts as expired if `own_time` has reached its deadline. Nothing
+  // may be written meanwhile. With a time of 0 it has no effect.
+  class OwnTimeScope {
+   public:
+    OwnTimeScope(const Keyspace& map, UnixMs own_time) : map_(map) { map_.own_ = {own_time, 0}; }
+    ~OwnTimeScope() { map_.own_ = {}; }
+    OwnTimeScope(const OwnTimeScope&) = delete;
+    OwnTimeScope& operator=(const OwnTimeScope&) = delete;
+
+    // The latest deadline among the keys that were missing only for that reason, or 0.
+    UnixMs latest_hidden() const { return map_.own_.latest_hidden; }
+
+   private:
+    const Keyspace& map_;
+  };
+
   // --- A key has a version from when it is watched until it is written, or until kMaxWatched other
   // keys displace it. No version is used twice.
 
@@ -108,6 +124,11 @@ class Keyspace {
     std::optional<Trees> trees;
   };
 
+  struct OwnTime {
+    UnixMs time = 0;
+    UnixMs latest_hidden = 0;
+  };
+
   std::optional<RecordKey> in_records(BytesView key) const;
   bool erase_value(BytesView key);
   void note_write(BytesView key);
@@ -125,6 +146,7 @@ class Keyspace {
   std::uint64_t changes_ = 0;
   std::optional<Trees> trees_;
   std::optional<Before> transaction_;
+  mutable OwnTime own_;  // It is no part of the state.
 };
 
 }  // namespace steward::kv

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "wire/limits.h"
 
@@ -10,6 +11,7 @@ namespace steward::kv {
 namespace {
 
 constexpr PageKey kScriptsPage = Keyspace::kPages;
+constexpr PageKey kSendersPage = kScriptsPage + 1;
 // It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
 constexpr std::size_t kRemovedForEachAdded = 2;
 
@@ -83,7 +85,13 @@ Bytes KvStore::run(const Author& author, BytesView payload, Access access) {
                request.commands_size() == 0) {
       order_scripts(author, request.script_order(), response);
     } else {
-      const Setting setting{rules_, request.client_time_ms(), &scripts_, &trace_};
+      Setting setting = setting_for(request, rules_);
+      // A read-only client changes no state. It runs no scripts, so it cannot observe the order.
+      if (heeds_own_time(request, rules_) && request.sender() != 0 &&
+          access == Access::kReadWrite) {
+        setting.sender_time = trace_.sender_time =
+            senders_.advance(author.client, request.sender(), request.client_time_ms());
+      }
       cost_ = run_update(map_, request, setting, spent_by(author.client), response, access);
       if (cost_.work > 0 && spent_) (*spent_)[Bytes(author.client)] += cost_.work;
     }
@@ -94,13 +102,23 @@ Bytes KvStore::run(const Author& author, BytesView payload, Access access) {
 Bytes KvStore::replay(BytesView payload, Rules rules) {
   trace_ = {};
   const auto run = [&](const Request& request, Response& response) {
-    const Setting setting{rules, request.client_time_ms(), &scripts_, &trace_, true};
+    Setting setting = setting_for(request, rules);
+    setting.is_replay = true;
+    if (heeds_own_time(request, rules)) setting.sender_time = request.sender();  // see accepted()
     run_update(map_, request, setting, 0, response, Access::kReadWrite);
   };
   const std::uint64_t before = count_deadlines(map_);
   Bytes result = run_request(payload, run, kMaxKeptRequestBytes);
   added_deadlines_ = deadlines_added_since(before, map_, rules);
   return result;
+}
+
+Setting KvStore::setting_for(const Request& request, Rules rules) {
+  return {.rules = rules,
+          .client_time = request.client_time_ms(),
+          .scripts = &scripts_,
+          .trace = &trace_,
+          .own_time = own_time_of(map_, request, rules)};
 }
 
 std::uint64_t KvStore::spent_by(BytesView client) const {
@@ -167,6 +185,8 @@ void KvStore::continue_from(const TraceableService& live) {
   added_deadlines_ = store.added_deadlines_;
   scripts_ = store.scripts_;
   scripts_.mark_changed();
+  senders_ = store.senders_;
+  senders_.mark_changed();
 }
 
 void KvStore::use_records(const Records& empty) {
@@ -182,24 +202,29 @@ std::vector<Records*> KvStore::records_of_state() {
 
 void KvStore::mark_all_changed() {
   map_.mark_all_changed();
+  senders_.mark_changed();
   scripts_.mark_changed();
 }
 
 PageChanges KvStore::collect() {
   PageChanges changes = map_.collect();
   if (scripts_.take_change()) changes[kScriptsPage] = scripts_.page();
+  if (senders_.take_change()) changes[kSendersPage] = senders_.page();
   return changes;
 }
 
 bool KvStore::load(const std::map<PageKey, Bytes>& pages) {
-  const auto policy = pages.find(kScriptsPage);
-  return pages.upper_bound(kScriptsPage) == pages.end() && map_.load(pages) &&
-         scripts_.load(policy == pages.end() ? std::optional<BytesView>() : policy->second);
+  const auto page = [&pages](PageKey key) {
+    return pages.contains(key) ? std::optional<BytesView>(pages.at(key)) : std::nullopt;
+  };
+  return pages.upper_bound(kSendersPage) == pages.end() && map_.load(pages) &&
+         scripts_.load(page(kScriptsPage)) && senders_.load(page(kSendersPage));
 }
 
 bool KvStore::load_changes(const PageChanges& pages) {
-  return pages.upper_bound(kScriptsPage) == pages.end() && map_.load_changes(pages) &&
-         (!pages.contains(kScriptsPage) || scripts_.load(pages.at(kScriptsPage)));
+  return pages.upper_bound(kSendersPage) == pages.end() && map_.load_changes(pages) &&
+         (!pages.contains(kScriptsPage) || scripts_.load(pages.at(kScriptsPage))) &&
+         (!pages.contains(kSendersPage) || senders_.load(pages.at(kSendersPage)));
 }
 
 }  // namespace steward::kv

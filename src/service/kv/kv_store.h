@@ -13,6 +13,7 @@
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
+#include "service/kv/sender_times.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
 #include "steward/state_machine.h"
@@ -88,6 +89,7 @@ class KvStore final : public TraceableService,
 
  private:
   Bytes run(const Author& author, BytesView payload, Access access);
+  Setting setting_for(const Request& request, Rules rules);
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
   void order_scripts(const Author& author, const Bytes& encoded, Response& response);
   std::uint64_t spent_by(BytesView client) const;
@@ -96,6 +98,7 @@ class KvStore final : public TraceableService,
 
   Keyspace map_;
   ScriptStore scripts_;
+  SenderTimes senders_;
   RequestTrace trace_;             // of the last update
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   // In this batch, or in the last replay. Snapshots are taken between batches, and so omit it.

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
 #include "common/probe.h"
 #include "service/kv/command_table.h"
+#include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/watch.h"
@@ -46,6 +48,12 @@ std::size_t room_for(const Keyspace& map, const Command& command, Rules rules) {
   for_each_key(spec, command,
                [&](const Bytes& key) { bytes += map.length(key).value_or(0) + 2 * kFramingBytes; });
   return bytes;
+}
+
+bool has_write(const Request& request, Rules rules) {
+  return std::ranges::any_of(request.commands(), [rules](const Command& command) {
+    return !check_call(command, rules) && find_command(command.args(0))->write != nullptr;
+  });
 }
 
 struct Budget {
@@ -99,10 +107,13 @@ class Runner {
     kBeyondReservation,
     kNoWork,
     kSearchTooLong,
-    kNoRoomInStore
+    kNoRoomInStore,
+    kAwaitsTime
   };
 
+  // An overdue key is a conflict at once. Waiting would end in its expiry or in a write to it.
   bool has_conflict() const {
+    const Keyspace::OwnTimeScope scope(map_, setting_.own_time);
     const auto has_changed = [this](BytesView entry) {
       const Watch watch = Watch::decode(entry);
       return !map_.has_version(watch.key, watch.version);
@@ -140,7 +151,7 @@ class Runner {
     if (problem) {
       set_error(reply, *problem);
     } else if (spec->read != nullptr) {
-      spec->read(map_, call, reply);
+      if (!try_read(*spec, call, reply)) return Outcome::kAwaitsTime;
       if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
       if (reply.error() == kReplyTooLarge) return too_large;
     } else if constexpr (std::is_const_v<Map>) {
@@ -148,21 +159,36 @@ class Runner {
     } else if (budget_.access == Access::kReadOnly) {
       set_error(reply, "NOPERM this client's key is read-only");
     } else if (spec->runs_script()) {
-      if (!try_script(*spec, call, reply)) return Outcome::kNoRoomInStore;
+      if (const Outcome end = try_script(*spec, call, reply); end != Outcome::kDone) return end;
     } else {
       return try_write(*spec, call, reply);
     }
     return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
   }
 
-  // Returns false if the script met a limit of the store and the whole request has to fail.
-  bool try_script(const CommandSpec& spec, const Call& call, Value& reply) {
+  // Returns false if a transaction that writes has met an overdue key.
+  bool try_read(const CommandSpec& spec, const Call& call, Value& reply) {
+    awaited_ = read_at_own_time(map_, spec, call, reply);
+    if (awaited_ == 0) return true;
+    probe<"read misses an overdue key">();
+    if (!reads_wait_) {
+      reads_wait_ = !std::is_const_v<Map> && budget_.access == Access::kReadWrite && is_whole_ &&
+                    !setting_.is_replay && has_write(request_, setting_.rules);
+    }
+    return !*reads_wait_;
+  }
+
+  Outcome try_script(const CommandSpec& spec, const Call& call, Value& reply) {
     spec.write(map_, call, reply);
     const bool met_limit = std::exchange(setting_.trace->script_met_limit, false);
-    return !met_limit || !is_whole_;
+    awaited_ = std::exchange(setting_.trace->script_awaits, 0);
+    if (awaited_ != 0) return Outcome::kAwaitsTime;
+    return met_limit && is_whole_ ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
   Outcome try_write(const CommandSpec& spec, const Call& call, Value& reply) {
+    awaited_ = awaited_by_write(map_, spec, call);
+    if (awaited_ != 0 && !setting_.is_replay) return Outcome::kAwaitsTime;
     // The accountability history is executed under the oldest rules, which know only this test.
     if (room_in_result() < kMaxWriteReply) return Outcome::kNoRoom;
     if (call.reply_budget < kMaxWriteReply &&
@@ -200,6 +226,7 @@ class Runner {
 
   Stop stop_for(Outcome outcome) const {
     if (outcome == Outcome::kBeyondReservation) return STOP_NEEDS_ROOM;
+    if (outcome == Outcome::kAwaitsTime) return STOP_AWAITS_TIME;
     if (!reserves_) return STOP_NONE;
     if (outcome == Outcome::kNoWork && budget_.batch_is_spent) return STOP_BUDGET_SPENT;
     return outcome == Outcome::kSearchTooLong && !request_.atomic() ? STOP_NEEDS_SCAN : STOP_NONE;
@@ -208,6 +235,10 @@ class Runner {
   void stop(Stop reason) {
     const int stopped = response_.values_size() - 1;
     response_.set_stop(reason);
+    if (reason == STOP_AWAITS_TIME) {
+      probe<"request awaits agreed time">();
+      response_.set_awaited_ms(awaited_);
+    }
     if (reason == STOP_NEEDS_ROOM) {
       probe<"result outgrows its reservation">();
       std::size_t needed = request_.atomic() ? used() : kFramingBytes;
@@ -246,6 +277,8 @@ class Runner {
   bool may_pause_ = true;
   bool is_metered_ = false;  // the last command
   bool has_searched_ = false;
+  UnixMs awaited_ = 0;              // the deadline of an overdue key that the last command has met
+  std::optional<bool> reads_wait_;  // It is found out when a read first meets such a key.
 };
 
 Budget budget_of(const Request& request, Rules rules) {
@@ -292,7 +325,9 @@ Cost run_update(Keyspace& map, const Request& request, const Setting& setting, s
 }
 
 Cost run_query(const Keyspace& map, const Request& request, Rules rules, Response& response) {
-  const Setting setting{rules, request.client_time_ms()};
+  const Setting setting{.rules = rules,
+                        .client_time = request.client_time_ms(),
+                        .own_time = own_time_of(map, request, rules)};
   Runner runner(map, request, setting, budget_of(request, rules), response);
   if (!runner.run()) discard(response);
   return runner.cost();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/time.h"
 
 namespace steward::kv {
 
@@ -30,6 +31,8 @@ struct RequestTrace {
   bool script_met_limit = false;   // the last one
   std::vector<bool> has_changed;   // by command: whether it has changed a key
   std::map<Bytes, Bytes> sources;  // by digest, of the scripts that have changed one
+  UnixMs script_awaits = 0;        // the deadline of the overdue key that has stopped a script
+  UnixMs sender_time = 0;          // as in Setting
 };
 
 }  // namespace steward::kv

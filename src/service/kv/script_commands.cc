@@ -13,6 +13,7 @@
 #include "crypto/sha1.h"
 #include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
+#include "service/kv/own_time.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
@@ -71,7 +72,10 @@ void from_script(Reply& reply, Value& value) {
 // Executes the commands of one script, and notes which keys they touch.
 class ScriptCommands {
  public:
-  ScriptCommands(Keyspace& map, const Setting& setting) : map_(map), setting_(setting) {}
+  // A replayed script cannot wait, so it goes by agreed time alone.
+  ScriptCommands(Keyspace& map, const Setting& setting) : map_(map), setting_(setting) {
+    if (setting.is_replay) setting_.own_time = 0;
+  }
 
   Reply run(std::vector<Bytes> words, std::uint64_t& work) {
     Command command;
@@ -94,6 +98,8 @@ class ScriptCommands {
       // A search stops once it has passed the budget, so such a reply is incomplete.
       if (reply.ByteSizeLong() > kMostReplyBytesInScript) set_error(reply, kReplyTooLarge);
     }
+    // Nobody sees this text, because the request stops.
+    if (setting_.trace->script_awaits != 0) return {Reply::Kind::kLimit, "ERR a key is overdue"};
     const bool is_limit = std::ranges::count(kErrorsOfLimits, BytesView(reply.error())) > 0;
     return is_limit ? Reply{Reply::Kind::kLimit, reply.error()} : to_script(reply);
   }
@@ -107,7 +113,14 @@ class ScriptCommands {
  private:
   void execute(const CommandSpec& spec, const Call& call, Value& reply) {
     const std::uint64_t changes = map_.changes();
-    spec.read != nullptr ? spec.read(map_, call, reply) : spec.write(map_, call, reply);
+    const UnixMs awaited = spec.read != nullptr ? read_at_own_time(map_, spec, call, reply)
+                                                : awaited_by_write(map_, spec, call);
+    if (awaited != 0) {
+      probe<"script meets an overdue key">();
+      setting_.trace->script_awaits = awaited;
+    } else if (spec.write != nullptr) {
+      spec.write(map_, call, reply);
+    }
     const bool has_changed = map_.changes() != changes;
     call.work += kPricePerWrite * (map_.changes() - changes);
     RequestTrace::Touches& touches = setting_.trace->scripts;
@@ -121,7 +134,7 @@ class ScriptCommands {
   }
 
   Keyspace& map_;
-  const Setting& setting_;
+  Setting setting_;
   std::set<Bytes> writes_;
   bool writes_all_ = false;
 };

@@ -78,6 +78,12 @@ std::optional<SetOptions> parse_getex_options(const Command& command) {
   return options;
 }
 
+bool replaces_blindly(const CommandSpec& spec, const Command& command, Rules rules) {
+  if (spec.name != "set") return spec.name == "mset" || spec.name.ends_with("setex");
+  const auto options = parse_set_options(command, rules);
+  return options && !options->is_conditional() && !options->get && !options->keeps_deadline;
+}
+
 UnixMs time_of(const Keyspace& map, const Call& call) {
   return std::max(map.time(), std::min(call.setting.client_time, kLatestTime));
 }

@@ -33,6 +33,9 @@ struct SetOptions {
 std::optional<SetOptions> parse_set_options(const Command& command, Rules rules);
 std::optional<SetOptions> parse_getex_options(const Command& command);
 
+// Whether it stores a value and a deadline, or none, without looking at what was there.
+bool replaces_blindly(const CommandSpec& spec, const Command& command, Rules rules);
+
 // The later of agreed time, which may lag, and the client's.
 UnixMs time_of(const Keyspace& map, const Call& call);
 

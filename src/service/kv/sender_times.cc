@@ -1,0 +1,66 @@
+#include "service/kv/sender_times.h"
+
+#include <algorithm>
+
+#include "common/probe.h"
+
+namespace steward::kv {
+
+UnixMs SenderTimes::advance(BytesView client, std::uint64_t sender, UnixMs time) {
+  UnixMs latest = std::min(time, kLatestTime);
+  std::vector<Entry>& entries = by_client_[Bytes(client)];
+  if (const auto known = std::ranges::find(entries, sender, &Entry::sender);
+      known != entries.end()) {
+    if (known->time > latest) probe<"request is older than its sender's time">();
+    latest = std::max(latest, known->time);
+    entries.erase(known);
+  } else {
+    ++size_;
+  }
+  entries.push_back({sender, latest});
+  if (size_ > kMaxSenders) displace_one();
+  has_changed_ = true;
+  return latest;
+}
+
+void SenderTimes::displace_one() {
+  const auto largest =
+      std::ranges::max_element(by_client_, {}, [](const auto& one) { return one.second.size(); });
+  largest->second.erase(largest->second.begin());
+  if (largest->second.empty()) by_client_.erase(largest);
+  --size_;
+}
+
+// Each entry is the length of its client key, that key, the sender and the time.
+std::optional<Bytes> SenderTimes::page() const {
+  if (size_ == 0) return std::nullopt;
+  Bytes page;
+  for (const auto& [client, entries] : by_client_) {
+    for (const Entry& entry : entries) {
+      append_u32(page, static_cast<std::uint32_t>(client.size()));
+      page += client;
+      append_u64(page, entry.sender);
+      append_u64(page, entry.time);
+    }
+  }
+  return page;
+}
+
+bool SenderTimes::load(std::optional<BytesView> page) {
+  constexpr std::size_t kLengthBytes = 4;
+  constexpr std::size_t kNumberBytes = 8;
+  *this = {};
+  if (page && page->empty()) return false;
+  for (BytesView rest = page.value_or(""); !rest.empty(); ++size_) {
+    if (rest.size() < kLengthBytes || size_ == kMaxSenders) return false;
+    const std::size_t length = read_u32(rest, 0);
+    rest.remove_prefix(kLengthBytes);
+    if (rest.size() < length + 2 * kNumberBytes) return false;
+    by_client_[Bytes(rest.substr(0, length))].push_back(
+        {read_u64(rest, length), read_u64(rest, length + kNumberBytes)});
+    rest.remove_prefix(length + 2 * kNumberBytes);
+  }
+  return true;
+}
+
+}  // namespace steward::kv
