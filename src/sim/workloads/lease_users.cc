@@ -1,5 +1,6 @@
 #include "sim/workloads/lease_users.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,7 +12,9 @@ constexpr std::uint64_t kLeases = 2;
 constexpr std::uint64_t kFirstUserClock = std::uint64_t{1} << 32;
 
 constexpr const char* kExtendScript =
-    "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('pexpire',KEYS[1],ARGV[2]) end";
+    "if redis.call('get',KEYS[1])==ARGV[1] and redis.call('pexpire',KEYS[1],ARGV[2])==1 then "
+    "return redis.call('pexpiretime',KEYS[1]) end";
+constexpr const char* kTimeScript = "local t=redis.call('time') return t[1]*1000+t[2]/1000";
 constexpr const char* kGreedyScript = "redis.call('del',KEYS[1]) string.rep('x',1e9)";
 constexpr const char* kBurstScript = "for i=1,3200 do redis.call('psetex','b'..i,200,'') end";
 
@@ -45,20 +48,67 @@ void LeaseUsers::take(User& user) {
   user.lease = "lease" + std::to_string(random_.below(kLeases));
   user.token = std::to_string(++tokens_);
   user.time_to_live = 100ms * (2 + random_.below(20));
+  user.clock_error = random_.below(6) == 0 ? random_.below(1000) : 0;
+  user.heeds_own_time = env_.checker.rules().has(Feature::kOwnTime);
   if (random_.below(8) == 0) return run_large_script(user);
+  if (random_.below(8) == 0) return overtake_own_request(user);
   const Bytes ttl = std::to_string(user.time_to_live / 1ms);
-  submit(user, request_of({{"SET", user.lease, user.token, "NX", "PX", ttl}}),
-         [this, &user](const kv::Response& response, Duration sent) {
-           if (!response.values(0).has_simple()) return pause(user);
-           ++taken_;
-           begin_hold(user, sent);
-         });
+  submit(
+      user,
+      request_of({{"SET", user.lease, user.token, "NX", "PX", ttl}, {"PEXPIRETIME", user.lease}}),
+      [this, &user](const kv::Response& response, Duration sent) {
+        if (!response.values(0).has_simple()) return pause(user);
+        ++taken_;
+        user.deadline = static_cast<UnixMs>(response.values(1).integer());
+        begin_hold(user, sent);
+      });
 }
 
 // The greedy script would free a lease that somebody holds, if it were not undone.
 void LeaseUsers::run_large_script(User& user) {
   const char* script = std::exchange(has_burst_, false) ? kBurstScript : kGreedyScript;
   submit(user, request_of({{"EVAL", script, "1", user.lease, user.token}}));
+}
+
+// As soon as its clock has reached the deadline, the user reads, extends or releases its lease.
+// Agreed time has usually not got that far.
+void LeaseUsers::return_too_late(User& user) {
+  const UnixMs left = user.deadline - std::min(user.deadline, wall_clock_of(user));
+  const auto answered = [this, &user](const kv::Response& response, Duration /*sent*/) {
+    const kv::Value& reply = response.values(0);
+    if (user.heeds_own_time && (reply.bulk() == user.token || reply.integer() > 0)) {
+      env_.checker.violation("leases: the token " + user.token + " was found after its deadline");
+    }
+    pause(user);
+  };
+  env_.events.after(static_cast<int>(left + random_.below(20)) * 1ms, [this, &user, answered] {
+    const std::vector<std::vector<Bytes>> commands = {
+        {"GET", user.lease},
+        {"DELIFEQ", user.lease, user.token},
+        {"EVAL", kExtendScript, "1", user.lease, user.token, "1000"}};
+    const std::uint64_t choice = random_.below(commands.size());
+    const auto exchange = prepare(user, request_of({commands[choice]}), answered);
+    exchange->is_ordered = choice > 0 || random_.below(2) == 0;
+    send(exchange);
+  });
+}
+
+// The first of two scripts is delayed until the second has been executed.
+void LeaseUsers::overtake_own_request(User& user) {
+  const kv::Request request = request_of({{"EVAL", kTimeScript, "0"}});
+  const auto delayed = prepare(user, request, {});
+  const auto overtaken = [this, &user, delayed](const kv::Response& first, Duration /*sent*/) {
+    delayed->answered = [this, &user, told = first.values(0).integer()](const kv::Response& second,
+                                                                        Duration /*sent*/) {
+      const kv::Value& reply = second.values(0);
+      if (user.heeds_own_time && reply.has_integer() && reply.integer() < told) {
+        env_.checker.violation("leases: TIME went back for one client process");
+      }
+      pause(user);
+    };
+    send(delayed);
+  };
+  env_.events.after(20ms, [this, &user, request, overtaken] { submit(user, request, overtaken); });
 }
 
 // The user's clock may be slow and the servers' fast, so it gives up both skews.
@@ -85,8 +135,9 @@ void LeaseUsers::end_hold(const User& user) {
 }
 
 void LeaseUsers::use(User& user) {
-  const std::uint64_t choice = random_.below(5);
-  if (choice < 2 || !user.clients.are_asking()) return pause(user);
+  const std::uint64_t choice = random_.below(6);
+  if (choice == 0 || !user.clients.are_asking()) return pause(user);
+  if (choice == 1 || choice == 5) return return_too_late(user);
   if (choice == 2) return extend(user);
   end_hold(user);
   if (choice == 3) return release_by_transaction(user);
@@ -97,7 +148,8 @@ void LeaseUsers::extend(User& user) {
   const Bytes ttl = std::to_string(user.time_to_live / 1ms);
   submit(user, request_of({{"EVAL", kExtendScript, "1", user.lease, user.token, ttl}}),
          [this, &user](const kv::Response& response, Duration sent) {
-           response.values(0).integer() == 1 ? begin_hold(user, sent) : pause(user);
+           user.deadline = static_cast<UnixMs>(response.values(0).integer());
+           user.deadline > 0 ? begin_hold(user, sent) : pause(user);
          });
 }
 
@@ -114,27 +166,59 @@ void LeaseUsers::release_by_transaction(User& user) {
     kv::Request release = request_of({{"GETDEL", user.lease}});
     release.set_atomic(true);
     release.add_watches(response.values(0).bulk() + user.lease);
-    env_.events.after(random_.between(0ms, 2s), [this, &user, release, released] {
-      user.clients.are_asking() ? submit(user, release, released) : pause(user);
-    });
+    env_.events.after(random_.between(0ms, 2s),
+                      [this, &user, release, released] { submit(user, release, released); });
   };
   submit(user, request_of({{"WATCH", user.lease}, {"GET", user.lease}}), watched);
 }
 
+UnixMs LeaseUsers::wall_clock_of(const User& user) const {
+  return env_.clocks.skewed(kFirstUserClock + user.number, env_.events.now()) + user.clock_error;
+}
+
 void LeaseUsers::submit(User& user, kv::Request request, Answered answered) {
-  const Duration sent = env_.events.now();
-  request.set_client_time_ms(env_.clocks.skewed(kFirstUserClock + user.number, sent));
-  const bool is_audited = env_.config.accountability.enabled;
-  Bytes payload = request.SerializeAsString();
-  if (is_audited) payload = user.provenance.request(payload, true, audit::VIEW_LIVE, "leases");
-  const auto done = [=, this, &user, answered = std::move(answered)](Result<Bytes> result) {
-    if (result && is_audited) result = user.provenance.result(*result);
-    kv::Response response;
-    const bool goes_on =
-        answered && result && user.clients.are_asking() && response.ParseFromString(*result);
-    goes_on ? answered(response, sent) : pause(user);
-  };
-  user.clients.submit(std::move(payload), done);
+  send(prepare(user, std::move(request), std::move(answered)));
+}
+
+std::shared_ptr<LeaseUsers::Exchange> LeaseUsers::prepare(User& user, kv::Request request,
+                                                          Answered answered) {
+  auto exchange = std::make_shared<Exchange>(
+      Exchange{user, std::move(request), std::move(answered), env_.events.now()});
+  stamp(*exchange);
+  return exchange;
+}
+
+Duration LeaseUsers::stamp(Exchange& exchange) {
+  return exchange.timing.stamp(exchange.request, exchange.request.commands_size(),
+                               exchange.user.clock, wall_clock_of(exchange.user));
+}
+
+void LeaseUsers::send(const std::shared_ptr<Exchange>& exchange) {
+  User& user = exchange->user;
+  if (!user.clients.are_asking()) return pause(user);
+  Bytes payload = exchange->request.SerializeAsString();
+  if (env_.config.accountability.enabled) {
+    payload = user.provenance.request(payload, exchange->is_ordered, audit::VIEW_LIVE, "leases");
+  }
+  const auto done = [this, exchange](const Result<Bytes>& result) { receive(exchange, result); };
+  exchange->is_ordered ? user.clients.submit(std::move(payload), done)
+                       : user.clients.query(std::move(payload), done);
+}
+
+// Only the first command of these requests can stop, so the whole request is repeated.
+void LeaseUsers::receive(const std::shared_ptr<Exchange>& exchange, Result<Bytes> result) {
+  User& user = exchange->user;
+  if (result && env_.config.accountability.enabled) result = user.provenance.result(*result);
+  kv::Response response;
+  if (!result || !user.clients.are_asking() || !response.ParseFromString(*result)) {
+    return pause(user);
+  }
+  if (response.stop() != kv::STOP_AWAITS_TIME) {
+    return exchange->answered ? exchange->answered(response, exchange->sent) : pause(user);
+  }
+  exchange->timing.note(response);
+  if (exchange->timing.has_given_up()) return pause(user);
+  env_.events.after(stamp(*exchange), [this, exchange] { send(exchange); });
 }
 
 }  // namespace steward::sim

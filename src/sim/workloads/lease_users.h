@@ -1,15 +1,20 @@
 // Users at every site who compete for a few leases. They take one with SET NX PX, and then extend
 // it with a script, release it with DELIFEQ or WATCH, or let it expire. It is a violation if two of
-// them may ever believe that they hold the same lease.
+// them may ever believe that they hold the same lease, although their clocks are sometimes ahead.
+// With Feature::kOwnTime it is also one if a user finds its lease after the deadline, or if its
+// TIME goes back.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 
 #include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
+#include "service/kv/request_timing.h"
+#include "service/kv/sender_clock.h"
 #include "sim/workloads/site_clients.h"
 
 namespace steward::sim {
@@ -35,6 +40,10 @@ class LeaseUsers {
     Bytes token = {};
     Duration time_to_live{0};
     audit::Provenance provenance = {};
+    kv::SenderClock clock{number << 32};
+    UnixMs clock_error = 0;       // Its clock is ahead by so much more than the skew.
+    UnixMs deadline = 0;          // of its lease
+    bool heeds_own_time = false;  // The cluster had the feature when the user began this turn.
   };
   struct Hold {
     Bytes token;
@@ -42,6 +51,15 @@ class LeaseUsers {
     bool is_released = false;
   };
   using Answered = std::function<void(const kv::Response& response, Duration sent)>;
+  // One request with all its repetitions.
+  struct Exchange {
+    User& user;
+    kv::Request request;
+    Answered answered;  // Without it, or after a failure, the user starts over.
+    Duration sent;
+    bool is_ordered = true;
+    kv::RequestTiming timing = {};
+  };
 
   void pause(User& user);
   void take(User& user);
@@ -49,10 +67,16 @@ class LeaseUsers {
   void extend(User& user);
   void release_by_transaction(User& user);
   void run_large_script(User& user);
+  void return_too_late(User& user);
+  void overtake_own_request(User& user);
   void begin_hold(const User& user, Duration sent);
   void end_hold(const User& user);
-  // Without `answered`, or after a failure, the user starts over.
+  UnixMs wall_clock_of(const User& user) const;
   void submit(User& user, kv::Request request, Answered answered = {});
+  std::shared_ptr<Exchange> prepare(User& user, kv::Request request, Answered answered);
+  Duration stamp(Exchange& exchange);
+  void send(const std::shared_ptr<Exchange>& exchange);
+  void receive(const std::shared_ptr<Exchange>& exchange, Result<Bytes> result);
 
   const Environment& env_;
   Random random_;
