@@ -167,11 +167,17 @@ bool LogicalMachine::installs(const wire::Batch& batch) const {
 void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) {
   const LmTimerId timer = timeout.timer();
   const LmTimerId kind = timer_kind(timer);
+  const bool is_armed = armed(timer, timeout.generation());
+  const bool has_quorum = is_signed_by_quorum(timeout, config_.sites[self_]);
+  // The vote must stay in the queues. Otherwise a Byzantine leader could end each wait for it by
+  // ordering it with too few signatures, and would never be suspected.
+  if (is_armed && !has_quorum && is_state_vote(timer)) {
+    return rejections_.increment(counters::kFewForState);
+  }
   out.timeouts.emplace_back(timer, timeout.generation());
-  if (!armed(timer, timeout.generation())) return rejections_.increment(counters::kTimerNotArmed);
-  if (!is_signed_by_quorum(timeout, config_.sites[self_])) {
-    if (links_.lacks_forwarder(timeout)) return rejections_.increment(counters::kFewForLink);
-    if (is_state_vote(timer)) return rejections_.increment(counters::kFewForState);
+  if (!is_armed) return rejections_.increment(counters::kTimerNotArmed);
+  if (!has_quorum && links_.lacks_forwarder(timeout)) {
+    return rejections_.increment(counters::kFewForLink);
   }
   // A site that is held promises nothing, and cannot blame a leader site to which it does not
   // listen. A renewal must not be under way when an epoch ends.

@@ -58,6 +58,14 @@ class StateOfOthers : public ::testing::Test {
   std::uint64_t shown_ = 0;
 };
 
+// The servers stop timing the leader for each timeout that the outputs name.
+TEST_F(StateOfOthers, AVoteWithTooFewSignaturesDoesNotEndTheWaitForIt) {
+  for (const SiteVote vote : {SiteVote::kStateHeld, SiteVote::kStateGone}) {
+    EXPECT_TRUE(execute(said(timer_of(vote), {0, 3})).timeouts.empty());
+  }
+  EXPECT_EQ(execute(said(timer_of(SiteVote::kStateGone), {0, 1, 3})).timeouts.size(), 1U);
+}
+
 TEST_F(StateOfOthers, ComesInOnceAQuorumHoldsIt) {
   ASSERT_EQ(wanted(), kCheckpoint);
   const Bytes too_few = said(timer_of(SiteVote::kStateHeld), {0, 3});
