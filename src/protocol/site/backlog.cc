@@ -344,9 +344,14 @@ void Backlog::replay(const Give& give, View view, std::optional<Sequence> last) 
 bool Backlog::may_end(View view) const {
   const Quorums sites = config_.quorums();
   if (sites.byzantine && view < page_.view()) return page_.stalls() >= 2 * page_.patience();
-  if (lag_behind(sites.one_correct()) <= config_.ordering.wide_window) return true;
-  // Just before this, on_timer() may turn to a newer state.
-  if (!sites.byzantine && has_gap()) return page_.stalls() > 2 * page_.patience() + 1;
+  const Sequence lag = lag_behind(sites.one_correct());
+  // The core's window reaches at least one interval beyond its next batch.
+  const Sequence interval = config_.ordering.wide_checkpoint_interval;
+  if (lag <= std::min<Sequence>(config_.ordering.wide_window, interval)) return true;
+  // The core could only ask for a newer state, and would lack the votes that are kept here. Just
+  // before this limit, on_timer() may turn to that state and keep them.
+  const bool needs_state = lag > 2 * interval || (!sites.byzantine && has_gap());
+  if (needs_state) return page_.stalls() > 2 * page_.patience() + 1;
   return page_.stalls() >= 2 * kFirstPatience;
 }
 

@@ -337,6 +337,26 @@ TEST_P(PaxosBacklog, EndsAlthoughTheLeaderSitesLinkStaysBehindTheVotes) {
   EXPECT_EQ(executed(), last);
 }
 
+TEST_P(PbftBacklog, LastsUntilTheVotesOfTheOthersFitIntoTheWindowOfTheCore) {
+  ASSERT_GT(config_.ordering.wide_window, kInterval);
+  for (const SiteId site : {1U, 2U}) vote(site, kFirst + kInterval + 1);
+  install();
+  EXPECT_TRUE(backlog().is_active());
+  order(kFirst, kFirst);
+  EXPECT_TRUE(has_ended_);
+}
+
+TEST_P(PbftBacklog, KeepsItsVotesIfTheCoreCouldOnlyAskForANewerState) {
+  const Sequence later = kWanted + 3 * kInterval;
+  for (const SiteId site : {0U, 1U, 2U}) vote(site, later + 1);
+  install();
+  show_checkpoint(1, later);
+  tick(9);
+  ASSERT_TRUE(backlog().is_active());
+  propose(0, later + 1);
+  expect_to_execute_up_to(later + 1);
+}
+
 TEST_P(PaxosBacklog, LeavesTheCoreInTheViewOfItsLastBatch) {
   propose(1, kFirst, 1);
   vote(0, kFirst, 1);
