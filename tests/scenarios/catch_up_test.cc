@@ -478,6 +478,14 @@ TEST_F(StewardCatchUp, NeedsNoStateAfterAShortOutageOnABusyLink) {
   EXPECT_EQ(installations(), 0U);
 }
 
+// The gap is within the window, and a copy for each server would fill the links for good.
+TEST_F(StewardCatchUp, SharesItsRequestsAfterAShortOutageAtHalfLoad) {
+  make({"", 50, 16, false, WideProtocol::kSteward});
+  ASSERT_NO_FATAL_FAILURE(miss_briefly(1s));
+  world_->run_for(8s);
+  EXPECT_TRUE(catches_up(1s));
+}
+
 // The backlogs are lost, and the next ones have to do.
 TEST_F(StewardCatchUp, SurvivesPowerCutsOfTheRepresentativeAndOfTheSite) {
   make({"", 90, 0, false, WideProtocol::kSteward});

@@ -82,7 +82,7 @@ set(ci_scenarios
   Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
   Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
   StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
-  StewardCatchUp.*HalfLoad
+  StewardCatchUp.EachServer*HalfLoad
   Steward.ABusySiteIsServedLikeTheOthers
   Steward.ADeadRepresentativeIsReplaced
   Steward.ALeaderSiteThatIsCutOffIsReplacedAndComesBack

@@ -44,7 +44,22 @@ bool ServerCatchUp::may_keep_backlog() const {
   return store_ != nullptr && order_.rules().has(Feature::kBacklog);
 }
 
+// Each core would ask for a copy of its own. Copies of large batches delay the votes behind them on
+// the link, which makes the cores ask again, so the servers take turns instead.
+bool ServerCatchUp::is_asking() const {
+  return kept_ || (heard_ > executed() && answer_time() > Duration(0) && may_keep_backlog());
+}
+
 // --- inputs
+
+void ServerCatchUp::note(Sequence n, const wire::BatchPtr& batch) {
+  const bool was_asking = is_asking();
+  heard_ = std::max(heard_, n);
+  if (batch) {
+    largest_batch_bytes_ = std::max(was_asking ? largest_batch_bytes_ : 0, batch->encoded.size());
+  }
+  if (!was_asking) await_more();
+}
 
 void ServerCatchUp::on_fetch_target(Sequence target) {
   if (!may_keep_backlog()) return;
@@ -52,7 +67,11 @@ void ServerCatchUp::on_fetch_target(Sequence target) {
   if (std::exchange(target_, target) == target) return;
   target_proof_ = nullptr;
   most_behind_ = 2 * (behind() + epoch_.cluster.ordering.checkpoint_interval);
-  if (target == 0) return;
+  if (target == 0) {
+    // If the fetch was given up, the batches before its checkpoint are missing too.
+    floor_ = std::min(floor_, executed());
+    return await_more();
+  }
   floor_ = kept_ ? std::min(floor_, target) : target;
   if (!kept_) kept_.emplace(*store_, epoch_.cluster.sites.size());
   for (const hierarchy::SiteWordPtr& shown : {last_shown_, newest_shown_}) {
@@ -76,10 +95,11 @@ void ServerCatchUp::on_checkpoint(const hierarchy::SiteWordPtr& checkpoint) {
 }
 
 // A link that brings Proposals in their order is only slow. A request would add to its queue.
+// Without a fetch this is not enough, or a faulty representative could stop all requests.
 void ServerCatchUp::on_proposal(Sequence n) {
   if (n <= proposed_) return;
   proposed_ = n;
-  if (awaited_ > std::max(proposed_, overdue_)) awaited_since_ = box_.now();
+  if (target_ > 0 && awaited_ > std::max(proposed_, overdue_)) awaited_since_ = box_.now();
 }
 
 // The core drops this vote and all that follow, so each batch would have to cross the wide area
@@ -89,9 +109,8 @@ void ServerCatchUp::begin_beyond_window(Sequence n, bool is_proposal) {
   kept_.emplace(*store_, epoch_.cluster.sites.size());
   floor_ = executed();
   most_behind_ = 2 * (n - executed() + epoch_.cluster.ordering.checkpoint_interval);
-  awaited_ = std::max({proposed_, overdue_, executed() + 1});
+  awaited_ = executed() + 1;
   awaited_since_ = is_proposal ? box_.now() - grace() : box_.now();
-  source_turn_ = 0;
 }
 
 // The core distributes what lies within its window, and the same rule applies beyond that.
@@ -99,11 +118,10 @@ void ServerCatchUp::on_site_message(ServerId from, const hierarchy::SiteWordPtr&
   const wire::hierarchy::SiteMessage& body = message->body;
   if (body.has_site_checkpoint()) return on_checkpoint(message);
   const Sequence n = body.has_accept() ? body.accept().sequence() : body.proposal().sequence();
+  note(n, message->batch);
   if (message->batch) on_proposal(n);
   if (!kept_ && n > window_end() && may_keep_backlog()) begin_beyond_window(n, body.has_proposal());
   if (!kept_ || !keeps(n) || !kept_->add_vote(n, message)) return;
-  const std::size_t bytes = message->batch ? message->batch->encoded.size() : 0;
-  largest_batch_bytes_ = std::max(largest_batch_bytes_, bytes);
   const bool distributes = from.site != epoch_.self.site ||
                            executor_.core().progress().representative == epoch_.self.server;
   if (distributes && n > window_end() && message->site != epoch_.self.site) {
@@ -114,10 +132,10 @@ void ServerCatchUp::on_site_message(ServerId from, const hierarchy::SiteWordPtr&
 // A full answer that ends with a new batch has probably not closed the gap.
 void ServerCatchUp::on_ordered(const hierarchy::Message& ordered) {
   const Sequence n = ordered.sites.front()->body.proposal().sequence();
-  if (!kept_ || !keeps(n)) return;
-  const bool is_new = kept_->add_ordered(n, ordered);
   const bool is_far = ordered.from.site != epoch_.self.site;
-  largest_batch_bytes_ = std::max(largest_batch_bytes_, ordered.batch->encoded.size());
+  note(n, ordered.batch);
+  if (!is_asking() || (!is_far && !keeps(n))) return;
+  const bool is_new = keeps(n) ? kept_->add_ordered(n, ordered) : n == executed() + 1;
   if (is_new && is_far && (n > window_end() || asks_for_core())) {
     probe<"server of Steward shares a batch that its backlog lacked">();
     executor_.send(hierarchy::Send{box_.others(), ordered.body, ordered.batch});
@@ -133,13 +151,14 @@ void ServerCatchUp::on_ordered(const hierarchy::Message& ordered) {
   const Sequence most = is_far ? window_end() - executed() : hierarchy::kOrderedItems;
   if (answer.batches < most && answer.bytes < hierarchy::kOrderedBytes) return;
   answer = {};
-  if (is_far && is_new) ask({ordered.from});
+  if (is_far && is_new) ask_source();
+  if (is_far && !is_new) source_ = std::nullopt;  // It cannot delay the next request any further.
   if (!is_far && followed() > asked_from_) ask(box_.others());
 }
 
 void ServerCatchUp::on_timer(std::uint64_t number) {
   (number == kCatchUpTick ? is_ticking_ : waits_for_disk_) = false;
-  if (number == kCatchUpTick && kept_) on_tick();
+  if (number == kCatchUpTick && is_asking()) on_tick();
 }
 
 // --- asking for missing batches
@@ -150,18 +169,23 @@ void ServerCatchUp::on_tick() {
     next_showing_ = now + epoch_.cluster.timeouts.retransmit;
     executor_.send(hierarchy::SendWord{box_.others(), target_proof_});
   }
-  if (followed() >= awaited_) {
-    awaited_ = std::max({proposed_, overdue_, followed() + 1});
-    awaited_since_ = now;
-    source_turn_ = 0;
-  }
+  if (followed() >= awaited_) await_more();
   if (followed() > executed()) ask(box_.others());  // Otherwise the core asks them the same.
-  const std::vector<ServerId> far = is_due_to_ask() ? sources() : std::vector<ServerId>();
-  if (far.empty()) return;
-  source_ = far[source_turn_++ % far.size()];
+  const std::optional<ServerId> source = due_source();
+  if (!source) return;
+  source_ = source;
   has_source_helped_ = false;
-  next_asking_ = now + grace();
-  ask({*source_});
+  ask_source();
+}
+
+// A long gap is awaited in parts of half an answer, and each part has the time of a whole answer.
+// Nobody else asks while one server's requests bring that much, and a slower one loses its turn.
+void ServerCatchUp::await_more() {
+  const Sequence known = std::max({proposed_, overdue_, target_ == 0 ? heard_ : 0});
+  const Sequence fitting = hierarchy::kOrderedBytes / (largest_batch_bytes_ + 1);
+  const Sequence part_end = followed() + std::min(window_end() - executed(), fitting) / 2;
+  awaited_ = std::max(std::min(known, part_end), followed() + 1);
+  awaited_since_ = box_.now() + (known > awaited_ ? answer_time() : Duration(0));
 }
 
 // A batch that is on its way arrives within this time.
@@ -169,17 +193,25 @@ Duration ServerCatchUp::grace() const {
   return epoch_.cluster.timeouts.retransmit + times_.across(2 * largest_batch_bytes_);
 }
 
+Duration ServerCatchUp::answer_time() const {
+  return times_.across(std::min<std::size_t>(hierarchy::kOrderedBytes,
+                                             (window_end() - executed()) * largest_batch_bytes_));
+}
+
 // The servers take turns, so that few copies cross the wide area and no faulty one holds up the
 // others. The representative begins, and so does a server whose last request has brought batches.
-bool ServerCatchUp::is_due_to_ask() const {
+// Each turn goes to the next source, and each round of turns begins one source later.
+std::optional<ServerId> ServerCatchUp::due_source() const {
   const Duration late = box_.now() - awaited_since_ - grace();
-  if (late < Duration(0) || box_.now() < next_asking_) return false;
-  const std::size_t answer_bytes = std::min<std::size_t>(
-      hierarchy::kOrderedBytes, (window_end() - executed()) * largest_batch_bytes_);
-  const auto turn = static_cast<std::uint64_t>(late / (grace() + times_.across(answer_bytes)));
+  if (late < Duration(0) || box_.now() < next_asking_) return std::nullopt;
+  const auto turn = static_cast<std::uint64_t>(late / (grace() + answer_time()));
   const std::uint64_t first = executor_.core().progress().representative;
-  return (first + turn) % epoch_.servers_of(epoch_.self.site) == epoch_.self.server ||
-         (turn == 0 && has_source_helped_);
+  const std::uint64_t servers = epoch_.servers_of(epoch_.self.site);
+  const bool is_due =
+      (first + turn) % servers == epoch_.self.server || (turn == 0 && has_source_helped_);
+  const std::vector<ServerId> all = is_due ? sources() : std::vector<ServerId>();
+  if (all.empty()) return std::nullopt;
+  return all[(turn % servers + turn / servers) % all.size()];
 }
 
 // These are the counterparts. The leader site's link is the fullest, and what is added to its queue
@@ -204,6 +236,12 @@ std::vector<ServerId> ServerCatchUp::sources() const {
     }
   }
   return all;
+}
+
+// The answer may wait behind others on the link, so the request is not repeated within a turn.
+void ServerCatchUp::ask_source() {
+  next_asking_ = box_.now() + grace() + answer_time();
+  if (source_) ask({*source_});
 }
 
 // The request is the core's own report, with the end of the backlog as the position.
@@ -243,26 +281,26 @@ void ServerCatchUp::execute_some() {
 }
 
 // While Proposals queue on their link, Accepts arrive beyond the window and keep the backlog alive.
-// That is intended, because the core's own requests would add a copy for each server to the queue.
 // The last votes may never order anything, or their batches may be lost. Reconciliation settles
-// those. Beyond the window, the backlog stays for the next checkpoint.
+// those, but not before an answer has had time to pass, because Accepts may wait behind it. Beyond
+// the window, the backlog stays for the next checkpoint.
 bool ServerCatchUp::is_finished() const {
   if (!kept_ || target_ > 0 || has_next() || kept_->highest() > window_end()) return false;
-  return kept_->highest() <= executed() || box_.now() - awaited_since_ > grace();
+  return kept_->highest() <= executed() ||
+         box_.now() - awaited_since_ > grace() + 2 * answer_time();
 }
 
 void ServerCatchUp::finish_step() {
   execute_some();
   if (kept_) kept_->release_some(executed());
-  if (is_finished()) {
-    kept_.reset();
+  if (is_finished()) kept_.reset();
+  if (!is_asking()) {
     answers_.clear();
     source_ = std::nullopt;
     has_source_helped_ = false;
-    largest_batch_bytes_ = 0;
   }
   executor_.withhold_far_requests(asks_for_core());
-  if (!kept_ || std::exchange(is_ticking_, true)) return;
+  if (!is_asking() || std::exchange(is_ticking_, true)) return;
   box_.set_timer(step::timer_id(step::TimerClass::kLate, kCatchUpTick),
                  epoch_.cluster.timeouts.status_interval);
 }

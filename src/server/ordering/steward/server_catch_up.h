@@ -1,6 +1,8 @@
 // ServerCatchUp lets a server of the Steward protocol follow the order while it fetches a state or
 // lags by more than its window (docs/protocols/steward.md#catching-up). It keeps the later batches
 // in a backlog, asks for those that it misses, and gives them to the core once it can take them.
+// While batches are large, it also asks other sites for those within the window, in place of the
+// core.
 //
 // Nothing here is replicated or outlives the process, and nothing here leads to a vote. It is not
 // thread-safe.
@@ -58,15 +60,19 @@ class ServerCatchUp {
   Sequence window_end() const;
   bool keeps(Sequence n) const;
   bool may_keep_backlog() const;
-  // Whether the servers take turns in asking other sites, in place of each server's core.
-  bool asks_for_core() const { return kept_ && target_ == 0; }
+  bool is_asking() const;
+  bool asks_for_core() const { return target_ == 0 && is_asking(); }
+  void note(Sequence n, const wire::BatchPtr& batch);
   void begin_beyond_window(Sequence n, bool is_proposal);
   void on_checkpoint(const hierarchy::SiteWordPtr& checkpoint);
   void on_proposal(Sequence n);
   void on_tick();
+  void await_more();
   Duration grace() const;
-  bool is_due_to_ask() const;
+  Duration answer_time() const;
+  std::optional<ServerId> due_source() const;
   std::vector<ServerId> sources() const;
+  void ask_source();
   void ask(std::vector<ServerId> servers);
   void execute_some();
   bool is_finished() const;
@@ -88,15 +94,15 @@ class ServerCatchUp {
   hierarchy::SiteWordPtr target_proof_;
   Duration next_showing_{0};
 
+  Sequence heard_ = 0;     // by the highest vote
   Sequence proposed_ = 0;  // by the highest Proposal
   Sequence overdue_ = 0;   // No link will bring the batches up to here.
   std::size_t largest_batch_bytes_ = 0;
   Sequence awaited_ = 0;
-  Duration awaited_since_{0};
+  Duration awaited_since_{0};  // It lies ahead while an answer is given time.
   Duration next_asking_{0};
   Sequence asked_from_ = 0;
   std::uint64_t attempt_ = 0;
-  std::size_t source_turn_ = 0;
   std::optional<ServerId> source_;      // that was asked last in another site
   bool has_source_helped_ = false;      // since then
   std::map<ServerId, Answer> answers_;  // as far as they have arrived

@@ -1,6 +1,7 @@
 #include "server/ordering/steward/server_catch_up.h"
 
 #include <cstddef>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -122,6 +123,53 @@ TEST_F(ServerCatchUpTest, AsksASiteThatDoesNotLeadOnlyForAGap) {
   hear_ordered(9, 9);
   EXPECT_EQ(tick_after(wait), std::vector<SiteId>{1});
   EXPECT_TRUE(tick_after(wait).empty());  // It is the turn of the next server.
+}
+
+TEST_F(ServerCatchUpTest, AsksNobodyWhileALongGapClosesFastEnough) {
+  const Duration wait = epoch_.cluster.timeouts.retransmit;
+  reach_checkpoint();
+  hear_ordered(1000, 1000);
+  for (Sequence n = 2; n < 200; n += wide_window_) {
+    hear_ordered(n, n + wide_window_ - 1);
+    EXPECT_TRUE(tick_after(wait).empty());
+  }
+  EXPECT_EQ(tick_after(wait), std::vector<SiteId>{1});
+}
+
+// A faulty server could supply the batches like this, while the core's requests are withheld.
+TEST_F(ServerCatchUpTest, AsksEverySiteAlthoughSingleBatchesArrive) {
+  reach_checkpoint();
+  catch_up_.on_site_message({2, 1}, accept_by(1, 0, 1000, batch_));
+  std::set<SiteId> asked;
+  for (Sequence n = 2; n < 12; ++n) {
+    hear_ordered(n, n);
+    for (int i = 0; i < 2; ++i) {
+      for (const SiteId site : tick_after(epoch_.cluster.timeouts.retransmit)) asked.insert(site);
+    }
+  }
+  EXPECT_EQ(asked, (std::set<SiteId>{0, 1}));
+}
+
+TEST_F(ServerCatchUpTest, TakesTurnsWithinTheWindowOnlyForLargeBatches) {
+  const Duration wait = epoch_.cluster.timeouts.retransmit;
+  reach_checkpoint();
+  catch_up_.finish_step();
+  hear_ordered(3, 3);
+  EXPECT_TRUE(tick_after(wait).empty());
+  catch_up_.on_site_message({0, 0}, proposal_by(0, 0, 4, wire::make_batch({Bytes(16'000, 'v')})));
+  EXPECT_FALSE(shown().has_backlog());
+  EXPECT_EQ(tick_after(wait), std::vector<SiteId>{1});
+  EXPECT_TRUE(tick_after(wait).empty());
+}
+
+TEST_F(ServerCatchUpTest, KeepsTheEarlierBatchesAfterItGivesUpAFetch) {
+  reach_checkpoint();
+  catch_up_.finish_step();
+  catch_up_.on_fetch_target(100);
+  hear_ordered(101, 101);
+  catch_up_.on_fetch_target(0);
+  hear_ordered(2, 100);
+  EXPECT_EQ(shown().backlog().followed(), 101U);
 }
 
 }  // namespace
