@@ -167,7 +167,7 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   const std::uint64_t changes = map.changes();
   ScriptCommands commands(map, call.setting);
   script::Outcome outcome = call.setting.scripts->interpreter().run(
-      source, std::span(words).first(keys), std::span(words).subspan(keys),
+      call.setting.rules, source, std::span(words).first(keys), std::span(words).subspan(keys),
       [&commands](std::vector<Bytes> command, std::uint64_t& work) {
         return commands.run(std::move(command), work);
       });
@@ -190,7 +190,8 @@ void load_script(const Call& call, Value& reply) {
   const Bytes& source = call.command.args(2);
   const Bytes digest = crypto::sha1_hex(source);
   if (!check_allowed(call, digest, reply)) return;
-  const script::Outcome outcome = call.setting.scripts->interpreter().compile(source);
+  const script::Outcome outcome =
+      call.setting.scripts->interpreter().compile(call.setting.rules, source);
   call.work += outcome.work;
   if (outcome.end != End::kReturned) return set_error(reply, outcome.reply.text);
   call.setting.scripts->keep(digest, source);

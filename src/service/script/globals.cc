@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "common/check.h"
+#include "service/script/exact_math.h"
 #include "service/script/meter.h"
 #include "service/script/patterns.h"
 #include "service/script/stack.h"
@@ -39,8 +40,10 @@ std::uint64_t count_between(std::int64_t first, std::int64_t last) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(last - first + 1, 0));
 }
 
+// Where work is counted, bytes are paid for when they are read or written.
 std::uint64_t price_of_values(lua_State* lua, int count, bool counts_bytes) {
   std::uint64_t price = kPricePerValue * static_cast<std::uint64_t>(count);
+  if (Meter::of(lua).counts_work()) return price;
   for (int i = -count; counts_bytes && i < 0; ++i) {
     if (lua_type(lua, i) == LUA_TSTRING) price += lua_objlen(lua, i);
   }
@@ -52,14 +55,15 @@ std::uint64_t price_of_values(lua_State* lua, int count, bool counts_bytes) {
 std::uint64_t no_extra_price(lua_State* /*lua*/) { return 0; }
 
 std::uint64_t price_of_rep(lua_State* lua) {
-  return count_between(1, int_argument(lua, 2, 0)) * (1 + text_at(lua, 1).size());
+  const std::uint64_t count = count_between(1, int_argument(lua, 2, 0));
+  return count * (1 + text_at(lua, 1).size());
 }
 
 std::uint64_t price_of_format(lua_State* lua) {
-  return kPricePerFormatByte * text_at(lua, 1).size();
+  return (Meter::of(lua).counts_work() ? 1 : kPricePerFormatByte) * text_at(lua, 1).size();
 }
 
-// Lua may look through a hash table for each element.
+// An estimate includes that Lua may look through a hash table for each element.
 std::uint64_t price_of_elements(lua_State* lua, std::uint64_t count) {
   return count * (kPricePerValue + Meter::of(lua).instruction_price() / kPricePerValue);
 }
@@ -150,7 +154,8 @@ bool call_protected(lua_State* lua, int first) {
   constexpr std::uint64_t kPricePerError = 8192;
   const int status = lua_pcall(lua, lua_gettop(lua) - first, LUA_MULTRET, 0);
   STEWARD_CHECK(status >= 0);  // Otherwise Lua has swallowed an exception that is not its own.
-  Meter::of(lua).charge(lua, status == 0 ? kPricePerCall : kPricePerError);
+  Meter& meter = Meter::of(lua);
+  meter.charge(lua, status == 0 || meter.counts_work() ? kPricePerCall : kPricePerError);
   luaL_checkstack(lua, 2, "too many results");
   return status == 0;
 }
@@ -282,25 +287,31 @@ void add_table(lua_State* lua) {
   end_library(lua, "table");
 }
 
-// C libraries differ in the last digit of the functions that are left out.
-void add_math(lua_State* lua) {
+// C libraries differ in the last digit of most functions that are not copied.
+void add_math(lua_State* lua, Rules rules) {
   begin_library(lua, luaopen_math);
   copy(lua, nullptr, {"huge", "pi"});
   copy(lua, metered<no_extra_price>,
        {"abs", "ceil", "floor", "frexp", "ldexp", "max", "min", "modf", "sqrt"});
-  copy(lua, metered<price_of_slow_math>, {"fmod", "pow"});
-  add_unsupported(lua, {"cos", "exp", "log", "log10", "random", "randomseed", "sin", "tan"});
+  if (rules.has(Feature::kExactScriptNumbers)) {
+    copy(lua, metered<no_extra_price>, {"deg", "rad"});
+    add_exact_math(lua);
+    add_unsupported(lua, {"random", "randomseed"});
+  } else {
+    copy(lua, metered<price_of_slow_math>, {"fmod", "pow"});
+    add_unsupported(lua, {"cos", "exp", "log", "log10", "random", "randomseed", "sin", "tan"});
+  }
   end_library(lua, "math");
 }
 
 }  // namespace
 
-void open_globals(lua_State* lua) {
+void open_globals(lua_State* lua, Rules rules) {
   begin_library(lua, luaopen_base);
   add_base(lua);
   add_string(lua);
   add_table(lua);
-  add_math(lua);
+  add_math(lua, rules);
   lua_pushvalue(lua, -1);
   lua_setfield(lua, -2, "_G");
   lua_replace(lua, LUA_GLOBALSINDEX);

@@ -4,9 +4,11 @@
 
 #include <lua.hpp>
 
+#include "common/features.h"
+
 namespace steward::script {
 
-void open_globals(lua_State* lua);
+void open_globals(lua_State* lua, Rules rules);
 // From now on, reading a missing global variable or creating one is an error, as in Redis.
 void seal_globals(lua_State* lua);
 

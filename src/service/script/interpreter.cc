@@ -2,12 +2,14 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
 #include "common/check.h"
 #include "crypto/sha1.h"
 #include "service/script/globals.h"
+#include "service/script/lua_hooks.h"
 #include "service/script/meter.h"
 #include "service/script/redis_api.h"
 #include "service/script/stack.h"
@@ -15,10 +17,12 @@
 namespace steward::script {
 namespace {
 
-constexpr std::uint64_t kPricePerState = 32'000;
+constexpr std::uint64_t kPricePerState = 32'000;  // Where work is counted, that includes the state.
+constexpr std::uint64_t kLeastPriceOfStop = 1'000'000;  // It may unwind 200 nested calls.
 constexpr std::uint64_t kPricePerSourceByte = 32;
 
 struct Job {
+  Rules rules;
   BytesView source;
   std::span<const BytesView> keys = {};
   std::span<const BytesView> arguments = {};
@@ -83,13 +87,13 @@ bool load(lua_State* lua, Job& job) {
 // It runs in protected mode, and only a limit raises an error here.
 int perform(lua_State* lua) {
   Job& job = *static_cast<Job*>(lua_touserdata(lua, 1));
-  Meter::of(lua).charge(lua, kPricePerState);
+  if (!Meter::of(lua).counts_work()) Meter::of(lua).charge(lua, kPricePerState);
   if (job.caller == nullptr) {
     load(lua, job);
     return 0;
   }
-  open_globals(lua);
-  open_redis(lua, *job.caller);
+  open_globals(lua, job.rules);
+  open_redis(lua, *job.caller, job.rules);
   set_global_array(lua, "KEYS", job.keys);
   set_global_array(lua, "ARGV", job.arguments);
   seal_globals(lua);
@@ -113,8 +117,14 @@ Outcome execute(Arena& arena, Job job) {
     return failure(Outcome::End::kNotCompiled,
                    fmt::format("ERR script exceeds {} bytes", kMaxSourceBytes));
   }
-  Meter meter(arena.memory(), kMaxWork);
-  const int status = lua_cpcall(meter.new_state(), perform, &job);
+  Meter meter(arena.memory(), kMaxWork, job.rules);
+  int status = LUA_ERRRUN;
+  std::uint64_t least_work = 0;
+  try {
+    status = lua_cpcall(meter.new_state(), perform, &job);
+  } catch (const hooks::Stop&) {
+    least_work = kLeastPriceOfStop;
+  }
   if (job.caller != nullptr && job.caller->failure) std::rethrow_exception(job.caller->failure);
   STEWARD_CHECK(status == 0 || (status > 0 && meter.limit() != Meter::Limit::kNone));
   if (job.caller != nullptr && meter.limit() == Meter::Limit::kOfCommand) {
@@ -125,18 +135,20 @@ Outcome execute(Arena& arena, Job job) {
                           fmt::format("ERR script exceeds its limit on {}, and has changed nothing",
                                       is_memory ? "memory" : "instructions"));
   }
-  job.outcome.work = meter.work();
+  job.outcome.work = std::max(meter.work(), least_work);
   return std::move(job.outcome);
 }
 
 }  // namespace
 
-Outcome Interpreter::compile(BytesView source) { return execute(arena_, {source}); }
+Outcome Interpreter::compile(Rules rules, BytesView source) {
+  return execute(arena_, {rules, source});
+}
 
-Outcome Interpreter::run(BytesView source, std::span<const BytesView> keys,
+Outcome Interpreter::run(Rules rules, BytesView source, std::span<const BytesView> keys,
                          std::span<const BytesView> arguments, const Commands& commands) {
   Caller caller{commands};
-  return execute(arena_, {source, keys, arguments, &caller});
+  return execute(arena_, {rules, source, keys, arguments, &caller});
 }
 
 }  // namespace steward::script

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/features.h"
 #include "service/script/arena.h"
 
 namespace steward::script {
@@ -17,7 +18,7 @@ namespace steward::script {
 // Results of updates depend on these, so they change only with a feature.
 inline constexpr std::size_t kMaxSourceBytes = 64 << 10;
 inline constexpr std::size_t kMaxMemoryBytes = 16 << 20;
-inline constexpr std::uint64_t kMaxWork = 32'000'000;  // meter.h has the prices
+inline constexpr std::uint64_t kMaxWork = 32'000'000;  // See meter.h.
 
 // A reply in RESP2, of a command or of a script.
 struct Reply {
@@ -46,8 +47,8 @@ struct Outcome {
 
 class Interpreter {
  public:
-  Outcome compile(BytesView source);
-  Outcome run(BytesView source, std::span<const BytesView> keys,
+  Outcome compile(Rules rules, BytesView source);
+  Outcome run(Rules rules, BytesView source, std::span<const BytesView> keys,
               std::span<const BytesView> arguments, const Commands& commands);
 
  private:

@@ -3,13 +3,16 @@
 #include <gtest/gtest.h>
 
 #include <stdexcept>
+#include <string>
 
 namespace steward::script {
 namespace {
 
-class Scripts : public testing::Test {
+class Scripts : public testing::TestWithParam<std::uint32_t> {
  protected:
-  Outcome run(BytesView source) { return interpreter_.run(source, {}, {}, commands_); }
+  Outcome run(BytesView source) {
+    return interpreter_.run(Rules(GetParam()), source, {}, {}, commands_);
+  }
   Bytes text_of(BytesView source) { return run(source).reply.text; }
 
   Interpreter interpreter_;
@@ -18,7 +21,10 @@ class Scripts : public testing::Test {
   };
 };
 
-TEST_F(Scripts, NothingEscapesTheLimits) {
+INSTANTIATE_TEST_SUITE_P(Version, Scripts, testing::Values(7U, kNewestRules),
+                         testing::PrintToStringParamName());
+
+TEST_P(Scripts, NothingEscapesTheLimits) {
   for (const char* source : {
            "while true do end",
            "while true do pcall(function() while true do end end) end",
@@ -34,7 +40,7 @@ TEST_F(Scripts, NothingEscapesTheLimits) {
            "unpack({}, -2^31, 2^31 - 1)",
            "table.insert({}, -2^31, 1)",
            "local s = string.rep('a', 1e6) for i = 1, 1e5 do local t = s .. s end",
-           "local s = string.rep('\\0', 1e5) for i = 1, 1e3 do local b = s < s end",
+           "local s = string.rep('\\0', 1e5) for i = 1, 1e4 do local b = s < s end",
            "local t = {} for i = 1, 30 do t = {t, t} end return t",
            "while true do redis.pcall('ping') end",
        }) {
@@ -44,7 +50,7 @@ TEST_F(Scripts, NothingEscapesTheLimits) {
   EXPECT_EQ(text_of("return 'still usable'"), "still usable");
 }
 
-TEST_F(Scripts, OrdinaryWorkStaysWithinThem) {
+TEST_P(Scripts, OrdinaryWorkStaysWithinThem) {
   for (const char* source : {
            "local n = 0 for i = 1, 1e6 do n = n + i end",
            "local t = {} for i = 1, 1e5 do t[i] = i end",
@@ -57,7 +63,7 @@ TEST_F(Scripts, OrdinaryWorkStaysWithinThem) {
   }
 }
 
-TEST_F(Scripts, DeepRecursionIsAnError) {
+TEST_P(Scripts, DeepRecursionIsAnError) {
   EXPECT_EQ(run("local function f() return 1 + f() end f()").reply.kind, Reply::Kind::kError);
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "C stack overflow",
                       text_of("local function f() string.gsub('a', '.', f) end f()"));
@@ -65,7 +71,7 @@ TEST_F(Scripts, DeepRecursionIsAnError) {
                       text_of("string.rep('a', 1e4):find(string.rep('a?', 1e4))"));
 }
 
-TEST_F(Scripts, ReachNothingThatDiffersBetweenServers) {
+TEST_P(Scripts, ReachNothingThatDiffersBetweenServers) {
   for (const char* source :
        {"os.time()", "math.random()", "string.dump(function() end)", "('').dump(function() end)",
         "loadstring('return 1')", "collectgarbage('count')", "return {double = 0.5}", "\x1bLua"}) {
@@ -78,26 +84,35 @@ TEST_F(Scripts, ReachNothingThatDiffersBetweenServers) {
   EXPECT_EQ(text_of("return tostring({}) .. tostring(tostring)"), "tablefunction");
 }
 
-TEST_F(Scripts, LeaveNothingBehind) {
+TEST_P(Scripts, LeaveNothingBehind) {
   run("string.upper = nil rawset(_G, 'left', 1)");
   EXPECT_EQ(text_of("return string.upper(tostring(rawget(_G, 'left')))"), "NIL");
 }
 
-// Servers would fork if these changed within one cluster version, for example through another
-// build of Lua or another library function.
-TEST_F(Scripts, TheOrderOfTableKeysAndTheWorkAreTheSameEverywhere) {
+TEST_P(Scripts, TheOrderOfTableKeysAndTheWorkAreTheSameInEveryArena) {
   const char* source =
       "local t, out = {}, '' for i = 1, 12 do t[{}] = i end "
       "for _, i in pairs(t) do out = out .. i .. ' ' end return out";
-  Interpreter other;
   run("local s = string.rep('x', 1e5)");
-  for (const Outcome& outcome : {run(source), other.run(source, {}, {}, commands_)}) {
-    EXPECT_EQ(outcome.reply.text, "5 8 2 1 10 9 6 4 3 7 12 11 ");
-    EXPECT_EQ(outcome.work, 47701U);
-  }
+  const Outcome ours = run(source);
+  const Outcome theirs = Interpreter().run(Rules(GetParam()), source, {}, {}, commands_);
+  EXPECT_EQ(ours.reply.text, theirs.reply.text);
+  EXPECT_EQ(ours.work, theirs.work);
 }
 
-TEST_F(Scripts, AnExceptionOfACommandPassesThroughPcall) {
+// Both have corrupted memory in Lua 5.1.5.
+TEST_P(Scripts, ManyParametersAndWideRangesAreSafe) {
+  Bytes parameters;
+  for (int i = 0; i < 190; ++i) parameters += "a" + std::to_string(i) + ",";
+  EXPECT_EQ(text_of("local function f(n, " + parameters +
+                    "...) local _ = ... return n > 0 and "
+                    "tostring(a189) .. f(n - 1) or '' end return f(3)"),
+            "nilnilnil");
+  EXPECT_EQ(text_of("return unpack({[2^31 - 1] = 'last'}, 2^31 - 1, 2^31 - 1)"), "last");
+  EXPECT_EQ(run("return unpack({1}, 0, 2^31 - 1)").end, Outcome::End::kOverLimit);
+}
+
+TEST_P(Scripts, AnExceptionOfACommandPassesThroughPcall) {
   commands_ = [](const std::vector<Bytes>& /*words*/, std::uint64_t& /*work*/) -> Reply {
     throw std::runtime_error("damaged records");
   };

@@ -1,9 +1,12 @@
 #include "service/script/matcher.h"
 
+#include "service/script/lua_hooks.h"
+
 namespace steward::script {
 namespace {
 
 constexpr int kMostDepth = 200;
+constexpr int kPredictedDepth = 8;  // Processors mispredict the returns from deeper calls.
 
 bool is_between(char byte, char first, char last) {
   const auto value = static_cast<unsigned char>(byte);
@@ -87,6 +90,7 @@ Matcher::End Matcher::fail(const char* error) {
 
 Matcher::End Matcher::match(Place place) {
   if (depth_ == kMostDepth) return fail("pattern too complex");
+  hooks::count(depth_ < kPredictedDepth ? hooks::kCall : 3 * hooks::kCall);
   ++depth_;
   const End end = match_items(place);
   --depth_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "service/script/lua_hooks.h"
 
 namespace steward::script {
 namespace {
@@ -37,12 +38,21 @@ bool is_string(std::string_view block) {
 
 }  // namespace
 
+Meter::Meter(std::span<char> memory, std::uint64_t most_work, Rules rules)
+    : memory_(memory), most_work_(most_work), counts_work_(rules.has(Feature::kCountedScriptWork)) {
+  hooks::host = {.counts_work = counts_work_,
+                 .has_exact_numbers = rules.has(Feature::kExactScriptNumbers)};
+  if (counts_work_) hooks::host.work_left = static_cast<std::int64_t>(most_work);
+}
+
+Meter::~Meter() { hooks::host = {}; }
+
 lua_State* Meter::new_state() {
   const auto allocator = [](void* meter, void* old, std::size_t old_bytes, std::size_t bytes) {
     return static_cast<Meter*>(meter)->allocate(old, old_bytes, bytes);
   };
   lua_State* lua = lua_newstate(allocator, this);
-  STEWARD_CHECK(lua != nullptr && stack_ != nullptr);
+  STEWARD_CHECK(lua != nullptr && (counts_work_ || stack_ != nullptr));
   lua_gc(lua, LUA_GCSTOP, 0);
   const auto count = [](lua_State* state, lua_Debug* /*where*/) {
     Meter& meter = of(state);
@@ -60,11 +70,25 @@ Meter& Meter::of(lua_State* lua) {
 }
 
 void Meter::charge(lua_State* lua, std::uint64_t work) {
-  work_ += std::min(work, most_work_ + 1);
+  work = std::min(work, most_work_ + 1);
+  if (counts_work_) {
+    hooks::count(static_cast<std::int64_t>(work));
+    if (limit_ != Limit::kNone) hooks::stop();
+    return;
+  }
+  work_ += work;
   if (limit_ == Limit::kNone && work_ > most_work_) limit_ = Limit::kWork;
   if (limit_ == Limit::kNone) return;
   lua_pushnil(lua);  // Lua keeps a few slots beyond any frame.
   lua_error(lua);
+}
+
+std::uint64_t Meter::work() const {
+  return counts_work_ ? most_work_ - static_cast<std::uint64_t>(hooks::host.work_left) : work_;
+}
+
+Meter::Limit Meter::limit() const {
+  return limit_ == Limit::kNone && hooks::host.work_left < 0 ? Limit::kWork : limit_;
 }
 
 std::uint64_t Meter::instruction_price() const {
@@ -78,25 +102,37 @@ void* Meter::allocate(void* old, std::size_t old_bytes, std::size_t bytes) {
   if (bytes <= old_bytes) return bytes == 0 ? nullptr : old;
   if (bytes > memory_.size() - used_) {
     if (limit_ == Limit::kNone) limit_ = Limit::kMemory;
+    if (counts_work_) hooks::stop();
     return nullptr;
   }
   char* const block = memory_.data() + used_;
   used_ += (bytes + kAlignment - 1) / kAlignment * kAlignment;
-  work_ += kInstructionPrice + bytes / kAlignment;
+  const std::uint64_t price = kInstructionPrice + bytes / kAlignment;
+  if (counts_work_) {
+    hooks::count(static_cast<std::int64_t>(price));
+  } else {
+    work_ += price;
+    estimate_from({block, bytes}, old);
+  }
   if (old != nullptr) std::memcpy(block, old, old_bytes);
   std::memset(block + old_bytes, 0, bytes - old_bytes);
-  if (old == stack_ && (old != nullptr || bytes == kFirstStackBytes)) {
-    stack_ = block;
-    longest_walk_ = std::max(longest_walk_, bytes / kSlotBytes);
-  } else if (old == nullptr) {
-    newest_ = {block, bytes};
-  } else {
-    largest_array_ = std::max(largest_array_, bytes / kSlotBytes);
-  }
   return block;
 }
 
+void Meter::estimate_from(std::string_view block, const void* old) {
+  const std::size_t bytes = block.size();
+  if (old == stack_ && (old != nullptr || bytes == kFirstStackBytes)) {
+    stack_ = block.data();
+    longest_walk_ = std::max(longest_walk_, bytes / kSlotBytes);
+  } else if (old == nullptr) {
+    newest_ = block;
+  } else {
+    largest_array_ = std::max(largest_array_, bytes / kSlotBytes);
+  }
+}
+
 void Meter::classify_newest() {
+  if (newest_.empty()) return;
   const std::string_view block = std::exchange(newest_, {});
   if (is_string(block)) {
     const auto nuls = static_cast<std::uint64_t>(std::ranges::count(block.substr(kTextOffset), 0));

@@ -1,12 +1,19 @@
 // Gives one Lua state its memory, and counts its work in units of about a nanosecond. Both follow
 // from the script and its input alone. Nothing is freed, so the state needs no closing.
+//
+// With Feature::kCountedScriptWork, Lua reports its own work (lua_hooks.h), and a limit throws
+// hooks::Stop. Without it, the meter estimates that work from Lua's allocations, and a limit raises
+// a Lua error. A thread has at most one meter at a time.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <lua.hpp>
 #include <span>
 #include <string_view>
+
+#include "common/features.h"
 
 namespace steward::script {
 
@@ -14,7 +21,8 @@ class Meter {
  public:
   enum class Limit { kNone, kMemory, kWork, kOfCommand };
 
-  Meter(std::span<char> memory, std::uint64_t most_work) : memory_(memory), most_work_(most_work) {}
+  Meter(std::span<char> memory, std::uint64_t most_work, Rules rules);
+  ~Meter();
   Meter(const Meter&) = delete;
   Meter& operator=(const Meter&) = delete;
 
@@ -22,26 +30,32 @@ class Meter {
   lua_State* new_state();
   static Meter& of(lua_State* lua);
 
-  // Raises a Lua error once a limit is reached, and again at each later call.
+  // Fails once a limit is reached, and again at each later call.
   void charge(lua_State* lua, std::uint64_t work);
   void stop_for_command() { limit_ = Limit::kOfCommand; }  // The next charge fails.
 
-  // One instruction can compare the longest string, or walk the longest chain of a hash table.
+  bool counts_work() const { return counts_work_; }
+  // An estimate includes that one instruction can compare the longest string, or walk the longest
+  // chain of a hash table.
   std::uint64_t instruction_price() const;
-  std::uint64_t largest_array() const { return largest_array_; }  // an upper bound, in slots
-  std::uint64_t work() const { return work_; }
-  std::uint64_t work_left() const { return work_ < most_work_ ? most_work_ - work_ : 0; }
-  Limit limit() const { return limit_; }
+  std::uint64_t largest_array() const { return largest_array_; }  // in slots; 0 if work is counted
+  std::uint64_t work() const;
+  std::uint64_t work_left() const { return most_work_ - std::min(work(), most_work_); }
+  Limit limit() const;
 
  private:
   void* allocate(void* old, std::size_t old_bytes, std::size_t bytes);
+  void estimate_from(std::string_view block, const void* old);
   void classify_newest();
 
   const std::span<char> memory_;
   const std::uint64_t most_work_;
+  const bool counts_work_;
   std::size_t used_ = 0;
-  std::uint64_t work_ = 0;
   Limit limit_ = Limit::kNone;
+
+  // These serve only estimates.
+  std::uint64_t work_ = 0;
   std::string_view newest_;  // The block is classified once Lua has filled it.
   const void* stack_ = nullptr;
   std::uint64_t strings_ = 0;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "service/script/lua_hooks.h"
 #include "service/script/matcher.h"
 #include "service/script/meter.h"
 #include "service/script/stack.h"
@@ -19,6 +20,7 @@ class Search {
   Search(lua_State* lua, BytesView subject, BytesView pattern)
       : lua_(lua), subject_(subject), matcher_(subject, pattern) {
     Meter::of(lua).charge(lua, pattern.size());
+    hooks::count(4 * hooks::kCall);
   }
 
   // The first match that begins between these two places.
@@ -115,6 +117,7 @@ int next_match(lua_State* lua) {
 
 void append_metered(lua_State* lua, BytesView text, Bytes& out) {
   Meter::of(lua).charge(lua, kPricePerStep + text.size());
+  hooks::count(hooks::kColdLink);
   out += text;
 }
 
@@ -137,6 +140,7 @@ void append_template(lua_State* lua, const Search& search, Bytes& out) {
 }
 
 void append_replacement(lua_State* lua, const Search& search, Bytes& out) {
+  hooks::count(hooks::kCall);
   if (lua_isstring(lua, 3) != 0) return append_template(lua, search, out);
   Meter& meter = Meter::of(lua);
   meter.charge(lua, 4 * meter.instruction_price());
@@ -160,6 +164,7 @@ void append_replacement(lua_State* lua, const Search& search, Bytes& out) {
 int string_find(lua_State* lua) {
   const BytesView subject = text_at(lua, 1);
   BytesView pattern = text_at(lua, 2);
+  hooks::count(hooks::kLink * std::ssize(pattern));
   const BytesView before_nul = pattern.substr(0, pattern.find('\0'));
   if (lua_toboolean(lua, 4) != 0 || before_nul.find_first_of("^$*+?.([%-") == BytesView::npos) {
     return find_plain(lua, subject, pattern);

@@ -55,9 +55,11 @@ constexpr const char* kComparison = R"(
 TEST(Patterns, MatchAsInLua) {
   Arena arena(kMaxMemoryBytes);
   for (int round = 0; round < 50; ++round) {
-    Meter meter(arena.memory(), 1000 * kMaxWork);
+    Meter meter(arena.memory(), 1000 * kMaxWork, Rules::newest());
     lua_State* lua = meter.new_state();
-    luaL_openlibs(lua);
+    for (const lua_CFunction open : {luaopen_base, luaopen_math, luaopen_string, luaopen_table}) {
+      ASSERT_EQ(lua_cpcall(lua, open, nullptr), 0);
+    }
     lua_register(lua, "find", string_find);
     lua_register(lua, "match", string_match);
     lua_register(lua, "gmatch", string_gmatch);

@@ -4,14 +4,14 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
-#include <limits>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "crypto/sha1.h"
+#include "service/script/lua_hooks.h"
 #include "service/script/meter.h"
+#include "service/script/number_text.h"
 #include "service/script/stack.h"
 
 namespace steward::script {
@@ -60,11 +60,11 @@ bool has_resp3_type(lua_State* lua) {
   });
 }
 
-// What does not fit becomes the smallest integer, as it does in Redis on x86-64.
-std::int64_t truncated(double number) {
-  constexpr double kBeyond = 0x1p63;
-  return std::abs(number) < kBeyond ? static_cast<std::int64_t>(number)
-                                    : std::numeric_limits<std::int64_t>::min();
+Bytes word_at(lua_State* lua, int index) {
+  if (lua_type(lua, index) != LUA_TNUMBER) return Bytes(text_at(lua, index));
+  const double number = lua_tonumber(lua, index);
+  return hooks::host.has_exact_numbers ? number_to_text(number, 17)
+                                       : fmt::format("{:.17g}", number);
 }
 
 // NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
@@ -132,8 +132,7 @@ Reply run_command(lua_State* lua) {
     if (lua_isstring(lua, i) == 0) {
       return {Kind::kError, "ERR Lua redis lib command arguments must be strings or integers"};
     }
-    words.push_back(lua_type(lua, i) == LUA_TNUMBER ? fmt::format("{:.17g}", lua_tonumber(lua, i))
-                                                    : Bytes(text_at(lua, i)));
+    words.push_back(word_at(lua, i));
     meter.charge(lua, kPricePerElement + 2 * words.back().size());
   }
   Caller& caller = *static_cast<Caller*>(lua_touserdata(lua, lua_upvalueindex(1)));
@@ -202,9 +201,33 @@ int redis_replicate_commands(lua_State* lua) {
   return 1;
 }
 
+// Every server runs the script, so no write can be kept from the others.
+int redis_set_repl(lua_State* lua) {
+  const lua_Integer targets = luaL_checkinteger(lua, 1);
+  return targets >= 0 && targets <= 3 ? 0 : raise(lua, "Invalid replication flags");
+}
+
+void add_version_and_replication(lua_State* lua) {
+  constexpr auto kConstants =
+      std::to_array<std::pair<const char*, lua_Integer>>({{"REDIS_VERSION_NUM", 0x07000f},
+                                                          {"REPL_NONE", 0},
+                                                          {"REPL_AOF", 1},
+                                                          {"REPL_SLAVE", 2},
+                                                          {"REPL_REPLICA", 2},
+                                                          {"REPL_ALL", 3}});
+  for (const auto& [name, value] : kConstants) {
+    lua_pushinteger(lua, value);
+    lua_setfield(lua, -2, name);
+  }
+  push_text(lua, "7.0.15");  // The gateway reports the same version.
+  lua_setfield(lua, -2, "REDIS_VERSION");
+  lua_pushcclosure(lua, redis_set_repl, 0);
+  lua_setfield(lua, -2, "set_repl");
+}
+
 }  // namespace
 
-void open_redis(lua_State* lua, Caller& caller) {
+void open_redis(lua_State* lua, Caller& caller, Rules rules) {
   constexpr std::array<luaL_Reg, 8> kFunctions = {
       {{"call", redis_call},
        {"pcall", redis_pcall},
@@ -215,7 +238,9 @@ void open_redis(lua_State* lua, Caller& caller) {
        {"log", redis_log},
        {"replicate_commands", redis_replicate_commands}}};
   constexpr std::array kLevels = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
-  lua_createtable(lua, 0, kFunctions.size() + kLevels.size());
+  const bool has_version = rules.has(Feature::kCountedScriptWork);
+  lua_createtable(lua, 0, has_version ? 32 : kFunctions.size() + kLevels.size());
+  if (has_version) add_version_and_replication(lua);
   for (const auto& [name, function] : kFunctions) {
     lua_pushlightuserdata(lua, &caller);
     lua_pushcclosure(lua, function, 1);

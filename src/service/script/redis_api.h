@@ -5,6 +5,7 @@
 #include <exception>
 #include <lua.hpp>
 
+#include "common/features.h"
 #include "service/script/interpreter.h"
 
 namespace steward::script {
@@ -16,7 +17,7 @@ struct Caller {
   Bytes limit = {};                 // likewise, for an error of the kind kLimit
 };
 
-void open_redis(lua_State* lua, Caller& caller);
+void open_redis(lua_State* lua, Caller& caller, Rules rules);
 
 // Converts the value on top of the stack, and removes it.
 Reply pop_reply(lua_State* lua);

@@ -15,7 +15,7 @@ constexpr const char* kExtendScript =
     "if redis.call('get',KEYS[1])==ARGV[1] and redis.call('pexpire',KEYS[1],ARGV[2])==1 then "
     "return redis.call('pexpiretime',KEYS[1]) end";
 constexpr const char* kTimeScript = "local t=redis.call('time') return t[1]*1000+t[2]/1000";
-constexpr const char* kGreedyScript = "redis.call('del',KEYS[1]) string.rep('x',1e9)";
+constexpr const char* kGreedyScript = "redis.call('del',KEYS[1]) string.rep('x',10^9.1)";
 constexpr const char* kBurstScript = "for i=1,3200 do redis.call('psetex','b'..i,200,'') end";
 
 kv::Request request_of(const std::vector<std::vector<Bytes>>& commands) {
