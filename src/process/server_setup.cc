@@ -282,7 +282,7 @@ class Process {
     bool told_to_stop = wait_for_stop_signal();
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
-    if (!(*host)->stop_unless_stuck()) give_up_on_step();
+    if (!(*host)->stop_unless_stuck()) give_up_on_step((*host)->has_saved_steps());
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
@@ -303,10 +303,11 @@ class Process {
 
   // A thread cannot be ended inside a step, and no destructor may run beside it. An exit without
   // destructors is like a crash, which is safe at any moment.
-  void give_up_on_step() const {
+  void give_up_on_step(bool has_saved_steps) const {
+    if (!has_saved_steps) log::warning("the disk has not confirmed this server's last steps");
     if (flags_.may_end_process) {
       log::warning("stopped inside a step that is stuck");
-      std::_Exit(kExitOk);
+      std::_Exit(has_saved_steps ? kExitOk : kExitError);
     }
     log::warning("waiting for a step that is stuck; it is safe to end this process with SIGKILL");
   }

@@ -437,11 +437,10 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
   const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(config, voters, reach);
   health.to_readmit = readmissions.sites;
-  const StuckServers stuck = find_stuck(config, statuses);
-  health.healthy = orders && unanswered.empty() && restore.empty() && !stuck.include_correct;
+  health.healthy = orders && unanswered.empty() && restore.empty();
   Spare spare;
   std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
-  for (auto&& more : {stuck.problems,
+  for (auto&& more : {find_stuck(statuses),
                       standstill.problems,
                       unanswered,
                       reach.problems(),

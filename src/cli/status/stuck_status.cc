@@ -10,7 +10,7 @@
 
 namespace steward::cli {
 
-StuckServers find_stuck(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_stuck(const Statuses& statuses) {
   std::set<ServerId> stuck;
   std::uint64_t shortest_us = 1ULL << 60;
   for (const auto& [id, status] : statuses) {
@@ -20,13 +20,13 @@ StuckServers find_stuck(const ClusterConfig& config, const Statuses& statuses) {
   }
   if (stuck.empty()) return {};
   const bool is_one = stuck.size() == 1;
-  return {include_correct(config, stuck),
-          {fmt::format("{} {} {} been stuck in one step for {}, in a slow update, a long replay of "
-                       "the log or a hanging disk, so {} figures are old. If that goes on, check "
-                       "the disks. A restart repeats a slow update: to get the data back, see "
-                       "docs/recovery.md#servers-are-stuck-in-one-step",
-                       is_one ? "server" : "servers", list(stuck), is_one ? "has" : "have",
-                       words(Duration(shortest_us)), is_one ? "its" : "their")}};
+  return {
+      fmt::format("{} {} {} been stuck in one step for {}, in a slow update, a long replay of "
+                  "the log or a hanging disk, so {} figures are old. If that goes on, check "
+                  "the disks. A restart repeats a slow update: to get the data back, see "
+                  "docs/recovery.md#servers-are-stuck-in-one-step",
+                  is_one ? "server" : "servers", list(stuck), is_one ? "has" : "have",
+                  words(Duration(shortest_us)), is_one ? "its" : "their")};
 }
 
 }  // namespace steward::cli

@@ -8,12 +8,7 @@
 
 namespace steward::cli {
 
-struct StuckServers {
-  // A correct server is among them, so whatever holds it up may hold up all.
-  bool include_correct = false;
-  std::vector<std::string> problems;
-};
-
-StuckServers find_stuck(const ClusterConfig& config, const Statuses& statuses);
+// A stuck server reports that it does not vote, so it counts against the quorums like any other.
+std::vector<std::string> find_stuck(const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -198,7 +198,7 @@ bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
 }
 
 void ServerHost::on_stuck(Duration lasted) {
-  if (lasted == Duration(0)) has_saved_steps_ = false;
+  if (lasted <= StuckWatch::kStuckAfter) has_saved_steps_ = false;
   if (lasted == StuckWatch::kStuckAfter) signing_.post([this] { save_finished_steps(); });
   if (options_.on_stuck) options_.on_stuck(lasted);
 }

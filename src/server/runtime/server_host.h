@@ -95,6 +95,8 @@ class ServerHost {
   // It ends the protocol thread, or returns false if that is stuck in one step. The destructor
   // would then wait for the step. The earlier steps are on disk by then, unless the disk hangs.
   bool stop_unless_stuck();
+  // Whether the steps before the stuck one are on disk.
+  bool has_saved_steps() const { return has_saved_steps_; }
 
   // Those on which it listens, for the log.
   std::string addresses() const { return links_->addresses(); }
