@@ -135,6 +135,14 @@ TEST_F(CountedWork, OneStepPaysForEachThingThatItWalks) {
   }
 }
 
+// The sign of 0/0 differs between processors. These keys collide with the bits of a negative NaN.
+TEST_F(CountedWork, ThePriceOfALookupIgnoresTheSignOfNan) {
+  const Bytes setup =
+      "local t = {} for i = 1, 257 do t[2^52 + i * 2^32 + 0xbcc80000 - i] = i end "
+      "local a = tonumber('nan') local b = -a";
+  EXPECT_EQ(price_of("r = t[a]", setup), price_of("r = t[b]", setup));
+}
+
 TEST_F(CountedWork, PassingVarargsPaysForEachValue) {
   constexpr BytesView kSource = R"(
     local function pass(n, ...) if n > 0 then return pass(n - 1, ...) end end
