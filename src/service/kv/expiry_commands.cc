@@ -74,7 +74,10 @@ void run_ttl(const Keyspace& map, const Call& call, Value& reply) {
   const auto deadline = map.deadline(key_of(call));
   if (!deadline) return set_integer(reply, -1);
   const TimeUnit unit = unit_of_command(call);
-  const UnixMs left = *deadline - std::min(*deadline, unit.is_relative ? time_of(map, call) : 0);
+  UnixMs left = *deadline - std::min(*deadline, unit.is_relative ? time_of(map, call) : 0);
+  // Agreed time can stand at a deadline that the client's time has not reached.
+  const bool is_in_time = call.setting.client_time < *deadline;
+  if (left == 0 && is_in_time && call.setting.rules.has(Feature::kOwnTime)) left = 1;
   const auto ms = static_cast<UnixMs>(unit.ms);
   set_integer(reply, static_cast<std::int64_t>((left + ms / 2) / ms));
 }

@@ -9,7 +9,8 @@ namespace steward::kv {
 
 UnixMs own_time_of(const Keyspace& map, const Request& request, Rules rules) {
   if (!heeds_own_time(request, rules) || !map.has_deadlines()) return 0;
-  const UnixMs own = std::max(map.time(), std::min<UnixMs>(request.client_time_ms(), kLatestTime));
+  // Agreed time makes no key overdue. In a busy store it always stands at some key's deadline.
+  const UnixMs own = std::min<UnixMs>(request.client_time_ms(), kLatestTime);
   const auto expiry = map.deadlines().next_expiry(map.time());  // one after the next deadline
   return expiry && *expiry <= own + 1 ? own : 0;
 }

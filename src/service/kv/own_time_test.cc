@@ -219,7 +219,22 @@ TEST_F(OwnTime, AScriptThatRestoresAPositiveTimeToLiveNeverLosesIt) {
       "return redis.call('pttl', 's')";
   store_.advance_time(kDeadline);  // It may stand still at the deadline itself.
   clock_ = kDeadline - 50;
-  EXPECT_EQ(say_patiently({"eval", source, "0"}).integer(), -2);
+  EXPECT_EQ(say({"eval", source, "0"}).integer(), 1);
+}
+
+// In a busy store, agreed time always stands at the deadline of some key.
+TEST_F(OwnTime, ARepeatedSearchSucceedsOnceAgreedTimeHasPassedItsTime) {
+  for (int ms = 1; ms <= 100; ++ms) {
+    say({"set", "session" + std::to_string(ms), "x", "px", std::to_string(ms)});
+  }
+  const Request script = request_of({{"eval", "return #redis.call('keys', 's*')", "0"}});
+  const Request transaction = request_of({{"keys", "s*"}, {"incr", "n"}}, true);
+  EXPECT_EQ(send(script).stop(), STOP_AWAITS_TIME);
+  for (const UnixMs agreed : {kDeadline + 1, kDeadline + 50, kDeadline + 100}) {
+    store_.advance_time(agreed);
+    EXPECT_EQ(send(script).stop(), STOP_NONE);
+    EXPECT_EQ(send(transaction).stop(), STOP_NONE);
+  }
 }
 
 // Rate limiters begin a new window if the time to live is not positive.
