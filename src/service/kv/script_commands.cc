@@ -28,6 +28,9 @@ using End = script::Outcome::End;
 
 constexpr std::size_t kMostReplyBytesInScript = 4 << 20;
 constexpr std::uint64_t kPricePerWrite = 1024;
+// These two are part of Feature::kCountedScriptWork. APPEND rewrites the last chunk of a value.
+constexpr std::uint64_t kPricePerFurtherKey = 2048;
+constexpr std::uint64_t kLargestRewrittenBytes = 8192;
 
 // These undo the script. Scripts for Redis do not expect them, and the history is executed again
 // without maxmemory, so no script may act on one.
@@ -111,7 +114,20 @@ class ScriptCommands {
   }
 
  private:
+  // The interpreter has charged for one key, and for the bytes of the arguments.
+  std::uint64_t price_of_keys(const CommandSpec& spec, const Command& command) const {
+    if (!setting_.rules.has(Feature::kCountedScriptWork)) return 0;
+    if (spec.name == "append") {
+      const std::uint64_t length = map_.length(command.args(1)).value_or(0);
+      return 2 * std::min(length, kLargestRewrittenBytes);
+    }
+    std::uint64_t keys = 0;
+    for_each_key(spec, command, [&keys](const Bytes& /*key*/) { ++keys; });
+    return keys > 1 ? kPricePerFurtherKey * (keys - 1) : 0;
+  }
+
   void execute(const CommandSpec& spec, const Call& call, Value& reply) {
+    call.work += price_of_keys(spec, call.command);
     const std::uint64_t changes = map_.changes();
     const UnixMs awaited = spec.read != nullptr ? read_at_own_time(map_, spec, call, reply)
                                                 : awaited_by_write(map_, spec, call);
