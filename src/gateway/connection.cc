@@ -381,9 +381,11 @@ void Connection::run(kv::Command command) {
     }
     // Servers name the writers of its keys as alternatives only if it travels alone.
     round_closed_ |= shared_.accountability && spec->name == "getany";
-    Slot slot;
-    slot.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService;
-    slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
+    // In a query, TIME could precede a stored time that the other commands have just read.
+    const bool orders_time =
+        spec->name == "time" && (request_.atomic() || request_.commands_size() > 0);
+    Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
+    slot.ordered = needs_update(*spec) || (live && (shared_.linearizable_reads || orders_time));
     return ask_service(std::move(command), std::move(slot));
   }
   const LocalCommand& local = *find_local(command);
@@ -391,10 +393,7 @@ void Connection::run(kv::Command command) {
   kv::Value value;
   local.handler(shared_, session_, command, value);
   if (local.spec.name != "config|get" || maxmemory_in(value) == nullptr) return reply(value);
-  Slot slot;
-  slot.kind = Slot::Kind::kConfig;
-  slot.text = value.SerializeAsString();
-  ask_memory(std::move(slot));
+  ask_memory({.kind = Slot::Kind::kConfig, .text = value.SerializeAsString()});
 }
 
 void Connection::run_info(const kv::Command& command) {
@@ -502,6 +501,7 @@ void Connection::fill(const Bytes& result) {
     return fill_all("ERR the service's answer makes no sense");
   }
   timing_.note(response);
+  round_closed_ |= stop == kv::STOP_AWAITS_TIME;  // Later commands must not get the round's time.
   if (pieces_) return take_piece(response);
   if (stop == kv::STOP_NEEDS_ROOM) {
     reservation_.was_too_small(response.needed_bytes(), !response.values().empty());

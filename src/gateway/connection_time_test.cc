@@ -2,8 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <sstream>
 #include <utility>
+#include <vector>
 
+#include "common/wall_clock.h"
 #include "gateway/connection.h"
 #include "service/kv/kv_store.h"
 #include "service/testing/new_store.h"
@@ -74,6 +80,74 @@ TEST_F(LaggingTime, WhatIsLeftFailsIfAgreedTimeNeverCatchesUp) {
   EXPECT_TRUE(exchange("MULTI\nINCR n\nINCR s\nEXEC\n", 3600s)
                   .starts_with("+OK\r\n+QUEUED\r\n+QUEUED\r\n-TRYAGAIN"));
   EXPECT_EQ(exchange("INCR n\n", 3600s), ":2\r\n");
+}
+
+// While a request of one connection is under way, another connection stores a later TIME.
+class OvertakenTime : public LaggingTime {
+ protected:
+  OvertakenTime() {
+    store_.apply_from({{}, {}, true}, kv::allowing_all_scripts().SerializeAsString());
+  }
+
+  // Moves the gateway's clock forward, and returns the command that stores its TIME in seconds.
+  Bytes tell_later_time() {
+    shared_.clock.read(shared_.clock.read(wall_clock()) + 2000);
+    told_ = lines_of(exchange("TIME\n")).at(2);
+    return "SET at " + told_ + "\n";
+  }
+  void deliver(Connection& connection, const std::optional<Connection::Request>& request) {
+    ASSERT_TRUE(request);
+    connection.complete(request->update ? store_.apply(request->payload)
+                                        : store_.query(request->payload));
+  }
+  static std::vector<Bytes> lines_of(const Bytes& replies) {
+    std::istringstream in(replies);
+    return {std::istream_iterator<Bytes>(in), {}};
+  }
+  // The replies hold the stored time, and a TIME that is not earlier.
+  void expect_no_earlier_time() {
+    const Bytes replies = std::exchange(slow_.output(), {});
+    std::vector<Bytes> times = lines_of(replies);
+    std::erase_if(times, [this](const Bytes& line) { return line.size() != told_.size(); });
+    ASSERT_EQ(times.size(), 2U) << replies;
+    EXPECT_EQ(std::ranges::min(times), told_) << replies;
+  }
+
+  static constexpr BytesView kScript =
+      "EVAL \"return {redis.call('get', 'at'), redis.call('time')}\" 0\n";
+  Connection slow_{shared_, "1.2.3.4:6", "6.7.8.9:10"};
+  Bytes told_;
+};
+
+TEST_F(OvertakenTime, NoRequestFindsAStoredTimeThatIsLaterThanItsOwn) {
+  for (const BytesView lines :
+       {kScript, BytesView("GET at\nTIME\n"), BytesView("MULTI\nTIME\nGET at\nEXEC\n")}) {
+    slow_.receive(lines);
+    auto request = slow_.advance();
+    while (!request && slow_.has_backlog()) request = slow_.advance();
+    EXPECT_EQ(exchange(tell_later_time()), "+OK\r\n");
+    deliver(slow_, request);
+    expect_no_earlier_time();
+  }
+}
+
+TEST_F(OvertakenTime, AWriteDoesNotGetTheTimeOfAnEarlierCommandThatWaits) {
+  slow_.receive(kScript);
+  const auto script = slow_.advance();
+  Connection waiting{shared_, "1.2.3.4:7", "6.7.8.9:10"};
+  waiting.receive("INCR s\n");
+  deliver(waiting, waiting.advance());
+  waiting.receive(tell_later_time());
+  store_.advance_time(kDeadline + 1);
+  while (waiting.has_backlog()) deliver(waiting, waiting.advance());
+  EXPECT_EQ(waiting.output(), ":1\r\n+OK\r\n");
+  deliver(slow_, script);
+  expect_no_earlier_time();
+}
+
+TEST_F(OvertakenTime, TimeAloneIsNotOrdered) {
+  slow_.receive("TIME\n");
+  EXPECT_FALSE(slow_.advance().value().update);
 }
 
 }  // namespace

@@ -126,6 +126,14 @@ TEST_F(LaterCommands, AReplayedScriptIsToldTheSameTime) {
   EXPECT_EQ(read(bob_, "later"), "5");
 }
 
+TEST_F(LaterCommands, AReplayedTimeCommandIsToldTheTimeOfTheWriteThatOvertookIt) {
+  heeding(5000, {{"SET", "at", "5"}});
+  heeding(3000, {{"TIME"}, {"SET", "b", ""}});
+  heeding(3000, {{"EVAL", "redis.call('set', 'seen', redis.call('time')[1])", "0"}});
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "seen"), "5");
+}
+
 TEST_F(LaterCommands, AnOverdueKeyIsNoAlternative) {
   run(ann_, {"SET", "a", "1", "PX", "100"});
   run(eve_, {"SET", "b", "1"});

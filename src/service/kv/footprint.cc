@@ -96,6 +96,11 @@ bool is_getany(const Command& command) {
   return !check_call(command, Rules::newest()) && find_command(command.args(0))->name == "getany";
 }
 
+bool may_tell_time(const Command& command) {
+  const CommandSpec& spec = *find_command(command.args(0));
+  return spec.runs_script() || spec.name == "time";
+}
+
 // The history has to be executable without the cache of scripts.
 void spell_out_script(Command& command, const std::map<Bytes, Bytes>& sources) {
   if (find_command(command.args(0))->name != "evalsha") return;
@@ -215,7 +220,8 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   }
   const bool heeds = heeds_own_time(request, rules_);
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
-      !response.has_memory() && trace_.sources.empty() && !(heeds && request.sender() != 0)) {
+      !response.has_memory() && trace_.sources.empty() &&
+      !(heeds && request.sender() != 0 && std::ranges::any_of(request.commands(), may_tell_time))) {
     return std::nullopt;
   }
   Request done;

@@ -259,5 +259,12 @@ TEST_F(OwnTime, TimeDoesNotGoBackForOneProcessAndIsNotRaisedByAnother) {
   EXPECT_EQ(time_told("client", 1, 2500), 2500);
 }
 
+TEST_F(OwnTime, TheHistoryNeedNotRewriteAPlainWriteThatNamesItsSender) {
+  Request request = request_of({{"set", "a", "x"}});
+  request.set_sender(1);
+  const Bytes payload = request.SerializeAsString();
+  EXPECT_FALSE(store_.accepted(payload, store_.apply(payload)));
+}
+
 }  // namespace
 }  // namespace steward::kv

@@ -13,9 +13,10 @@ namespace {
 constexpr Duration kShortestPause = 10ms;
 constexpr Duration kLongestPause = 500ms;
 
-bool may_tell_time(const Command& command) {
+// A write may store what TIME has told another connection. A script counts as a write.
+bool may_tell_or_store_time(const Command& command) {
   const CommandSpec* spec = find_command(command.args(0));
-  return spec != nullptr && (spec->runs_script() || spec->name == "time");
+  return spec != nullptr && (spec->write != nullptr || spec->name == "time");
 }
 
 }  // namespace
@@ -30,7 +31,7 @@ Duration RequestTiming::stamp(Request& request, int commands, SenderClock& clock
   request.set_client_time_ms(time_);
   request.set_heeds_own_time(true);
   const auto first = request.commands().begin();
-  request.set_sender(std::any_of(first, first + commands, may_tell_time) ? sender_ : 0);
+  request.set_sender(std::any_of(first, first + commands, may_tell_or_store_time) ? sender_ : 0);
   // A read may have missed a watched key by the wrong clock. No key has the version that is added.
   has_seen_correction_ |= is_corrected;
   if (!request.watches().empty() && std::exchange(has_seen_correction_, false)) {

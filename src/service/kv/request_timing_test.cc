@@ -22,9 +22,12 @@ class RequestTimingTest : public testing::Test {
   Response stopped_;
 };
 
-TEST_F(RequestTimingTest, OnlyARequestThatMayTellTheTimeNamesItsSender) {
-  stamp(kNow);
-  EXPECT_NE(request_.sender(), 0U);
+TEST_F(RequestTimingTest, OnlyARequestThatMayTellOrStoreTheTimeNamesItsSender) {
+  for (const char* name : {"TIME", "EVAL", "EVALSHA", "SET"}) {
+    request_.mutable_commands(0)->set_args(0, name);
+    stamp(kNow);
+    EXPECT_NE(request_.sender(), 0U) << name;
+  }
   request_.mutable_commands(0)->set_args(0, "GET");
   stamp(kNow);
   EXPECT_EQ(request_.sender(), 0U);

@@ -1,19 +1,25 @@
 #include "service/kv/sender_times.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/probe.h"
 
 namespace steward::kv {
 
+// Every write comes here, so a process that has written recently costs no allocation and is found
+// first.
 UnixMs SenderTimes::advance(BytesView client, std::uint64_t sender, UnixMs time) {
   UnixMs latest = std::min(time, kLatestTime);
-  std::vector<Entry>& entries = by_client_[Bytes(client)];
-  if (const auto known = std::ranges::find(entries, sender, &Entry::sender);
-      known != entries.end()) {
+  const auto found = by_client_.find(client);
+  std::vector<Entry>& entries =
+      found != by_client_.end() ? found->second : by_client_[Bytes(client)];
+  if (const auto known =
+          std::ranges::find(entries.rbegin(), entries.rend(), sender, &Entry::sender);
+      known != entries.rend()) {
     if (known->time > latest) probe<"request is older than its sender's time">();
     latest = std::max(latest, known->time);
-    entries.erase(known);
+    entries.erase(std::prev(known.base()));
   } else {
     ++size_;
   }
