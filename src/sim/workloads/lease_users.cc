@@ -93,14 +93,13 @@ void LeaseUsers::return_too_late(User& user) {
   });
 }
 
-// The first of two scripts is delayed until the second has been executed.
+// A script is delayed until its process has learned a later time. Either a second script has told
+// that time, or a query has told it and a plain SET has stored it.
 void LeaseUsers::overtake_own_request(User& user) {
-  const kv::Request request = request_of({{"EVAL", kTimeScript, "0"}});
-  const auto delayed = prepare(user, request, {});
-  const auto overtaken = [this, &user, delayed](const kv::Response& first, Duration /*sent*/) {
-    delayed->answered = [this, &user, told = first.values(0).integer()](const kv::Response& second,
-                                                                        Duration /*sent*/) {
-      const kv::Value& reply = second.values(0);
+  const kv::Request script = request_of({{"EVAL", kTimeScript, "0"}});
+  const auto release = [this, &user, delayed = prepare(user, script, {})](std::int64_t told) {
+    delayed->answered = [this, &user, told](const kv::Response& response, Duration /*sent*/) {
+      const kv::Value& reply = response.values(0);
       if (user.heeds_own_time && reply.has_integer() && reply.integer() < told) {
         env_.checker.violation("leases: TIME went back for one client process");
       }
@@ -108,7 +107,24 @@ void LeaseUsers::overtake_own_request(User& user) {
     };
     send(delayed);
   };
-  env_.events.after(20ms, [this, &user, request, overtaken] { submit(user, request, overtaken); });
+  const auto store = [this, &user, release](const kv::Response& response, Duration /*sent*/) {
+    const auto& parts = response.values(0).array().values();
+    if (parts.size() != 2) return pause(user);
+    const std::int64_t told =
+        std::stoll(parts[0].bulk()) * 1000 + std::stoll(parts[1].bulk()) / 1000;
+    submit(user, request_of({{"SET", "told", std::to_string(told)}}),
+           [release, told](const kv::Response& /*stored*/, Duration /*sent*/) { release(told); });
+  };
+  env_.events.after(20ms, [this, &user, script, release, store] {
+    if (random_.below(2) == 0) {
+      return submit(user, script, [release](const kv::Response& response, Duration /*sent*/) {
+        release(response.values(0).integer());
+      });
+    }
+    const auto query = prepare(user, request_of({{"TIME"}}), store);
+    query->is_ordered = false;
+    send(query);
+  });
 }
 
 // The user's clock may be slow and the servers' fast, so it gives up both skews.
