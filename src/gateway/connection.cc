@@ -170,8 +170,7 @@ bool Connection::gather(std::size_t work) {
 Connection::Request Connection::make_request(std::size_t values) {
   waiting_ = true;
   Request out;
-  out.update =
-      std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.ordered; });
+  out.update = is_ordered();
   // A later part has to name all that the earlier ones have read.
   const bool whole =
       request_.atomic() || (out.update && shared_.accountability &&
@@ -381,11 +380,8 @@ void Connection::run(kv::Command command) {
     }
     // Servers name the writers of its keys as alternatives only if it travels alone.
     round_closed_ |= shared_.accountability && spec->name == "getany";
-    // In a query, TIME could precede a stored time that the other commands have just read.
-    const bool orders_time =
-        spec->name == "time" && (request_.atomic() || request_.commands_size() > 0);
     Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
-    slot.ordered = needs_update(*spec) || (live && (shared_.linearizable_reads || orders_time));
+    slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
     return ask_service(std::move(command), std::move(slot));
   }
   const LocalCommand& local = *find_local(command);
@@ -501,6 +497,7 @@ void Connection::fill(const Bytes& result) {
     return fill_all("ERR the service's answer makes no sense");
   }
   timing_.note(response);
+  if (!is_ordered()) kv::update_time_replies(request_, shared_.clock.read(wall_clock()), response);
   round_closed_ |= stop == kv::STOP_AWAITS_TIME;  // Later commands must not get the round's time.
   if (pieces_) return take_piece(response);
   if (stop == kv::STOP_NEEDS_ROOM) {

@@ -4,6 +4,7 @@
 // Not thread-safe. `shared` outlives the connection.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -89,6 +90,7 @@ class Connection {
   void note_foreign(const Foreign& foreign);
   void end_broken_input();
   bool gather(std::size_t work);
+  bool is_ordered() const { return std::ranges::any_of(slots_, &Slot::ordered); }
   Request make_request(std::size_t values);
   Request ask_next_piece();
   void wrap(Request& out);

@@ -145,8 +145,8 @@ TEST_F(OvertakenTime, AWriteDoesNotGetTheTimeOfAnEarlierCommandThatWaits) {
   expect_no_earlier_time();
 }
 
-TEST_F(OvertakenTime, TimeAloneIsNotOrdered) {
-  slow_.receive("TIME\n");
+TEST_F(OvertakenTime, TimeBesideReadsIsNotOrdered) {
+  slow_.receive("GET at\nTIME\n");
   EXPECT_FALSE(slow_.advance().value().update);
 }
 

@@ -1,6 +1,7 @@
 #include "service/kv/request_timing.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "service/kv/command_table.h"
@@ -17,6 +18,12 @@ constexpr Duration kLongestPause = 500ms;
 bool may_tell_or_store_time(const Command& command) {
   const CommandSpec* spec = find_command(command.args(0));
   return spec != nullptr && (spec->write != nullptr || spec->name == "time");
+}
+
+UnixMs number_in(const Value& value) {
+  UnixMs number = 0;
+  std::from_chars(value.bulk().data(), value.bulk().data() + value.bulk().size(), number);
+  return number;
 }
 
 }  // namespace
@@ -58,6 +65,19 @@ std::string RequestTiming::why(std::string_view sender) const {
          std::to_string(time_ - std::min(time_, wait_.deadline)) + " ms before the request by " +
          clock + ": either " + clock +
          " is ahead or the servers' clocks lag, so compare them with `steward status`";
+}
+
+void update_time_replies(const Request& query, UnixMs now, Response& response) {
+  for (int i = 0; i < std::min(query.commands_size(), response.values_size()); ++i) {
+    if (response.values(i).array().values_size() != 2) continue;
+    const CommandSpec* spec = find_command(query.commands(i).args(0));
+    if (spec == nullptr || spec->name != "time") continue;
+    auto& parts = *response.mutable_values(i)->mutable_array()->mutable_values();
+    const auto told = std::pair(number_in(parts[0]), number_in(parts[1]));
+    const auto [seconds, microseconds] = std::max(told, std::pair(now / 1000, now % 1000 * 1000));
+    parts[0].set_bulk(std::to_string(seconds));
+    parts[1].set_bulk(std::to_string(microseconds));
+  }
 }
 
 }  // namespace steward::kv

@@ -45,4 +45,8 @@ class RequestTiming {
   Wait wait_;
 };
 
+// A query may read a time that its process has stored while the query was under way. This raises
+// the query's replies to TIME to `now`, the process's time at the arrival of the response.
+void update_time_replies(const Request& query, UnixMs now, Response& response);
+
 }  // namespace steward::kv
