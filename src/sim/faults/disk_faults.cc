@@ -342,6 +342,15 @@ std::optional<SiteId> DiskFaults::lost_site() const {
   return doomed_ && doomed_->is_lost ? std::optional(doomed_->site) : std::nullopt;
 }
 
+void DiskFaults::note_all_vote_in(SiteId site) {
+  if (lost_site() == site) doomed_->has_recovered = true;
+}
+
+bool DiskFaults::may_lack_writes(ServerId server) {
+  return lost_of(server.site).contains(server) ||
+         (lost_site() == server.site && !doomed_->has_recovered);
+}
+
 bool DiskFaults::tolerates_loss_of(SiteId site) const {
   bool is_another_lost = false;
   for (SiteId other = 0; other < env_.config.sites.size(); ++other) {

@@ -57,6 +57,9 @@ class DiskFaults {
   void doom(SiteId site) { doomed_ = Doomed{site}; }
   bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
   std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost over f.
+  void note_all_vote_in(SiteId site);       // A lost site has then recovered.
+  // Whether this server or its whole site has lost state, and is not known to have recovered.
+  bool may_lack_writes(ServerId server);
   // Whether an operator may have to readmit this site. It need not be in quarantine at present.
   bool may_need_readmission(SiteId site) const;
   // Whether the site has lost its disks in this epoch, so early that it may have skipped
@@ -83,6 +86,7 @@ class DiskFaults {
     Sequence backed_up = 0;
     bool is_tolerated = false;
     bool is_lost = false;
+    bool has_recovered = false;
     std::optional<std::uint32_t> new_in_epoch = {};  // Too few sites had heard from it there.
     std::vector<ServerId> victims = {};              // of LoseDisks
     std::set<ServerId> voters = {};                  // These victims voted until they stopped.

@@ -112,9 +112,7 @@ void FaultInjector::apply(const DeclareGone& fault) {
   for (const epochs::Member& member : cluster_.chain().current().members()) {
     const ServerId id = member.id;
     Machine& each = cluster_.host(member.key);
-    const bool has_lost_state =
-        disks_.lost_of(id.site).contains(id) || disks_.lost_site() == id.site;
-    if (!each.running() || has_lost_state) continue;
+    if (disks_.may_lack_writes(id) || !each.running()) continue;
     const wire::WaitStatus wait = each.server().status().wait();
     const bool waits = fault.server ? id.site == fault.site &&
                                           std::ranges::count(wait.servers(), *fault.server) > 0

@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
+#include "sim/checks/liveness.h"
+#include "sim/faults/lost_site.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 
@@ -37,6 +40,42 @@ TEST(FaultInjector, AFaultIsToldAndEntersTheTrace) {
   world->faults().inject(fault);
   EXPECT_EQ(told, std::vector<std::string>{"FAULT " + to_string(fault)});
   EXPECT_NE(world->trace_hash(), before);
+}
+
+TEST(FaultInjector, ARebuiltSiteIsToldThatAnotherIsGoneOnlyAfterItHasRecovered) {
+  ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
+  config.strict_recovery = true;
+  config.ordering.wide_window = 4;
+  WorldOptions options;
+  options.workload.users = 1;
+  options.workload.think = 200ms;
+  const auto world = *World::make(config, options);
+  world->start_clients();
+  world->run_for(2s);
+  world->disk_faults().doom(1);
+  world->inject(LoseSite{1});
+  world->inject(CutSite{2, true});
+  world->run_for(1s);
+  world->inject(LoseSite{1, false, false});
+  ASSERT_EQ(world->disk_faults().lost_site(), 1U);
+  world->run_for(1s);
+  world->inject(DeclareGone{2});
+  world->run_for(100ms);
+  EXPECT_EQ(world->machine({1, 1}).server().status().wait().sites_size(), 1);
+  world->heal();
+  ASSERT_TRUE(demand_votes_in(*world, 1, 60s));
+
+  // Server 1.3 misses votes, so site 0 contradicts it, and only its two peers can end its wait.
+  world->inject(Crash{{1, 3}});
+  world->run_for(1s);
+  const std::set<ServerId> down{{1, 0}, {2, 0}, {2, 1}, {2, 2}, {2, 3}};
+  for (const ServerId id : down) world->inject(Crash{id});
+  for (const ServerIndex server : {1U, 2U}) world->inject(Crash{{1, server}});
+  for (const ServerIndex server : {1U, 2U, 3U}) world->inject(Restart{{1, server}});
+  world->run_for(1s);
+  EXPECT_EQ(world->machine({1, 3}).server().status().site_silence(), wire::SITE_LEARNS);
+  EXPECT_TRUE(demand_progress(*world, down, {1s, 30s, 30s}));
+  EXPECT_EQ(world->checker().violations(), std::vector<std::string>());
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ struct LoseDisks {
   bool on = true;
 };
 // No fault: an operator states that a site, or one server, is gone. Servers that have lost their
-// state are not told, because the operator would accept the loss of writes.
+// state are not told until they have recovered, because that could lose acknowledged writes.
 struct DeclareGone {
   SiteId site = 0;
   std::optional<ServerIndex> server = {};

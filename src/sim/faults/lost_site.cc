@@ -70,6 +70,7 @@ bool demand_votes_in(World& world, SiteId site, Duration bound) {
     }
     world.run_for(kStatusPause);
   }
+  world.disk_faults().note_all_vote_in(site);
   return true;
 }
 

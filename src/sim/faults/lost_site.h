@@ -24,7 +24,8 @@ class Readmitter {
 };
 
 // The cluster is healed and at rest. It is a violation, and the result is false, unless every
-// correct server of the site votes within the bound.
+// correct server of the site votes within the bound. From then on, the operator treats a site that
+// had lost its disks like any other.
 bool demand_votes_in(World& world, SiteId site, Duration bound);
 
 // The site must then also form a quorum that serves its clients while F other sites are cut off.
