@@ -188,25 +188,57 @@ TEST_F(Stalls, ALeaderThatOrdersNoTimeOutsIsReplaced) {
   EXPECT_GT(server({2, 1}).executed(), before) << where_they_are();
 }
 
-// Its empty batches keep the progress timers from expiring, and pace judges nobody before the
-// start.
-TEST_F(Stalls, ALeaderThatOrdersNoStartOfItsSiteIsReplaced) {
-  ClusterConfig config = three_sites();
-  config.timeouts.fair = 3s;
-  make(config, 0);
-  world_->corrupt({{1, 0}}, std::make_unique<DeafToTimers>());
-  for (int tick = 0; tick < 60; ++tick, world_->run_for(100ms)) {
-    wire::Introduction request;
-    request.mutable_awaited()->set_sequence(status({1, 0}).local_committed() + 1);
-    wire::Envelope envelope;
-    envelope.set_kind(wire::KIND_INTRODUCTION);
-    envelope.set_site(1);
-    envelope.set_server(1);
-    envelope.set_body(request.SerializeAsString());
-    world_->machine({1, 0}).receive({1, 1},
-                                    std::make_shared<const Bytes>(envelope.SerializeAsString()));
+// The leader of site 1 orders no start. Its empty batches keep the progress timers from expiring,
+// and pace times nothing before the start.
+class StalledStart : public WorldCase {
+ protected:
+  void begin() {
+    ClusterConfig config = three_sites();
+    config.timeouts.fair = 3s;
+    make(config, 0);
+    world_->corrupt({{1, 0}}, std::make_unique<DeafToTimers>());
   }
+
+  void order_empty_batches(Duration time) {
+    for (; time > 0ms; time -= 100ms, world_->run_for(100ms)) {
+      wire::Introduction request;
+      request.mutable_awaited()->set_sequence(status({1, 0}).local_committed() + 1);
+      wire::Envelope envelope;
+      envelope.set_kind(wire::KIND_INTRODUCTION);
+      envelope.set_site(1);
+      envelope.set_server(1);
+      envelope.set_body(request.SerializeAsString());
+      world_->machine({1, 0}).receive({1, 1},
+                                      std::make_shared<const Bytes>(envelope.SerializeAsString()));
+    }
+  }
+
+  // From now on, the servers of site 1 from this one upwards hear no votes for the start.
+  void lose_votes_at_and_above(ServerIndex first) {
+    world_->network().lose([first](ServerId /*from*/, ServerId to, const Bytes& frame) {
+      wire::Envelope envelope;
+      return to.site == 1 && to.server >= first && envelope.ParseFromString(frame) &&
+             envelope.kind() == wire::KIND_TIMER_EXPIRED;
+    });
+  }
+};
+
+TEST_F(StalledStart, EndsWithTheReplacementOfTheLeader) {
+  begin();
+  order_empty_batches(6s);
   EXPECT_GT(status({1, 1}).local_committed(), 8U) << where_they_are();
+  EXPECT_EQ(status({1, 1}).site_silence(), wire::SITE_VOTES) << where_they_are();
+}
+
+// The others learn of the start much later than server 1, whose complaint has to last until then.
+TEST_F(StalledStart, MakesNoServerLeaveItsViewAlone) {
+  begin();
+  lose_votes_at_and_above(2);
+  order_empty_batches(4500ms);
+  EXPECT_EQ(status({1, 1}).site_silence(), wire::SITE_ASKS) << where_they_are();
+  EXPECT_EQ(status({1, 1}).local_view(), 0U) << where_they_are();
+  lose_votes_at_and_above(3);
+  order_empty_batches(4s);
   EXPECT_EQ(status({1, 1}).site_silence(), wire::SITE_VOTES) << where_they_are();
 }
 

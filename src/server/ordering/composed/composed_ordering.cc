@@ -286,9 +286,9 @@ void ComposedOrdering::on_watch_timer() {
   const agreement::Progress now = agreement_.progress();
   // Pace judges nobody during the restart handshake, which the leader can prolong.
   const bool judges = (!is_paced() || recovery_.is_unsure()) && !catch_up_.lags();
-  if (monitor_.on_timer(now, sender_.extra_delay(), judges)) {
-    executor_.step(agreement::SuspectLeader{now.view});
-  }
+  if (!monitor_.on_timer(now, sender_.extra_delay(), judges)) return;
+  if (!is_paced()) return executor_.step(agreement::SuspectLeader{now.view});
+  starved_in_ = now.view;
 }
 
 void ComposedOrdering::on_signing_result(const site::SigningResult& result) {
@@ -409,6 +409,8 @@ void ComposedOrdering::judge_speed(const std::vector<site::LmOutputs>& ordered) 
     router_.forget_settled();
     renewal_.forget_useless();
   }
+  // A complaint lapses unless it is repeated, and the others may find the leader unfair much later.
+  if (recovery_.is_unsure() && starved_in_ == now.local.installed) shared_.impatience.complain();
   if (leader_pace_.finish_step(now)) executor_.step(agreement::SuspectLeader{now.local.view});
   arrivals_.follow_machine();
   const Sequence executed = state_.order.executed();

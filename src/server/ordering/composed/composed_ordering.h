@@ -133,6 +133,8 @@ class ComposedOrdering final : public Ordering {
   View view_ = 0;  // the last that the parts were told of
   // The wide view, and whether it was changing, in which this server last voted to skip a site.
   std::optional<std::pair<View, bool>> skipped_in_;
+  // The leader of this view has starved a queue during the restart handshake.
+  std::optional<View> starved_in_;
   bool work_expected_ = false;  // as the core was last told
   Sequence executed_ = 0;       // The service had come so far in the last step.
   bool core_is_paced_ = false;  // The core was told that this server judges the leader's speed.
