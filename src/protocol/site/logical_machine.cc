@@ -176,6 +176,7 @@ void LogicalMachine::on_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   }
   out.timeouts.emplace_back(timer, timeout.generation());
   if (!is_armed) return rejections_.increment(counters::kTimerNotArmed);
+  // This rule holds only between sites whose servers can only crash, so no leader abuses it.
   if (!has_quorum && links_.lacks_forwarder(timeout)) {
     return rejections_.increment(counters::kFewForLink);
   }

@@ -164,7 +164,9 @@ void LeaderPace::follow_view(const Position& now) {
   const View old = std::exchange(view_, now.local.installed);
   if (old != view_) {
     const bool was_slow = shared_.impatience.agrees();
-    if (was_slow) {
+    // A Byzantine server and one that has left the view are enough to make all agree.
+    const auto is_high = [](const Debt& debt) { return debt.amount() > debt.budget() / 2; };
+    if (was_slow && (is_high(usual_.debt) || is_high(throttled_.debt))) {
       probe<"slow local leader replaced">();
       const auto leader = static_cast<ServerIndex>(old % epoch_.servers_of(epoch_.self.site));
       shared_.slow_holders.count(wire::ROLE_LEADER, epoch_.self.site, leader);

@@ -114,6 +114,19 @@ TEST_F(LeaderPaceTest, ProgressDoesNotSaveASlowLeaderButNobodyLeavesAlone) {
   EXPECT_EQ(shared_status().replaced().at(0).server(), 0U);
 }
 
+// Server 2 is Byzantine, and server 3 agrees with it only because it has left the view.
+TEST_F(LeaderPaceTest, ALeaderIsNotCountedAsSlowOnTheWordOfOthers) {
+  serve(10, LeaderPace::kAllowance);
+  wire::Impatient agrees;
+  agrees.set_agrees(true);
+  for (const ServerIndex peer : {2U, 3U}) shared_.impatience.on_message(peer, agrees);
+  run(1ms);
+  EXPECT_TRUE(leaves_);
+  now_.local.view = now_.local.installed = now_.local.leader = 2;
+  run(1ms);
+  EXPECT_EQ(shared_status().replaced_size(), 0);
+}
+
 TEST_F(LeaderPaceTest, FullBatchesExcuseAWaitUntilTheFairnessTimeout) {
   site::LmOutputs full;
   full.taken.resize(full_batch());
