@@ -162,10 +162,10 @@ std::string format_integer(const Item& item, std::string prefix, std::uint64_t s
 
 // "%#g" keeps trailing zeros, which std::to_chars cannot do.
 std::string with_all_digits(double size, int digits) {
-  const std::string scientific = characters_of(size, std::chars_format::scientific, digits - 1);
+  std::string scientific = characters_of(size, std::chars_format::scientific, digits - 1);
   std::string_view mantissa = scientific;
   const auto exponent = static_cast<int>(take_exponent(mantissa, 'e').value_or(0));
-  if (exponent < -4 || exponent >= digits) return {scientific};
+  if (exponent < -4 || exponent >= digits) return scientific;
   return characters_of(size, std::chars_format::fixed, digits - 1 - exponent);
 }
 
