@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint64_t kCatchUpTick = 1;
 constexpr std::uint64_t kRecalledAreDurable = 2;
 constexpr int kAsksBeforeLeaderSite = 3;
+constexpr int kTurnsOfSource = 4;  // for each part of a gap
 
 // One step executes so much. The leader site needs more than one sync for a window of batches.
 constexpr Sequence kRecalledWindows = 4;
@@ -55,10 +56,12 @@ bool ServerCatchUp::is_asking() const {
 void ServerCatchUp::note(Sequence n, const wire::BatchPtr& batch) {
   const bool was_asking = is_asking();
   heard_ = std::max(heard_, n);
-  if (batch) {
+  const bool is_outdated = was_asking && n <= executed();
+  if (batch && !is_outdated) {
     largest_batch_bytes_ = std::max(was_asking ? largest_batch_bytes_ : 0, batch->encoded.size());
   }
   if (!was_asking) await_more();
+  if (batch && n > part_begin_ && n <= awaited_) part_bytes_[n] = batch->encoded.size();
 }
 
 void ServerCatchUp::on_fetch_target(Sequence target) {
@@ -78,8 +81,7 @@ void ServerCatchUp::on_fetch_target(Sequence target) {
     if (checkpoint_of(shown) == target) target_proof_ = shown;
   }
   // The batches after a checkpoint are discarded soon, so there is no reason to wait for them.
-  awaited_ = followed() + 1;
-  awaited_since_ = box_.now() - grace();
+  await_part(followed(), followed() + 1, box_.now() - grace());
   next_showing_ = box_.now();
   next_asking_ = box_.now() + epoch_.cluster.timeouts.status_interval;
   on_tick();
@@ -109,8 +111,7 @@ void ServerCatchUp::begin_beyond_window(Sequence n, bool is_proposal) {
   kept_.emplace(*store_, epoch_.cluster.sites.size());
   floor_ = executed();
   most_behind_ = 2 * (n - executed() + epoch_.cluster.ordering.checkpoint_interval);
-  awaited_ = executed() + 1;
-  awaited_since_ = is_proposal ? box_.now() - grace() : box_.now();
+  await_part(executed(), executed() + 1, is_proposal ? box_.now() - grace() : box_.now());
 }
 
 // The core distributes what lies within its window, and the same rule applies beyond that.
@@ -169,11 +170,14 @@ void ServerCatchUp::on_tick() {
     next_showing_ = now + epoch_.cluster.timeouts.retransmit;
     executor_.send(hierarchy::SendWord{box_.others(), target_proof_});
   }
-  if (followed() >= awaited_) await_more();
+  if (has_awaited_part()) await_more();
   if (followed() > executed()) ask(box_.others());  // Otherwise the core asks them the same.
-  const std::optional<ServerId> source = due_source();
+  // A faulty source could delay the next request for ever, with batches that do not close the gap.
+  if (now > std::max(source_since_, awaited_since_) + kTurnsOfSource * turn_time()) source_.reset();
+  const std::optional<ServerId> source = take_turn();
   if (!source) return;
   source_ = source;
+  source_since_ = now;
   has_source_helped_ = false;
   ask_source();
 }
@@ -182,10 +186,29 @@ void ServerCatchUp::on_tick() {
 // Nobody else asks while one server's requests bring that much, and a slower one loses its turn.
 void ServerCatchUp::await_more() {
   const Sequence known = std::max({proposed_, overdue_, target_ == 0 ? heard_ : 0});
-  const Sequence fitting = hierarchy::kOrderedBytes / (largest_batch_bytes_ + 1);
-  const Sequence part_end = followed() + std::min(window_end() - executed(), fitting) / 2;
-  awaited_ = std::max(std::min(known, part_end), followed() + 1);
-  awaited_since_ = box_.now() + (known > awaited_ ? answer_time() : Duration(0));
+  const Sequence begin = followed();
+  const Sequence window = window_end() - executed();
+  const Sequence fitting = std::min(window, hierarchy::kOrderedBytes / (largest_batch_bytes_ + 1));
+  const bool is_long = known > begin + std::max<Sequence>(fitting / 2, 1);
+  await_part(begin, std::max(std::min(known, begin + window / 2), begin + 1),
+             box_.now() + (is_long ? answer_time() : Duration(0)));
+}
+
+void ServerCatchUp::await_part(Sequence after, Sequence last, Duration since) {
+  part_begin_ = after;
+  awaited_ = last;
+  awaited_since_ = since;
+  part_bytes_.clear();
+  round_ = 0;
+}
+
+// Only bytes that have closed the gap count. An estimate from the largest batch would let a faulty
+// server complete each part with one empty batch.
+bool ServerCatchUp::has_awaited_part() const {
+  const Sequence end = followed();
+  std::size_t bytes = 0;
+  for (const auto& [n, size] : part_bytes_) bytes += n <= end ? size : 0;
+  return end >= awaited_ || bytes >= hierarchy::kOrderedBytes / 2;
 }
 
 // A batch that is on its way arrives within this time.
@@ -200,18 +223,20 @@ Duration ServerCatchUp::answer_time() const {
 
 // The servers take turns, so that few copies cross the wide area and no faulty one holds up the
 // others. The representative begins, and so does a server whose last request has brought batches.
-// Each turn goes to the next source, and each round of turns begins one source later.
-std::optional<ServerId> ServerCatchUp::due_source() const {
+// Each turn goes to the next source, and each round of turns begins one source later. A round that
+// a source has made this server miss does not count, so that no source can make it skip another.
+std::optional<ServerId> ServerCatchUp::take_turn() {
   const Duration late = box_.now() - awaited_since_ - grace();
   if (late < Duration(0) || box_.now() < next_asking_) return std::nullopt;
-  const auto turn = static_cast<std::uint64_t>(late / (grace() + answer_time()));
+  const auto turn = static_cast<std::uint64_t>(late / turn_time());
   const std::uint64_t first = executor_.core().progress().representative;
   const std::uint64_t servers = epoch_.servers_of(epoch_.self.site);
   const bool is_due =
       (first + turn) % servers == epoch_.self.server || (turn == 0 && has_source_helped_);
   const std::vector<ServerId> all = is_due ? sources() : std::vector<ServerId>();
   if (all.empty()) return std::nullopt;
-  return all[(turn % servers + turn / servers) % all.size()];
+  round_ = std::min(turn / servers, round_ + 1);
+  return all[(turn % servers + round_) % all.size()];
 }
 
 // These are the counterparts. The leader site's link is the fullest, and what is added to its queue
@@ -240,7 +265,7 @@ std::vector<ServerId> ServerCatchUp::sources() const {
 
 // The answer may wait behind others on the link, so the request is not repeated within a turn.
 void ServerCatchUp::ask_source() {
-  next_asking_ = box_.now() + grace() + answer_time();
+  next_asking_ = box_.now() + turn_time();
   if (source_) ask({*source_});
 }
 

@@ -68,9 +68,12 @@ class ServerCatchUp {
   void on_proposal(Sequence n);
   void on_tick();
   void await_more();
+  void await_part(Sequence after, Sequence last, Duration since);
+  bool has_awaited_part() const;
   Duration grace() const;
   Duration answer_time() const;
-  std::optional<ServerId> due_source() const;
+  Duration turn_time() const { return grace() + answer_time(); }
+  std::optional<ServerId> take_turn();
   std::vector<ServerId> sources() const;
   void ask_source();
   void ask(std::vector<ServerId> servers);
@@ -98,12 +101,17 @@ class ServerCatchUp {
   Sequence proposed_ = 0;  // by the highest Proposal
   Sequence overdue_ = 0;   // No link will bring the batches up to here.
   std::size_t largest_batch_bytes_ = 0;
+  // The next part of a gap consists of the batches after part_begin_, up to awaited_.
+  Sequence part_begin_ = 0;
   Sequence awaited_ = 0;
-  Duration awaited_since_{0};  // It lies ahead while an answer is given time.
+  std::map<Sequence, std::size_t> part_bytes_;  // of the batches that have arrived since it began
+  std::uint64_t round_ = 0;                     // of the last request for this part
+  Duration awaited_since_{0};                   // It lies ahead while an answer is given time.
   Duration next_asking_{0};
   Sequence asked_from_ = 0;
   std::uint64_t attempt_ = 0;
-  std::optional<ServerId> source_;      // that was asked last in another site
+  std::optional<ServerId> source_;  // that was asked last in another site
+  Duration source_since_{0};
   bool has_source_helped_ = false;      // since then
   std::map<ServerId, Answer> answers_;  // as far as they have arrived
 

@@ -150,6 +150,39 @@ TEST_F(ServerCatchUpTest, AsksEverySiteAlthoughSingleBatchesArrive) {
   EXPECT_EQ(asked, (std::set<SiteId>{0, 1}));
 }
 
+TEST_F(ServerCatchUpTest, AsksAlthoughEmptyBatchesArriveBeforeALargeOne) {
+  reach_checkpoint();
+  catch_up_.finish_step();
+  const wire::BatchPtr large = wire::make_batch({Bytes(300'000, 'v')});
+  catch_up_.on_site_message({0, 0}, proposal_by(0, 0, 1000, large));
+  std::size_t requests = 0;
+  for (Sequence n = 2; n < 60; ++n) {
+    hear_ordered(n, n);
+    for (int i = 0; i < 19; ++i) requests += tick_after(100ms).size();
+  }
+  EXPECT_GE(requests, 5U);  // At least one for each part of the gap.
+}
+
+// Each answer of the faulty source is full, and ends with a new batch beyond the gap.
+TEST_F(ServerCatchUpTest, AsksAnotherSiteAlthoughASourceKeepsAnswering) {
+  reach_checkpoint();
+  catch_up_.finish_step();
+  hear_ordered(1000, 1000);
+  const Sequence answer = wide_window_ + hierarchy::kWindowSlack;
+  std::set<SiteId> asked;
+  for (Sequence sent = 1; sent < 200; ++sent) {
+    for (const SiteId site : tick_after(300ms)) asked.insert(site);
+    const Sequence n = sent % answer == 0 ? 1000 + sent : 1000;
+    hierarchy::Message ordered;
+    ordered.from = {1, 0};
+    ordered.batch = batch_;
+    ordered.body.mutable_ordered();
+    ordered.sites = {proposal_by(0, 0, n, batch_), accept_by(1, 0, n, batch_)};
+    catch_up_.on_ordered(ordered);
+  }
+  EXPECT_EQ(asked, (std::set<SiteId>{0, 1}));
+}
+
 TEST_F(ServerCatchUpTest, TakesTurnsWithinTheWindowOnlyForLargeBatches) {
   const Duration wait = epoch_.cluster.timeouts.retransmit;
   reach_checkpoint();
