@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/steward/context.h"
 #include "server/ordering/testing/backlog_votes.h"
 #include "server/ordering/testing/part_test.h"
 #include "server/step/timer.h"
