@@ -23,11 +23,12 @@ Bytes repeated(BytesView text, int times) {
 
 class CountedWork : public testing::Test {
  protected:
-  // The command `keys` returns `listed_`, and all others return null.
+  // The command `keys` returns `listed_`, `stop` ends the script, and all others return null.
   Outcome run(BytesView source, const std::vector<Bytes>& arguments = {}) {
     const std::vector<BytesView> keys = {"lock"};
     const std::vector<BytesView> views(arguments.begin(), arguments.end());
     const Commands commands = [this](const std::vector<Bytes>& words, std::uint64_t& /*work*/) {
+      if (words[0] == "stop") return Reply{Reply::Kind::kLimit, "ERR stopped"};
       Reply reply{words[0] == "keys" ? Reply::Kind::kArray : Reply::Kind::kNull};
       for (const Bytes& key : listed_) reply.elements.push_back({Reply::Kind::kBulk, key});
       return reply;
@@ -149,6 +150,24 @@ TEST_F(CountedWork, PassingVarargsPaysForEachValue) {
     pass(10000, unpack({}, 1, ARGV[1])))";
   EXPECT_EQ(run(kSource, {"5"}).end, Outcome::End::kReturned);
   EXPECT_EQ(run(kSource, {"2000"}).end, Outcome::End::kOverLimit);
+}
+
+TEST_F(CountedWork, TheCallsAndStepsOfAPatternShareOneBudget) {
+  const Outcome outcome = run("('a'):rep(1e5):find('a*a*a*a*a*%a%a%ab')");
+  EXPECT_EQ(outcome.end, Outcome::End::kOverLimit);
+  EXPECT_LT(outcome.work, kMaxWork + 100);
+}
+
+TEST_F(CountedWork, AStopPaysForEachCallThatItUnwinds) {
+  constexpr BytesView kSource = R"(
+    local function f(n) if n > 0 then pcall(f, n - 1) else redis.call(ARGV[2]) end end
+    f(ARGV[1] + 0))";
+  const auto price_at = [&](const Bytes& depth) {
+    return static_cast<double>(run(kSource, {depth, "stop"}).work) -
+           static_cast<double>(run(kSource, {depth, "ping"}).work);
+  };
+  EXPECT_NEAR(price_at("0"), 3 * hooks::kUnwoundCall, 1000);
+  EXPECT_NEAR(price_at("150"), 153 * hooks::kUnwoundCall, 20'000);
 }
 
 TEST_F(CountedWork, TheCompilerPaysForItsLists) {

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -18,7 +17,6 @@ namespace steward::script {
 namespace {
 
 constexpr std::uint64_t kPricePerState = 32'000;  // Where work is counted, that includes the state.
-constexpr std::uint64_t kLeastPriceOfStop = 1'000'000;  // It may unwind 200 nested calls.
 constexpr std::uint64_t kPricePerSourceByte = 32;
 
 struct Job {
@@ -119,11 +117,13 @@ Outcome execute(Arena& arena, Job job) {
   }
   Meter meter(arena.memory(), kMaxWork, job.rules);
   int status = LUA_ERRRUN;
-  std::uint64_t least_work = 0;
+  std::uint64_t price_of_stop = 0;
+  lua_State* const lua = meter.new_state();  // An empty state is far below every limit.
   try {
-    status = lua_cpcall(meter.new_state(), perform, &job);
+    status = lua_cpcall(lua, perform, &job);
   } catch (const hooks::Stop&) {
-    least_work = kLeastPriceOfStop;
+    // A script that has run out of work has already paid the most that a script can.
+    if (meter.limit() != Meter::Limit::kWork) price_of_stop = Meter::price_of_stop(lua);
   }
   if (job.caller != nullptr && job.caller->failure) std::rethrow_exception(job.caller->failure);
   STEWARD_CHECK(status == 0 || (status > 0 && meter.limit() != Meter::Limit::kNone));
@@ -135,7 +135,7 @@ Outcome execute(Arena& arena, Job job) {
                           fmt::format("ERR script exceeds its limit on {}, and has changed nothing",
                                       is_memory ? "memory" : "instructions"));
   }
-  job.outcome.work = std::max(meter.work(), least_work);
+  job.outcome.work = meter.work() + price_of_stop;
   return std::move(job.outcome);
 }
 

@@ -1,5 +1,7 @@
 #include "service/script/matcher.h"
 
+#include <algorithm>
+
 #include "service/script/lua_hooks.h"
 
 namespace steward::script {
@@ -91,6 +93,8 @@ Matcher::End Matcher::fail(const char* error) {
 Matcher::End Matcher::match(Place place) {
   if (depth_ == kMostDepth) return fail("pattern too complex");
   hooks::count(depth_ < kPredictedDepth ? hooks::kCall : 3 * hooks::kCall);
+  most_steps_ =
+      std::min(most_steps_, static_cast<std::uint64_t>(hooks::host.work_left) / kPricePerStep);
   ++depth_;
   const End end = match_items(place);
   --depth_;

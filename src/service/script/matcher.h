@@ -13,6 +13,8 @@ namespace steward::script {
 
 class Matcher {
  public:
+  static constexpr std::uint64_t kPricePerStep = 4;  // The caller charges it.
+
   struct Capture {
     enum class Kind { kOpen, kText, kPosition };
     Kind kind = Kind::kOpen;
@@ -24,7 +26,8 @@ class Matcher {
   Matcher(std::string_view subject, std::string_view pattern)
       : subject_(subject), pattern_(pattern.substr(0, pattern.find('\0'))) {}
 
-  // Returns the end of a match that begins at `begin`. It gives up after about `most_steps`.
+  // Returns the end of a match that begins at `begin`. It gives up after about `most_steps`, or
+  // when its steps cost more than the counted work that is left.
   std::optional<std::size_t> match_at(std::size_t begin, std::uint64_t most_steps);
 
   // These describe the last call.

@@ -28,6 +28,7 @@ constexpr std::size_t kTypeOffset = 8;
 constexpr std::size_t kColourOffset = 9;
 constexpr std::size_t kLengthOffset = 16;
 constexpr std::size_t kTextOffset = 24;
+constexpr std::size_t kNestedCallsOffset = 96;  // of lua_State::nCcalls
 
 bool is_string(std::string_view block) {
   if (block.size() <= kTextOffset || block[kTypeOffset] != LUA_TSTRING) return false;
@@ -81,6 +82,14 @@ void Meter::charge(lua_State* lua, std::uint64_t work) {
   if (limit_ == Limit::kNone) return;
   lua_pushnil(lua);  // Lua keeps a few slots beyond any frame.
   lua_error(lua);
+}
+
+// The exception leaves Lua's count of nested calls as it was. Throwing it costs as much as one
+// more.
+std::uint64_t Meter::price_of_stop(const lua_State* lua) {
+  std::uint16_t calls = 0;
+  std::memcpy(&calls, reinterpret_cast<const char*>(lua) + kNestedCallsOffset, sizeof calls);
+  return std::uint64_t{hooks::kUnwoundCall} * (calls + 1U);
 }
 
 std::uint64_t Meter::work() const {

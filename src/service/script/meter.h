@@ -33,6 +33,8 @@ class Meter {
   // Fails once a limit is reached, and again at each later call.
   void charge(lua_State* lua, std::uint64_t work);
   void stop_for_command() { limit_ = Limit::kOfCommand; }  // The next charge fails.
+  // What hooks::Stop has cost, once it has passed through all calls of this state.
+  static std::uint64_t price_of_stop(const lua_State* lua);
 
   bool counts_work() const { return counts_work_; }
   // An estimate includes that one instruction can compare the longest string, or walk the longest

@@ -12,7 +12,7 @@
 namespace steward::script {
 namespace {
 
-constexpr std::uint64_t kPricePerStep = 4;
+constexpr std::uint64_t kPricePerStep = Matcher::kPricePerStep;
 
 // Looks for one pattern in one subject, and hands captures to Lua.
 class Search {

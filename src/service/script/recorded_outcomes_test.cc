@@ -104,7 +104,7 @@ constexpr auto kRecordings = std::to_array<Recording>({
      {45884, "ERR Error compiling script (new function): user_script:1: unexpe"}},
     {"local s = 'x' while true do s = s .. s end",
      {1648223, "ERR script exceeds its limit on memory, and has changed nothing"},
-     {4751806, "ERR script exceeds its limit on memory, and has changed nothing"}},
+     {4764094, "ERR script exceeds its limit on memory, and has changed nothing"}},
     {"while true do pcall(error) end",
      {32004159, "ERR script exceeds its limit on instructions, and has changed no"},
      {32006214, "ERR script exceeds its limit on instructions, and has changed no"}},
