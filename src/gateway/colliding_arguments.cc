@@ -34,13 +34,13 @@ std::uint32_t lua_hash_of(BytesView text) {
 // Clients do not know its key, so they cannot slow the check itself down.
 struct SecretTextHash {
   std::size_t operator()(BytesView text) const {
-    static const kv::HashKey kKey = [] {
+    static const kv::HashKey hash_key = [] {
       kv::HashKey key{};
       const crypto::SecretBytes drawn = crypto::SecretBytes::random(key.size());
       std::ranges::copy(drawn.view(), key.begin());
       return key;
     }();
-    return kv::hash_of(kKey, text);
+    return kv::hash_of(hash_key, text);
   }
 };
 

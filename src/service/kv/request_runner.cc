@@ -135,14 +135,20 @@ class Runner {
 
   bool work_is_spent() const { return work_ >= budget_.request || budget_.batch_is_spent; }
 
+  // Returns false if the command draws on a budget that is spent. An invalid one has no `spec`.
+  bool admit(const CommandSpec* spec) {
+    is_metered_ = spec != nullptr && spec->is_metered;
+    const bool is_search = spec != nullptr && spec->searches;
+    if ((is_search || is_metered_) && work_is_spent()) return false;
+    has_searched_ |= is_search;
+    return true;
+  }
+
   Outcome try_command(const Command& command) {
     Value& reply = *response_.add_values();
     const auto problem = check_call(command, setting_.rules);
     const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
-    is_metered_ = spec != nullptr && spec->is_metered;
-    const bool is_search = spec != nullptr && spec->searches;
-    if ((is_search || is_metered_) && work_is_spent()) return Outcome::kNoWork;
-    has_searched_ |= is_search;
+    if (!admit(spec)) return Outcome::kNoWork;
     const std::size_t in_result = room_in_result();
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
