@@ -265,6 +265,19 @@ TEST_F(TimedStore, FromVersion8AScriptPaysForEachKeyAndForWhatAppendRewrites) {
   }
 }
 
+// Release 0.3 allows a script this many commands, and a raise must not take them away.
+TEST_F(TimedStore, AScriptHoldsThousandsOfCommandsWithOneKeyUnderEveryVersion) {
+  for (const Rules rules : {Rules(7), Rules::newest()}) {
+    store_ = new_store(rules);
+    allow("all");
+    for (const Bytes words : {"'psetex','k'..i,200,1", "'pexpire','k'..i,300", "'del','k'..i"}) {
+      store_.begin_batch();
+      EXPECT_EQ(say({"eval", "for i=1,6000 do redis.call(" + words + ") end return 1", "0"}), "1")
+          << words;
+    }
+  }
+}
+
 TEST_F(TimedStore, AScriptThatReachesALimitUndoesItsTransaction) {
   allow("all");
   for (const char* source :

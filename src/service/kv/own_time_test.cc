@@ -90,6 +90,23 @@ TEST_F(OwnTime, AReadAnswersAsIfTheKeyHadExpiredHoweverItTravels) {
   EXPECT_EQ(say({"pttl", "s"}).integer(), 1);
 }
 
+TEST_F(OwnTime, HundredsOfScriptsCanWaitInOneBatch) {
+  store_.begin_batch();
+  Request request = request_of({{"eval", "return redis.call('get', 's')", "0"}});
+  request.set_reserved_bytes(1000);
+  for (int i = 0; i < 300; ++i) ASSERT_EQ(send(request).stop(), STOP_AWAITS_TIME) << i;
+}
+
+// If the command began, it would meet the overdue key, and the request would wait.
+TEST_F(OwnTime, AScriptBeginsNoCommandThatItCannotPayFor) {
+  const Bytes source =
+      "local t = {} for i = 1, 6000 do t[i] = 'live' end "
+      "redis.call('exists', unpack(t)) redis.call('del', 's', unpack(t))";
+  const Response response = send(request_of({{"eval", source, "0"}}));
+  ASSERT_EQ(response.stop(), STOP_NONE);
+  EXPECT_TRUE(response.values(0).error().starts_with("ERR script exceeds its limit"));
+}
+
 TEST_F(OwnTime, AWriteThatDependsOnTheKeyStopsWithoutEffect) {
   const SavedState before = state();
   for (const Words& write : std::vector<Words>{{"set", "s", "x", "nx"},

@@ -19,6 +19,7 @@
 #include "service/kv/script_store.h"
 #include "service/kv/storing.h"
 #include "service/kv/unsupported.h"
+#include "service/script/lua_hooks.h"
 
 namespace steward::kv {
 namespace {
@@ -126,8 +127,22 @@ class ScriptCommands {
     return keys > 1 ? kPricePerFurtherKey * (keys - 1) : 0;
   }
 
+  // Nothing interrupts a command, so it begins only if the script can pay for writing all its keys.
+  // Otherwise that price ends the script.
+  bool can_pay(const CommandSpec& spec, const Call& call) const {
+    if (!setting_.rules.has(Feature::kCountedScriptWork)) return true;
+    std::uint64_t expected = call.work;
+    if (spec.write != nullptr) {
+      for_each_key(spec, call.command, [&](const Bytes& /*key*/) { expected += kPricePerWrite; });
+    }
+    if (expected <= static_cast<std::uint64_t>(script::hooks::host.work_left)) return true;
+    call.work = expected;
+    return false;
+  }
+
   void execute(const CommandSpec& spec, const Call& call, Value& reply) {
     call.work += price_of_keys(spec, call.command);
+    if (!can_pay(spec, call)) return;
     const std::uint64_t changes = map_.changes();
     const UnixMs awaited = spec.read != nullptr ? read_at_own_time(map_, spec, call, reply)
                                                 : awaited_by_write(map_, spec, call);
