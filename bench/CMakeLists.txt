@@ -23,7 +23,7 @@ target_link_libraries(audit_bench PRIVATE steward_options steward_service fmt::f
 
 # The part `scripts` of tools/soak runs it.
 add_executable(script_cost script_cost.cc)
-target_link_libraries(script_cost PRIVATE steward_options steward_script fmt::fmt)
+target_link_libraries(script_cost PRIVATE steward_options steward_service fmt::fmt)
 
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_load peers/etcd.cc peers/load.cc peers/redis.cc)

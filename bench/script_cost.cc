@@ -2,8 +2,10 @@
 //
 //   script_cost [SECONDS [SEED]]
 //
-// It keeps the worst case for each step of script_shapes.h and mutates those. Commands only echo,
-// so the time is that of the interpreter. The exit code is 1 if a script has taken over 100 ms.
+// It keeps the worst case for each step of script_shapes.h and mutates those. Commands run in a
+// store in memory, whose keys all have deadlines. The exit code is 1 if a script has taken over
+// 100 ms without touching a key, or over 500 ms otherwise. Commands are cheap for their time,
+// because a script has to hold 10,000 of them.
 
 #include <fmt/core.h>
 
@@ -14,6 +16,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <functional>
+#include <optional>
 #include <random>
 #include <span>
 #include <string>
@@ -21,13 +24,19 @@
 #include <utility>
 #include <vector>
 
+#include "common/check.h"
 #include "script_shapes.h"
+#include "service/kv/keyspace.h"
+#include "service/kv/request_runner.h"
+#include "service/kv/request_trace.h"
+#include "service/kv/script_store.h"
 #include "service/script/interpreter.h"
 
 namespace steward::script {
 namespace {
 
 constexpr double kLongestScriptMs = 100;
+constexpr double kLongestWithKeysMs = 500;
 constexpr std::size_t kMostArgumentBytes = 2 << 20;
 
 struct Piece {
@@ -45,6 +54,11 @@ struct Case {
   std::size_t stride = 1;  // between the bytes in which the arguments differ
   double ms = 0;
   double ns_per_unit = 0;
+  bool touches_keys = false;
+
+  double most_ms() const { return touches_keys ? kLongestWithKeysMs : kLongestScriptMs; }
+  // By this measure, the cases with keys do not displace the others.
+  double cost() const { return ns_per_unit / most_ms(); }
 };
 
 double thread_ms() {
@@ -75,6 +89,7 @@ std::string text_of(const Piece& piece, bool repeats) {
 
 std::string source_of(const Case& one, bool repeats) {
   std::string source = "local s, u, t, k, x, y, f, r = 'a', 'b', {}, 1, 0.3, 0.7, type; ";
+  if (repeats) source += "local n = 0 local function key() n = n + 1 return 'k' .. n end; ";
   for (const Piece& piece : one.setups) source += text_of(piece, repeats) + "; ";
   source += "while true do ";
   for (const Piece& piece : one.steps) source += text_of(piece, repeats) + "; ";
@@ -93,6 +108,63 @@ std::vector<Bytes> arguments_of(const Case& one) {
   return arguments;
 }
 
+// Runs each script on its own copy of the same keys.
+class TimedScripts {
+ public:
+  struct Timing {
+    double ms = 0;
+    std::uint64_t work = 0;
+    bool touches_keys = false;
+  };
+
+  TimedScripts() {
+    kv::ScriptOrder order;
+    order.mutable_allow()->set_all(true);
+    STEWARD_CHECK(scripts_.follow(order));
+  }
+
+  Timing time(const kv::Request& request) {
+    if (!keys_ || uses_ == kMostUses) fill();
+    kv::Keyspace keys = *keys_;
+    kv::RequestTrace trace;
+    kv::Response response;
+    // With an own time, each write also looks for overdue keys.
+    const kv::Setting setting{.rules = Rules::newest(),
+                              .client_time = kNow,
+                              .scripts = &scripts_,
+                              .trace = &trace,
+                              .own_time = kNow};
+    const double begun = thread_ms();
+    const kv::Cost cost =
+        kv::run_update(keys, request, setting, 0, response, kv::Access::kReadWrite);
+    const bool touches_keys = !trace.scripts.reads.empty() || trace.scripts.reads_all;
+    if (touches_keys) ++uses_;
+    return {thread_ms() - begun, cost.work, touches_keys};
+  }
+
+ private:
+  static constexpr UnixMs kNow = 1'700'000'000'000;
+  static constexpr std::uint64_t kKeys = 100'000;
+  static constexpr int kMostUses = 64;  // Only new records give the memory of old writes back.
+
+  void fill() {
+    uses_ = 0;
+    scripts_.use_records(Records::in_memory());
+    keys_.emplace(kv::HashKey{}).use_records(Records::in_memory());
+    for (std::uint64_t i = 1; i <= kKeys; ++i) {
+      const Bytes key = fmt::format("k{}", i);
+      const kv::Keyspace::Pair pair{key, "1"};
+      STEWARD_CHECK(keys_->put({&pair, 1}));
+      keys_->set_deadline(key, kNow + 1'000'000 + i * 7919 % 1'000'003);
+    }
+    for (const Records* records : keys_->records_of_state()) (void)records->digest();
+  }
+
+  kv::ScriptStore scripts_;
+  std::optional<kv::Keyspace> keys_;
+  int uses_ = 0;
+};
+
 class CostSearch {
  public:
   explicit CostSearch(std::uint64_t seed) : random_(seed) {
@@ -104,20 +176,20 @@ class CostSearch {
 
   // Half of the trials go to the steps that are worst so far.
   void try_one() {
-    std::ranges::sort(worst_, std::greater(), &Case::ns_per_unit);
+    std::ranges::sort(worst_, std::greater(), &Case::cost);
     Case& parent = worst_[below(below(2) == 0 ? worst_.size() : 16)];
     Case child = parent;
     for (std::size_t left = 1 + below(3); left > 0; --left) mutate(child);
-    measure(child, parent.ns_per_unit);
-    if (child.ns_per_unit > parent.ns_per_unit) parent = child;
+    measure(child, parent.cost());
+    if (child.cost() > parent.cost()) parent = child;
   }
 
   bool report() {
-    std::ranges::sort(worst_, std::greater(), &Case::ns_per_unit);
+    std::ranges::sort(worst_, std::greater(), &Case::cost);
     for (const Case& one : std::span(worst_).first(16)) print(one);
-    fmt::print("The longest of {} scripts:\n", trials_);
-    print(longest_);
-    return longest_.ms <= kLongestScriptMs;
+    fmt::print("The longest of {} scripts, without keys and with them:\n", trials_);
+    for (const Case& one : longest_) print(one);
+    return std::ranges::all_of(longest_, [](const Case& one) { return one.ms <= one.most_ms(); });
   }
 
  private:
@@ -173,32 +245,31 @@ class CostSearch {
   }
 
   // A record counts with the least of three times, because other processes disturb the caches.
-  void measure(Case& one, double ns_per_unit_to_beat) {
-    const std::string source = source_of(one, true);
-    const std::vector<Bytes> texts = arguments_of(one);
-    const std::vector<BytesView> arguments(texts.begin(), texts.end());
-    const Commands commands = [&texts](std::vector<Bytes> words, std::uint64_t& /*work*/) {
-      if (words[0] != "keys") return Reply{Reply::Kind::kBulk, std::move(words.back())};
-      Reply array{Reply::Kind::kArray};
-      for (const Bytes& text : texts) array.elements.push_back({Reply::Kind::kBulk, text});
-      return array;
-    };
+  void measure(Case& one, double cost_to_beat) {
+    kv::Request request;
+    kv::Command& eval = *request.add_commands();
+    eval.add_args("eval");
+    eval.add_args(source_of(one, true));
+    eval.add_args("0");
+    for (Bytes& argument : arguments_of(one)) eval.add_args(std::move(argument));
     ++trials_;
     one.ms = HUGE_VAL;
     for (int round = 0; round < 3; ++round) {
-      const double begun = thread_ms();
-      const Outcome outcome = interpreter_.run(Rules::newest(), source, {}, arguments, commands);
-      one.ms = std::min(one.ms, thread_ms() - begun);
-      one.ns_per_unit = outcome.work == 0 ? 0 : 1e6 * one.ms / static_cast<double>(outcome.work);
-      if (one.ns_per_unit <= ns_per_unit_to_beat && one.ms <= longest_.ms) return;
+      const auto [ms, work, touches_keys] = store_.time(request);
+      one.touches_keys = touches_keys;
+      one.ms = std::min(one.ms, ms);
+      one.ns_per_unit = work == 0 ? 0 : 1e6 * one.ms / static_cast<double>(work);
+      if (one.cost() <= cost_to_beat && one.ms <= longest_like(one).ms) return;
     }
-    if (one.ms > longest_.ms) longest_ = one;
+    if (one.ms > longest_like(one).ms) longest_like(one) = one;
   }
 
+  Case& longest_like(const Case& one) { return longest_.at(one.touches_keys ? 1 : 0); }
+
   std::mt19937_64 random_;
-  Interpreter interpreter_;
+  TimedScripts store_;
   std::vector<Case> worst_;
-  Case longest_;
+  std::array<Case, 2> longest_;
   std::uint64_t trials_ = 0;
 };
 

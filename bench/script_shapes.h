@@ -1,6 +1,7 @@
 // The pieces of Lua from which script_cost.cc composes scripts. They share the variables s and u
-// (strings), t (a table), k (a key), x and y (numbers), f (a function) and r (a result). $N stands
-// for a size, $X and $Y for numbers, and <<text>> for $N copies of the text.
+// (strings), t (a table), k (a key), x and y (numbers), f (a function) and r (a result). The
+// function key() returns the next key of the store. $N stands for a size, $X and $Y for numbers,
+// and <<text>> for $N copies of the text.
 #pragma once
 
 #include <array>
@@ -39,7 +40,8 @@ inline constexpr auto kSetups = std::to_array<std::string_view>({
     "for i = 1, $N do t[2^52 + i * 65535] = i end",
     "for i = 1, 13 do t[($N + 1) * 2^i] = true end for i = 1, $N + 1 do t[i] = true end",
     "for i = 0, 31 do t[2^i] = true end",
-    "for key in pairs(t) do t[key] = nil end",
+    "for i = 1, $N % 7900 + 1 do t[i] = key() end",
+    "for one in pairs(t) do t[one] = nil end",
     "for i = 1, $N % 99 do t = setmetatable({}, {__index = t, __newindex = t}) end",
     "setmetatable(t, t) t.__call = f t.__add = f t.__concat = f t.__lt = f t.__index = f",
     "for i = 1, $N % 30 do t = {t, t} end",
@@ -140,9 +142,25 @@ inline constexpr auto kSteps = std::to_array<std::string_view>({
     "r = tostring(t)",
     "r = redis.sha1hex(s)",
     "r = redis.error_reply(s)",
-    "r = redis.call('echo', x, s)",
-    "r = redis.call('echo', unpack(t))",
-    "r = redis.call('keys')",
+    "r = redis.pcall('unknown', x, s)",
+    "r = redis.pcall('get', key())",
+    "r = redis.pcall('getrange', key(), 0, 0)",
+    "r = redis.pcall('pttl', key())",
+    "r = redis.pcall('set', key(), s)",
+    "r = redis.pcall('psetex', key() .. u, 1e6 + $N, s)",
+    "r = redis.pcall('pexpire', key(), 1e6 + $N)",
+    "r = redis.pcall('persist', key())",
+    "r = redis.pcall('getdel', key())",
+    "r = redis.pcall('append', key(), s)",
+    "r = redis.pcall('setrange', key(), $N, s)",
+    "r = redis.pcall('incr', key())",
+    "r = redis.pcall('incrbyfloat', key(), x)",
+    "r = redis.pcall('rename', key(), key())",
+    "r = redis.pcall('copy', key(), key(), 'replace')",
+    "r = redis.pcall('mget', key(), unpack(t))",
+    "r = redis.pcall('mset', key(), s, unpack(t))",
+    "r = redis.pcall('del', key(), unpack(t))",
+    "r = redis.pcall('scan', $N * 2^27, 'match', u, 'count', $N)",
     "do return t end",
     "do return {ok = s} end",
     "do return end",
