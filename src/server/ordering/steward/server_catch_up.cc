@@ -61,7 +61,10 @@ void ServerCatchUp::note(Sequence n, const wire::BatchPtr& batch) {
     largest_batch_bytes_ = std::max(was_asking ? largest_batch_bytes_ : 0, batch->encoded.size());
   }
   if (!was_asking) await_more();
-  if (batch && n > part_begin_ && n <= awaited_) part_bytes_[n] = batch->encoded.size();
+  // A Proposal may arrive a window of batches before its Accepts, and so before its part begins.
+  if (batch && n > part_begin_ && n <= awaited_ + window_end() - executed()) {
+    part_bytes_[n] = batch->encoded.size();
+  }
 }
 
 void ServerCatchUp::on_fetch_target(Sequence target) {
@@ -198,7 +201,7 @@ void ServerCatchUp::await_part(Sequence after, Sequence last, Duration since) {
   part_begin_ = after;
   awaited_ = last;
   awaited_since_ = since;
-  part_bytes_.clear();
+  part_bytes_.erase(part_bytes_.begin(), part_bytes_.upper_bound(after));
   round_ = 0;
 }
 

@@ -104,7 +104,7 @@ class ServerCatchUp {
   // The next part of a gap consists of the batches after part_begin_, up to awaited_.
   Sequence part_begin_ = 0;
   Sequence awaited_ = 0;
-  std::map<Sequence, std::size_t> part_bytes_;  // of the batches that have arrived since it began
+  std::map<Sequence, std::size_t> part_bytes_;  // of its batches, and of up to a window after it
   std::uint64_t round_ = 0;                     // of the last request for this part
   Duration awaited_since_{0};                   // It lies ahead while an answer is given time.
   Duration next_asking_{0};

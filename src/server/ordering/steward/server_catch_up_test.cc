@@ -164,6 +164,22 @@ TEST_F(ServerCatchUpTest, AsksAlthoughEmptyBatchesArriveBeforeALargeOne) {
   EXPECT_GE(requests, 5U);  // At least one for each part of the gap.
 }
 
+// A server of the leader site knows of a window of Proposals while they wait for a slow link.
+TEST_F(ServerCatchUpTest, AsksNobodyWhileEarlyProposalsAreOrderedFastEnough) {
+  constexpr Sequence kInFlight = 6;
+  reach_checkpoint();
+  catch_up_.finish_step();
+  const wire::BatchPtr large = wire::make_batch({Bytes(300'000, 'v')});
+  for (Sequence n = 2; n < 30; ++n) {
+    catch_up_.on_site_message({0, 0}, proposal_by(0, 0, n, large));
+    if (n <= kInFlight) continue;
+    for (int i = 0; i < 5; ++i) EXPECT_TRUE(tick_after(100ms).empty());
+    const Sequence next = state_.executed() + 1;
+    executor_.step(
+        hierarchy::Recalled{{proposal_by(0, 0, next, large), accept_by(1, 0, next, large)}, large});
+  }
+}
+
 // Each answer of the faulty source is full, and ends with a new batch beyond the gap.
 TEST_F(ServerCatchUpTest, AsksAnotherSiteAlthoughASourceKeepsAnswering) {
   reach_checkpoint();
