@@ -215,6 +215,24 @@ class MissedChanges(ChangingCase):
             self.assertEqual(redis.command("INCR", "count"), 3)
 
 
+class MissedRaise(ChangingCase):
+    local = "paxos"
+    sites = 1
+    keygen = ("--rules=6",)
+
+    def test_a_removed_server_that_starts_empty_retires(self):
+        cluster = self.cluster
+        cluster.rules("--raise")
+        cluster.change("cluster replace-server", "--site=0", "--server=2", "--address",
+                       new_address())
+        wait_for("the removed server exits", cluster.retired)
+        cluster.file.with_suffix(".chain").unlink()
+        (cluster.folder("server-0-2") / "cluster.chain").unlink()
+        shutil.rmtree(cluster.data(0, 2))
+        cluster.start_server(0, 2)
+        wait_for("it exits again", cluster.retired)
+
+
 class StaleFiles(ChangingCase):
     """One server lies, which its site tolerates only once it runs PBFT."""
 

@@ -268,6 +268,22 @@ TEST_F(ChangeMeetsFault, AServerThatWasRemovedInItsSleepGetsTheChainAndRetires) 
   EXPECT_EQ(old.epoch(), 1U);
 }
 
+// By its own state, the cluster version has no changes, so it asks only because it is refused.
+TEST_F(ChangeMeetsFault, AServerThatSleptThroughTheRaiseAndItsRemovalRetires) {
+  WorldOptions options;
+  options.rules = 6;
+  make(test_cluster(1, 4), options);
+  start();
+  const Machine& old = world_->machine({0, 3});
+  world_->inject(Crash{{0, 3}});
+  world_->inject(RaiseRules{0});
+  world_->reconfigurer().change(replacing({0, 3}));
+  ASSERT_TRUE(enters({0, 0}, 1));
+  world_->heal();
+  ASSERT_TRUE(old.running() && old.epoch() == 0);
+  EXPECT_TRUE(within(30s, [this] { return reached("removed server retires"); }));
+}
+
 TEST_F(ChangeMeetsFault, OtherSitesGiveTheStateToALoneJoiningServer) {
   make(test_cluster(3, 4));
   start_without_users();

@@ -333,9 +333,9 @@ void ServerHost::on_client_closed(net::ClientConnectionId connection) {
 
 // --- the protocol thread
 
-// That member may have lost its chain. Its answer tells the server which links to offer.
+// That member may have lost its chain, or this server may have been removed. The answer says which.
 void ServerHost::on_refused(ServerId by) {
-  if (!options_.chain || options_.chain->current().number == 0) return;
+  if (!options_.chain) return;
   epochs::Member member = options_.chain->current().member(by);
   wire::ClientMessage message;
   *message.mutable_epoch_request() = options_.chain->request();

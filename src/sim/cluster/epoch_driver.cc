@@ -130,7 +130,7 @@ Machine* EpochDriver::receiver_of(ServerId from, ServerId to, const Bytes& frame
 void EpochDriver::on_refused(Machine& sender, const Machine& by) {
   if (sender.is_corrupt() && !sender.member().is_linked_with(by.member())) return;
   Duration& next = next_dial_[{sender.key(), by.key()}];
-  if (!sender.running() || sender.epoch() == 0 || env_.events.now() < next) return;
+  if (!sender.running() || env_.events.now() < next) return;
   next = env_.events.now() + kDialPause;
   ask_as_member(sender, {by.key(), {}, sender.chain().request()});
 }
