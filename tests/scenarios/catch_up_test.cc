@@ -34,6 +34,7 @@ struct WriteLoad {
   std::uint32_t clients = 64;  // Each has at most one write under way.
   SiteId site = 0;
   bool has_trusted_leader = false;
+  bool has_small_batches = false;  // of one write each
 };
 void PrintTo(const WriteLoad& load, std::ostream* out) { *out << load.name; }
 
@@ -51,6 +52,7 @@ class CatchUp : public ReturningSiteCase {
     config.topology.wide.rate_bits_per_s = 8 * kSlowLinkBytesPerS;
     config.ordering.wide_checkpoint_interval = kInterval;
     if (load.wide == WideProtocol::kSteward) config.ordering.checkpoint_interval = kInterval;
+    if (load.has_small_batches) config.ordering.max_batch_items = 1;
     config.accountability.enabled = load.accounts;
     WorldOptions options;
     options.workload.users = load.clients;  // They never start, but leave room for these writes.
@@ -66,11 +68,14 @@ class CatchUp : public ReturningSiteCase {
       return false;
     });
   }
+  void start_writing() {
+    for (std::uint32_t i = 0; i < (load_.percent == 0 ? load_.clients : 1); ++i) write();
+  }
   // The site is away until the others have dropped the messages that it has missed.
   void miss_and_return() {
     ASSERT_TRUE(acknowledges(kReturningSite));
     world_->inject(CutSite{kReturningSite, true});
-    for (std::uint32_t i = 0; i < (load_.percent == 0 ? load_.clients : 1); ++i) write();
+    start_writing();
     world_->run_for(2s);
     const Mark before = mark();
     ASSERT_TRUE(within(120s, [this] {
@@ -89,7 +94,7 @@ class CatchUp : public ReturningSiteCase {
   void miss_briefly(Duration outage) {
     ASSERT_TRUE(acknowledges(kReturningSite));
     world_->inject(CutSite{kReturningSite, true});
-    write();
+    start_writing();
     world_->run_for(outage);
     world_->inject(CutSite{kReturningSite, false});
   }
@@ -484,6 +489,20 @@ TEST_F(StewardCatchUp, SharesItsRequestsAfterAShortOutageAtHalfLoad) {
   ASSERT_NO_FATAL_FAILURE(miss_briefly(1s));
   world_->run_for(8s);
   EXPECT_TRUE(catches_up(1s));
+}
+
+// A queue forms while the site's link is slow, and afterwards the new Proposals keep the link full.
+TEST_F(StewardCatchUp, DrainsAFullLinkBecauseOfTheBrake) {
+  make({.percent = 0, .keys = 16, .wide = WideProtocol::kSteward, .has_small_batches = true});
+  ASSERT_TRUE(acknowledges(kReturningSite));
+  start_writing();
+  for (const std::uint32_t times_slower : {4U, 1U}) {
+    for (const ServerId id : members_of(kReturningSite))
+      world_->inject(SlowLinks{id, times_slower});
+    world_->run_for(3s);
+  }
+  ASSERT_TRUE(catches_up(30s));
+  for (const ServerId id : members_of(0)) EXPECT_EQ(status(id).local_view(), 0U) << describe();
 }
 
 // The backlogs are lost, and the next ones have to do.

@@ -82,6 +82,7 @@ set(ci_scenarios
   Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
   Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
   StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
+  StewardCatchUp.Drains*
   StewardCatchUp.EachServer*HalfLoad
   Steward.ABusySiteIsServedLikeTheOthers
   Steward.ADeadRepresentativeIsReplaced

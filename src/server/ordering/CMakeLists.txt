@@ -10,7 +10,7 @@ steward_library(ordering
     composed/update_router.cc steward/batch_executor.cc steward/integrated_ordering.cc
     steward/late_notices.cc steward/promise_guard.cc steward/site_messages.cc steward/update_pool.cc
     steward/representative_pace.cc steward/update_waits.cc
-    steward/kept_batches.cc steward/server_catch_up.cc
+    steward/kept_batches.cc steward/server_catch_up.cc steward/proposal_brake.cc
     last_leaders.cc shared_parts.cc
     pace/beats.cc pace/debt.cc pace/impatience.cc pace/overtaking.cc pace/site_echoes.cc
     pace/slow_holders.cc pace/timeline.cc
@@ -30,7 +30,7 @@ steward_test(ordering
     composed/timeout_votes_test.cc composed/update_forwarder_test.cc composed/update_router_test.cc
     steward/batch_executor_test.cc steward/late_notices_test.cc steward/promise_guard_test.cc
     steward/representative_pace_test.cc steward/update_waits_test.cc
-    steward/kept_batches_test.cc steward/server_catch_up_test.cc
+    steward/kept_batches_test.cc steward/server_catch_up_test.cc steward/proposal_brake_test.cc
     steward/site_messages_test.cc steward/update_pool_test.cc shared_parts_test.cc
     pace/beats_test.cc pace/debt_test.cc pace/impatience_test.cc pace/overtaking_test.cc
     pace/site_echoes_test.cc pace/slow_holders_test.cc pace/timeline_test.cc

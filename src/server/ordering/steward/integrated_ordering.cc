@@ -38,6 +38,7 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       pool_(epoch, state.order, window_, transit_, box),
       executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box),
       catch_up_(epoch, state.order, options.backlog, executor_, box),
+      brake_(epoch.cluster, epoch.self.site, box),
       waits_(epoch, state.order, pool_, window_, box),
       pace_(epoch, waits_, shared_, box) {
   evidence_.load(stored.evidence);
@@ -100,6 +101,7 @@ bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
 }
 
 void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) {
+  brake_.on_heard(from.site);
   const Overloaded take{
       [&](const verify::HierarchyMessage& in) { on_server_message(from, in); },
       [&](const verify::SiteWordReceived& in) { on_site_message(from, in); },
@@ -140,6 +142,7 @@ void IntegratedOrdering::on_server_message(ServerId from, const verify::Hierarch
 void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordReceived& in) {
   const hierarchy::SiteWord& message = **in.word;
   if (message.site == epoch_.self.site) messages_.on_own_site_message(message);
+  if (message.body.has_accept()) brake_.on_accept(message.site, message.body.accept().sequence());
   const Sequence checkpoint = message.body.site_checkpoint().sequence();
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
@@ -175,6 +178,7 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kCore:
       return on_core_timer(timer);
     case Own::kLate:
+      if (timer.number == ProposalBrake::kTimerNumber) return brake_.on_timer();
       if (timer.number > 0) return catch_up_.on_timer(timer.number);
       if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
       return;
@@ -330,9 +334,13 @@ void IntegratedOrdering::propose() {
   while (pool_.has_pending() && core.can_propose()) {
     // While the site agrees on one batch, the next one waits until it is half full.
     if (progress().busy && !pool_.fills_half_a_batch()) return;
+    const bool may_brake = state_.order.rules().has(Feature::kBacklog);
+    if (may_brake && !brake_.allows_proposal(state_.order.executed())) return;
     std::vector<Bytes> items = pool_.take_batch();
     if (items.empty()) break;
-    executor_.step(hierarchy::Propose{wire::make_batch(std::move(items))});
+    wire::BatchPtr batch = wire::make_batch(std::move(items));
+    brake_.on_proposed(batch->encoded.size());
+    executor_.step(hierarchy::Propose{std::move(batch)});
   }
   if (!flow_.is_log_full() && (!empty_batches_.is_due() || pool_.has_proposed())) return;
   while (core.can_propose()) {
@@ -355,6 +363,7 @@ void IntegratedOrdering::seal_output() {
   gate_.seal_output(guard_.promises(progress()) == Promises::kAllowed);
   if (is_paced()) shared_.beats.time_work();
   transit_.finish(box_.output());
+  if (progress().leader == epoch_.self) brake_.on_sent(box_.output().sends);
 }
 
 // --- questions

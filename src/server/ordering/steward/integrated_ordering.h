@@ -8,6 +8,7 @@
 #include "server/ordering/ordering.h"
 #include "server/ordering/shared_parts.h"
 #include "server/ordering/steward/batch_executor.h"
+#include "server/ordering/steward/proposal_brake.h"
 #include "server/ordering/steward/representative_pace.h"
 #include "server/ordering/steward/server_catch_up.h"
 #include "server/ordering/steward/update_waits.h"
@@ -99,6 +100,7 @@ class IntegratedOrdering final : public Ordering {
   UpdatePool pool_;
   BatchExecutor executor_;
   ServerCatchUp catch_up_;
+  ProposalBrake brake_;
   UpdateWaits waits_;
   RepresentativePace pace_;
 
