@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kToleratedLag = 250ms;  // beyond a round trip
 constexpr Duration kBrakingTime = 4s;      // It drains the queue of half a second.
 constexpr Duration kBurstOfProposals = 50ms;
+constexpr std::size_t kProposalOverhead = 384;  // for its signature, Merkle path and envelope
 
 // No steady load exceeds the rate at which enough sites for a majority get the Proposals. The
 // result is 0 if the cluster file leaves that rate open.
@@ -84,12 +85,13 @@ void ProposalBrake::on_sent(const std::vector<step::Outgoing>& sends) {
 
 // A long pause would look like a slow representative. The announcements are therefore paid for in
 // portions that leave the Proposals half of the link, and a very large batch is charged less.
-void ProposalBrake::on_proposed(std::size_t bytes) {
+void ProposalBrake::on_proposed(std::size_t batch_bytes) {
   const Duration now = box_.now();
   if (now >= brakes_until_) return;
   const auto time_of = [this](std::size_t size) {
     return 1us * static_cast<std::int64_t>(size * 1'000'000 / bytes_per_s_);
   };
+  const std::size_t bytes = batch_bytes + kProposalOverhead;
   const std::size_t portion = std::min(announced_bytes_, bytes * 2 / 3);
   announced_bytes_ -= portion;
   const Duration longest = time_of(bytes) * 7 / 8 + config_.timeouts.view_change / 8;

@@ -31,7 +31,7 @@ class ProposalBrake {
   // The representative of the leader site asks this before each proposal. If it has to wait, a
   // timer gives it another step.
   bool allows_proposal(Sequence executed);
-  void on_proposed(std::size_t bytes);
+  void on_proposed(std::size_t batch_bytes);
   // Takes the output of one of the representative's steps.
   void on_sent(const std::vector<step::Outgoing>& sends);
 

@@ -30,7 +30,7 @@ class ProposalBrakeTest : public PartTest {
       box_.set_time(box_.now() + 10ms);
       if (site_2 != Other::kIsSilent) brake.on_heard(2);
       if (!brake.allows_proposal(executed_)) continue;
-      brake.on_proposed(kBrakedLinkBytesPerS / 100);
+      brake.on_proposed(kBrakedLinkBytesPerS / 100 - 384);  // without the Proposal's own bytes
       brake.on_heard(1);
       brake.on_accept(1, ++executed_);
       if (site_2 == Other::kAccepts) brake.on_accept(2, executed_);
