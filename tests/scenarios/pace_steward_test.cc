@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "pace_case.h"
+#include "service/kv/kv.pb.h"
 #include "sim/attacks/adversary.h"
 #include "sim/testing/world_case.h"
 #include "wire/hierarchy.pb.h"
@@ -142,6 +143,32 @@ TEST_F(StewardPace, SlowDisksEverywhereReplaceNobody) {
   begin(options);
   EXPECT_GT(share_of_usual_rate_after(6s), 0.1);
   EXPECT_EQ(views(), (Views{0, 0, 0}));
+}
+
+// Two seconds of updates wait for the leader site's links, so all of them are late.
+TEST_F(StewardPace, AnOverloadOfSlowLinksReplacesNobody) {
+  config_ = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
+  config_.topology.wide.rate_bits_per_s = 2'000'000;
+  config_.timeouts = {};
+  config_.ordering = {};
+  WorldOptions options;
+  options.workload.users = 32;  // They never start, but leave room for these writes.
+  world_ = *World::make(config_, options);
+  world_->run_for(1s);
+  kv::Request request;
+  kv::Command& command = *request.add_commands();
+  for (const Bytes& word : {Bytes("SET"), Bytes("key"), Bytes(16'000, 'v')}) command.add_args(word);
+  int answered = 0;
+  const std::function<void()> write = [&] {
+    world_->clients(0).submit(request.SerializeAsString(), [&](const Result<Bytes>& /*result*/) {
+      ++answered;
+      world_->after(0ms, write);
+    });
+  };
+  for (std::uint32_t i = 0; i < options.workload.users; ++i) write();
+  world_->run_for(30s);
+  EXPECT_EQ(views(), (Views{0, 0, 0}));
+  EXPECT_GT(answered, 300);  // A link carries about 460.
 }
 
 TEST_F(StewardPace, ComplainingFollowersReplaceNobody) {

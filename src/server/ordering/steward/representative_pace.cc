@@ -77,7 +77,12 @@ void RepresentativePace::on_site_message(const hierarchy::SiteWord& message,
   if (view != views_.global || n <= now.aru || n > furthest) return;
   Round& round = rounds_[n];
   if (!is_own) round.accepted.insert(message.site);
-  if (is_own && !round.proposed_at) round.proposed_at = box_.now();
+  if (!is_own || round.proposed_at) return;
+  round.proposed_at = box_.now();
+  round.bytes = message.batch ? message.batch->encoded.size() : 0;
+  std::size_t under_way = 0;
+  for (const auto& [number, one] : rounds_) under_way += number > now.aru ? one.bytes : 0;
+  round.travel = 2 * shared_.transit.times().across(under_way);
 }
 
 // A site that was cut off has replaced its representatives for that reason.
@@ -202,8 +207,11 @@ bool RepresentativePace::lacks_accept(std::optional<SiteId> site, Duration allow
   const Duration before = box_.now() - allowance - transit.times().across(transit.expected_bytes());
   return std::ranges::any_of(rounds_, [&](const auto& entry) {
     const Round& round = entry.second;
+    // A site is not to blame while the Proposal may still be on this site's link.
+    const Duration travel = site ? round.travel : Duration(0);
     return round.accepted.size() < epoch_.cluster.sites.size() / 2 &&
-           round.proposed_at.value_or(before) < before && !(site && round.accepted.contains(*site));
+           round.proposed_at.value_or(before) + travel < before &&
+           !(site && round.accepted.contains(*site));
   });
 }
 

@@ -59,6 +59,8 @@ class RepresentativePace {
   };
   struct Round {
     std::optional<Duration> proposed_at;
+    std::size_t bytes = 0;
+    Duration travel{0};  // of its batch, and of those before it that were still under way
     std::set<SiteId> accepted;
   };
   struct Undelivered {

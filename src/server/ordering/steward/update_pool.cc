@@ -130,15 +130,28 @@ bool UpdatePool::on_late_timer(const hierarchy::Progress& now) {
   return true;
 }
 
+// Under overload all updates are late, and the copies of all servers would crowd out the Proposals.
+// Together they may take a quarter of the slowest link.
+bool UpdatePool::fits_links(std::size_t bytes_per_tick) const {
+  const std::uint64_t bytes_per_ms = transit_.times().rate() / 8000;
+  const std::uint64_t copies = epoch_.servers_of(epoch_.self.site);
+  return transit_.times().rate() == 0 ||
+         4 * copies * bytes_per_tick <= bytes_per_ms * static_cast<std::uint64_t>(tick() / 1ms);
+}
+
 void UpdatePool::announce(const std::vector<Bytes>& late) {
   std::vector<Bytes> near;
   std::vector<Bytes> far;
   std::size_t bytes = 0;
+  std::size_t far_bytes = 0;
   for (const Bytes& update : late) {
     if (std::exchange(bytes, bytes + update.size()) > kAnnouncedBytes) break;
     near.push_back(update);
+    const bool fits = far.empty() || fits_links(far_bytes + update.size());
     const auto key = site::update_key(update);
-    if (key && notices_.take(*key)) far.push_back(update);
+    if (!fits || !key || !notices_.take(*key)) continue;
+    far.push_back(update);
+    far_bytes += update.size();
   }
   send_updates(box_.others(), near, box_);
   const auto [own_site, own_index] = epoch_.self;

@@ -55,6 +55,7 @@ class UpdatePool {
   void add(const verify::CheckedUpdate& update, SiteId from, std::optional<ServerId> pass_to);
   void hurry(const verify::CheckedUpdate& update, ServerIndex by);
   void flush(ServerId leader);
+  bool fits_links(std::size_t bytes_per_tick) const;
   void announce(const std::vector<Bytes>& late);
   // An update that has waited for more than one tick is late.
   Duration tick() const { return epoch_.cluster.timeouts.client_retry / 2; }
