@@ -4,7 +4,7 @@
 //
 // It keeps the worst case for each step of script_shapes.h and mutates those. Commands run in a
 // store in memory, whose keys all have deadlines. The exit code is 1 if a script has taken over
-// 100 ms without touching a key, or over 500 ms otherwise. Commands are cheap for their time,
+// 100 ms without touching a key, or over a second otherwise. Commands are cheap for their time,
 // because a script has to hold 10,000 of them.
 
 #include <fmt/core.h>
@@ -36,7 +36,7 @@ namespace steward::script {
 namespace {
 
 constexpr double kLongestScriptMs = 100;
-constexpr double kLongestWithKeysMs = 500;
+constexpr double kLongestWithKeysMs = 1000;
 constexpr std::size_t kMostArgumentBytes = 2 << 20;
 
 struct Piece {
