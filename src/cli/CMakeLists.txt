@@ -13,7 +13,7 @@ add_library(steward_verbs OBJECT
   keys/keys_new.cc keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc
   keys/keys_verify.cc main.cc out_file.cc reconfigure/change.cc reconfigure/change_run.cc
   reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/new_keys.cc
-  reconfigure/key_backups.cc reconfigure/show.cc
+  reconfigure/key_backups.cc reconfigure/open_changes.cc reconfigure/show.cc
   snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc

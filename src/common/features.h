@@ -65,6 +65,10 @@ enum class Feature : std::uint8_t {
   kExactScriptNumbers,
   kOwnTime,
   kPromptRemoval,
+  kOwnProposals,
+  kAbsenceAtFinish,
+  kRestoreIntoEmptyStore,
+  kLongHostNames,
   kCount,
 };
 
@@ -166,6 +170,14 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A request finds no key whose deadline has passed by the clock of its sender."},
     {Feature::kPromptRemoval, 8,
      "A batch removes at least as many expired keys as it has given deadlines."},
+    {Feature::kOwnProposals, 8,
+     "Each operator supports one proposal, and it takes as many operators to withdraw or replace "
+     "a change as to approve it."},
+    {Feature::kAbsenceAtFinish, 8,
+     "The step that finishes a change may list other absent members."},
+    {Feature::kRestoreIntoEmptyStore, 8,
+     "A snapshot can be restored whenever the store is empty, even after other updates."},
+    {Feature::kLongHostNames, 8, "A change may name hosts of up to 253 characters."},
 }};
 
 // New clusters begin with these rules.

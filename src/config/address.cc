@@ -59,6 +59,11 @@ std::optional<ServerConfig> parse_endpoint(const std::string& text) {
   return ServerConfig{host, static_cast<std::uint16_t>(port)};
 }
 
+std::string address_text(const ServerConfig& address) {
+  const bool is_v6 = address.host.find(':') != std::string::npos;
+  return fmt::format("{}:{}", is_v6 ? "[" + address.host + "]" : address.host, address.port);
+}
+
 std::optional<std::string> why_malformed(const std::string& host) {
   if (standard_address(host)) return std::nullopt;
   if (const auto meant = lenient_reading(host)) {

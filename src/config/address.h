@@ -11,6 +11,9 @@ namespace steward::config {
 // Reads "host:port" or "[v6 address]:port".
 std::optional<ServerConfig> parse_endpoint(const std::string& text);
 
+// The form that `parse_endpoint` reads.
+std::string address_text(const ServerConfig& address);
+
 // Why `host` is neither a name nor an address in its standard form, and what to write instead.
 std::optional<std::string> why_malformed(const std::string& host);
 

@@ -31,6 +31,11 @@ std::string describe(const SitePublicKey& key, std::size_t servers) {
 
 std::string fingerprint(BytesView public_key) { return grouped(sha256(public_key)); }
 
+std::string server_name(const std::string& site_name, BytesView public_key) {
+  constexpr std::size_t kDigits = 8;
+  return site_name + "-" + sha256(public_key).hex().substr(0, kDigits);
+}
+
 std::string fingerprint(const SitePublicKey& key) {
   return grouped(sha256_parts({"steward/site-key-fingerprint", key.scheme(), key.identity()}));
 }

@@ -12,6 +12,10 @@ namespace steward::crypto {
 // compute it.
 std::string fingerprint(BytesView public_key);
 
+// The permanent name of a server, such as "amsterdam-3fa9c1d2": its site's name, and the first
+// eight digits of its key's fingerprint. It is for people. Only the whole key identifies a server.
+std::string server_name(const std::string& site_name, BytesView public_key);
+
 // Of what no renewal of shares changes: scheme and identity.
 std::string fingerprint(const SitePublicKey& key);
 

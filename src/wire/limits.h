@@ -25,7 +25,9 @@ inline constexpr std::size_t kMaxWideBatchBytes =
 inline constexpr std::size_t kMaxShareBytes = 4 << 10;  // a signature share, or its proof
 inline constexpr std::size_t kMaxDealBytes = 16 << 10;  // one server's part in a share renewal
 inline constexpr std::size_t kMaxRenewalMessageBytes = kMaxDealBytes + (1 << 10);
-inline constexpr std::size_t kMaxLeafPath = 16;               // hashes from a leaf to its root
+inline constexpr std::size_t kMaxLeafPath = 16;  // hashes from a leaf to its root
+// All changes that wait for approval. Each operator can take the room of one.
+inline constexpr std::size_t kMaxProposedBytes = 3 << 20;
 inline constexpr std::size_t kMaxChangeBytes = 512 << 10;     // a change of the configuration
 inline constexpr std::size_t kMaxGuestFrameBytes = 32 << 10;  // an EpochRequest
 inline constexpr std::size_t kMaxSites = 32;

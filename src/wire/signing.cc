@@ -107,9 +107,13 @@ Bytes change_statement(BytesView cluster_id, BytesView change) {
   return tagged("steward/change", cluster_id) + crypto::sha256(change).str();
 }
 
-Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state) {
-  Bytes out = tagged("steward/ready", cluster_id) + crypto::sha256(change).str();
+Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state,
+                      const Absentees* absent) {
+  Bytes out = tagged(absent == nullptr ? "steward/ready" : "steward/ready without", cluster_id) +
+              crypto::sha256(change).str();
   append_state(out, state);
+  if (absent == nullptr) return out;
+  for (const Bytes& key : absent->keys()) append_framed(out, key);
   return out;
 }
 

@@ -43,7 +43,9 @@ Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epo
 // What operators sign of an encoded Change.
 Bytes change_statement(BytesView cluster_id, BytesView change);
 // What a member signs when it could take part after that change, and holds this state.
-Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state);
+// `absent` is null unless other members are absent than the change lists.
+Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state,
+                      const Absentees* absent = nullptr);
 // What a member signs when it has stored the final state of an epoch.
 Bytes end_statement(BytesView cluster_id, const EpochEnd& end);
 

@@ -10,6 +10,7 @@
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/key_backups.h"
+#include "cli/reconfigure/open_changes.h"
 #include "config/settings.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -20,11 +21,6 @@
 
 namespace steward::cli {
 namespace {
-
-// The log of admin commands shows its beginning. Nobody can find two changes with one name.
-std::string name_of(const epochs::Proposal& proposal) {
-  return crypto::sha256(proposal.encoded()).hex();
-}
 
 // Prints text as it comes, or one JSON object at the end.
 class ChangeReport {
@@ -85,22 +81,28 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
   const epochs::Epoch& next = *proposal.next;
   const std::vector<std::string> lines = differences(now, next);
   std::vector<std::string> absent;
+  std::vector<std::string> absent_names;
+  std::vector<std::string> labels;
   for (const epochs::Member& member : next.members()) {
-    if (proposal.absent.contains(member.key)) absent.push_back(to_string(member.id));
+    if (!proposal.absent.contains(member.key)) continue;
+    absent.push_back(to_string(member.id));
+    absent_names.push_back(member.name());
+    labels.push_back(member.label());
   }
   const std::string before = tolerance_text(now, silent);
   const std::string after = tolerance_text(next, proposal.absent);
   const std::string during = before == after ? before : "only what both of these tolerate";
   json_.update({{"epoch", next.number},
-                {"change", name_of(proposal)},
+                {"change", change_name(proposal.signed_change)},
                 {"difference", lines},
                 {"absent", absent},
+                {"absent_names", absent_names},
                 {"tolerates", {{"before", before}, {"during", during}, {"after", after}}}});
   say(lines.empty() ? fmt::format("Epoch {} would keep the configuration of epoch {}.", next.number,
                                   now.number)
                     : fmt::format("Epoch {} would differ from epoch {} in this:\n  {}", next.number,
                                   now.number, fmt::join(lines, "\n  ")));
-  if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(absent, ", ")));
+  if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(labels, ", ")));
   say(fmt::format("Further faults tolerated:\n  before: {}\n  during: {}\n  after:  {}", before,
                   during, after));
   const std::uint32_t needed = next.keys->operators_needed;
@@ -145,18 +147,27 @@ Error with_remedy(Error invalid) {
   return invalid;
 }
 
-// The members of the current epoch that are silent, or that --absent names.
-Result<std::set<Bytes>> members_away(const ChangeFlags& flags, const ChangeRun& run) {
-  std::set<Bytes> away = run.silent();
-  const std::vector<epochs::Member> members = run.chain().current().members();
+// The members that --absent names. A server that joins with `next` has only its permanent name.
+Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Epoch& now,
+                                     const epochs::Epoch& next) {
+  std::set<Bytes> keys;
+  const std::vector<epochs::Member> members = now.members();
   for (const std::string& name : flags.absent) {
-    const auto member =
-        std::ranges::find(members, name, [](const auto& one) { return to_string(one.id); });
-    if (member == members.end()) {
+    const auto member = std::ranges::find_if(
+        members, [&](const auto& one) { return one.name() == name || to_string(one.id) == name; });
+    const auto found = member == members.end() ? next.member_named(name) : *member;
+    if (!found) {
       return bad_input("--absent " + name + ": give a server as `steward status` shows it");
     }
-    away.insert(member->key);
+    keys.insert(found->key);
   }
+  return keys;
+}
+
+// The members of the current epoch that are silent, or that --absent names.
+Result<std::set<Bytes>> members_away(const ChangeFlags& flags, const ChangeRun& run) {
+  auto away = named_absent(flags, run.chain().current(), run.chain().current());
+  if (away) away->insert(run.silent().begin(), run.silent().end());
   return away;
 }
 
@@ -234,20 +245,33 @@ void update_key_folders(const ChangeFlags& flags, const ChangeRun& run, std::uin
       chain.epochs()[number - 1]->config.sites.front().name));
 }
 
-int follow_change(const ChangeFlags& flags, ChangeRun& run, Bytes change, ChangeReport& report,
-                  const ChangeExtras& extras = {}) {
-  const auto page = run.propose(std::move(change));
-  if (!page) return report.fail(page.error());
-  const auto proposal = run.chain().read(page->pending());
+// Signs the change, and returns it with the signatures that the cluster has for it.
+Result<epochs::Proposal> approve(ChangeRun& run, const epochs::Proposal& change) {
+  const auto page = run.propose(change.encoded());
+  if (!page) return page.error();
+  const std::vector<wire::SignedChange> changes = open_changes(*page);
+  const auto same = std::ranges::find(changes, change.encoded(), &wire::SignedChange::change);
+  if (same == changes.end()) return bad_input("the change has been withdrawn meanwhile");
+  auto proposal = run.chain().read(*same);
+  if (!proposal) return proposal;
+  proposal->absent = change.absent;
+  proposal->has_other_absent = change.has_other_absent;
+  return proposal;
+}
+
+int follow_change(const ChangeFlags& flags, ChangeRun& run, const epochs::Proposal& change,
+                  ChangeReport& report, const ChangeExtras& extras = {}) {
+  const auto proposal = approve(run, change);
   if (!proposal) return report.fail(proposal.error());
   const std::uint32_t number = proposal->next->number;
   if (!proposal->is_approved || flags.no_wait) update_key_folders(flags, run, number, report);
   if (!proposal->is_approved) {
-    return report.end(
-        "pending", fmt::format("{} of {} operators have approved the change. The next one runs "
-                               "`steward cluster resume --approve {}`.",
-                               page->pending().signatures_size(),
-                               run.chain().current().keys->operators_needed, name_of(*proposal)));
+    return report.end("pending",
+                      fmt::format("{} of {} operators have approved the change. The next one runs "
+                                  "`steward cluster resume --approve {}`.",
+                                  proposal->signed_change.signatures_size(),
+                                  run.chain().current().keys->operators_needed,
+                                  change_name(proposal->signed_change)));
   }
   if (flags.no_wait) {
     return report.end("pending", "The change is pending. `steward cluster resume` completes it.");
@@ -277,12 +301,9 @@ void explain_new_keys(const ChangeRun& run, const epochs::Proposal& proposal) {
   }
 }
 
-// Steps do not go through a site that the pending change removes or does not wait for.
 void avoid_sites_left_out(const wire::ChangePage& page, ChangeRun& run) {
-  auto pending = run.chain().read(page.pending());
-  if (!pending) return;
-  pending->absent.insert(run.silent().begin(), run.silent().end());
-  run.choose_sites(pending->next->config, pending->absent);
+  const auto pending = run.chain().read(page.pending());
+  if (pending) run.avoid_sites_left_out(*pending);
 }
 
 // The same for a change that is not drafted yet. Drafting it reports any mistake in the options.
@@ -300,23 +321,40 @@ Result<wire::ChangePage> read_page(const ChangeFlags& flags, ChangeRun& run) {
   return !page || flags.dry_run ? page : run.mark();
 }
 
-// One operator can replace the pending change at any time, so another names what it approves.
+// An operator can replace its proposal at any time, so another names what it approves.
 Status check_approval(const ChangeFlags& flags, const ChangeRun& run,
                       const epochs::Proposal& proposal) {
-  const auto& signatures = proposal.signed_change.signatures();
-  const bool has_signed =
-      std::ranges::count(signatures, run.own().signer->public_key(), &wire::KeySignature::key) > 0;
-  if (flags.approved == name_of(proposal) || (has_signed && flags.approved.empty())) return {};
+  const std::string name = change_name(proposal.signed_change);
+  const bool is_own = has_signed(proposal.signed_change, run.own().signer->public_key());
+  if (flags.approved == name || (is_own && flags.approved.empty())) return {};
   return bad_input(fmt::format("{}: to approve the one above, give --approve {}",
                                flags.approved.empty()
                                    ? "another operator has proposed this change"
                                    : "another change is pending than the one that you named",
-                               name_of(proposal)));
+                               name));
 }
 
-Result<wire::ChangePage> with_change(Result<wire::ChangePage> page) {
-  if (page && !page->has_pending()) return bad_input("no change is pending");
-  return page;
+// The proposals of other operators are no obstacle, or a stolen key could prevent every change.
+Status check_none_pending(const wire::ChangePage& page, const ChangeRun& run) {
+  const Bytes own = run.own().signer->public_key();
+  const auto open = choose_change(page, own);
+  if (!open) return {};
+  if (page.has_pending() || has_signed(*open, own)) {
+    return bad_input(
+        "another change is pending: see `steward cluster show`, and resume or withdraw it");
+  }
+  process::remark("note: the proposals of other operators lapse when this change is approved\n");
+  return {};
+}
+
+// Applies --absent to a change that is already signed.
+Result<epochs::Proposal> with_named_absent(const ChangeFlags& flags, ChangeRun& run,
+                                           const epochs::Proposal& proposal) {
+  auto named = named_absent(flags, run.chain().current(), *proposal.next);
+  if (!named) return named.error();
+  std::erase_if(*named, [&proposal](const Bytes& key) { return !proposal.next->has_member(key); });
+  if (std::ranges::includes(proposal.absent, *named)) return proposal;
+  return run.with_absent(proposal, *named);
 }
 
 int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras& extras,
@@ -327,10 +365,7 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras&
   avoid_sites_left_out(flags, edit, run);
   const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
-  if (page->has_pending()) {
-    return report.fail(bad_input(
-        "another change is pending: see `steward cluster show`, and resume or withdraw it"));
-  }
+  if (Status free = check_none_pending(*page, run); !free) return report.fail(free.error());
   NewKeys keys(flags.public_keys, flags.dry_run);
   const auto proposal = draft_change(flags, edit, run, page->serial(), keys);
   if (!proposal) return report.fail(proposal.error());
@@ -349,36 +384,61 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras&
   const auto instructions = keys.write(flags.out, flags.connection.keys, run.chain(), *proposal);
   if (!instructions) return report.fail(instructions.error());
   report.instruct(*instructions);
-  return follow_change(flags, run, proposal->encoded(), report, extras);
+  return follow_change(flags, run, *proposal, report, extras);
 }
 
 int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
-  const auto page = with_change(read_page(flags, run));
+  const auto page = read_page(flags, run);
   if (!page) return report.fail(page.error());
-  const auto proposal = run.chain().read(page->pending());
+  const auto change = choose_change(*page, run.own().signer->public_key(), flags.approved);
+  if (!change) return report.fail(change.error());
+  if (open_changes(*page).size() > 1) {
+    process::remark("note: several changes are proposed, and `steward cluster show` lists them\n");
+  }
+  auto proposal = run.chain().read(*change);
   if (!proposal) return report.fail(proposal.error());
   if (Status safe = epochs::check_safety(run.chain(), *proposal); !safe)
     return report.fail(safe.error());
+  proposal = with_named_absent(flags, run, *proposal);
+  if (!proposal) return report.fail(proposal.error());
+  run.avoid_sites_left_out(*proposal);
   report.describe(run.chain().current(), *proposal, run.silent());
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
   if (Status approves = check_approval(flags, run, *proposal); !approves) {
     return report.fail(approves.error());
   }
-  return follow_change(flags, run, proposal->encoded(), report);
+  return follow_change(flags, run, *proposal, report);
 }
 
 int withdraw(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
   const auto shown = run.look();
   if (shown) avoid_sites_left_out(*shown, run);
-  const auto page = with_change(flags.dry_run ? shown : run.mark());
+  const auto page = flags.dry_run ? shown : run.mark();
   if (!page) return report.fail(page.error());
-  if (const auto proposal = run.chain().read(page->pending())) {
+  const auto change = choose_change(*page, run.own().signer->public_key());
+  if (!change) return report.fail(change.error());
+  if (const auto proposal = run.chain().read(*change)) {
     report.describe(run.chain().current(), *proposal, run.silent());
   }
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
-  if (Status done = run.withdraw(page->serial()); !done) return report.fail(done.error());
+  const auto after = run.withdraw(page->serial());
+  if (!after) return report.fail(after.error());
+  if (std::ranges::count(open_changes(*after), change->change(), &wire::SignedChange::change) > 0) {
+    return report.end(
+        "pending",
+        fmt::format("Other operators have signed this change, so {} must run `steward cluster "
+                    "withdraw`. Your request is recorded.",
+                    run.chain().current().keys->operators_needed));
+  }
   return report.end("withdrawn",
                     "The change is withdrawn. Stop any server that was started for it.");
+}
+
+Status check_epoch(const ChangeFlags& flags, const epochs::Chain& chain) {
+  if (!flags.if_epoch || *flags.if_epoch == chain.current().number) return {};
+  return bad_input(fmt::format(
+      "--if-epoch {}: the cluster is in epoch {}; `steward cluster history` shows what has changed",
+      *flags.if_epoch, chain.current().number));
 }
 
 template <class Command>
@@ -386,6 +446,7 @@ int with_cluster(const ChangeFlags& flags, const Command& command) {
   ChangeReport report(flags.json);
   const auto run = ChangeRun::open(flags.connection, flags.via);
   if (!run) return report.fail(run.error());
+  if (Status same = check_epoch(flags, (*run)->chain()); !same) return report.fail(same.error());
   const Status usable = check_key_backups(flags.key_backups, (*run)->chain());
   return usable ? command(flags, **run, report) : report.fail(usable.error());
 }
@@ -407,6 +468,9 @@ void add_report_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_flag("--json", flags.json, "Print one JSON object instead of text");
   verb.add_flag("--dry-run", flags.dry_run,
                 "Show the difference and the faults tolerated, and change nothing");
+  verb.add_option("--if-epoch", flags.if_epoch,
+                  "Do nothing, with exit code 3, unless the cluster is in this epoch. A\n"
+                  "script can then repeat the command without making a second change");
   verb.add_option("--via", flags.via,
                   "Order the steps only through this site, given by name or number. By\n"
                   "default the command tries one site after the other")
@@ -420,6 +484,9 @@ void add_waiting_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_option("--timeout", flags.timeout_s,
                   "Stop waiting after this many seconds, with exit code 5. By default\n"
                   "the command waits until the change is in force");
+  verb.add_option("--absent", flags.absent,
+                  "Do not wait for this server, given by name or as 1.2. It counts as a\n"
+                  "fault. Servers that do not answer are absent without this option");
   verb.add_option("--key-backup", flags.key_backups,
                   "Save the new chain file in all key folders in or below this directory.\n"
                   "If you keep copies of key folders, give it when a cluster of one site\n"
@@ -431,9 +498,6 @@ void add_change_options(process::Verb verb, ChangeFlags& flags) {
   add_waiting_options(verb, flags);
   verb.add_option("--set", flags.settings,
                   "Also change a setting, as KEY=VALUE (see `steward cluster set`)");
-  verb.add_option("--absent", flags.absent,
-                  "Do not wait for this server, such as 1.2. It counts as a fault.\n"
-                  "Servers that do not answer are absent without this option");
   verb.add_option("--out", flags.out, "Directory for the folders with new keys").not_empty();
 }
 

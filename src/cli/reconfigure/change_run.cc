@@ -14,6 +14,7 @@
 #include "cli/snapshot/certificate.h"
 #include "cli/status/reach.h"
 #include "common/features.h"
+#include "config/address.h"
 #include "process/backend.h"
 #include "process/chain_file.h"
 #include "process/options.h"
@@ -35,6 +36,8 @@ constexpr Duration kFreshMark = 2s;
 constexpr int kMostFresherMarks = 5;
 // A member that has restarted, or has skipped the mark by a state transfer, needs a new one.
 constexpr Duration kMarkAgain = 4s;
+// A member that only restarts is usually back sooner.
+constexpr Duration kAbsentAfter = 10s;
 
 // The line of `text` in which it begins to differ from `other`.
 std::string first_other_line(const std::string& text, const std::string& other) {
@@ -142,6 +145,42 @@ void ChangeRun::choose_sites(const ClusterConfig& next, const std::set<Bytes>& a
   }
 }
 
+void ChangeRun::avoid_sites_left_out(const epochs::Proposal& proposal) {
+  std::set<Bytes> absent = proposal.absent;
+  absent.insert(silent_.begin(), silent_.end());
+  choose_sites(proposal.next->config, absent);
+}
+
+Result<epochs::Proposal> ChangeRun::if_tolerated(const epochs::Proposal& proposal,
+                                                 std::set<Bytes> absent) const {
+  auto other = epochs::with_absent(chain(), proposal, std::move(absent));
+  const epochs::Epoch& now = chain().current();
+  for (SiteId site = 0; other && site < now.config.sites.size(); ++site) {
+    const Status can_sign = epochs::check_kept_key(now, site, *other, shares_of(site));
+    if (!can_sign) return can_sign.error();
+  }
+  return other;
+}
+
+Result<epochs::Proposal> ChangeRun::with_absent(const epochs::Proposal& proposal,
+                                                const std::set<Bytes>& further) {
+  if (const Rules first = Rules::first_with(Feature::kAbsenceAtFinish);
+      rules_ > 0 && !rules().includes(first)) {
+    return bad_input(fmt::format(
+        "below cluster version {}, a pending change cannot leave out further servers: withdraw it, "
+        "and make it again",
+        first.number()));
+  }
+  std::set<Bytes> absent = proposal.absent;
+  absent.insert(further.begin(), further.end());
+  if (auto other = if_tolerated(proposal, absent)) return other;
+  for (const auto& [id, status] : ask_for_statuses()) {
+    const Bytes key = chain().current().member(id).key;
+    if (status.silent().empty() && !further.contains(key)) absent.erase(key);
+  }
+  return if_tolerated(proposal, std::move(absent));
+}
+
 epochs::RenewedShares ChangeRun::shares_of(SiteId site) const {
   const epochs::Epoch& now = chain().current();
   std::uint32_t renewed = 0;
@@ -214,6 +253,9 @@ Result<wire::ChangeResult> ChangeRun::execute(const wire::ChangeStep& step) {
     return bad_input("the configuration has changed meanwhile: see `steward cluster history`");
   }
   rules_ = result.rules();
+  for (const wire::OperatorTurn& one : result.page().turns()) {
+    if (one.key() == own_.signer->public_key()) turn_ = one.turn();
+  }
   return result;
 }
 
@@ -226,41 +268,67 @@ Result<wire::ChangePage> ChangeRun::order(const wire::ChangeStep& step) {
 
 Result<wire::ChangePage> ChangeRun::mark() { return order({}); }
 
-Result<wire::ChangePage> ChangeRun::propose(Bytes change) {
+wire::ChangeStep ChangeRun::step_for(Bytes change) const {
   wire::ChangeStep step;
   *step.mutable_propose() = epochs::sign_change(chain(), std::move(change), *own_.signer);
-  return order(step);
+  if (turn_ > 0) step.set_turn(turn_);
+  return step;
+}
+
+Result<wire::ChangePage> ChangeRun::propose(Bytes change) {
+  return order(step_for(std::move(change)));
 }
 
 // The page decides, because a step that is executed for the second time is refused.
-Status ChangeRun::withdraw(std::uint64_t serial) {
-  wire::ChangeStep step;
-  *step.mutable_propose() = epochs::sign_change(
-      chain(), epochs::encode_change(chain(), serial, nullptr, {}), *own_.signer);
-  const auto result = execute(step);
+Result<wire::ChangePage> ChangeRun::withdraw(std::uint64_t serial) {
+  const std::uint64_t turn = turn_;
+  const auto result = execute(step_for(epochs::encode_change(chain(), serial, nullptr, {})));
   if (!result) return result.error();
-  if (result->page().has_pending()) return refusal_in(*result);
-  return {};
+  const bool has_effect = result->refusal().empty() || turn_ > turn;
+  if (!has_effect && result->page().has_pending()) return refusal_in(*result);
+  return result->page();
 }
 
 void ChangeRun::show(const epochs::Progress& progress) {
   std::map<Bytes, std::string> reasons;
-  for (const auto& [member, reason] : progress.waiting) {
-    reasons[member.key] = reason;
-    if (shown_[member.key] == reason) continue;
-    process::remark("waiting for server {} at {}, which {}\n", to_string(member.id),
-                    address_text(member.address), reason);
+  for (const epochs::Progress::Waiting& one : progress.waiting) {
+    reasons[one.member.key] = one.reason;
+    if (shown_[one.member.key] == one.reason) continue;
+    process::remark("waiting for server {}, which {}\n", one.member.label(), one.reason);
   }
   shown_ = std::move(reasons);
+}
+
+// A joining server is never left out unasked, because the operator may still be installing it. For
+// the same reason, nobody is left out until the others are ready.
+void ChangeRun::leave_out_silent(const epochs::Progress& progress, epochs::Proposal& proposal) {
+  const auto before = std::exchange(silent_since_, {});
+  std::set<Bytes> gone;
+  for (const epochs::Progress::Waiting& one : progress.waiting) {
+    const Bytes& key = one.member.key;
+    if (!one.is_silent || !chain().current().has_member(key)) continue;
+    silent_since_[key] = before.contains(key) ? before.at(key) : Clock::now();
+    if (Clock::now() - silent_since_[key] >= kAbsentAfter) gone.insert(key);
+  }
+  if (gone.size() < progress.waiting.size()) return;
+  auto other = with_absent(proposal, gone);
+  if (!other) {
+    if (std::exchange(shown_refusal_, other.error().message) == other.error().message) return;
+    return process::remark("the change cannot go on without them: {}\n", shown_refusal_);
+  }
+  for (const epochs::Progress::Waiting& one : progress.waiting) {
+    process::remark("going on without server {}, which counts as a fault\n", one.member.label());
+  }
+  proposal = std::move(*other);
+  avoid_sites_left_out(proposal);
 }
 
 // Returns when nobody is waited for, or when a new mark is due.
 Result<epochs::Progress> ChangeRun::await_mark(const epochs::Proposal& proposal,
                                                std::optional<Clock::time_point> deadline) {
   const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
-  wire::EpochRequest request = chain().request();
-  request.set_ready_at(client_->seen());
-  request.set_rules(rules_);
+  const wire::EpochRequest request =
+      epochs::ready_question(chain(), proposal, client_->seen(), rules());
   for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
     epochs::Progress progress = epochs::progress_of(
         chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));
@@ -276,7 +344,7 @@ Result<epochs::Progress> ChangeRun::await_mark(const epochs::Proposal& proposal,
   }
 }
 
-Result<wire::AllReady> ChangeRun::await_members(const epochs::Proposal& proposal,
+Result<wire::AllReady> ChangeRun::await_members(epochs::Proposal& proposal,
                                                 std::optional<Clock::time_point> deadline) {
   for (int fresher_marks = 0;;) {
     const auto page = mark();
@@ -287,7 +355,10 @@ Result<wire::AllReady> ChangeRun::await_members(const epochs::Proposal& proposal
     const auto marked = Clock::now();
     const auto progress = await_mark(proposal, deadline);
     if (!progress) return progress.error();
-    if (!progress->waiting.empty()) continue;
+    if (!progress->waiting.empty()) {
+      leave_out_silent(*progress, proposal);
+      continue;
+    }
     if (Clock::now() - marked < kFreshMark || ++fresher_marks > kMostFresherMarks)
       return progress->ready;
   }
@@ -338,7 +409,7 @@ Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
   return {};
 }
 
-Status ChangeRun::bring_into_force(const epochs::Proposal& proposal,
+Status ChangeRun::bring_into_force(epochs::Proposal proposal,
                                    std::optional<Clock::time_point> deadline) {
   const auto ready = await_members(proposal, deadline);
   if (!ready) return ready.error();

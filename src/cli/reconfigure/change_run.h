@@ -50,15 +50,20 @@ class ChangeRun {
   // Chooses the order in which sites are tried. Those that `next` lacks come last, and before them
   // those that are cut off or have too many `absent` members.
   void choose_sites(const ClusterConfig& next, const std::set<Bytes>& absent);
+  // The same, so that steps avoid a site which this change removes or does not wait for.
+  void avoid_sites_left_out(const epochs::Proposal& proposal);
+  // The change with these members absent too. If that is too many, those that have returned since
+  // it was drafted are awaited again.
+  Result<epochs::Proposal> with_absent(const epochs::Proposal& proposal,
+                                       const std::set<Bytes>& further);
   // Orders an empty step, and returns the cluster's page.
   Result<wire::ChangePage> mark();
   // Signs an encoded Change and orders it. Returns the page after it.
   Result<wire::ChangePage> propose(Bytes change);
-  // Withdraws the change with this serial number.
-  Status withdraw(std::uint64_t serial);
+  // Asks for the withdrawal of the change with this serial number. Returns the page after that.
+  Result<wire::ChangePage> withdraw(std::uint64_t serial);
   // Fails with kUnhealthy if the change is still pending at `deadline`.
-  Status bring_into_force(const epochs::Proposal& proposal,
-                          std::optional<Clock::time_point> deadline);
+  Status bring_into_force(epochs::Proposal proposal, std::optional<Clock::time_point> deadline);
 
  private:
   explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer) {}
@@ -67,9 +72,13 @@ class ChangeRun {
   Result<Bytes> submit(const Bytes& step);
   Result<wire::ChangeResult> execute(const wire::ChangeStep& step);
   Result<wire::ChangePage> order(const wire::ChangeStep& step);
+  wire::ChangeStep step_for(Bytes change) const;
+  Result<epochs::Proposal> if_tolerated(const epochs::Proposal& proposal,
+                                        std::set<Bytes> absent) const;
+  void leave_out_silent(const epochs::Progress& progress, epochs::Proposal& proposal);
   Result<epochs::Progress> await_mark(const epochs::Proposal& proposal,
                                       std::optional<Clock::time_point> deadline);
-  Result<wire::AllReady> await_members(const epochs::Proposal& proposal,
+  Result<wire::AllReady> await_members(epochs::Proposal& proposal,
                                        std::optional<Clock::time_point> deadline);
   Status finish(const epochs::Proposal& proposal, const wire::AllReady& ready);
   Status await_next_epoch(const epochs::Proposal& proposal,
@@ -83,7 +92,10 @@ class ChangeRun {
   std::unique_ptr<SiteClient> client_;  // of the first of them, or null
   Statuses statuses_;                   // when it was opened
   std::set<Bytes> silent_;
-  std::uint32_t rules_ = 0;             // the cluster version at the last step
+  std::uint32_t rules_ = 0;                          // the cluster version at the last step
+  std::uint64_t turn_ = 0;                           // this operator's, at the last step
+  std::map<Bytes, Clock::time_point> silent_since_;  // the members that the change waits for
+  std::string shown_refusal_;                        // why it cannot go on without them
   std::map<Bytes, std::string> shown_;  // why each member was last said to be waited for
 };
 

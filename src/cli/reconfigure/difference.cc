@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "config/address.h"
 #include "crypto/ed25519_multi.h"
 #include "crypto/plain_site_key.h"
 #include "protocol/epochs/recovery_setting.h"
@@ -89,7 +90,7 @@ void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Line
 
 std::string member_text(const epochs::Member& member) {
   return fmt::format("{} {} at {}, key {}", role_name(member.role), to_string(member.id),
-                     address_text(member.address), short_key(member.key));
+                     config::address_text(member.address), short_key(member.key));
 }
 
 void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Lines& lines) {
@@ -102,10 +103,10 @@ void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Li
       lines.push_back("+ " + member_text(member));
       continue;
     }
-    const std::string was = address_text(before.member(*id).address);
-    if (*id == member.id && was == address_text(member.address)) continue;
+    const std::string was = config::address_text(before.member(*id).address);
+    if (*id == member.id && was == config::address_text(member.address)) continue;
     lines.push_back(fmt::format("~ server {} at {} becomes server {} at {}", to_string(*id), was,
-                                to_string(member.id), address_text(member.address)));
+                                to_string(member.id), config::address_text(member.address)));
   }
 }
 
@@ -124,11 +125,6 @@ void compare_clients(const epochs::Epoch& before, const epochs::Epoch& after, Li
 }
 
 }  // namespace
-
-std::string address_text(const ServerConfig& address) {
-  const bool is_v6 = address.host.find(':') != std::string::npos;
-  return fmt::format("{}:{}", is_v6 ? "[" + address.host + "]" : address.host, address.port);
-}
 
 std::string short_key(BytesView key) {
   constexpr std::size_t kShownBytes = 8;

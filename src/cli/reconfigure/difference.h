@@ -9,7 +9,6 @@
 
 namespace steward::cli {
 
-std::string address_text(const ServerConfig& address);
 std::string short_key(BytesView key);  // its first hexadecimal digits
 const char* role_name(wire::ClientRole role);
 const char* role_name(epochs::Role role);

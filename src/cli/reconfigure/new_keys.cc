@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/reconfigure/difference.h"
+#include "config/address.h"
 #include "crypto/ed25519_multi.h"
 #include "crypto/key_file_io.h"
 #include "crypto/plain_site_key.h"
@@ -131,12 +132,12 @@ Result<std::string> NewKeys::write_server(const std::string& directory, const st
   if (!status) return status.error();
   if (signer == nullptr) {
     return fmt::format("Move {} into the key folder of the server at {}.", file,
-                       address_text(member.address));
+                       config::address_text(member.address));
   }
   return fmt::format(
       "Move {} to the host of {}, with the cluster file, and run there:\n"
       "  {} --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
-      folder, address_text(member.address),
+      folder, config::address_text(member.address),
       member.role == epochs::Role::kTrustedNode ? "steward-trusted" : "steward server",
       member.id.site, member.id.server);
 }

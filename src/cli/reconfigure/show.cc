@@ -6,8 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/reconfigure/difference.h"
+#include "cli/reconfigure/open_changes.h"
 #include "client/connect/server_poll.h"
 #include "common/features.h"
+#include "config/address.h"
 #include "process/exit_code.h"
 #include "protocol/epochs/progress.h"
 
@@ -38,7 +40,7 @@ int fail(const Error& error, bool as_json) {
 struct Survey {
   std::set<Bytes> answering;
   std::set<Bytes> voting;
-  std::optional<epochs::Proposal> pending;
+  std::vector<epochs::Proposal> changes;  // An approved one comes first.
   Sequence mark = 0;
   std::uint32_t rules = 0;  // as a correct member says
 };
@@ -71,35 +73,38 @@ Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
         survey.mark = offer.position();
       }
     }
-    std::set<Bytes>& same = showing[reply.page().pending().SerializeAsString()];
-    same.insert(key);
-    if (!now.includes_correct(same)) continue;
-    if (auto proposal = chain.read(reply.page().pending())) survey.pending = std::move(*proposal);
+    for (const wire::SignedChange& change : open_changes(reply.page())) {
+      std::set<Bytes>& same = showing[change.change()];
+      const bool is_known = now.includes_correct(same);
+      same.insert(key);
+      if (is_known || !now.includes_correct(same)) continue;
+      if (auto proposal = chain.read(change)) survey.changes.push_back(std::move(*proposal));
+    }
   }
+  std::ranges::stable_partition(survey.changes, &epochs::Proposal::is_approved);
   return survey;
 }
 
-nlohmann::json pending_json(const epochs::Chain& chain, const Survey& survey,
-                            connect::ServerPoll& poll) {
-  const epochs::Proposal& proposal = *survey.pending;
+nlohmann::json change_json(const epochs::Chain& chain, const epochs::Proposal& proposal,
+                           const Survey& survey, connect::ServerPoll& poll) {
+  const std::string name = change_name(proposal.signed_change);
   std::vector<std::string> waiting;
-  wire::EpochRequest request = chain.request();
-  request.set_ready_at(std::max<Sequence>(survey.mark, 1));
-  request.set_rules(survey.rules);
   if (proposal.is_approved) {
+    const wire::EpochRequest request = epochs::ready_question(
+        chain, proposal, std::max<Sequence>(survey.mark, 1), Rules(survey.rules));
     const auto replies =
         poll.ask(epochs::awaited_members(chain, proposal), request, kPatienceWhileShowing);
-    for (const auto& [member, reason] :
+    for (const auto& one :
          epochs::progress_of(chain, proposal, request.ready_at(), replies).waiting) {
-      waiting.push_back(fmt::format("server {} at {}, which {}", to_string(member.id),
-                                    address_text(member.address), reason));
+      waiting.push_back(fmt::format("server {}, which {}", one.member.label(), one.reason));
     }
   }
   if (waiting.empty()) {
     waiting.emplace_back(proposal.is_approved ? "`steward cluster resume`"
                                               : "`steward cluster resume` by another operator");
   }
-  return {{"difference", differences(chain.current(), *proposal.next)},
+  return {{"change", name},
+          {"difference", differences(chain.current(), *proposal.next)},
           {"approved_by", signers_of(proposal.signed_change, chain.current())},
           {"waits_for", waiting}};
 }
@@ -116,8 +121,9 @@ nlohmann::json sites_json(const epochs::Epoch& now, const Survey& survey) {
   for (const epochs::Member& member : now.members()) {
     sites[member.id.site]["servers"].push_back(
         {{"id", to_string(member.id)},
+         {"name", member.name()},
          {"role", role_name(member.role)},
-         {"address", address_text(member.address)},
+         {"address", config::address_text(member.address)},
          {"key", to_hex(member.key)},
          {"answers", survey.answering.contains(member.key)}});
   }
@@ -140,15 +146,19 @@ void print_cluster(const epochs::Chain& chain, const Survey& survey, const nlohm
       fmt::print("Site {}: {}, f = {}, signs with {}\n", site.name, to_string(site.protocol),
                  site.faults, now.keys->sites[member.id.site].site->scheme());
     }
-    fmt::print("  {:<6} {:<28} key {}{}{}\n", to_string(member.id), address_text(member.address),
-               short_key(member.key),
+    fmt::print("  {:<6} {}  {:<28} key {}{}{}\n", to_string(member.id), member.name(),
+               config::address_text(member.address), short_key(member.key),
                site.has_executors() ? fmt::format("  {}", role_name(member.role)) : "",
                survey.answering.contains(member.key) ? "" : "  does not answer");
   }
   fmt::print("Further faults tolerated: {}\n", shown["tolerates"].get<std::string>());
-  if (!survey.pending) return;
-  print_lines("A change is pending:", shown["pending"]["difference"]);
-  print_lines("It waits for:", shown["pending"]["waits_for"]);
+  for (const nlohmann::json& change : shown["open_changes"]) {
+    print_lines("A change is pending:", change["difference"]);
+    print_lines(
+        fmt::format("Its name is {}, and it is approved by:", change["change"].get<std::string>()),
+        change["approved_by"]);
+    print_lines("It waits for:", change["waits_for"]);
+  }
 }
 
 }  // namespace
@@ -164,17 +174,21 @@ int show_cluster(const OperatorOptions& options, bool as_json) {
   for (const epochs::Member& member : now.members()) {
     if (!survey.voting.contains(member.key)) silent.insert(member.key);
   }
-  const nlohmann::json shown = {
-      {"cluster", now.config.name},
-      {"epoch", now.number},
-      {"epoch_id", id_of(chain, now)},
-      {"wide", to_string(now.config.wide)},
-      {"site_faults", now.config.site_faults},
-      {"operators_needed", now.keys->operators_needed},
-      {"sites", sites_json(now, survey)},
-      {"tolerates", tolerance_text(now, silent)},
-      {"cluster_file", to_toml(now.config)},
-      {"pending", survey.pending ? pending_json(chain, survey, poll) : nlohmann::json()}};
+  nlohmann::json changes = nlohmann::json::array();
+  for (const epochs::Proposal& proposal : survey.changes) {
+    changes.push_back(change_json(chain, proposal, survey, poll));
+  }
+  const nlohmann::json shown = {{"cluster", now.config.name},
+                                {"epoch", now.number},
+                                {"epoch_id", id_of(chain, now)},
+                                {"wide", to_string(now.config.wide)},
+                                {"site_faults", now.config.site_faults},
+                                {"operators_needed", now.keys->operators_needed},
+                                {"sites", sites_json(now, survey)},
+                                {"tolerates", tolerance_text(now, silent)},
+                                {"cluster_file", to_toml(now.config)},
+                                {"open_changes", changes},
+                                {"pending", changes.empty() ? nlohmann::json() : changes.front()}};
   as_json ? fmt::print("{}\n", shown.dump(2)) : print_cluster(chain, survey, shown);
   if (!survey.answering.empty()) return process::kExitOk;
   return process::report({ErrorCode::kUnavailable, "no server answers, so this may be outdated"});

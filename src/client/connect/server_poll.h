@@ -25,7 +25,7 @@ struct PollOptions {
   // The key is that of a server, which may only ask EpochRequests.
   bool is_guest = false;
   // Larger answers are ignored, because a parsed answer can take forty times its size.
-  std::size_t max_answer_bytes = 4 * limits::kMaxChangeBytes;
+  std::size_t max_answer_bytes = 4 * limits::kMaxChangeBytes + limits::kMaxProposedBytes;
   // This bounds the questions that wait for a member which does not read.
   std::size_t max_queue_bytes = limits::kMaxFrameBytes;
   // The caller repeats one question. An answer then stays until the next one replaces it or its

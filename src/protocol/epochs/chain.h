@@ -20,7 +20,8 @@ struct Proposal {
   std::uint64_t serial = 0;
   EpochPtr next;  // It has no id yet.
   std::set<Bytes> absent;
-  bool is_approved = false;  // by enough operators
+  bool is_approved = false;       // by enough operators
+  bool has_other_absent = false;  // than the signed change lists
 
   const Bytes& encoded() const { return signed_change.change(); }
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "config/address.h"
+#include "crypto/fingerprint.h"
 #include "protocol/epochs/recovery_setting.h"
 
 namespace steward::epochs {
@@ -26,6 +28,12 @@ wire::ClientRole role_of(const crypto::KeyDirectory& keys, const Bytes& client) 
 
 }  // namespace
 
+std::string Member::name() const { return crypto::server_name(site, key); }
+
+std::string Member::label() const {
+  return name() + " (" + to_string(id) + " at " + config::address_text(address) + ")";
+}
+
 Member member_of(const ClusterConfig& config, const crypto::KeyDirectory& keys, ServerId server) {
   const SiteConfig& site = config.sites.at(server.site);
   Member member{server, keys.sites.at(server.site).member(server.server),
@@ -43,6 +51,13 @@ std::vector<Member> Epoch::members() const {
     }
   }
   return all;
+}
+
+std::optional<Member> Epoch::member_named(std::string_view name) const {
+  for (Member& one : members()) {
+    if (one.name() == name) return std::move(one);
+  }
+  return std::nullopt;
 }
 
 bool Epoch::is_quorum_of(SiteId site, const std::set<Bytes>& members) const {

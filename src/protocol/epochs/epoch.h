@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "crypto/key_directory.h"
@@ -24,6 +25,11 @@ struct Member {
   ServerConfig address;
   std::string site = {};
   Role role = Role::kServer;
+
+  // The permanent name, which no other member of any epoch has: "amsterdam-3fa9c1d2".
+  std::string name() const;
+  // How a message names this member: "amsterdam-3fa9c1d2 (0.2 at 10.1.0.3:7000)".
+  std::string label() const;
 
   // An executor has no connections to other sites.
   bool is_linked_with(const Member& other) const {
@@ -44,6 +50,7 @@ struct Epoch {
 
   std::vector<Member> members() const;
   Member member(ServerId server) const { return member_of(config, *keys, server); }
+  std::optional<Member> member_named(std::string_view name) const;
   bool has_member(BytesView key) const { return keys->find_server(key).has_value(); }
 
   // Whether these members are a quorum of the voting servers of this site, or of a quorum of sites.

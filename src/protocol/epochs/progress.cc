@@ -1,14 +1,22 @@
 #include "protocol/epochs/progress.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/text.h"
+#include "protocol/epochs/safety.h"
 #include "wire/signing.h"
 
 namespace steward::epochs {
 namespace {
 
 constexpr std::size_t kMostObstacleBytes = 300;
+
+wire::Absentees absentees_of(const Proposal& proposal) {
+  wire::Absentees absent;
+  absent.mutable_keys()->Assign(proposal.absent.begin(), proposal.absent.end());
+  return absent;
+}
 
 // The state with which this member has signed that it is ready. A trusted node holds none.
 std::optional<wire::SharedState> signed_state(const Chain& chain, const Proposal& proposal,
@@ -20,7 +28,9 @@ std::optional<wire::SharedState> signed_state(const Chain& chain, const Proposal
     if (held == reply.offers().end() || !crypto::Digest::from(held->digest())) return std::nullopt;
     state = *held;
   }
-  const Bytes statement = wire::ready_statement(chain.cluster_id(), proposal.encoded(), state);
+  const wire::Absentees absent = absentees_of(proposal);
+  const Bytes statement = wire::ready_statement(chain.cluster_id(), proposal.encoded(), state,
+                                                proposal.has_other_absent ? &absent : nullptr);
   const Bytes& signature = reply.readiness().signature();
   if (!chain.current().keys->signatures->verify(member.key, statement, signature))
     return std::nullopt;
@@ -33,6 +43,22 @@ std::string obstacle_in(const wire::EpochReply& reply) {
 }
 
 }  // namespace
+
+wire::EpochRequest ready_question(const Chain& chain, const Proposal& proposal, Sequence mark,
+                                  Rules rules) {
+  wire::EpochRequest request = chain.request();
+  request.set_ready_at(mark);
+  request.set_rules(rules.number());
+  if (proposal.has_other_absent) *request.mutable_absent() = absentees_of(proposal);
+  return request;
+}
+
+Result<Proposal> with_absent(const Chain& chain, Proposal proposal, std::set<Bytes> absent) {
+  proposal.absent = std::move(absent);
+  proposal.has_other_absent = true;
+  if (Status tolerated = check_absent(chain, proposal); !tolerated) return tolerated.error();
+  return proposal;
+}
 
 std::vector<Member> awaited_members(const Chain& chain, const Proposal& proposal) {
   std::vector<Member> members = proposal.next->members();
@@ -47,6 +73,7 @@ std::vector<Member> awaited_members(const Chain& chain, const Proposal& proposal
 Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark,
                      const std::map<Bytes, wire::EpochReply>& replies) {
   Progress progress;
+  if (proposal.has_other_absent) *progress.ready.mutable_absent() = absentees_of(proposal);
   const auto add_signature = [&](const Member& member) {
     wire::KeySignature& by = *progress.ready.add_signatures();
     by.set_key(member.key);
@@ -56,7 +83,7 @@ Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark
   for (const Member& member : awaited_members(chain, proposal)) {
     const auto reply = replies.find(member.key);
     if (reply == replies.end()) {
-      progress.waiting.push_back({member, "does not answer"});
+      progress.waiting.push_back({member, "does not answer", /*is_silent=*/true});
     } else if (const auto state = signed_state(chain, proposal, member, mark, reply->second)) {
       state->digest().empty() ? add_signature(member)
                               : by_digest[state->digest()].push_back(member);

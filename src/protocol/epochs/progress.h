@@ -4,9 +4,11 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "common/features.h"
 #include "protocol/epochs/chain.h"
 
 namespace steward::epochs {
@@ -15,13 +17,22 @@ struct Progress {
   struct Waiting {
     Member member;  // as in the next configuration
     std::string reason;
+    bool is_silent = false;
   };
   std::vector<Waiting> waiting;
   bool is_fetching = false;  // A joining member is, so a new mark would not help.
   wire::AllReady ready;      // It finishes the change once nobody is waiting.
 };
 
-// `replies` answer a request with `ready_at` = `mark`, and are listed by the member's key.
+// The operator's question whether a member is ready with the state at `mark`.
+wire::EpochRequest ready_question(const Chain& chain, const Proposal& proposal, Sequence mark,
+                                  Rules rules);
+
+// The same change, for which these members are absent instead. It fails if the next configuration
+// does not tolerate that, or if a site would then need a new key.
+Result<Proposal> with_absent(const Chain& chain, Proposal proposal, std::set<Bytes> absent);
+
+// `replies` answer the question above, and are listed by the member's key.
 Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark,
                      const std::map<Bytes, wire::EpochReply>& replies);
 

@@ -54,10 +54,10 @@ Status check_members(const Chain& chain, const Epoch& next) {
       return bad_input("the key of a removed server cannot return: make a new one");
     }
     if (before && now.member(*before).site != member.site) {
-      return bad_input("server " + to_string(*before) + " cannot move to another site");
+      return bad_input("server " + now.member(*before).label() + " cannot move to another site");
     }
     if (before && now.member(*before).role != member.role) {
-      return bad_input("server " + to_string(*before) +
+      return bad_input("server " + now.member(*before).label() +
                        " cannot become or cease to be a trusted node or an executor: add a new "
                        "site, and remove this one");
     }
@@ -65,6 +65,24 @@ Status check_members(const Chain& chain, const Epoch& next) {
   for (const wire::ListedClient& client : next.listed.clients()) {
     if (known.contains(client.key())) {
       return bad_input("the key of a server cannot become that of a client: make a new one");
+    }
+  }
+  return {};
+}
+
+// A name has only 32 bits of the key, so the maker of a key could choose the name of another
+// server.
+Status check_names(const Chain& chain, const Epoch& next) {
+  std::set<Bytes> keys;
+  std::set<std::string> names;
+  for (const EpochPtr& epoch : chain.epochs()) {
+    for (const Member& member : epoch->members()) {
+      if (keys.insert(member.key).second) names.insert(member.name());
+    }
+  }
+  for (const Member& member : next.members()) {
+    if (keys.insert(member.key).second && !names.insert(member.name()).second) {
+      return bad_input("another server has had the name " + member.name() + ": make a new key");
     }
   }
   return {};
@@ -113,21 +131,6 @@ Status check_clients(const Epoch& now, const Epoch& next) {
                    " would be left: add an operator first");
 }
 
-Status check_absent(const Proposal& proposal) {
-  const Epoch& next = *proposal.next;
-  if (!std::ranges::all_of(proposal.absent,
-                           [&](const Bytes& key) { return next.has_member(key); })) {
-    return bad_input("a server that is listed as absent is no member");
-  }
-  if (tolerance_of(next, proposal.absent).sites >= 0) return {};
-  std::string names;
-  for (const Member& member : next.members()) {
-    if (proposal.absent.contains(member.key)) names += " " + to_string(member.id);
-  }
-  return bad_input("the new configuration does not tolerate the absence of servers" + names +
-                   ": start, replace or remove them first");
-}
-
 }  // namespace
 
 std::uint32_t threshold_for(const SiteConfig& site) {
@@ -157,23 +160,39 @@ Status check_kept_key(const Epoch& now, SiteId site, const Proposal& proposal,
                    *reason + ": withdraw the change, and make it again with --out");
 }
 
+Status check_absent(const Chain& chain, const Proposal& proposal) {
+  const Epoch& now = chain.current();
+  const Epoch& next = *proposal.next;
+  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
+    if (Status status = check_kept_key(now, site, proposal, {}); !status) return status;
+  }
+  if (!std::ranges::all_of(proposal.absent,
+                           [&](const Bytes& key) { return next.has_member(key); })) {
+    return bad_input("a server that is listed as absent is no member");
+  }
+  if (tolerance_of(next, proposal.absent).sites >= 0) return {};
+  std::string names;
+  for (const Member& member : next.members()) {
+    if (proposal.absent.contains(member.key)) names += (names.empty() ? "" : ", ") + member.label();
+  }
+  return bad_input("the new configuration does not tolerate the absence of servers " + names +
+                   ": start, replace or remove them first");
+}
+
 Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& now = chain.current();
   const Epoch& next = *proposal.next;
   for (const Status& status :
        {check_settings(now.config, next.config), check_recovery_setting(now, next),
-        check_keys_differ(next), check_members(chain, next), check_clients(now, next),
-        check_chain_size(chain, proposal)}) {
+        check_keys_differ(next), check_members(chain, next), check_names(chain, next),
+        check_clients(now, next), check_chain_size(chain, proposal)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {
     Status status = check_site_key(chain, next.config.sites[site], next.keys->sites[site]);
     if (!status) return status;
   }
-  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
-    if (Status status = check_kept_key(now, site, proposal, {}); !status) return status;
-  }
-  return check_absent(proposal);
+  return check_absent(chain, proposal);
 }
 
 }  // namespace steward::epochs

@@ -14,6 +14,9 @@ namespace steward::epochs {
 // The error says why not, and what to do instead.
 Status check_safety(const Chain& chain, const Proposal& proposal);
 
+// The part of `check_safety` that depends on which members are absent.
+Status check_absent(const Chain& chain, const Proposal& proposal);
+
 // Fails if the change keeps the key of `site`, a site of the epoch `now`, and must not.
 Status check_kept_key(const Epoch& now, SiteId site, const Proposal& proposal,
                       RenewedShares shares);

@@ -17,21 +17,77 @@ std::string name_of_change(const Bytes& change) {
 }
 
 // Whether each of them holds the state.
-std::map<Bytes, bool> awaited_members(const wire::Change& change) {
+std::map<Bytes, bool> awaited_members(const wire::Change& change, const wire::AllReady& ready) {
   std::map<Bytes, bool> members;
   for (const wire::KeysOfSite& site : change.next().sites()) {
     for (const Bytes& key : site.servers()) members[key] = site.executors().empty();
     for (const Bytes& key : site.executors()) members[key] = true;
   }
-  for (const Bytes& key : change.absent()) members.erase(key);
+  for (const Bytes& key : ready.has_absent() ? ready.absent().keys() : change.absent()) {
+    members.erase(key);
+  }
   return members;
+}
+
+// A majority of the servers in a majority of the sites includes a correct server, under every
+// protocol. The members that are left by any tolerable absence are such a majority.
+bool includes_correct(const wire::Configuration& next, const std::map<Bytes, bool>& members) {
+  const auto has_majority = [&members](const wire::KeysOfSite& site) {
+    const auto is_among = [&members](const Bytes& key) { return members.contains(key); };
+    return 2 * std::ranges::count_if(site.servers(), is_among) > site.servers_size();
+  };
+  return 2 * std::ranges::count_if(next.sites(), has_majority) > next.sites_size();
+}
+
+// Below their cluster version, these fields must get the refusal that older programs give.
+bool has_later_fields(const wire::ChangeStep& step, Rules rules) {
+  return (step.has_turn() && !rules.has(Feature::kOwnProposals)) ||
+         (step.finish().has_absent() && !rules.has(Feature::kAbsenceAtFinish));
+}
+
+bool has_signed(const wire::SignedChange& change, const Bytes& key) {
+  return std::ranges::count(change.signatures(), key, &wire::KeySignature::key) > 0;
+}
+
+using Proposals = google::protobuf::RepeatedPtrField<wire::SignedChange>;
+
+// A proposal that nobody supports any more disappears.
+void retract(const Bytes& key, Proposals& proposals) {
+  for (wire::SignedChange& proposal : proposals) {
+    auto& signatures = *proposal.mutable_signatures();
+    const auto own = std::ranges::find(signatures, key, &wire::KeySignature::key);
+    if (own != signatures.end()) signatures.erase(own);
+  }
+  const auto unsupported =
+      std::ranges::find(proposals, 0, [](const auto& one) { return one.signatures_size(); });
+  if (unsupported != proposals.end()) proposals.erase(unsupported);
+}
+
+std::size_t bytes_of(const Proposals& proposals) {
+  std::size_t bytes = 0;
+  for (const wire::SignedChange& proposal : proposals) bytes += proposal.change().size();
+  return bytes;
+}
+
+bool is_withdrawal(const wire::SignedChange& proposal) {
+  wire::Change change;
+  return change.ParseFromString(proposal.change()) && !change.has_next();
+}
+
+bool stays_operator(const Bytes& key, const wire::SignedChange& pending) {
+  wire::Change change;
+  if (!change.ParseFromString(pending.change())) return false;
+  return std::ranges::any_of(change.next().clients(), [&key](const wire::ListedClient& client) {
+    return client.key() == key && client.role() == wire::ROLE_OPERATOR;
+  });
 }
 
 }  // namespace
 
-ChangeState::Outcome ChangeState::execute(BytesView encoded, Sequence sequence) {
+ChangeState::Outcome ChangeState::execute(BytesView encoded, const Bytes& sender, Sequence sequence,
+                                          Rules rules) {
   Outcome outcome;
-  if (auto words = take(encoded, sequence)) {
+  if (auto words = take(encoded, sender, sequence, rules)) {
     outcome.words = std::move(*words);
     has_changed_ = has_changed_ || !outcome.words.empty();
   } else {
@@ -39,21 +95,39 @@ ChangeState::Outcome ChangeState::execute(BytesView encoded, Sequence sequence) 
   }
   outcome.result.set_epoch_id(keys_->epoch_id);
   *outcome.result.mutable_page() = page_;
+  outcome.marks = may_mark(sender);
   return outcome;
 }
 
-Result<std::string> ChangeState::take(BytesView encoded, Sequence sequence) {
+// Members keep only the last few marked states. An operator that is being revoked could push out
+// every state before the members are ready with it, so it may mark only until another one does.
+bool ChangeState::may_mark(const Bytes& sender) {
+  if (!page_.has_pending()) return false;
+  if (stays_operator(sender, page_.pending())) {
+    driven_serial_ = page_.serial();
+    return true;
+  }
+  if (driven_serial_ != page_.serial()) return true;
+  probe<"operator that is being revoked marks no state">();
+  return false;
+}
+
+Result<std::string> ChangeState::take(BytesView encoded, const Bytes& sender, Sequence sequence,
+                                      Rules rules) {
   if (encoded.size() > limits::kMaxChangeBytes) return bad_input("the change is too large");
   const auto step = wire::read<wire::ChangeStep>(encoded, "step of a change");
   if (!step) return step.error();
+  if (has_later_fields(*step, rules)) return bad_input("malformed step of a change");
   if (page_.ended_at() > 0) return bad_input("another change has just come into force");
-  if (step->has_propose()) return propose(step->propose());
+  if (step->has_propose()) return propose(*step, sender, rules);
   if (step->has_finish()) return finish(step->finish(), sequence);
   return std::string();
 }
 
 // A further operator approves the pending change by proposing it too.
-Result<std::string> ChangeState::propose(const wire::SignedChange& signed_change) {
+Result<std::string> ChangeState::propose(const wire::ChangeStep& step, const Bytes& sender,
+                                         Rules rules) {
+  const wire::SignedChange& signed_change = step.propose();
   const Bytes& encoded = signed_change.change();
   const auto change = wire::read<wire::Change>(encoded, "change");
   if (!change) return change.error();
@@ -70,16 +144,63 @@ Result<std::string> ChangeState::propose(const wire::SignedChange& signed_change
     return bad_input("no operator has signed the change");
   }
   if (is_pending) {
-    const auto& others = page_.pending().signatures();
-    if (std::ranges::count(others, by.key(), &wire::KeySignature::key) > 0) return std::string();
+    if (has_signed(page_.pending(), by.key())) return std::string();
     *page_.mutable_pending()->add_signatures() = by;
     return "approve " + name_of_change(encoded);
   }
-  page_.set_serial(change->serial());
+  if (keys_->operators_needed > 1 && rules.has(Feature::kOwnProposals)) {
+    // Anybody who has seen a signature could otherwise present it again after its withdrawal.
+    if (by.key() != sender) return bad_input("an operator can only send its own signature");
+    return support(step, *change);
+  }
+  decide(*change, signed_change);
+  return change->has_next() ? "propose " + name_of_change(encoded) : "withdraw the pending change";
+}
+
+// The sender's signature moves to this proposal. Nothing else changes until enough operators have
+// signed the same one, so no single key can disturb what the others do.
+Result<std::string> ChangeState::support(const wire::ChangeStep& step, const wire::Change& change) {
+  const Bytes& encoded = step.propose().change();
+  const wire::KeySignature& by = step.propose().signatures(0);
+  Proposals proposals = page_.proposals();
+  auto same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
+  if (same != proposals.end() && has_signed(*same, by.key())) return std::string();
+  auto& turns = *page_.mutable_turns();
+  const auto last = std::ranges::find(turns, by.key(), &wire::OperatorTurn::key);
+  const std::uint64_t turn = last == turns.end() ? 0 : last->turn();
+  if (step.turn() != turn) return bad_input("this operator has taken another step meanwhile");
+
+  retract(by.key(), proposals);
+  same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
+  const bool is_new = same == proposals.end();
+  wire::SignedChange& proposal = is_new ? *proposals.Add() : *same;
+  proposal.set_change(encoded);
+  *proposal.add_signatures() = by;
+  if (bytes_of(proposals) > limits::kMaxProposedBytes) {
+    return bad_input("too many proposals wait for approval: withdraw them");
+  }
+  wire::OperatorTurn& next = last == turns.end() ? *turns.Add() : *last;
+  next.set_key(by.key());
+  next.set_turn(turn + 1);
+
+  if (std::cmp_greater_equal(proposal.signatures_size(), keys_->operators_needed)) {
+    probe<"several operators agree on a change or a withdrawal">();
+    decide(change, proposal);
+  } else if (!page_.has_pending() && proposals.size() == 1 && is_withdrawal(proposals[0])) {
+    page_.clear_proposals();  // Nothing is left to withdraw.
+  } else {
+    page_.mutable_proposals()->Swap(&proposals);
+  }
+  if (!change.has_next()) return std::string("ask for a withdrawal");
+  return (is_new ? "propose " : "approve ") + name_of_change(encoded);
+}
+
+// The other proposals have the same serial number, and so could no longer be approved.
+void ChangeState::decide(const wire::Change& change, const wire::SignedChange& signed_change) {
+  page_.set_serial(change.serial());
+  page_.clear_proposals();
   page_.clear_pending();
-  if (!change->has_next()) return std::string("withdraw the pending change");
-  *page_.mutable_pending() = signed_change;
-  return "propose " + name_of_change(encoded);
+  if (change.has_next()) *page_.mutable_pending() = signed_change;
 }
 
 Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence sequence) {
@@ -91,10 +212,15 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   if (std::cmp_less(pending.signatures_size(), keys_->operators_needed)) {
     return bad_input("too few operators have approved the change");
   }
-  std::map<Bytes, bool> awaited = awaited_members(change);
+  std::map<Bytes, bool> awaited = awaited_members(change, ready);
+  // The operators have not signed this list, so a correct member must have found it tolerable.
+  const wire::Absentees* absent = ready.has_absent() ? &ready.absent() : nullptr;
+  if (absent != nullptr && !includes_correct(change.next(), awaited)) {
+    return bad_input("too many members are listed as absent");
+  }
   const Bytes cluster = keys_->cluster_id().str();
-  const Bytes with_state = wire::ready_statement(cluster, pending.change(), ready.state());
-  const Bytes without_state = wire::ready_statement(cluster, pending.change(), {});
+  const Bytes with_state = wire::ready_statement(cluster, pending.change(), ready.state(), absent);
+  const Bytes without_state = wire::ready_statement(cluster, pending.change(), {}, absent);
   for (const wire::KeySignature& one : ready.signatures()) {
     const auto member = awaited.extract(one.key());
     if (member.empty() ||
@@ -105,6 +231,7 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   }
   if (!awaited.empty()) return bad_input("a member is neither ready nor listed as absent");
   probe<"epoch ends">();
+  if (absent != nullptr) probe<"change is finished without a member that it has waited for">();
   page_.set_ended_at(sequence);
   return "finish " + name_of_change(pending.change());
 }
@@ -120,11 +247,19 @@ bool ChangeState::allows_raise(BytesView epoch_id, Rules rules) const {
 void ChangeState::begin_epoch() {
   page_.Clear();
   has_changed_ = true;
+  driven_serial_ = 0;
+}
+
+void ChangeState::add_status(wire::StatusReply& reply) const {
+  reply.set_change_is_pending(page_.has_pending() || !page_.proposals().empty());
+  reply.set_change_lacks_approval(
+      reply.change_is_pending() &&
+      std::cmp_less(page_.pending().signatures_size(), keys_->operators_needed));
 }
 
 PageChanges ChangeState::collect() {
   if (!std::exchange(has_changed_, false)) return {};
-  if (page_.serial() == 0) return {{0, std::nullopt}};
+  if (page_.serial() == 0 && page_.turns().empty()) return {{0, std::nullopt}};
   return {{0, page_.SerializeAsString()}};
 }
 

@@ -4,12 +4,14 @@
 // differently without computing another state. Not thread-safe.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 
 #include "common/features.h"
 #include "crypto/key_directory.h"
 #include "steward/state_machine.h"
+#include "wire/client.pb.h"
 #include "wire/epoch.pb.h"
 
 namespace steward::state {
@@ -19,6 +21,7 @@ class ChangeState {
   struct Outcome {
     wire::ChangeResult result;
     std::string words;  // for the log of admin commands; empty if nothing has changed
+    bool marks = true;  // whether members keep the state after this batch
   };
 
   // `keys` outlive it. They may be null if no step is ever executed.
@@ -26,11 +29,13 @@ class ChangeState {
 
   const wire::ChangePage& page() const { return page_; }
 
-  // Executes an encoded ChangeStep of an operator, in the batch with this sequence number.
-  Outcome execute(BytesView encoded, Sequence sequence);
+  // Executes an encoded ChangeStep of the operator `sender`, in the batch with this sequence
+  // number.
+  Outcome execute(BytesView encoded, const Bytes& sender, Sequence sequence, Rules rules);
   // Whether an operator who has asked the members of this epoch may raise the cluster version.
   bool allows_raise(BytesView epoch_id, Rules rules) const;
   void begin_epoch();
+  void add_status(wire::StatusReply& reply) const;
 
   // As in steward::StateMachine.
   PageChanges collect();
@@ -38,13 +43,19 @@ class ChangeState {
 
  private:
   // These return the words for the log, or the reason for a refusal.
-  Result<std::string> take(BytesView encoded, Sequence sequence);
-  Result<std::string> propose(const wire::SignedChange& signed_change);
+  Result<std::string> take(BytesView encoded, const Bytes& sender, Sequence sequence, Rules rules);
+  Result<std::string> propose(const wire::ChangeStep& step, const Bytes& sender, Rules rules);
+  Result<std::string> support(const wire::ChangeStep& step, const wire::Change& change);
   Result<std::string> finish(const wire::AllReady& ready, Sequence sequence);
+  void decide(const wire::Change& change, const wire::SignedChange& signed_change);
+  bool may_mark(const Bytes& sender);
 
   const crypto::KeyDirectory* keys_;
   wire::ChangePage page_;
   bool has_changed_ = false;
+  // The serial number of the last change for which an operator that stays has marked a state. It
+  // is not replicated.
+  std::uint64_t driven_serial_ = 0;
 };
 
 }  // namespace steward::state

@@ -39,15 +39,20 @@ class ChangeStateTest : public ::testing::Test {
   }
 
   // These return whether the step was accepted.
-  bool take(const wire::ChangeStep& step) {
-    return state_.execute(step.SerializeAsString(), ++sequence_).result.refusal().empty();
+  bool take(const wire::ChangeStep& step, const std::string& sender = "first") {
+    outcome_ = state_.execute(step.SerializeAsString(), key_of(sender), ++sequence_, rules_);
+    return outcome_.result.refusal().empty();
   }
   bool propose(const Bytes& encoded, const std::string& by = "first") {
     wire::ChangeStep step;
     step.mutable_propose()->set_change(encoded);
     *step.mutable_propose()->add_signatures() =
         signed_by(by, wire::change_statement(keys_.cluster_id().view(), encoded));
-    return take(step);
+    for (const wire::OperatorTurn& one : state_.page().turns()) {
+      if (one.key() == key_of(by)) step.set_turn(one.turn());
+    }
+    last_step_ = step;
+    return take(step, by);
   }
   bool finish(const Bytes& encoded, std::initializer_list<const char*> ready = {"old", "new"}) {
     wire::ChangeStep step;
@@ -62,6 +67,9 @@ class ChangeStateTest : public ::testing::Test {
   crypto::KeyDirectory keys_;
   ChangeState state_{&keys_};
   Sequence sequence_ = 0;
+  Rules rules_ = Rules::newest();
+  wire::ChangeStep last_step_;
+  ChangeState::Outcome outcome_;
 };
 
 TEST_F(ChangeStateTest, EndsOnlyWhenEveryMemberIsReadyOrAbsent) {

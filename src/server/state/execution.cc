@@ -73,10 +73,10 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
 }
 
 Bytes Execution::reconfigure(const wire::Update& update) {
-  ChangeState::Outcome outcome = progress_.execute_change(update.payload());
+  ChangeState::Outcome outcome = progress_.execute_change(update.payload(), update.client());
   if (!outcome.words.empty()) admin_log_.add(position(), update.client(), outcome.words, rules());
   outcome.result.set_rules(rules().number());
-  is_marked_ = true;
+  is_marked_ = is_marked_ || outcome.marks;
   progress_.count_update();
   return outcome.result.SerializeAsString();
 }
@@ -94,7 +94,7 @@ Bytes Execution::raise(const wire::Update& update) {
 
 void Execution::add_status(wire::StatusReply& reply) const {
   reply.set_sequence(position());
-  reply.set_change_is_pending(is_changing());
+  progress_.add_change_status(reply);
   // The status computes no digest, because that takes time and may read records.
   if (const auto known = pages_.known_digest()) reply.set_state_digest(known->str());
   reply.set_updates_executed(updates());

@@ -41,7 +41,10 @@ class ExecutionProgress {
   // The loaded state, which is the final one of the previous epoch, becomes the initial one.
   void begin_epoch();
   const wire::ChangePage& change() const { return change_.page(); }
-  ChangeState::Outcome execute_change(BytesView step) { return change_.execute(step, executed_); }
+  ChangeState::Outcome execute_change(BytesView step, const Bytes& sender) {
+    return change_.execute(step, sender, executed_, rules_);
+  }
+  void add_change_status(wire::StatusReply& reply) const { change_.add_status(reply); }
   // The batches after the end of an epoch are counted, but nothing in them is executed.
   bool has_ended() const { return change().ended_at() > 0; }
 

@@ -260,7 +260,8 @@ void Node::on_question(step::ConnectionId connection, const verify::EpochAsked& 
   if (!asker || asked.request.has_part()) return;
   wire::EpochReply reply = exchange_.answer(asker->key, asked.request);
   if (asked.request.ready_at() > 0 && epoch_.keys->is_operator(asker->key)) {
-    *reply.mutable_readiness() = exchange_.readiness({}, exchange_.obstacle_in(status()));
+    *reply.mutable_readiness() =
+        exchange_.readiness(asked.request, {}, exchange_.obstacle_in(asked.request, status()));
   }
   exchange_.routes().answer(*asker, std::move(reply));
 }
@@ -390,7 +391,7 @@ wire::StatusReply Node::status() {
   reply.set_server(epoch_.self.server);
   reply.set_sequence(executed());
   reply.set_epoch(exchange_.chain().current().number);
-  reply.set_change_is_pending(table_.is_changing());
+  table_.add_change_status(reply);
   reply.set_updates_executed(table_.updates());
   reply.set_sessions(table_.table().sessions());
   reply.set_rules(table_.rules().number());

@@ -40,7 +40,9 @@ void OrderTable::execute_update(BytesView item) {
 
 void OrderTable::follow_operator(const wire::Update& update) {
   const state::UpdateKind kind = state::kind_of(update, /*is_operator=*/true, rules());
-  if (kind == state::UpdateKind::kChangeStep) (void)progress_.execute_change(update.payload());
+  if (kind == state::UpdateKind::kChangeStep) {
+    (void)progress_.execute_change(update.payload(), update.client());
+  }
   if (kind != state::UpdateKind::kRaise || !progress_.allows_raise(update.payload())) return;
   if (const Rules raised(update.raise_rules()); !rules().includes(raised)) set_rules(raised);
 }

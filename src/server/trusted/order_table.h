@@ -32,6 +32,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   bool has_reply(const site::UpdateKey& key, BytesView origin) const override;
   std::optional<crypto::Digest> initial_state() const override { return progress_.initial_state(); }
   bool is_changing() const override { return change().has_pending(); }
+  void add_change_status(wire::StatusReply& reply) const { progress_.add_change_status(reply); }
   BacklogPages* backlog() override { return &backlog_; }
   Rules rules() const override { return progress_.rules(); }
   Sequence executed() const override { return progress_.executed(); }

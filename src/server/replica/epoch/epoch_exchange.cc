@@ -24,6 +24,19 @@ bool is_same_end(const wire::EpochEnd& one, const wire::EpochEnd& other) {
   return wire::end_statement({}, one) == wire::end_statement({}, other);
 }
 
+// It grows with every step that changes the proposals.
+std::uint64_t turns_in(const wire::ChangePage& page) {
+  std::uint64_t turns = 0;
+  for (const wire::OperatorTurn& one : page.turns()) turns += one.turn();
+  return turns;
+}
+
+epochs::Proposal as_asked(epochs::Proposal proposal, const wire::EpochRequest& asked) {
+  const auto& absent = asked.absent().keys();
+  if (asked.has_absent()) proposal.absent = {absent.begin(), absent.end()};
+  return proposal;
+}
+
 }  // namespace
 
 EpochExchange::EpochExchange(epochs::Chain chain, epochs::Member self,
@@ -176,6 +189,7 @@ void EpochExchange::take_offer(const wire::EpochRequest& request) {
 void EpochExchange::follow(const wire::ChangePage& page) {
   if (page.serial() == page_.serial() &&
       page.pending().signatures_size() == page_.pending().signatures_size()) {
+    if (turns_in(page) != turns_in(page_)) page_ = page;
     return;
   }
   page_ = page;
@@ -191,7 +205,8 @@ void EpochExchange::follow(const wire::ChangePage& page) {
   form_link();
 }
 
-std::string EpochExchange::obstacle_in(const wire::StatusReply& status) const {
+std::string EpochExchange::obstacle_in(const wire::EpochRequest& asked,
+                                       const wire::StatusReply& status) const {
   if (!status.silent().empty()) return status.silent();
   if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
   if (status.fork().sites_size() > 0) return "holds another state than some other site";
@@ -205,27 +220,32 @@ std::string EpochExchange::obstacle_in(const wire::StatusReply& status) const {
     return "waits for a renewed key share";
   }
   const auto shares = epochs::RenewedShares::in(status, *now.keys->sites[site].site);
-  const Status can_sign = epochs::check_kept_key(now, site, *proposal_, shares);
+  const Status can_sign = epochs::check_kept_key(now, site, as_asked(*proposal_, asked), shares);
   if (can_sign) return {};
   probe<"member refuses to keep a renewed key">();
   return "refuses the change: " + can_sign.error().message;
 }
 
-wire::Readiness EpochExchange::readiness(const wire::SharedState& state,
+wire::Readiness EpochExchange::readiness(const wire::EpochRequest& asked,
+                                         const wire::SharedState& state,
                                          const std::string& obstacle) const {
   wire::Readiness readiness;
+  const Status safety = safety_ && proposal_ && asked.has_absent()
+                            ? epochs::check_absent(chain_, as_asked(*proposal_, asked))
+                            : safety_;
   if (!obstacle.empty()) {
     readiness.set_obstacle(obstacle);
   } else if (!page_.has_pending() || !signer_) {
     readiness.set_obstacle("knows of no pending change");
-  } else if (!safety_) {
-    readiness.set_obstacle("refuses the change: " + safety_.error().message);
+  } else if (!safety) {
+    readiness.set_obstacle("refuses the change: " + safety.error().message);
   } else if (refuses_readers_ && !proposal_->next->keys->readers.empty()) {
     readiness.set_obstacle("runs a service that cannot have read-only clients");
   } else {
     const Bytes& change = page_.pending().change();
+    const wire::Absentees* absent = asked.has_absent() ? &asked.absent() : nullptr;
     readiness.set_signature(
-        signer_->sign(wire::ready_statement(chain_.cluster_id(), change, state)));
+        signer_->sign(wire::ready_statement(chain_.cluster_id(), change, state, absent)));
   }
   return readiness;
 }
@@ -351,6 +371,7 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   if (!is_trusted) return reply;
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
   const epochs::Epoch& now = chain_.current();
+  if (reply.has_page() && !now.keys->is_client(asker)) reply.mutable_page()->clear_proposals();
   // An operator asks this only before it finishes the change. A member that then lags is not in
   // doubt.
   if (request.ready_at() > 0 && page_.has_pending() && now.keys->is_operator(asker)) {

@@ -51,11 +51,12 @@ class EpochExchange {
   // The end for which a quorum of the current epoch has voted.
   std::optional<wire::EpochEnd> agreed_end() const;
   // Why this member, which has this status, could not vote and sign in the next epoch. Empty if
-  // it could.
-  std::string obstacle_in(const wire::StatusReply& status) const;
+  // it could. `asked` is an operator's question, which may list other absent members.
+  std::string obstacle_in(const wire::EpochRequest& asked, const wire::StatusReply& status) const;
   // Why the pending change cannot come into force, or this member's signature that it is ready.
   // `obstacle` is empty unless the caller knows of a reason.
-  wire::Readiness readiness(const wire::SharedState& state, const std::string& obstacle = {}) const;
+  wire::Readiness readiness(const wire::EpochRequest& asked, const wire::SharedState& state,
+                            const std::string& obstacle = {}) const;
 
   wire::EpochReply answer(const Bytes& asker, const wire::EpochRequest& request);
   void on_reply(const Bytes& from, const wire::EpochReply& reply);

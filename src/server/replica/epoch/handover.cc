@@ -57,19 +57,21 @@ void Handover::on_request(step::ConnectionId connection, const verify::EpochAske
   wire::EpochReply reply = exchange_.answer(asker->key, request);
   if (takes_part || is_operator) offers_.list_in(reply);
   if (is_operator && request.ready_at() > 0) {
-    *reply.mutable_readiness() = readiness(reply, request.ready_at(), status());
+    *reply.mutable_readiness() = readiness(request, reply, status());
   }
   exchange_.routes().answer(*asker, std::move(reply));
 }
 
-wire::Readiness Handover::readiness(const wire::EpochReply& reply, Sequence mark,
+wire::Readiness Handover::readiness(const wire::EpochRequest& asked, const wire::EpochReply& reply,
                                     const wire::StatusReply& status) const {
   const std::string other = epochs::version_obstacle(exchange_.proposal(), execution_.rules());
-  if (!other.empty()) return exchange_.readiness({}, other);
-  const auto state = std::ranges::find(reply.offers(), mark, &wire::SharedState::position);
-  const std::string obstacle = exchange_.obstacle_in(status);
-  if (state != reply.offers().end()) return exchange_.readiness(*state, obstacle);
-  return exchange_.readiness({}, obstacle.empty() ? "has not caught up with the others" : obstacle);
+  if (!other.empty()) return exchange_.readiness(asked, {}, other);
+  const auto state =
+      std::ranges::find(reply.offers(), asked.ready_at(), &wire::SharedState::position);
+  const std::string obstacle = exchange_.obstacle_in(asked, status);
+  if (state != reply.offers().end()) return exchange_.readiness(asked, *state, obstacle);
+  return exchange_.readiness(asked, {},
+                             obstacle.empty() ? "has not caught up with the others" : obstacle);
 }
 
 step::Fetched Handover::on_reply(const Bytes& from, const wire::EpochReply& reply) {

@@ -49,7 +49,7 @@ class Handover {
   step::Fetched follow(StatePull::Outcome outcome);
   void follow_initial_state(Sequence stable);
   void store_final_state();
-  wire::Readiness readiness(const wire::EpochReply& reply, Sequence mark,
+  wire::Readiness readiness(const wire::EpochRequest& asked, const wire::EpochReply& reply,
                             const wire::StatusReply& status) const;
 
   EpochExchange& exchange_;

@@ -26,7 +26,7 @@ class JoiningServer final : public Outsider {
   wire::StatusReply status() override;
 
  private:
-  void add_readiness(Sequence mark, wire::EpochReply& reply) override;
+  void add_readiness(const wire::EpochRequest& asked, wire::EpochReply& reply) override;
   void on_reply(const Bytes& source, const wire::EpochReply& reply) override;
   void on_timer(step::TimerClass timer) override;
   step::Output finish_step() override;
@@ -89,10 +89,10 @@ wire::StatusReply JoiningServer::status() {
   return reply;
 }
 
-void JoiningServer::add_readiness(Sequence mark, wire::EpochReply& reply) {
+void JoiningServer::add_readiness(const wire::EpochRequest& asked, wire::EpochReply& reply) {
   *reply.add_offers() = held_;
-  if (held_.position() == mark) {
-    *reply.mutable_readiness() = exchange().readiness(held_);
+  if (held_.position() == asked.ready_at()) {
+    *reply.mutable_readiness() = exchange().readiness(asked, held_);
     return;
   }
   const std::uint64_t mebibytes = status().transfer().fetched_bytes() >> 20;

@@ -99,11 +99,11 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
     reply.mutable_readiness()->set_obstacle("runs a release that does not know cluster version " +
                                             std::to_string(asked.request.rules()));
   } else if (asked.request.ready_at() > 0 && epoch().keys->is_operator(asker->key)) {
-    add_readiness(asked.request.ready_at(), reply);
+    add_readiness(asked.request, reply);
     // It has no state of its own, so it relies on the version that the operator has seen.
     const std::string other =
         epochs::version_obstacle(exchange_.proposal(), Rules(asked.request.rules()));
-    if (!other.empty()) *reply.mutable_readiness() = exchange_.readiness({}, other);
+    if (!other.empty()) *reply.mutable_readiness() = exchange_.readiness(asked.request, {}, other);
   }
   // Nobody asks once the change is finished. A server that has been ready therefore cannot be one
   // that has voted in the next epoch and then lost its disk.
@@ -114,8 +114,8 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
   exchange_.routes().answer(*asker, std::move(reply));
 }
 
-void Outsider::add_readiness(Sequence /*mark*/, wire::EpochReply& reply) {
-  *reply.mutable_readiness() = exchange_.readiness({});
+void Outsider::add_readiness(const wire::EpochRequest& asked, wire::EpochReply& reply) {
+  *reply.mutable_readiness() = exchange_.readiness(asked, {});
 }
 
 void Outsider::on_reply(const Bytes& source, const wire::EpochReply& reply) {

@@ -36,7 +36,7 @@ class Outsider : public Server {
   EpochExchange& exchange() { return exchange_; }
   step::Outbox& box() { return box_; }
 
-  virtual void add_readiness(Sequence mark, wire::EpochReply& reply);
+  virtual void add_readiness(const wire::EpochRequest& asked, wire::EpochReply& reply);
   virtual void on_reply(const Bytes& source, const wire::EpochReply& reply);
   virtual void on_timer(step::TimerClass timer);
   virtual step::Output finish_step();
