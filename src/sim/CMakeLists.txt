@@ -2,7 +2,7 @@ steward_library(sim
   SOURCES attacks/adversary.cc faults/ambush.cc attacks/attacks_agreement.cc
     attacks/attacks_effects.cc attacks/attacks_executor.cc attacks/attacks_forgery.cc
     attacks/attacks_leading.cc attacks/attacks_misfiled.cc attacks/attacks_mutation.cc
-    attacks/attacks_site.cc attacks/attacks_steward.cc attacks/attacks_wide.cc attacks/bad_client.cc
+    attacks/attacks_site.cc attacks/attacks_steward.cc attacks/attacks_wide.cc attacks/bad_client.cc attacks/stolen_operator.cc
     faults/bit_rot.cc workloads/changes.cc checks/checker.cc checks/checker_steward.cc
     cluster/costs.cc cluster/cpu.cc cluster/disk.cc checks/durability.cc checks/effects.cc
     event_queue.cc faults/fault_plan.cc cluster/flat.cc cluster/keys.cc workloads/lease_users.cc

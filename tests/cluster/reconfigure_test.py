@@ -154,7 +154,7 @@ class Latecomers(ChangingCase):
         for server in range(3):
             said = cluster.change("cluster replace-server", "--site=0", f"--server={server}",
                                   "--address", new_address())
-            self.assertIn("Nobody waits for server 0.3.", said)
+            self.assertRegex(said, r"Nobody waits for server amsterdam-\w{8} \(0\.3 at ")
         wait_for("the removed servers exit", lambda: len(cluster.retired()) == 3)
 
         # No member that this server knew is left, so it needs the shared chain file.
@@ -280,7 +280,7 @@ class Refusals(ChangingCase):
                 ("add an operator first", "client disable", "operator"),
                 ("operators", "cluster set", "operators_needed=2"),
                 ("accountability", "cluster set", "accountability=true"),
-                ("0.0 0.1", "cluster set", "timeouts.client_retry=3s", "--absent", "0.0", "0.1"),
+                ("(0.1 at ", "cluster set", "timeouts.client_retry=3s", "--absent", "0.0", "0.1"),
                 ("--out", "client add", "billing"),
                 ("no change is pending", "cluster withdraw")]:
             with self.subTest(verb):
@@ -299,8 +299,8 @@ class Refusals(ChangingCase):
         self.assertEqual(cluster.ask(*replace, "--out=unused", "--timeout=1", code=5)["state"],
                          "pending")
         waits_for = "\n".join(cluster.ask("cluster show")["pending"]["waits_for"])
-        self.assertRegex(waits_for, "server 0.1 .* does not answer")
-        self.assertRegex(waits_for, "server 0.2 .* lacks its share")
+        self.assertRegex(waits_for, r"\(0.1 at .* does not answer")
+        self.assertRegex(waits_for, r"\(0.2 at .* lacks its share")
         self.assertIn("pending", cluster.ask("client disable", "gateway-amsterdam", code=3)["error"])
         self.assertEqual(cluster.ask("cluster withdraw")["state"], "withdrawn")
 

@@ -63,19 +63,19 @@ class ChangeMeetsForgery : public Reconfiguration {
   }
 
   // These two return the refusal.
-  std::string propose(const wire::SignedChange& change) {
+  std::string propose(const wire::SignedChange& change, SiteId sender = 0) {
     wire::ChangeStep step;
     *step.mutable_propose() = change;
-    return order(step);
+    return order(step, sender);
   }
   std::string finish(const wire::AllReady& ready) {
     wire::ChangeStep step;
     *step.mutable_finish() = ready;
     return order(step);
   }
-  std::string order(const wire::ChangeStep& step) {
+  std::string order(const wire::ChangeStep& step, SiteId sender = 0) {
     mark_ = 0;
-    world_->clients(0).reconfigure(step.SerializeAsString(), [this](const auto& completion) {
+    world_->clients(sender).reconfigure(step.SerializeAsString(), [this](const auto& completion) {
       EXPECT_TRUE(result_.ParseFromString(completion.result.value()));
       mark_ = completion.sequence;
     });
@@ -83,10 +83,11 @@ class ChangeMeetsForgery : public Reconfiguration {
     return result_.refusal();
   }
   epochs::Progress progress(const wire::SignedChange& change) {
+    return progress(world_->chain().read(change).value());
+  }
+  epochs::Progress progress(const epochs::Proposal& proposal) {
     const epochs::Chain& chain = world_->chain();
-    const epochs::Proposal proposal = chain.read(change).value();
-    wire::EpochRequest request = chain.request();
-    request.set_ready_at(mark_);
+    const wire::EpochRequest request = ready_question(chain, proposal, mark_, Rules::newest());
     world_->run_for(500ms);
     replies_.clear();
     for (const epochs::Member& member : awaited_members(chain, proposal)) {
@@ -368,11 +369,58 @@ TEST_F(ChangeMeetsForgery, OneOperatorDoesNotBecomeTwoWithAKeyThatItAdds) {
   ASSERT_EQ(propose(change), "");
   EXPECT_EQ(propose(signed_by(*newest_key_, &next)), "no operator has signed the change");
   EXPECT_EQ(propose(change), "");
-  EXPECT_EQ(finish(progress(change).ready), "too few operators have approved the change");
+  EXPECT_EQ(finish(progress(change).ready), "no change is pending");
 
-  ASSERT_EQ(propose(signed_by(operator_of(1), &next)), "");
+  ASSERT_EQ(propose(signed_by(operator_of(1), &next), 1), "");
   EXPECT_EQ(finish(progress(change).ready), "");
   EXPECT_TRUE(enters(2));
+}
+
+TEST_F(ChangeMeetsForgery, AStolenKeyIsRevokedWhileItInterferes) {
+  WorldOptions options;
+  options.bad_clients = 1;
+  options.bad_client_pause = 20ms;
+  make(test_cluster(3, 1, LocalProtocol::kSingle), options);
+  start();
+  ASSERT_TRUE(changes([](epochs::Draft& draft, const auto&) {
+    draft.set_operators_needed(2);
+    (void)draft.set_role("client-3", wire::ROLE_OPERATOR);
+  }));
+  world_->run_for(3s);
+  const auto next = edited(world_->chain(), [](epochs::Draft& draft, const auto&) {
+    (void)draft.set_role("client-3", wire::ROLE_DISABLED);
+  });
+  ASSERT_EQ(propose(signed_by(operator_of(0), &next)), "");
+  world_->run_for(3s);
+  const auto change = signed_by(operator_of(1), &next);
+  ASSERT_EQ(propose(change, 1), "");
+  world_->run_for(3s);
+  EXPECT_EQ(finish(progress(change).ready), "");
+  EXPECT_TRUE(enters(2));
+  EXPECT_TRUE(reached("operator that is being revoked marks no state"));
+}
+
+TEST_F(ChangeMeetsForgery, AChangeGoesOnAfterACrashButMembersRefuseAnAbsenceThatIsNotTolerated) {
+  make(test_cluster(1, 5));
+  start();
+  const epochs::Chain chain = world_->chain();
+  const auto next = edited(chain, adding_client("later"));
+  const auto change = signed_by(operator_of(0), &next);
+  ASSERT_EQ(propose(change), "");
+  world_->inject(Crash{{0, 3}});
+  EXPECT_EQ(progress(change).waiting.size(), 1U);
+
+  auto without = with_absent(chain, chain.read(change).value(), {world_->machine({0, 3}).key()});
+  epochs::Proposal too_many = without.value();
+  too_many.absent.insert(world_->machine({0, 4}).key());
+  const epochs::Progress refused = progress(too_many);
+  ASSERT_EQ(refused.waiting.size(), 3U);
+  EXPECT_NE(refused.waiting[0].reason.find("does not tolerate"), std::string::npos);
+
+  EXPECT_EQ(finish(progress(*without).ready), "");
+  ASSERT_TRUE(enters(1));
+  world_->inject(Restart{{0, 3}});
+  EXPECT_TRUE(within(30s, [this] { return world_->machine({0, 3}).epoch() == 1; }));
 }
 
 TEST_F(ChangeMeetsForgery, AReturningServerAcceptsAChangeByAnOperatorWhoWasAddedInItsAbsence) {

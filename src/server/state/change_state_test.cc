@@ -11,8 +11,8 @@ namespace {
 class ChangeStateTest : public ::testing::Test {
  protected:
   ChangeStateTest() {
-    keys_.clients = {key_of("first"), key_of("second"), key_of("gateway")};
-    keys_.operators = {key_of("first"), key_of("second")};
+    keys_.clients = {key_of("first"), key_of("second"), key_of("thief"), key_of("gateway")};
+    keys_.operators = {key_of("first"), key_of("second"), key_of("thief")};
     keys_.signatures = authority_.verifier();
   }
 
@@ -23,10 +23,16 @@ class ChangeStateTest : public ::testing::Test {
     by.set_signature(authority_.signer(name)->sign(statement));
     return by;
   }
-  // Its servers are "old", "new" and the absent "away".
-  Bytes change(std::uint64_t serial) const {
+  // Its servers are "old", "new" and the absent "away". It revokes the operator "thief".
+  Bytes change(std::uint64_t serial, const std::string& cluster_file = {}) const {
     wire::Change out;
     out.set_serial(serial);
+    out.mutable_next()->set_cluster_file(cluster_file);
+    for (const char* name : {"first", "second"}) {
+      wire::ListedClient& client = *out.mutable_next()->add_clients();
+      client.set_key(key_of(name));
+      client.set_role(wire::ROLE_OPERATOR);
+    }
     wire::KeysOfSite& site = *out.mutable_next()->add_sites();
     for (const char* name : {"old", "new", "away"}) site.add_servers(key_of(name));
     out.add_absent(key_of("away"));
@@ -61,6 +67,31 @@ class ChangeStateTest : public ::testing::Test {
       *step.mutable_finish()->add_signatures() = signed_by(name, statement);
     }
     return take(step);
+  }
+
+  // The members in `ready` have been told that those in `told` are absent.
+  using Names = std::initializer_list<const char*>;
+  bool finish_without(Names absent, Names ready, Names told) {
+    const auto list = [this](Names names) {
+      wire::Absentees keys;
+      for (const char* name : names) keys.add_keys(key_of(name));
+      return keys;
+    };
+    wire::ChangeStep step;
+    *step.mutable_finish()->mutable_absent() = list(absent);
+    const wire::Absentees signed_for = list(told);
+    const Bytes statement =
+        wire::ready_statement(keys_.cluster_id().view(), change(1), {}, &signed_for);
+    for (const char* name : ready) {
+      *step.mutable_finish()->add_signatures() = signed_by(name, statement);
+    }
+    return take(step);
+  }
+  bool marks(const std::string& sender) { return take({}, sender) && outcome_.marks; }
+  wire::StatusReply status() const {
+    wire::StatusReply reply;
+    state_.add_status(reply);
+    return reply;
   }
 
   const crypto::IdealAuthority authority_{1};
@@ -109,6 +140,89 @@ TEST_F(ChangeStateTest, NeedsDifferentOperators) {
   EXPECT_FALSE(finish(change(1)));
   ASSERT_TRUE(propose(change(1), "second"));
   EXPECT_TRUE(finish(change(1)));
+}
+
+TEST_F(ChangeStateTest, OneOfSeveralOperatorsCannotDisturbTheOthers) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1, "own"), "thief"));
+  ASSERT_TRUE(propose(change(1)));
+  ASSERT_TRUE(propose(withdrawal(1), "thief"));
+  ASSERT_TRUE(propose(change(1, "another"), "thief"));
+  EXPECT_EQ(state_.page().proposals_size(), 2);
+  EXPECT_TRUE(status().change_is_pending() && status().change_lacks_approval());
+  ASSERT_TRUE(propose(change(1), "second"));
+  EXPECT_FALSE(status().change_lacks_approval());
+  ASSERT_TRUE(propose(withdrawal(2), "thief"));
+  ASSERT_TRUE(propose(change(2, "own"), "thief"));
+  EXPECT_TRUE(finish(change(1)));
+}
+
+TEST_F(ChangeStateTest, AnApprovedChangeIsWithdrawnByAsManyOperators) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)) && propose(change(1), "second"));
+  ASSERT_TRUE(propose(withdrawal(2)));
+  EXPECT_TRUE(state_.page().has_pending());
+  ASSERT_TRUE(propose(withdrawal(2), "thief"));
+  EXPECT_FALSE(status().change_is_pending());
+}
+
+TEST_F(ChangeStateTest, ASignatureThatWasTakenBackDoesNotReturn) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)));
+  wire::ChangeStep copy = last_step_;
+  ASSERT_TRUE(propose(withdrawal(1)));
+  EXPECT_FALSE(status().change_is_pending());
+  const Bytes page = state_.collect().at(0).value();
+  state_ = ChangeState(&keys_);
+  ASSERT_TRUE(state_.load({{0, page}}));
+  EXPECT_FALSE(take(copy));
+  copy.set_turn(2);
+  EXPECT_FALSE(take(copy, "thief"));
+  ASSERT_TRUE(propose(change(1), "thief"));
+  EXPECT_FALSE(state_.page().has_pending());
+  EXPECT_TRUE(propose(change(1)) && state_.page().has_pending());
+}
+
+TEST_F(ChangeStateTest, ProposalsAreBounded) {
+  keys_.operators_needed = 2;
+  std::size_t taken = 0;
+  for (char name = 'a'; name <= 'h'; ++name) {
+    keys_.operators.push_back(key_of({name}));
+    taken += propose(change(1, std::string(500 << 10, name)), {name}) ? 1U : 0U;
+  }
+  EXPECT_EQ(taken, 6U);
+}
+
+TEST_F(ChangeStateTest, AnOperatorThatIsBeingRevokedMarksOnlyUntilAnotherDoes) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)) && propose(change(1), "thief"));
+  EXPECT_TRUE(marks("thief"));
+  EXPECT_TRUE(marks("first"));
+  EXPECT_FALSE(marks("thief"));
+  EXPECT_TRUE(marks("second"));
+}
+
+TEST_F(ChangeStateTest, OtherMembersAreAbsentOnlyIfAMajorityHasSignedForThat) {
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_FALSE(finish_without({"old", "new", "away"}, {}, {}));
+  EXPECT_FALSE(finish_without({"old", "away"}, {"new"}, {"old", "away"}));
+  EXPECT_FALSE(finish_without({"old"}, {"new", "away"}, {}));
+  EXPECT_FALSE(finish_without({"old"}, {"new"}, {"old"}));
+  EXPECT_TRUE(finish_without({"old"}, {"new", "away"}, {"old"}));
+}
+
+TEST_F(ChangeStateTest, UnderVersion7OneOperatorWithdrawsAndTheNewFieldsAreMalformed) {
+  rules_ = Rules::first_with(Feature::kReconfiguration);
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_TRUE(state_.page().has_pending() && status().change_lacks_approval());
+  EXPECT_FALSE(finish_without({"old"}, {"new", "away"}, {"old"}));
+  EXPECT_EQ(outcome_.result.refusal(), "malformed step of a change");
+  ASSERT_TRUE(propose(withdrawal(2), "second"));
+  EXPECT_FALSE(state_.page().has_pending());
+  last_step_.set_turn(0);
+  EXPECT_FALSE(take(last_step_));
+  EXPECT_EQ(outcome_.result.refusal(), "malformed step of a change");
 }
 
 TEST_F(ChangeStateTest, AChangeOfAnEarlierEpochIsRefused) {

@@ -10,6 +10,7 @@ namespace {
 constexpr std::uint64_t kSessions = 4;
 constexpr std::uint64_t kMostVersions = 4;  // of an update, with one timestamp
 constexpr std::uint64_t kFarthestAhead = 3;
+constexpr std::uint64_t kSessionOfSteps = kSessions + 1;
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
   kv::Command& command = *request.add_commands();
@@ -51,13 +52,15 @@ BadClient::BadClient(std::shared_ptr<const crypto::Signer> key, const Environmen
       env_(environment),
       pause_(pause),
       random_(random),
-      carry_(std::move(carry)) {
+      carry_(std::move(carry)),
+      stolen_(*key_, environment.keys.directory->cluster_id().str()) {
   turn();
 }
 
 void BadClient::turn() {
   env_.events.after(pause_, [this] { turn(); });
   if (stopped_) return;
+  if (is_operator_) interfere();
   const std::uint64_t session = 1 + random_.below(kSessions);
   const Place place{session, draw_timestamp(session)};
   std::vector<Frame> versions{nullptr};
@@ -69,6 +72,17 @@ void BadClient::turn() {
       const Frame& version = versions[random_.below(versions.size())];
       if (version) carry_({site, server}, version);
     }
+  }
+}
+
+void BadClient::interfere() {
+  wire::Update update;
+  update.set_reconfigures(true);
+  update.set_payload(stolen_.draw_step(random_).SerializeAsString());
+  const Frame frame = frame_of({kSessionOfSteps, reached_[kSessionOfSteps] + 1}, std::move(update));
+  const auto site = static_cast<SiteId>(random_.below(env_.config.sites.size()));
+  for (ServerIndex server = 0; server < env_.config.sites[site].members(); ++server) {
+    carry_({site, server}, frame);
   }
 }
 
@@ -85,10 +99,14 @@ Frame BadClient::sign(const Place& place) {
   const Bytes payload = payload_of(value, env_.config.accountability.enabled, random_);
   payloads_[value] = payload;
   wire::Update update;
+  update.set_payload(payload);
+  return frame_of(place, std::move(update));
+}
+
+Frame BadClient::frame_of(const Place& place, wire::Update update) const {
   update.set_client(public_key());
   update.set_session(place.first);
   update.set_timestamp(place.second);
-  update.set_payload(payload);
   wire::ClientMessage message;
   *message.mutable_update() = client::sign_update(env_.domain, *key_, update.SerializeAsString());
   return std::make_shared<const Bytes>(message.SerializeAsString());
@@ -104,6 +122,11 @@ void BadClient::receive(ServerId from, const wire::Reply& reply) {
   }
   std::uint64_t& reached = reached_[reply.session()];
   reached = std::max(reached, reply.timestamp());
+  if (reply.session() == kSessionOfSteps) {
+    wire::ChangeResult result;
+    if (result.ParseFromString(reply.result()) && stolen_.hear(result)) return;
+    return env_.checker.violation("epochs: one operator has done what needs several");
+  }
   const auto value = value_in(reply.result(), env_.config.accountability.enabled);
   if (!value) return;
   const auto signed_by_it = payloads_.find(*value);

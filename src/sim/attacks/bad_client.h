@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 
+#include "sim/attacks/stolen_operator.h"
 #include "sim/cluster/machine.h"
 
 namespace steward::sim {
@@ -22,6 +23,8 @@ class BadClient {
 
   void start() { stopped_ = false; }
   void stop() { stopped_ = true; }  // what is under way goes on
+  // While its key is that of an operator, it also interferes with changes of the configuration.
+  void set_operator(bool is_operator) { is_operator_ = is_operator; }
   void receive(ServerId from, const wire::Reply& reply);
 
   Bytes public_key() const { return key_->public_key(); }
@@ -34,6 +37,8 @@ class BadClient {
   void turn();
   std::uint64_t draw_timestamp(std::uint64_t session);
   Frame sign(const Place& place);
+  Frame frame_of(const Place& place, wire::Update update) const;
+  void interfere();
 
   const std::shared_ptr<const crypto::Signer> key_;
   const Environment& env_;
@@ -41,6 +46,8 @@ class BadClient {
   Random random_;
   const Carry carry_;
   bool stopped_ = true;
+  bool is_operator_ = false;
+  StolenOperator stolen_;
   std::map<std::uint64_t, std::uint64_t> reached_;  // the last timestamp answered, by session
   std::map<Bytes, Bytes> payloads_;                 // of what it signed, by what each writes
   std::map<Place, wire::Reply> answers_;            // the first to each timestamp

@@ -38,6 +38,8 @@ void Reference::begin_epoch(Bytes id) {
   epoch_id_ = std::move(id);
   change_serial_ = 0;
   is_change_pending_ = false;
+  supported_.clear();
+  turns_.clear();
 }
 
 void Reference::begin_batch() {
@@ -107,13 +109,31 @@ void Reference::take_restore_step(const wire::Update& update) {
   }
 }
 
+bool Reference::has_enough_operators(const Bytes& sender, const wire::ChangeStep& step,
+                                     bool withdraws) {
+  if (keys_->operators_needed == 1 || !rules_.has(Feature::kOwnProposals)) return true;
+  const Bytes& change = step.propose().change();
+  const bool is_repeated = supported_.contains(sender) && supported_.at(sender) == change;
+  if (is_repeated || step.propose().signatures(0).key() != sender ||
+      step.turn() != turns_[sender]) {
+    return false;
+  }
+  ++turns_[sender];
+  supported_[sender] = change;
+  const auto same = static_cast<std::size_t>(
+      std::ranges::count_if(supported_, [&](const auto& one) { return one.second == change; }));
+  if (withdraws && !is_change_pending_ && same == supported_.size()) supported_.clear();
+  return same >= keys_->operators_needed;
+}
+
 void Reference::take_change_step(const wire::Update& update) {
   wire::ChangeStep step;
   wire::Change change;
   const bool is_next = step.ParseFromString(update.payload()) &&
                        change.ParseFromString(step.propose().change()) &&
                        change.epoch_id() == epoch_id_ && change.serial() == change_serial_ + 1;
-  if (!is_next) return;
+  if (!is_next || !has_enough_operators(update.client(), step, !change.has_next())) return;
+  supported_.clear();
   ++change_serial_;
   is_change_pending_ = change.has_next();
 }

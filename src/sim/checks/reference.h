@@ -56,6 +56,7 @@ class Reference {
   bool admit(Sequence sequence, const wire::Update& update);
   void take_restore_step(const wire::Update& update);
   void take_change_step(const wire::Update& update);
+  bool has_enough_operators(const Bytes& sender, const wire::ChangeStep& step, bool withdraws);
   Bytes raise(const wire::Update& update);
   void set_rules(Rules rules);
 
@@ -69,6 +70,8 @@ class Reference {
   Bytes epoch_id_;
   std::uint64_t change_serial_ = 0;
   bool is_change_pending_ = false;
+  std::map<Bytes, Bytes> supported_;      // the change that each operator has signed last
+  std::map<Bytes, std::uint64_t> turns_;  // by operator
 };
 
 }  // namespace steward::sim

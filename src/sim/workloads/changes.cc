@@ -24,9 +24,25 @@ DrawnChange change_settings(Random& random) {
 
 DrawnChange restrict_bad_client(const World& world, Random& random) {
   const std::string name = fmt::format("client-{}", world.config().sites.size());
-  const wire::ClientRole role = random.below(3) == 0 ? wire::ROLE_DISABLED : wire::ROLE_READER;
+  // No command makes an operator read-only.
+  const bool is_operator = world.chain().current().keys->is_operator(
+      world.client_pool().bad_clients().front()->public_key());
+  const wire::ClientRole role =
+      random.below(3) == 0 || is_operator ? wire::ROLE_DISABLED : wire::ROLE_READER;
   return {role == wire::ROLE_READER ? "make a client read-only" : "disable a client",
           [name, role](Draft& draft, const NewKey&) { (void)draft.set_role(name, role); }};
+}
+
+// The first bad client becomes an operator whose key is stolen, unless it is disabled.
+DrawnChange require_two_operators(const World& world) {
+  const std::string name = fmt::format("client-{}", world.config().sites.size());
+  const auto& bad = world.client_pool().bad_clients();
+  const bool promotes =
+      !bad.empty() && world.chain().current().keys->is_client(bad.front()->public_key());
+  return {"require two operators", [name, promotes](Draft& draft, const NewKey&) {
+            draft.set_operators_needed(2);
+            if (promotes) (void)draft.set_role(name, wire::ROLE_OPERATOR);
+          }};
 }
 
 DrawnChange add_client(const World& world) {
@@ -115,6 +131,12 @@ DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
 
 DrawnChange draw_change(const World& world, Random& random) {
   const bool has_bad_client = !world.client_pool().bad_clients().empty();
+  // Each site has one operator, and two of them must be left when a site is lost.
+  if (world.config().sites.size() >= 3 && world.chain().current().keys->operators_needed == 1 &&
+      world.checker().rules().has(Feature::kOwnProposals) &&
+      random.below(has_bad_client ? 2 : 8) == 0) {
+    return require_two_operators(world);
+  }
   if (has_bad_client && random.below(2) == 0) return restrict_bad_client(world, random);
   if (!world.corruption().has_byzantine_site() && has_renewed_shares(world) &&
       random.below(3) == 0) {

@@ -52,6 +52,10 @@ void Reconfigurer::tick() {
   if (phase_ == Phase::kSwitching && world_.chain().current().number >= proposal_->next->number) {
     phase_ = Phase::kIdle;
     serial_ = 0;
+    turns_.clear();
+  }
+  for (const auto& client : world_.client_pool().bad_clients()) {
+    client->set_operator(world_.chain().current().keys->is_operator(client->public_key()));
   }
   // A change would end a restore.
   if (phase_ != Phase::kIdle || has_stopped_ || world_.client_pool().is_restoring() ||
@@ -100,9 +104,10 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
     wire::ChangeResult result;
     if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
     ++attempt_;
+    for (const wire::OperatorTurn& one : result.page().turns()) turns_[one.key()] = one.turn();
     then(result, completion.sequence);
   };
-  world_.clients(site_).reconfigure(step.SerializeAsString(), done);
+  world_.clients(site_).reconfigure(signed_here(step).SerializeAsString(), done);
   const auto sites = static_cast<SiteId>(world_.config().sites.size());
   if (sites == 1) return;
   world_.after(kPatienceWithSite, [this, step, then = std::move(then), attempt, sites] {
@@ -110,6 +115,33 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
     probe<"operator tries another site">();
     site_ = (site_ + 1) % sites;
     order(step, then);
+  });
+}
+
+// One of several operators can send only its own signature.
+wire::ChangeStep Reconfigurer::signed_here(wire::ChangeStep step) const {
+  if (!step.has_propose()) return step;
+  const epochs::Chain& chain = world_.chain();
+  const bool is_alone = chain.current().keys->operators_needed == 1;
+  const crypto::Signer& key = *world_.keys().clients[is_alone ? 0 : site_];
+  *step.mutable_propose() = epochs::sign_change(chain, step.propose().change(), key);
+  if (const auto turn = turns_.find(key.public_key()); turn != turns_.end()) {
+    step.set_turn(turn->second);
+  }
+  return step;
+}
+
+// It calls `then` once enough operators have signed.
+void Reconfigurer::sign(const Bytes& change, std::uint64_t serial, Then then) {
+  wire::ChangeStep step;
+  step.mutable_propose()->set_change(change);
+  order(step, [this, change, serial, then = std::move(then)](const wire::ChangeResult& result,
+                                                             Sequence position) {
+    if (result.page().serial() >= serial || world_.chain().current().keys->operators_needed == 1) {
+      return then(result, position);
+    }
+    site_ = (site_ + 1) % static_cast<SiteId>(world_.config().sites.size());
+    sign(change, serial, then);
   });
 }
 
@@ -161,10 +193,12 @@ std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes
 void Reconfigurer::propose(epochs::Proposal proposal) {
   proposal_ = std::move(proposal);
   serial_ = proposal_->serial;
-  wire::ChangeStep step;
-  *step.mutable_propose() = proposal_->signed_change;
-  order(step, [this](const wire::ChangeResult& result, Sequence position) {
+  sign(proposal_->encoded(), serial_, [this](const wire::ChangeResult& result, Sequence position) {
     proposed_at_ = world_.now();
+    if (auto approved = world_.chain().read(result.page().pending());
+        approved && approved->encoded() == proposal_->encoded()) {
+      proposal_ = std::move(*approved);
+    }
     for (const auto& key : new_keys_) world_.epoch_driver().invite(key, *proposal_);
     follow(result, position);
   });
@@ -199,9 +233,8 @@ void Reconfigurer::go_on() {
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
     return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
   }
-  wire::EpochRequest request = chain.request();
-  request.set_ready_at(mark_);
-  request.set_rules(world_.checker().rules().number());
+  const wire::EpochRequest request =
+      epochs::ready_question(chain, *proposal_, mark_, world_.checker().rules());
   for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
     world_.epoch_driver().ask_as_client(
         site_, member.key, request,
@@ -249,23 +282,38 @@ bool Reconfigurer::may_be_absent(const epochs::Member& member) const {
       world_.config(), !world_.disk_faults().has_no_faulty_server(member.id.site));
 }
 
+// It keeps the pending change, and lists these members as absent in the step that finishes it.
+bool Reconfigurer::go_on_without(const std::set<Bytes>& absent) {
+  if (!draws_ || !world_.checker().rules().has(Feature::kAbsenceAtFinish) ||
+      random_.below(4) == 0) {
+    return false;
+  }
+  auto other = epochs::with_absent(world_.chain(), *proposal_, absent);
+  if (!other) return false;
+  proposal_ = std::move(*other);
+  order({}, [this](const wire::ChangeResult& result, Sequence position) {
+    proposed_at_ = world_.now();
+    follow(result, position);
+  });
+  return true;
+}
+
 void Reconfigurer::give_up() {
   std::set<Bytes> absent = proposal_->absent;
   for (const epochs::Progress::Waiting& one : progress_.waiting) {
     if (may_be_absent(one.member)) absent.insert(one.member.key);
   }
   if (!overlooks_renewals_) survey_shares();
-  auto again = gives_up() || absent == proposal_->absent ? std::nullopt : make_proposal(absent);
+  const bool goes_on = !gives_up() && absent != proposal_->absent;
+  if (goes_on && go_on_without(absent)) return;
+  auto again = goes_on ? make_proposal(absent) : std::nullopt;
   if (again) {
     probe<"change lists a member as absent">();
     return propose(std::move(*again));
   }
   probe<"change withdrawn">();
-  const epochs::Chain& chain = world_.chain();
-  wire::ChangeStep step;
-  *step.mutable_propose() = epochs::sign_change(
-      chain, epochs::encode_change(chain, serial_++, nullptr, {}), *world_.keys().clients[0]);
-  order(step, [this](const wire::ChangeResult& result, Sequence /*position*/) {
+  const Bytes withdrawal = epochs::encode_change(world_.chain(), serial_++, nullptr, {});
+  sign(withdrawal, serial_, [this](const wire::ChangeResult& result, Sequence /*position*/) {
     if (result.page().has_pending())
       world_.checker().violation("operator: a withdrawal has failed");
     for (const auto& key : new_keys_) world_.supervisor().dismiss(key->public_key());

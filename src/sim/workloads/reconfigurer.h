@@ -1,7 +1,8 @@
 // An operator who changes the configuration of a simulated cluster, one change after the other, as
 // `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
 // long. Now and then it tries to finish a change early or to raise the cluster version meanwhile,
-// which the cluster has to refuse.
+// which the cluster has to refuse. If a change needs several operators, it acts for those of all
+// sites in turn.
 #pragma once
 
 #include <deque>
@@ -50,6 +51,8 @@ class Reconfigurer {
 
   void tick();
   void order(const wire::ChangeStep& step, Then then);
+  void sign(const Bytes& change, std::uint64_t serial, Then then);
+  wire::ChangeStep signed_here(wire::ChangeStep step) const;
   void begin(const Edit& edit, const std::set<Bytes>& absent = {});
   bool gives_up() const { return has_stopped_ && !readmits_; }
   void survey_shares();
@@ -61,6 +64,7 @@ class Reconfigurer {
   void finish(const wire::AllReady& ready, bool is_early);
   bool may_be_absent(const epochs::Member& member) const;
   void give_up();
+  bool go_on_without(const std::set<Bytes>& absent);
 
   World& world_;
   SiteId site_ = 0;
@@ -73,7 +77,8 @@ class Reconfigurer {
   bool overlooks_renewals_ = false;
   Duration patience_ = 3s;
   Phase phase_ = Phase::kIdle;
-  std::uint64_t serial_ = 0;  // the cluster's
+  std::uint64_t serial_ = 0;              // the cluster's
+  std::map<Bytes, std::uint64_t> turns_;  // of the operators
   epochs::EpochPtr drafted_from_;
   std::optional<epochs::Draft> draft_;
   std::map<SiteId, crypto::SitePublicKeyPtr> site_keys_;  // that were dealt for the draft
