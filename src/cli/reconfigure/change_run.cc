@@ -164,12 +164,12 @@ Result<epochs::Proposal> ChangeRun::if_tolerated(const epochs::Proposal& proposa
 
 Result<epochs::Proposal> ChangeRun::with_absent(const epochs::Proposal& proposal,
                                                 const std::set<Bytes>& further) {
-  if (const Rules first = Rules::first_with(Feature::kAbsenceAtFinish);
-      rules_ > 0 && !rules().includes(first)) {
+  // A dry run orders no step, and so does not learn the version.
+  if (rules().has(Feature::kReconfiguration) && !rules().has(Feature::kAbsenceAtFinish)) {
     return bad_input(fmt::format(
         "below cluster version {}, a pending change cannot leave out further servers: withdraw it, "
         "and make it again",
-        first.number()));
+        Rules::first_with(Feature::kAbsenceAtFinish).number()));
   }
   std::set<Bytes> absent = proposal.absent;
   absent.insert(further.begin(), further.end());
