@@ -8,6 +8,7 @@
 #include <mutex>
 #include <system_error>
 
+#include "common/journal.h"
 #include "common/log_file.h"
 
 namespace steward::log {
@@ -27,10 +28,18 @@ spdlog::level::level_enum to_spdlog(Level level) {
   return spdlog::level::off;
 }
 
+Level from_spdlog(spdlog::level::level_enum level) {
+  for (const Level ours : {Level::kDebug, Level::kInfo, Level::kWarning}) {
+    if (to_spdlog(ours) == level) return ours;
+  }
+  return Level::kError;
+}
+
 // Counts the lines that could not be written, and says so before the next one that can.
 class Sink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  explicit Sink(const std::string& path) : file(path, kMaxFileBytes, kOldFiles) {}
+  explicit Sink(const std::string& path)
+      : file(path, kMaxFileBytes, kOldFiles), is_standard_error_(path.empty()) {}
 
   LogFile file;
 
@@ -61,7 +70,9 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
   std::string format(const Line& line) const {
     spdlog::memory_buf_t text;
     formatter_->format(line, text);
-    return {text.data(), text.size()};
+    const std::string_view whole(text.data(), text.size());
+    return is_standard_error_ ? for_standard_error(from_spdlog(line.level), whole)
+                              : std::string(whole);
   }
 
   bool write(const std::string& text) {
@@ -74,6 +85,7 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
     return write(format({before.logger_name, spdlog::level::warn, text}));
   }
 
+  const bool is_standard_error_;
   std::uint64_t lost_ = 0;
   std::string why_;
 };
