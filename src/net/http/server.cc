@@ -1,14 +1,17 @@
 #include "net/http/server.h"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/core/string.hpp>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
+#include <ctime>
 #include <deque>
 #include <thread>
 #include <tuple>
@@ -33,6 +36,20 @@ Response refusal(unsigned status, const char* reason) {
   response.status = status;
   response.body = reason;
   return response;
+}
+
+// `target` is "/path?query", or "http://host/path?query" as a proxy would receive it.
+Request read_target(std::string_view target, std::string_view host) {
+  constexpr std::string_view kScheme = "http://";
+  target = target.substr(0, target.find('?'));
+  if (!boost::beast::iequals(target.substr(0, kScheme.size()), kScheme)) {
+    return {std::string(target), std::string(host)};
+  }
+  target.remove_prefix(kScheme.size());
+  const std::string_view authority = target.substr(0, target.find('/'));
+  target.remove_prefix(authority.size());
+  return {std::string(target.empty() ? "/" : target),
+          std::string(boost::beast::iequals(authority, host) ? host : "")};
 }
 
 // One request and its response. Its pending read or write keeps it alive.
@@ -69,15 +86,16 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
       response_.set(beast::field::allow, "GET, HEAD");
       return send(refusal(405, "This server is read-only.\n"));
     }
-    Request request;
-    request.path = message.target().substr(0, message.target().find('?'));
-    if (message.count(beast::field::host) == 1) request.host = message[beast::field::host];
-    send(options_.handler(request));
+    std::string_view host;
+    if (message.count(beast::field::host) == 1) host = message[beast::field::host];
+    send(options_.handler(read_target(message.target(), host)));
   }
 
   void send(Response response) {
     response_.result(response.status);
     response_.keep_alive(false);
+    response_.set(beast::field::date,
+                  fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr))));
     response_.set(beast::field::content_type, response.content_type);
     response_.set(beast::field::cache_control, "no-store");
     response_.set("X-Content-Type-Options", "nosniff");

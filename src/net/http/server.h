@@ -17,7 +17,9 @@ namespace steward::http {
 
 struct Request {
   std::string path;  // without the query, and not decoded
-  std::string host;  // the Host header; empty unless the request has exactly one
+  // The Host header. It is empty unless the request has exactly one, and unless a target in
+  // absolute form names the same host.
+  std::string host;
 };
 
 struct Response {

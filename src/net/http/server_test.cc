@@ -10,6 +10,8 @@
 #include <list>
 #include <system_error>
 
+#include "net/http/client.h"
+
 namespace steward::http {
 namespace {
 
@@ -67,6 +69,33 @@ class HttpServerTest : public ::testing::Test {
   ServerOptions options_;
   std::unique_ptr<Server> server_;
 };
+
+TEST_F(HttpServerTest, TakesATargetInAbsoluteForm) {
+  const auto seen = [this](const std::string& target, const std::string& header) {
+    const std::string response = ask("GET " + target + " HTTP/1.1\r\n" + header + "\r\n");
+    return response.substr(response.find("\r\n\r\n") + 4);
+  };
+  EXPECT_EQ(seen("http://here:1/ready?a=/b", "Host: here:1\r\n"), "/ready at here:1");
+  EXPECT_EQ(seen("HTTP://HERE?a=/b", "Host: here\r\n"), "/ at here");
+  EXPECT_EQ(seen("http://there/a", "Host: here\r\n"), "/a at ");
+  EXPECT_EQ(seen("http://here@there/a", "Host: here\r\n"), "/a at ");
+  EXPECT_EQ(seen("http://here/a", ""), "/a at ");
+}
+
+TEST_F(HttpServerTest, DatesEveryResponse) {
+  for (const char* request : {"GET / HTTP/1.1\r\n\r\n", "POST / HTTP/1.1\r\n\r\n"}) {
+    EXPECT_THAT(ask(request),
+                ::testing::ContainsRegex(
+                    "\r\nDate: [A-Z][a-z]{2}, [0-9]{2} [A-Z][a-z]{2} [0-9]{4} [0-9:]{8} GMT\r\n"));
+  }
+}
+
+TEST_F(HttpServerTest, AnswersItsOwnClient) {
+  const auto response = get("127.0.0.1", port(), "/ready", std::chrono::minutes(1));
+  ASSERT_TRUE(response.ok());
+  EXPECT_EQ(response->status, 200U);
+  EXPECT_EQ(response->body, "/ready at 127.0.0.1:" + std::to_string(port()));
+}
 
 TEST_F(HttpServerTest, PassesThePathAndTheHostToTheHandler) {
   const std::string response = ask("GET /metrics?a=b HTTP/1.1\r\nHost: here:1\r\n\r\n");
