@@ -26,6 +26,7 @@ struct ClientOptions {
   SiteId site = 0;               // whose servers are asked first
   std::string secret_file = {};  // with the passphrase, or the keyfile, of a protected key
   Duration deadline = 60s;       // of each request
+  bool group_keys = false;       // accepts secret files as --group-keys does (docs/keys.md)
 };
 
 // What the key-value store answers to a command.

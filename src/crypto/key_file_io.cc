@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "crypto/group_keys.h"
+
 namespace steward::crypto {
 namespace {
 
@@ -55,28 +57,39 @@ std::string octal(unsigned mode) {
   return text.data();
 }
 
+bool is_own_group(gid_t group) {
+  if (group == ::getegid()) return true;
+  std::vector<gid_t> groups(static_cast<std::size_t>(std::max(::getgroups(0, nullptr), 0)));
+  const int count = ::getgroups(static_cast<int>(groups.size()), groups.data());
+  groups.resize(static_cast<std::size_t>(std::max(count, 0)));
+  return std::find(groups.begin(), groups.end(), group) != groups.end();
+}
+
 // Root alone decides who is in a group, and its files have a group other than its own only where it
 // chose that: so are secrets mounted into containers. Those of other owners often have the group
 // that all users share.
 bool is_trusted_group(const struct stat& info) {
-  if (info.st_uid != 0) return false;
-  if (info.st_gid == 0 || info.st_gid == ::getegid()) return true;
-  std::vector<gid_t> groups(static_cast<std::size_t>(std::max(::getgroups(0, nullptr), 0)));
-  const int count = ::getgroups(static_cast<int>(groups.size()), groups.data());
-  groups.resize(static_cast<std::size_t>(std::max(count, 0)));
-  return std::find(groups.begin(), groups.end(), info.st_gid) != groups.end();
+  return info.st_uid == 0 && (info.st_gid == 0 || is_own_group(info.st_gid));
 }
 
 Status check_secret(const std::string& path, const struct stat& info) {
   const unsigned allowed = is_trusted_group(info) ? 0740 : 0700;
   const unsigned mode = info.st_mode & 0777;
   if ((mode & ~allowed) == 0) return {};
+  const bool is_group_key = (mode & S_IRWXO) == 0 && is_own_group(info.st_gid) &&
+                            (info.st_uid == 0 || info.st_uid == ::geteuid());
+  if (is_group_key && accepts_group_keys()) return {};
   const bool may_change = ::geteuid() == 0 || ::geteuid() == info.st_uid;
-  return Error{ErrorCode::kPermission,
-               path + " holds a secret but others can access it (mode " + octal(mode) + "): " +
-                   (may_change ? "run `chmod 600 " + path + "`"
-                               : "give it the owner root, a group of this process and the mode "
-                                 "0440")};
+  const std::string remedy =
+      may_change ? "run `chmod 600 " + path + "`"
+                 : "give it the owner root, a group of this process and the mode 0440";
+  const std::string option = is_group_key
+                                 ? "; if you trust all of group " + std::to_string(info.st_gid) +
+                                       ", give --group-keys or set STEWARD_GROUP_KEYS=1"
+                                 : "; --group-keys allows access only to a group of this process, "
+                                   "and only if root or this user owns the file";
+  return Error{ErrorCode::kPermission, path + " holds a secret but others can access it (mode " +
+                                           octal(mode) + "): " + remedy + option};
 }
 
 enum class Readers { kAll, kFew };

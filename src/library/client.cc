@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "common/wall_clock.h"
+#include "crypto/group_keys.h"
 #include "crypto/secret.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
@@ -170,6 +171,7 @@ class Client::Impl {
 };
 
 Result<Client> Client::open(const ClientOptions& options) {
+  const crypto::GroupKeysScope group_keys(options.group_keys);
   const auto own = process::load_client(options.cluster, options.keys, options.name,
                                         unlock_with(options.secret_file));
   if (!own) return own.error();

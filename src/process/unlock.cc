@@ -6,6 +6,8 @@
 
 #include <memory>
 
+#include "process/group_keys_option.h"
+
 namespace steward::process {
 namespace {
 
@@ -113,6 +115,7 @@ void add_unlock_options(Verb verb, UnlockFlags& flags) {
       .envname("STEWARD_PASSPHRASE_FILE");
   verb.add_option("--keyfile", flags.keyfile, "File whose contents decrypt encrypted key files")
       .envname("STEWARD_KEYFILE");
+  add_group_keys_option(verb);
 }
 
 crypto::Unlock make_unlock(const UnlockFlags& flags) {

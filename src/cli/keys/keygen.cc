@@ -11,6 +11,7 @@
 #include "common/features.h"
 #include "config/rules.h"
 #include "process/exit_code.h"
+#include "process/group_keys_option.h"
 #include "process/options.h"
 #include "process/output.h"
 #include "process/unlock.h"
@@ -170,6 +171,7 @@ void add_keygen(process::Verb app, int& exit_code) {
                       "at least 32 bytes)");
   ask.excludes(file).excludes(keyfile);
   file.excludes(keyfile);
+  process::add_group_keys_option(verb);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 
