@@ -18,7 +18,7 @@ add_library(steward_verbs OBJECT
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc
-  status/slowness.cc
+  status/slowness.cc cluster/ready.cc
   status/clock_status.cc
   status/stuck_status.cc
   status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc

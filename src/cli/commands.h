@@ -12,6 +12,7 @@ void add_keys(process::Verb app, int& exit_code);
 void add_server(process::Verb app, int& exit_code);
 void add_gateway(process::Verb app, int& exit_code);
 void add_status(process::Verb app, int& exit_code);
+void add_ready(process::Verb app, int& exit_code);
 void add_dashboard(process::Verb app, int& exit_code);
 void add_cluster(process::Verb app, int& exit_code);
 void add_client(process::Verb app, int& exit_code);

@@ -27,6 +27,7 @@ int main(int argc, char** argv) {
     steward::cli::add_server(program, exit_code);
     steward::cli::add_gateway(program, exit_code);
     steward::cli::add_status(program, exit_code);
+    steward::cli::add_ready(program, exit_code);
     steward::cli::add_dashboard(program, exit_code);
     steward::cli::add_cluster(program, exit_code);
     steward::cli::add_client(program, exit_code);

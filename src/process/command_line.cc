@@ -3,11 +3,16 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
+#include <iostream>
 #include <optional>
+#include <sstream>
 #include <utility>
 
+#include "common/journal.h"
 #include "process/exit_code.h"
 #include "process/options.h"
+#include "process/output.h"
+#include "process/supervisor.h"
 
 namespace steward::process {
 namespace {
@@ -158,7 +163,11 @@ int run(const Program& program, int argc, const char* const* argv) {
   } catch (const CLI::RuntimeError& reported) {
     return reported.get_exit_code();
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? kExitOk : kExitBadArguments;
+    std::ostringstream complaint;
+    if (app.exit(error, std::cout, complaint) == 0) return kExitOk;
+    remark("{}", log::for_standard_error(log::Level::kError, complaint.str()));
+    say_exit_reason(error.what());
+    return kExitBadArguments;
   }
   return kExitOk;
 }

@@ -1,6 +1,8 @@
 #include "process/exit_code.h"
 
+#include "common/journal.h"
 #include "process/output.h"
+#include "process/supervisor.h"
 
 namespace steward::process {
 namespace {
@@ -27,7 +29,8 @@ int code_of(ErrorCode code) {
 }  // namespace
 
 int report(const Error& error) {
-  remark("steward: {}\n", error.message);
+  remark("{}", log::for_standard_error(log::Level::kError, "steward: " + error.message + "\n"));
+  say_exit_reason(error.message);
   return code_of(error.code);
 }
 

@@ -19,6 +19,7 @@
 #include "process/options.h"
 #include "process/own_server.h"
 #include "process/store_kind.h"
+#include "process/supervised_server.h"
 #include "protocol/epochs/recovery_setting.h"
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/process_memory.h"
@@ -245,8 +246,13 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 // damage, or has stored a new epoch.
 class Process {
  public:
-  Process(const ServerFlags& flags, const Role& role, crypto::Unlock unlock, OwnServer own)
-      : flags_(flags), role_(role), unlock_(std::move(unlock)), own_(std::move(own)) {}
+  Process(const ServerFlags& flags, const Role& role, Supervisor& supervisor, crypto::Unlock unlock,
+          OwnServer own)
+      : flags_(flags),
+        role_(role),
+        supervisor_(supervisor),
+        unlock_(std::move(unlock)),
+        own_(std::move(own)) {}
 
   int go() {
     // It outlasts the runs, and answers probes while they read their data.
@@ -257,6 +263,7 @@ class Process {
       end_ = step::Then::kGoOn;
       if (const auto exit_code = run()) return *exit_code;
       if (endpoint_) endpoint_->pages().withdraw();
+      supervisor_.pages().withdraw();
       // The failure and the end of a run may both have asked to stop waiting.
       if (wait_for_stop_signal(Duration(0))) return kExitOk;
       if (failure_) std::this_thread::sleep_until(begun + kShortestRun);
@@ -281,11 +288,12 @@ class Process {
     announce(**host);
     bool told_to_stop = wait_for_stop_signal();
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
+    supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
     if (!(*host)->stop_unless_stuck()) give_up_on_step((*host)->has_saved_steps());
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
-    if (!told_to_stop && failure_ == ErrorCode::kCorrupt) {
+    if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
       if (own_.chain.current().config.sites.size() > 1 || copies() > 1) {
         log::warning("loading the state again");
         return std::nullopt;
@@ -293,12 +301,23 @@ class Process {
       log::error(
           "no other server could give the records back: restore a backup (docs/recovery.md)");
     }
-    if (end_ == step::Then::kRetire) {
-      log::info("this server has been removed from the cluster; erase {} and {}", own_.folder,
-                flags_.data);
+    return finish();
+  }
+
+  // Says why the last run has ended, and returns the exit code.
+  int finish() const {
+    const bool is_removed = end_ == step::Then::kRetire;
+    if (is_removed) {
+      const std::string advice =
+          fmt::format("this server has been removed from the cluster; erase {} and {}", own_.folder,
+                      flags_.data);
+      log::info("{}", advice);
+      say_exit_reason(advice);
     }
     log::info("stopped");
-    return failure_ ? exit_code_after(*failure_, kExitError) : kExitOk;
+    if (!failure_) return is_removed ? static_cast<int>(flags_.removed_exit_code) : kExitOk;
+    say_exit_reason(failure_->message);
+    return exit_code_after(failure_->code, kExitError);
   }
 
   // A thread cannot be ended inside a step, and no destructor may run beside it. An exit without
@@ -351,11 +370,13 @@ class Process {
   Result<Host> start() {
     auto options = read_flags(flags_);
     if (!options) return options.error();
+    supervisor_.describe(subject_of(own_));
     auto store = open_own_store(flags_, own_);
     if (!store) return store.error();
     const auto has_seat = find_seat(**store, start_conditions_, own_);
     if (!has_seat) return has_seat.error();
     if (!*has_seat) return Host();
+    supervisor_.describe(subject_of(own_));
     const epochs::Seat seat = own_.seat().value();
     if (Status fits = check_role(seat.epoch->config, seat.id, role_); !fits) return fits.error();
     // After the loss of its data, it could otherwise ask only the members of an old epoch.
@@ -373,7 +394,7 @@ class Process {
     options->measurements = measurements_;
     options->start_conditions = &start_conditions_;
     options->on_fatal = [this](const Error& error) {
-      failure_ = error.code;
+      failure_ = error;
       stop_waiting();
     };
     options->on_end = [this](step::Then end) {
@@ -384,11 +405,13 @@ class Process {
       return check_next(flags_, own_, next, unlock_);
     };
     if (endpoint_) publish_on(endpoint_->pages(), flags_.data, *options);
+    publish_to(supervisor_, *options);
     return runtime::ServerHost::start(std::move(*options));
   }
 
   const ServerFlags& flags_;
   const Role& role_;
+  Supervisor& supervisor_;
   const crypto::Unlock unlock_;
   const std::shared_ptr<replica::ProcessMemory> memory_ =
       std::make_shared<replica::ProcessMemory>();
@@ -398,7 +421,7 @@ class Process {
   OwnServer own_;                                // It changes only while no host runs.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.
-  std::optional<ErrorCode> failure_;
+  std::optional<Error> failure_;
   step::Then end_ = step::Then::kGoOn;
 };
 
@@ -434,6 +457,12 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
       .envname("STEWARD_DAMAGE_EXIT_CODE")
       .between(1, 125)
       .show_default();
+  verb.add_option("--removed-exit-code", flags.removed_exit_code,
+                  "Exit code of a server that has been removed from the cluster. With a\n"
+                  "code of its own, a supervisor can tell that from an ordinary stop")
+      .envname("STEWARD_REMOVED_EXIT_CODE")
+      .between(0, 125)
+      .show_default();
   verb.add_flag("--restored", flags.restored,
                 "Declare that the data directory is a copy from an earlier time. The\n"
                 "server does not vote until the peers that could know what it has\n"
@@ -467,6 +496,8 @@ int run_host(const ServerFlags& flags, const Role& role) {
   const ServerId id{flags.site, flags.server};
   const Status logging = open_log(flags.log, "server " + to_string(id));
   if (!logging) return report(logging.error());
+  Supervisor supervisor("the server with the keys in " + flags.keys);
+  if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
@@ -475,7 +506,7 @@ int run_host(const ServerFlags& flags, const Role& role) {
   if (const auto options = read_flags(flags); !options) return report(options.error());
   auto own = load_server(*config, flags.cluster, flags.keys, id, unlock);
   if (!own) return report(own.error());
-  return Process(flags, role, std::move(unlock), std::move(*own)).go();
+  return Process(flags, role, supervisor, std::move(unlock), std::move(*own)).go();
 }
 
 }  // namespace steward::process

@@ -28,6 +28,7 @@ struct ServerFlags {
   bool restored = false;
   std::string listen;
   std::uint32_t damage_exit_code = kExitError;
+  std::uint32_t removed_exit_code = kExitOk;
   std::string http;
   bool frozen = false;
   // No option sets this. Only Steward's own programs may exit while the protocol thread is stuck.

@@ -76,6 +76,7 @@ cluster_test(start_wait ci)
 cluster_test(status ci)
 cluster_test(steward ci ALONE)
 cluster_test(surroundings ci)
+cluster_test(systemd ci)
 cluster_test(trusted_faults ci ALONE)
 cluster_test(wide_pbft ci ALONE)
 
@@ -98,6 +99,7 @@ cluster_test(refresh soak)
 cluster_test(restart soak ALONE)
 cluster_test(site_return soak ALONE)
 cluster_test(stuck soak)
+cluster_test(watchdog soak)
 
 # Selenium and redis-py are installed for Debian's Python, which may not be the first on the PATH.
 block()

@@ -1,16 +1,14 @@
 """What `steward init` writes, and what it refuses. tests/packaging runs what it writes."""
 
 import os
-import socket
 import subprocess
 import tarfile
 import tempfile
 import tomllib
 import unittest
 from pathlib import Path
-from unittest import mock
 
-from cluster_case import PATIENCE_S, ClusterCase
+from cluster_case import PATIENCE_S
 
 
 class Init(unittest.TestCase):
@@ -101,23 +99,6 @@ class Init(unittest.TestCase):
             with self.subTest(arguments):
                 self.assertIn(said, self.init(*arguments, code=3))
                 self.assertFalse(self.out.exists())
-
-
-class Readiness(ClusterCase):
-    local = "pbft"
-    sites = 1
-
-    @classmethod
-    def start(cls):
-        path = str(cls.cluster.directory / "notify")
-        cls.systemd = cls.enterClassContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
-        cls.systemd.bind(path)
-        cls.systemd.settimeout(PATIENCE_S)
-        with mock.patch.dict(os.environ, NOTIFY_SOCKET=path):
-            cls.cluster.start()
-
-    def test_servers_and_gateways_tell_systemd(self):
-        self.assertEqual([self.systemd.recv(100) for _ in range(5)], [b"READY=1"] * 5)
 
 
 if __name__ == "__main__":

@@ -12,11 +12,12 @@ unit_text() {
 
 # FOLDER UNIT: starts it in the background, as the process $!.
 start_unit() {
-  local text
+  local text variables
   text=$(unit_text "$1" "$2")
   setting() { sed -n "s/^$1=//p" <<< "$text"; }
+  mapfile -t variables < <(setting Environment)
   setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
-    env "$(setting Environment)" sh -c ". $(setting EnvironmentFile) && exec $(setting ExecStart)" &
+    env "${variables[@]}" sh -c ". $(setting EnvironmentFile) && exec $(setting ExecStart)" &
 }
 
 # FOLDER: of the units.

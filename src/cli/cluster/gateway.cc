@@ -21,6 +21,7 @@
 #include "process/exit_code.h"
 #include "process/monitoring.h"
 #include "process/options.h"
+#include "process/supervisor.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {
@@ -54,6 +55,7 @@ int run(const GatewayFlags& flags) {
   process::outlive_signals();
   // It starts without the servers, and follows changes once it runs.
   const OperatorOptions& connection = flags.connection;
+  process::Supervisor supervisor(connection.client);
   auto own = process::load_client(connection.cluster, connection.keys, connection.client,
                                   process::make_unlock(connection.unlock));
   if (!own) return process::report(own.error());
@@ -70,7 +72,18 @@ int run(const GatewayFlags& flags) {
   if (!logging) return process::report(logging.error());
   boost::asio::io_context context;
   boost::asio::signal_set signals(context, SIGINT, SIGTERM);
-  auto backend = connect::ClusterBackend::open(context, process::backend_of(*own, found->id));
+  std::string addresses;
+  const auto describe = [&](const epochs::Chain& chain) {
+    supervisor.describe(fmt::format("{} (at {}) in epoch {}", connection.client, addresses,
+                                    chain.current().number));
+  };
+  auto options = process::backend_of(*own, found->id);
+  options.on_new_epoch = [&describe,
+                          next = std::move(options.on_new_epoch)](const epochs::Chain& chain) {
+    describe(chain);
+    if (next) next(chain);
+  };
+  auto backend = connect::ClusterBackend::open(context, std::move(options));
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
   listen.servers = client::servers_for(*config, found->id).size();
@@ -83,7 +96,9 @@ int run(const GatewayFlags& flags) {
   listen.may_be_open = config->open_gateways;
   auto gateway = gateway::Gateway::listen(context, listen, **backend);
   if (!gateway) return process::report(gateway.error());
-  GatewayMonitor monitor(context, **gateway, **backend);
+  addresses = (*gateway)->addresses();
+  describe(own->chain);
+  GatewayMonitor monitor(context, **gateway, **backend, supervisor);
   const Status monitored = monitor.start(flags.http, *config, found->id);
   if (!monitored) return process::report(monitored.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}{}", STEWARD_VERSION,

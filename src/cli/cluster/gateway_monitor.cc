@@ -5,7 +5,10 @@
 namespace steward::cli {
 
 Status GatewayMonitor::start(const std::string& address, const ClusterConfig& config, SiteId site) {
-  if (address.empty()) return {};
+  if (address.empty()) {
+    if (supervisor_.is_present()) tick();
+    return {};
+  }
   auto endpoint = monitor::Endpoint::open(
       address, {STEWARD_VERSION, config.name, config.sites[site].name, "gateway", ""});
   if (!endpoint) return endpoint.error();
@@ -16,7 +19,7 @@ Status GatewayMonitor::start(const std::string& address, const ClusterConfig& co
 
 void GatewayMonitor::on_stop() {
   is_stopping_ = true;
-  if (endpoint_) publish();
+  publish();
 }
 
 void GatewayMonitor::tick() {
@@ -33,6 +36,12 @@ void GatewayMonitor::publish() {
   backend_.measure(report.samples);
   if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";
   if (is_stopping_) report.why_not_ready = "is stopping";
+  supervisor_.pages().publish(
+      [why = report.why_not_ready] {
+        return monitor::Report{{}, why};
+      },
+      monitor::Pages::Clock::now());
+  if (!endpoint_) return;
   endpoint_->pages().publish([report = std::move(report)] { return report; },
                              monitor::Pages::Clock::now());
 }

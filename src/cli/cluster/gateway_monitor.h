@@ -1,5 +1,5 @@
-// Publishes a gateway's metrics and readiness once a second, for --http. It runs on the thread of
-// the gateway's io_context.
+// Publishes a gateway's metrics and readiness once a second, for --http and systemd. It runs on the
+// thread of the gateway's io_context.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -9,17 +9,18 @@
 #include "client/connect/cluster_backend.h"
 #include "gateway/gateway.h"
 #include "process/monitor/endpoint.h"
+#include "process/supervisor.h"
 
 namespace steward::cli {
 
 class GatewayMonitor {
  public:
-  // `gateway` and `backend` must exist for as long as the context runs, and so must this object.
+  // The arguments must exist for as long as the context runs, and so must this object.
   GatewayMonitor(boost::asio::io_context& context, const gateway::Gateway& gateway,
-                 const connect::ClusterBackend& backend)
-      : gateway_(gateway), backend_(backend), timer_(context) {}
+                 const connect::ClusterBackend& backend, process::Supervisor& supervisor)
+      : gateway_(gateway), backend_(backend), supervisor_(supervisor), timer_(context) {}
 
-  // Does nothing if `address` is empty.
+  // It opens no port if `address` is empty.
   Status start(const std::string& address, const ClusterConfig& config, SiteId site);
   // The gateway takes no more clients.
   void on_stop();
@@ -30,6 +31,7 @@ class GatewayMonitor {
 
   const gateway::Gateway& gateway_;
   const connect::ClusterBackend& backend_;
+  process::Supervisor& supervisor_;
   boost::asio::steady_timer timer_;
   std::unique_ptr<monitor::Endpoint> endpoint_;
   bool is_stopping_ = false;
