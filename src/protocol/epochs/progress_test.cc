@@ -29,7 +29,7 @@ class ProgressTest : public testing::Test {
   Progress progress() { return progress_of(cluster_.chain(), proposal_, kMark, replies_); }
   std::vector<std::string> waiting() {
     std::vector<std::string> lines;
-    for (const auto& [member, reason] : progress().waiting) {
+    for (const auto& [member, reason, is_silent] : progress().waiting) {
       lines.push_back(to_string(member.id) + " " + reason);
     }
     return lines;
