@@ -42,6 +42,7 @@ struct CommandReply {
 //   kUnknown      an update may have been executed, or may be yet: read before repeating it
 //   kUnavailable  nothing was done: the deadline has passed, or over 1,000 requests are under way
 //   kTooLarge     nothing was done: a request has at most 1,984 KiB
+//   kPermission   nothing was done: an operator has disabled this client's key
 //   kBadInput     a command has failed; the message is Redis'
 // Requests that are under way together have no order. A read sees all that this client was told.
 class Client {

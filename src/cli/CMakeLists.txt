@@ -21,6 +21,7 @@ add_library(steward_verbs OBJECT
   status/slowness.cc cluster/ready.cc
   status/clock_status.cc
   status/stuck_status.cc
+  reconfigure/stranded_clients.cc
   status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
   cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway

@@ -15,4 +15,9 @@ inline constexpr TimerId kProbeTimer = 0;
 inline constexpr TimerId kIdleTimer = 1;
 inline constexpr TimerId kForgiveTimer = ~TimerId{0};
 
+constexpr bool is_deadline(TimerId timer) {
+  return timer != kIdleTimer && timer != kForgiveTimer &&
+         timer == timer_of(timer / 2, TimerKind::kDeadline);
+}
+
 }  // namespace steward::client

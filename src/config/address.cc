@@ -64,6 +64,13 @@ std::string address_text(const ServerConfig& address) {
   return fmt::format("{}:{}", is_v6 ? "[" + address.host + "]" : address.host, address.port);
 }
 
+std::optional<std::string> why_too_long(const std::string& host) {
+  constexpr std::size_t kLongestHost = 253;  // as in the DNS
+  if (host.size() <= kLongestHost) return std::nullopt;
+  return fmt::format("a host name may have at most {} characters, and this one has {}",
+                     kLongestHost, host.size());
+}
+
 std::optional<std::string> why_malformed(const std::string& host) {
   if (standard_address(host)) return std::nullopt;
   if (const auto meant = lenient_reading(host)) {

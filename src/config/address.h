@@ -14,6 +14,9 @@ std::optional<ServerConfig> parse_endpoint(const std::string& text);
 // The form that `parse_endpoint` reads.
 std::string address_text(const ServerConfig& address);
 
+// Why `host` is too long for a host name.
+std::optional<std::string> why_too_long(const std::string& host);
+
 // Why `host` is neither a name nor an address in its standard form, and what to write instead.
 std::optional<std::string> why_malformed(const std::string& host);
 

@@ -17,6 +17,7 @@ namespace {
 using Check = std::optional<Violation>;
 
 constexpr std::size_t kMaxNameBytes = 64;
+constexpr std::size_t kMaxLabelBytes = 63;             // of a host name
 constexpr std::uint64_t kMaxEpoch = (1ULL << 63) - 1;  // TOML's integers are signed
 constexpr std::uint64_t kMaxHistory = 1ULL << 30;
 constexpr std::uint64_t kMinAccountMemory = 16ULL << 20;
@@ -30,7 +31,7 @@ constexpr Duration kMaxRefreshInterval = 366 * 24 * 3600s;
 
 // Names and hosts appear in logs, status lines and file names: plain characters only.
 bool is_plain(const std::string& text, std::string_view also) {
-  if (text.empty() || text.size() > kMaxNameBytes) return false;
+  if (text.empty()) return false;
   for (const char c : text) {
     const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
     if (!letter && also.find(c) == std::string_view::npos) return false;
@@ -39,14 +40,31 @@ bool is_plain(const std::string& text, std::string_view also) {
 }
 
 Check check_name(std::string key, const std::string& name) {
-  if (is_plain(name, "-_.")) return std::nullopt;
+  if (name.size() <= kMaxNameBytes && is_plain(name, "-_.")) return std::nullopt;
   return Violation{std::move(key),
                    fmt::format("must be 1 to {} letters, digits, '-', '_' or '.'", kMaxNameBytes)};
 }
 
+bool has_long_label(const std::string& host) {
+  std::size_t length = 0;
+  for (const char c : host) {
+    length = c == '.' ? 0 : length + 1;
+    if (length > kMaxLabelBytes) return true;
+  }
+  return false;
+}
+
 Check check_host(std::string key, const std::string& host) {
-  if (is_plain(host, "-.:")) return std::nullopt;
-  return Violation{std::move(key), fmt::format("'{}' is not a host name or address", host)};
+  if (const auto reason = why_too_long(host)) return Violation{std::move(key), *reason};
+  if (!is_plain(host, "-.:")) {
+    return Violation{std::move(key), fmt::format("'{}' is not a host name or address", host)};
+  }
+  // Earlier releases accepted a name that is a single label of 64 characters.
+  if (host.size() <= kMaxNameBytes || !has_long_label(host)) return std::nullopt;
+  return Violation{
+      std::move(key),
+      fmt::format("'{}' is not a host name: it has more than {} characters without a dot", host,
+                  kMaxLabelBytes)};
 }
 
 template <class Number>

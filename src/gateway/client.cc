@@ -77,8 +77,9 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer) {
     scheduler.answered(number, answer->result.size(), now());
     tell(number, std::move(answer->result));
   } else {
+    const Error silence{ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"};
     for (const std::uint64_t waiter : scheduler.failed(number, now())) {
-      tell(waiter, Error{ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"});
+      tell(waiter, answer.error().code == ErrorCode::kPermission ? answer.error() : silence);
     }
     tell(number, answer.error());
   }

@@ -15,6 +15,7 @@ namespace steward::gateway {
 std::string error_text(const Error& error, bool wrote) {
   const bool unknown = error.code == ErrorCode::kUnknown;
   if (unknown && wrote) return "UNKNOWN " + error.message;
+  if (error.code == ErrorCode::kPermission) return "NOPERM " + error.message;
   const bool unavailable =
       unknown || error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kUnhealthy;
   return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;

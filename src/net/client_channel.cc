@@ -6,6 +6,8 @@
 
 namespace steward::net {
 
+bool is_refusal(const std::string& reason) { return reason.starts_with(kRefused); }
+
 class ClientChannel::Impl final : private Dialer::Owner {
  public:
   Impl(asio::io_context& context, const ClientChannelOptions& options,

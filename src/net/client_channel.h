@@ -23,7 +23,9 @@ struct ClientChannelOptions {
   Bytes seed;        // of the client's own Ed25519 key, 32 bytes
   std::size_t max_queue_bytes = 16 << 20;
   Duration handshake_limit{5'000'000};
-  bool is_guest = false;  // The key is a server's, and the connection is not that server's link.
+  // The key is a server's and the connection is not that server's link, or it is a client's that
+  // the other side has refused.
+  bool is_guest = false;
 };
 
 // On the thread that runs the io_context. They must not destroy the channel.
@@ -33,6 +35,9 @@ struct ClientChannelCallbacks {
   // The connection was lost, or another attempt to make one failed. What was sent may be lost.
   std::function<void(const std::string& reason)> on_down;
 };
+
+// Whether this reason of `on_down` says that the server has not accepted the own key.
+bool is_refusal(const std::string& reason);
 
 // Connects, and again after every loss, with a pause that grows from 50 ms to 2 s. Everything,
 // construction and destruction too, on the thread that runs the io_context, or while none does.

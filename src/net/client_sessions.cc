@@ -71,7 +71,9 @@ void ClientSessions::admit_unknown_guest(ConnectionPtr connection) {
     refuse(unknown_.begin()->first, "too many unknown keys are connected");
   }
   connection->limit_frames(limits.frame_bytes);
-  const ClientConnectionId id = add(std::move(connection), Bytes(kUnknownGuest));
+  const bool is_disabled = limits.disabled_clients.contains(connection->peer_key());
+  Bytes key = is_disabled ? connection->peer_key() : Bytes(kUnknownGuest);
+  const ClientConnectionId id = add(std::move(connection), std::move(key));
   guests_.insert(id);
   unknown_.emplace(id, 0);
 }

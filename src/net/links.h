@@ -47,6 +47,8 @@ struct UnknownGuestLimits {
   std::size_t intervals_of_connection = 5;
   std::size_t frames_per_interval = 64;
   std::size_t bytes_per_interval = 2 << 20;
+  // These keys share the same limits, but the callbacks get them in place of kUnknownGuest.
+  std::set<Bytes> disabled_clients = {};
 };
 
 struct LinksOptions {

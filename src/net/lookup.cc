@@ -14,6 +14,8 @@
 #include <thread>
 #include <utility>
 
+#include "config/address.h"
+
 namespace steward::net {
 
 namespace asio = boost::asio;
@@ -112,6 +114,7 @@ Lookup::~Lookup() {
 
 Result<Addresses> look_up_at_start(const std::string& host) {
   if (const auto address = as_address(host)) return *address;
+  if (const auto reason = config::why_too_long(host)) return bad_input(*reason);
   const FatalSignal terminate(SIGTERM);
   const FatalSignal interrupt(SIGINT);
   return ask_resolver(host);

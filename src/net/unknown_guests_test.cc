@@ -58,6 +58,22 @@ TEST_F(UnknownGuests, ShareOneIdentityAndTakeNoPlaceOfAClient) {
   EXPECT_EQ(server_->links().stats().clients, 0U);
 }
 
+TEST_F(UnknownGuests, ADisabledClientKeepsItsIdentityAndSharesTheLimits) {
+  const Bytes key = public_key_of_seed(Bytes(kSeedBytes, 'x')).value();
+  options_.unknown_guests->disabled_clients = {key};
+  options_.unknown_guests->frames_per_interval = 2;
+  Asker& disabled = guest('x');
+  ask(disabled);
+  ask(guest('y'));
+  ASSERT_TRUE(reaches(2, 0));
+  EXPECT_EQ(server_->client_keys(), (std::set<Bytes>{key, Bytes(kUnknownGuest)}));
+  EXPECT_EQ(server_->links().stats().clients, 0U);
+  ask(disabled);
+  EXPECT_TRUE(reaches(2, 1));
+  ask(guest('x', /*is_guest=*/false));
+  EXPECT_TRUE(reaches(2, 2));
+}
+
 TEST_F(UnknownGuests, AnUnknownClientIsStillRefused) {
   ask(guest('x', /*is_guest=*/false));
   EXPECT_TRUE(reaches(0, 1));

@@ -2,26 +2,44 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "client/connect/server_poll.h"
 #include "crypto/key_files.h"
+#include "net/client_channel.h"
 #include "process/options.h"
+#include "protocol/epochs/disabled_clients.h"
 
 namespace steward::process {
 namespace {
 
+constexpr Duration kGuestTimeout = 2s;
+
 Status check_listed(const OwnClient& client, const std::string& name) {
   const Bytes key = client.signer->public_key();
   if (client.keys().is_client(key)) return {};
-  const auto& listed = client.chain.current().listed.clients();
-  if (std::ranges::count(listed, key, &wire::ListedClient::key) > 0) {
-    return Error{ErrorCode::kPermission,
-                 "client '" + name + "' has been disabled: use another key"};
-  }
+  if (Status usable = epochs::check_not_disabled(client.chain.current(), key); !usable)
+    return usable;
   return Error{ErrorCode::kUnavailable, "no server that answers knows client '" + name +
                                             "': see `steward client list`, or copy a newer " +
                                             chain_path(client.files.cluster_file) +
                                             " from an operator's machine"};
+}
+
+// A server that refuses a disabled key still gives it the links that prove this, if it comes as a
+// guest. Returns whether the chain has grown.
+bool ask_refusing_members(const connect::ServerPoll& poll, OwnClient& client) {
+  std::vector<epochs::Member> refusing = client.chain.current().members();
+  std::erase_if(refusing, [&poll](const epochs::Member& member) {
+    return !net::is_refusal(poll.peer(member).failure.value_or(""));
+  });
+  if (refusing.empty()) return false;
+  connect::ServerPoll guest(*client.signer, {.is_guest = true});
+  bool has_grown = false;
+  for (const auto& [member, reply] : guest.ask(refusing, client.chain.request(), kGuestTimeout)) {
+    has_grown = client.chain.take(reply) || has_grown;
+  }
+  return has_grown;
 }
 
 }  // namespace
@@ -49,7 +67,12 @@ Result<OwnClient> load_client(const std::string& cluster_file, const std::string
 }
 
 void follow_cluster(OwnClient& client) {
-  connect::ServerPoll(*client.signer).follow(client.chain);
+  const Bytes key = client.signer->public_key();
+  for (bool has_grown = true; has_grown && !epochs::disabled_since(client.chain, key);) {
+    connect::ServerPoll poll(*client.signer);
+    poll.follow(client.chain);
+    has_grown = ask_refusing_members(poll, client);
+  }
   (void)client.files.save(client.chain);
 }
 

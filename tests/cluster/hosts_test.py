@@ -111,6 +111,24 @@ class Installed(unittest.TestCase):
         self.expect(run(STEWARD, "gone", "--site", "home", "--server", "n1"), BAD_INPUT,
                     "server 0.1 answers")
 
+    def test_a_server_moves_to_a_name_of_253_characters(self):
+        name = ".".join(["a" * 63] * 3 + ["b" * 61])
+        self.name_hosts(**{name: ADDRESSES["n4"]})
+        logs = [self.start(*self.member(one)) for one in ADDRESSES]
+        gateway = self.start(*GATEWAY, "--http", f"{name}:{self.other_port}")
+        wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
+        self.expect(run(STEWARD, "cluster", "move-server", "--site=home", "--server=4", "--address",
+                        f"{name}:{self.port}", "--allow-long-hosts"), OK, "release 0.3")
+        self.wait_for_logs(logs[4:5], f"({name})")
+        self.wait_for_logs([gateway], "in epoch 1")
+        wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
+        self.expect(run(STEWARD, "cluster", "set", "timeouts.fair=9s", "--dry-run"), OK)
+
+    def test_a_name_of_254_characters_is_too_long(self):
+        for option in "--listen", "--http":
+            self.expect(run(*self.member("n4"), option, f"{'a.' * 126}aa:{self.other_port}"), ERROR,
+                        "at most 253 characters")
+
     def test_every_command_with_a_site_looks_up_its_name(self):
         for verb in ("server", "gateway --client gateway-home", "gone", "cut", "rules", "maxmemory",
                      "backup", "keys refresh", "keys redeal", "graph wrote", "graph archive",

@@ -50,6 +50,13 @@ class Init(unittest.TestCase):
         self.assertNotIn("recovery", self.cluster())
         self.assertEqual(len(self.secrets("host-__1.tar")), 4)
 
+    def test_long_hosts_that_differ_at_their_end_get_archives_of_their_own(self):
+        hosts = [".".join(["a" * 63] * 3 + ["b" * 60 + last]) for last in "1234"]
+        self.assertIn("at most 253 characters", self.init(f"--site=a={'x,'.join(hosts)}", code=3))
+        self.init(f"--site=a={','.join(hosts)}")
+        self.assertEqual(self.cluster()["site"][0]["servers"], [f"{host}:7000" for host in hosts])
+        self.assertEqual(len(list(self.out.glob("host-*.tar"))), 4)
+
     def test_a_site_with_trusted_nodes(self):
         self.assertNotIn("warning", self.init("--site=a=t1,t2,t3/e1,e2,e3,e4,e5"))
         (site,) = self.cluster()["site"]

@@ -6,6 +6,7 @@
 #include "client/connect/server_poll.h"
 #include "process/chain_file.h"
 #include "process/options.h"
+#include "protocol/epochs/disabled_clients.h"
 
 namespace steward::cli {
 
@@ -33,6 +34,8 @@ Result<std::shared_ptr<const process::OwnClient>> own_client(const OperatorOptio
                                   process::make_unlock(options.unlock));
   if (!own) return own.error();
   process::follow_cluster(*own);
+  const Status usable = epochs::check_not_disabled(own->chain.current(), own->signer->public_key());
+  if (!usable) return usable.error();
   return options.loaded = std::make_shared<process::OwnClient>(std::move(*own));
 }
 

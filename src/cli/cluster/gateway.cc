@@ -83,6 +83,12 @@ int run(const GatewayFlags& flags) {
     describe(chain);
     if (next) next(chain);
   };
+  // A gateway that has served clients stays to tell them why it cannot any more.
+  bool has_failed_to_start = false;
+  options.on_disabled = [&](bool was_admitted) {
+    has_failed_to_start = !was_admitted;
+    if (has_failed_to_start) signals.cancel();
+  };
   auto backend = connect::ClusterBackend::open(context, std::move(options));
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
@@ -103,7 +109,7 @@ int run(const GatewayFlags& flags) {
   if (!monitored) return process::report(monitored.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}{}", STEWARD_VERSION,
             config->name, (*gateway)->addresses(), conditions(flags.access));
-  signals.async_wait([&](const boost::system::error_code&, int) {
+  signals.async_wait([&](const boost::system::error_code& /*also if cancelled*/, int) {
     signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
     monitor.on_stop();
     (*gateway)->stop(kStopPatience, [&] { context.stop(); });
@@ -111,6 +117,7 @@ int run(const GatewayFlags& flags) {
   process::say_ready();
   context.run();
   gateway->reset();
+  if (has_failed_to_start) return process::report((*backend)->key_status().error());
   log::info("stopped");
   return process::kExitOk;
 }

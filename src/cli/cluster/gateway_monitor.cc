@@ -35,6 +35,9 @@ void GatewayMonitor::publish() {
   gateway_.measure(report.samples);
   backend_.measure(report.samples);
   if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";
+  if (const Status& key = backend_.key_status(); !key) {
+    report.why_not_ready = "is refused, because " + key.error().message;
+  }
   if (is_stopping_) report.why_not_ready = "is stopping";
   supervisor_.pages().publish(
       [why = report.why_not_ready] {

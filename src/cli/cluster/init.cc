@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
+#include "crypto/sha256.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 
@@ -59,7 +60,10 @@ std::string archive_of_host(std::string host) {
     c = std::isalnum(byte) != 0 || c == '.' || c == '-' ? static_cast<char>(std::tolower(byte))
                                                         : '_';
   }
-  return "host-" + host;
+  // A file name has at most 255 bytes. A shortened host is longer than any that is kept whole.
+  constexpr std::size_t kLongestWhole = 160;
+  if (host.size() <= kLongestWhole) return "host-" + host;
+  return "host-" + host.substr(0, kLongestWhole) + "-" + crypto::sha256(host).hex();
 }
 
 Machines machines_of(const ClusterConfig& config, const InitFlags& flags) {

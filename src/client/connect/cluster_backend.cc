@@ -12,10 +12,12 @@
 #include "client/cluster_options.h"
 #include "client/connect/counters.h"
 #include "client/epoch_watch.h"
+#include "client/timers.h"
 #include "common/log.h"
 #include "crypto/secret.h"
 #include "net/asker.h"
 #include "net/client_channel.h"
+#include "protocol/epochs/disabled_clients.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
 #include "wire/sessions.h"
@@ -47,6 +49,12 @@ client::Options client_options(const ClusterBackendOptions& options) {
   return out;
 }
 
+// The error of a request that has failed because the client's key is disabled.
+Error with_cause(const Error& failure, const Error& disabled) {
+  if (failure.code != ErrorCode::kUnknown) return disabled;
+  return {ErrorCode::kUnknown, "the update may have been executed, and then " + disabled.message};
+}
+
 }  // namespace
 
 class ClusterBackend::Impl {
@@ -59,7 +67,13 @@ class ClusterBackend::Impl {
         client_(client_options(options_)),
         watch_(*options_.chain, options_.config.sites.at(options_.site).name),
         asker_(context, {options_.seed, false,
-                         [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); }}),
+                         [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); },
+                         [this](const Bytes& server, const std::string& reason) {
+                           ask_if_refused(server, reason);
+                         }}),
+        guest_asker_(context,
+                     {options_.seed, true,
+                      [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); }}),
         watch_timer_(std::make_shared<boost::asio::steady_timer>(context)) {}
 
   Status connect();
@@ -116,6 +130,7 @@ class ClusterBackend::Impl {
   std::vector<std::pair<std::string, std::string>> facts() const;
   void measure(metrics::Samples& samples) const;
   bool has_enough_servers() const;
+  const Status& key_status() const { return key_status_; }
 
  private:
   struct Outcomes {
@@ -141,7 +156,9 @@ class ClusterBackend::Impl {
   void on_frame(ServerIndex server, const Bytes& frame);
   void release_answers();
   void ask(const std::vector<epochs::Member>& members);
+  void ask_if_refused(const Bytes& server, const std::string& reason);
   void on_epoch_answer(const Bytes& frame);
+  void give_up();
   void perform(client::Output out);
   void send(const client::Send& send);
   void set_timer(const client::TimerChange& change);
@@ -154,6 +171,9 @@ class ClusterBackend::Impl {
   client::Client client_;
   client::EpochWatch watch_;
   net::Asker asker_;
+  net::Asker guest_asker_;  // for servers that refuse the client's key
+  Status key_status_;
+  bool was_admitted_ = false;
   const std::shared_ptr<boost::asio::steady_timer> watch_timer_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
@@ -169,6 +189,9 @@ class ClusterBackend::Impl {
 };
 
 Status ClusterBackend::Impl::connect() {
+  const Bytes own_key = options_.signer->public_key();
+  if (Status usable = epochs::check_not_disabled(watch_.chain().current(), own_key); !usable)
+    return usable;
   for (ServerIndex server = 0; server < servers_.size(); ++server) {
     const ServerId id = servers_[server];
     const ServerConfig& address = options_.config.sites.at(id.site).member(id.server);
@@ -180,6 +203,7 @@ Status ClusterBackend::Impl::connect() {
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [this, server] {
       note_reach(server, true, "");
+      was_admitted_ = was_admitted_ || has_enough_servers();
       client::Output out;
       out.sends.push_back({{server}, client::EpochWatch::probe()});
       client_.set_time(monotonic_time());
@@ -187,8 +211,10 @@ Status ClusterBackend::Impl::connect() {
       perform(std::move(out));
     };
     callbacks.on_frame = [this, server](const Bytes& frame) { on_frame(server, frame); };
-    callbacks.on_down = [this, server](const std::string& reason) {
+    callbacks.on_down = [this, server, key = channel.server_key](const std::string& reason) {
       note_reach(server, false, reason);
+      // A single server that lags would otherwise be asked by every client that it does not know.
+      if (!has_enough_servers()) ask_if_refused(key, reason);
       watch_.disconnected(servers_[server]);
       held_.erase(server);
       client::Output out;
@@ -250,7 +276,7 @@ void ClusterBackend::Impl::watch_later() {
   watch_timer_->expires_after(client::EpochWatch::kTick);
   watch_timer_->async_wait(
       [this, alive = std::weak_ptr(watch_timer_)](const boost::system::error_code& error) {
-        if (error || alive.expired()) return;
+        if (error || alive.expired() || !key_status_) return;
         ask(watch_.on_tick());
         release_answers();
         for (const auto& [server, held] : held_) {
@@ -266,7 +292,18 @@ void ClusterBackend::Impl::ask(const std::vector<epochs::Member>& members) {
   }
 }
 
+// The refusal proves nothing, but the links that the server gives to a guest may.
+void ClusterBackend::Impl::ask_if_refused(const Bytes& server, const std::string& reason) {
+  const epochs::Epoch& now = watch_.chain().current();
+  const auto id = now.keys->find_server(server);
+  if (!id || !key_status_ || !net::is_refusal(reason)) return;
+  wire::ClientMessage question;
+  *question.mutable_epoch_request() = watch_.chain().request();
+  guest_asker_.ask(server, now.member(*id).address, question.SerializeAsString());
+}
+
 void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
+  if (!key_status_) return;
   const auto message = wire::read<wire::ClientMessage>(frame, "answer about epochs");
   if (!message || !watch_.on_answer(*message)) return;
   const epochs::Epoch& now = watch_.chain().current();
@@ -275,16 +312,30 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   options_.directory = now.keys;
   options_.site = watch_.site();
   options_ = with_chain(std::move(options_));
-  log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
-            now.config.sites[options_.site].name);
   channels_.clear();
   held_.clear();
   reached_.clear();
   accused_.clear();
   servers_ = client::servers_for(options_.config, options_.site);
   client_.change_servers(client_options(options_));
-  if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
+  key_status_ = epochs::check_not_disabled(now, options_.signer->public_key());
+  if (key_status_) {
+    log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
+              now.config.sites[options_.site].name);
+    if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
+  }
   if (options_.on_new_epoch) options_.on_new_epoch(watch_.chain());
+  if (!key_status_) give_up();
+}
+
+// No answer can come any more, so every deadline passes now. The client then says of each request
+// whether it may have been executed.
+void ClusterBackend::Impl::give_up() {
+  log::error("in epoch {}, {}", watch_.chain().current().number, key_status_.error().message);
+  for (const auto& [id, timer] : std::exchange(timers_, {})) {
+    if (client::is_deadline(id)) set_timer({id, Duration(0)});
+  }
+  if (options_.on_disabled) options_.on_disabled(was_admitted_);
 }
 
 void ClusterBackend::Impl::note_lies() {
@@ -327,7 +378,9 @@ void ClusterBackend::Impl::send(const client::Send& send) {
 void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
   timers_.erase(change.timer);
   if (!change.after) return;
-  auto timer = std::make_shared<boost::asio::steady_timer>(context_, *change.after);
+  const bool is_due = !key_status_ && client::is_deadline(change.timer);
+  auto timer =
+      std::make_shared<boost::asio::steady_timer>(context_, is_due ? Duration(0) : *change.after);
   timer->async_wait([this, id = change.timer,
                      self = std::weak_ptr(timer)](const boost::system::error_code& error) {
     // A timer that had already expired when it was moved reports no error.
@@ -351,6 +404,8 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
     request.outcomes->answered_us.observe(static_cast<std::uint64_t>(took / 1us));
   } else {
     ++request.outcomes->failed;
+    if (!key_status_)
+      completion.result = with_cause(completion.result.error(), key_status_.error());
   }
   boost::asio::post(context_,
                     [done = std::move(request.done), completion = std::move(completion)]() mutable {
@@ -439,5 +494,6 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
 }
 void ClusterBackend::measure(metrics::Samples& samples) const { impl_->measure(samples); }
 bool ClusterBackend::has_enough_servers() const { return impl_->has_enough_servers(); }
+const Status& ClusterBackend::key_status() const { return impl_->key_status(); }
 
 }  // namespace steward::connect

@@ -35,6 +35,9 @@ struct ClusterBackendOptions {
   std::optional<epochs::Chain> chain = {};
   std::function<void(const epochs::Chain&)> on_new_epoch = {};  // optional
   bool needs_several_sites = false;  // as with cross_site_answers, wherever a site may lie
+  // Optional. It is called once, when a verified link shows that the client's key is disabled.
+  // `was_admitted` says whether enough servers had ever accepted this backend's connections.
+  std::function<void(bool was_admitted)> on_disabled = {};
 };
 
 class ClusterBackend : public Backend {
@@ -54,6 +57,9 @@ class ClusterBackend : public Backend {
   void measure(metrics::Samples& samples) const;
   // Whether the connected servers are enough for an answer to be accepted.
   bool has_enough_servers() const;
+  // Fails with kPermission once the chain has disabled the client's key. All requests then fail
+  // with this error, except that an update which has been sent fails with kUnknown.
+  const Status& key_status() const;
 
  private:
   class Impl;

@@ -10,7 +10,7 @@
 namespace steward::epochs {
 namespace {
 
-constexpr std::size_t kMostObstacleBytes = 300;
+constexpr std::size_t kMostObstacleBytes = 384;  // It may name a host of 253 characters.
 
 wire::Absentees absentees_of(const Proposal& proposal) {
   wire::Absentees absent;

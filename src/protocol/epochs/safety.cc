@@ -7,6 +7,7 @@
 #include "crypto/ed25519.h"
 #include "crypto/key_files.h"
 #include "protocol/epochs/chain_size.h"
+#include "protocol/epochs/long_hosts.h"
 #include "protocol/epochs/recovery_setting.h"
 
 namespace steward::epochs {
@@ -185,7 +186,7 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   for (const Status& status :
        {check_settings(now.config, next.config), check_recovery_setting(now, next),
         check_keys_differ(next), check_members(chain, next), check_names(chain, next),
-        check_clients(now, next), check_chain_size(chain, proposal)}) {
+        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

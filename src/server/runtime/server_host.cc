@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "common/wall_clock.h"
 #include "crypto/secret.h"
+#include "protocol/epochs/disabled_clients.h"
 #include "server/runtime/agreed_settings.h"
 #include "server/runtime/counters.h"
 #include "server/verify/chain_offer.h"
@@ -64,6 +65,7 @@ ServerHost::ServerHost(ServerHostOptions options)
       operators_(options_.config, *options_.directory, *options_.store,
                  options_.state_machine.get(), options_.folder),
       heavy_keys_(options_.config),
+      old_clients_(options_.directory),
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
@@ -135,13 +137,16 @@ Status ServerHost::open_links() {
   links_options.has_peers =
       !options_.chain || options_.chain->current().has_member(options_.signer->public_key());
   if (options_.chain) {
-    links_options.unknown_guests = net::UnknownGuestLimits{.frame_bytes = verify::kMaxOfferBytes};
+    links_options.unknown_guests = net::UnknownGuestLimits{
+        .frame_bytes = verify::kMaxOfferBytes,
+        .disabled_clients = epochs::disabled_clients(options_.chain->current())};
   }
   net::LinksCallbacks callbacks;
   callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
     on_server_frame(from, std::move(frame));
   };
   callbacks.on_client_open = [this](net::ClientConnectionId connection, const Bytes& key) {
+    old_clients_.on_open(connection, key, steady_time());
     const std::lock_guard lock(mutex_);
     client_keys_.emplace(connection, key);
     connections_[key].insert(connection);
@@ -245,6 +250,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
 
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                  Bytes frame) {
+  old_clients_.on_frame(connection, frame);
   if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
@@ -322,6 +328,7 @@ void ServerHost::on_answer(const Bytes& member, Bytes frame) {
 }
 
 void ServerHost::on_client_closed(net::ClientConnectionId connection) {
+  old_clients_.on_closed(connection);
   const std::lock_guard lock(mutex_);
   const auto key = client_keys_.find(connection);
   if (key == client_keys_.end()) return;
@@ -533,6 +540,7 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
 void ServerHost::add_host_status(wire::StatusReply& status) {
   const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
   telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
+  for (const std::string& name : old_clients_.names(steady_time())) status.add_old_clients(name);
   if (options_.is_frozen) status.set_silent("was started with --frozen");
 }
 

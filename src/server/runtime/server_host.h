@@ -25,6 +25,7 @@
 #include "server/replica/heavy_keys.h"
 #include "server/replica/server.h"
 #include "server/runtime/inbox.h"
+#include "server/runtime/old_clients.h"
 #include "server/runtime/operator_requests.h"
 #include "server/runtime/protocol_loop.h"
 #include "server/runtime/stuck_watch.h"
@@ -152,6 +153,7 @@ class ServerHost {
   Telemetry telemetry_;
   OperatorRequests operators_;
   replica::HeavyKeys heavy_keys_;
+  OldClients old_clients_;
   std::mutex unwritten_mutex_;     // It guards `unwritten_` until that is in the writer's queue.
   storage::WriteBatch unwritten_;  // that nothing waits for
   std::atomic<bool> has_saved_steps_ = false;  // Those before the stuck one are durable.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/kept_key.h"
 #include "protocol/epochs/safety.h"
 #include "server/replica/epoch/epoch_store.h"
@@ -337,18 +338,21 @@ void EpochExchange::form_link() {
 
 // --- answers
 
-// An unknown key gets no links. A removed member gets them up to the one that removes it. If it has
-// those, it gets the proof that their last epoch is over, without the next configuration.
+// An unknown key gets no links. A disabled client gets them up to the one that disables it, and a
+// removed member up to the one that removes it. If that member has those, it gets the proof that
+// their last epoch is over, without the next configuration.
 wire::EpochReply EpochExchange::links_for(const Bytes& asker,
                                           const wire::EpochRequest& request) const {
   const auto seat = newest_.seat_of(asker);
-  const bool is_known = seat || takes_part(asker) || chain_.current().keys->is_client(asker);
+  const auto disabled = seat ? std::nullopt : epochs::disabled_since(newest_, asker);
+  const bool is_known =
+      seat || disabled || takes_part(asker) || chain_.current().keys->is_client(asker);
   wire::EpochReply reply = newest_.answer(is_known ? request : newest_.request());
-  if (!seat || seat->is_current) return reply;
-  const std::uint32_t last = seat->epoch->number + 1;
+  if (!disabled && (!seat || seat->is_current)) return reply;
+  const std::uint32_t last = disabled ? *disabled : seat->epoch->number + 1;
   const std::uint32_t allowed = last - std::min(last, request.epoch());
   while (std::cmp_greater(reply.links_size(), allowed)) reply.mutable_links()->RemoveLast();
-  if (request.epoch() != last || last == newest_.current().number) return reply;
+  if (disabled || request.epoch() != last || last == newest_.current().number) return reply;
   probe<"removed server is refused a later configuration">();
   const wire::EpochLink& next = newest_.epochs()[last + 1]->link;
   wire::EpochLink& proof = *reply.add_links();
