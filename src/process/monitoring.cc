@@ -2,9 +2,25 @@
 
 #include <utility>
 
+#include "config/address.h"
 #include "process/monitor/server_report.h"
 
 namespace steward::process {
+namespace {
+
+monitor::Identity monitored_identity(const epochs::Seat& seat) {
+  const ClusterConfig& cluster = seat.epoch->config;
+  const epochs::Member self = seat.epoch->member(seat.id);
+  return {.version = STEWARD_VERSION,
+          .cluster = cluster.name,
+          .site = self.site,
+          .role = monitor::role_name(cluster.sites[self.id.site], self.id.server),
+          .server = to_string(self.id),
+          .name = self.name(),
+          .address = config::address_text(self.address)};
+}
+
+}  // namespace
 
 void add_http_option(Verb verb, std::string& address) {
   verb.add_option("--http", address,
@@ -14,21 +30,23 @@ void add_http_option(Verb verb, std::string& address) {
 }
 
 Result<std::unique_ptr<monitor::Endpoint>> open_endpoint(const std::string& address,
-                                                         const ClusterConfig& config,
-                                                         ServerId self) {
+                                                         const epochs::Seat& seat) {
   if (address.empty()) return std::unique_ptr<monitor::Endpoint>();
-  const SiteConfig& site = config.sites[self.site];
-  return monitor::Endpoint::open(address, {STEWARD_VERSION, config.name, site.name,
-                                           monitor::role_name(site, self.server), to_string(self)});
+  return monitor::Endpoint::open(address, monitored_identity(seat));
 }
 
-void publish_on(monitor::Pages& pages, const std::string& folder,
+void publish_on(monitor::Endpoint& endpoint, const epochs::Seat& seat,
                 runtime::ServerHostOptions& options) {
-  const auto config = std::make_shared<const ClusterConfig>(options.config);
+  endpoint.set_identity(monitored_identity(seat));
+  monitor::Pages& pages = endpoint.pages();
   options.on_stuck = [&pages](Duration lasted) { pages.report_stuck(lasted); };
-  options.publish = [&pages, config, folder](wire::StatusReply status, metrics::Samples latencies) {
-    auto report = [config, folder, status = std::move(status), latencies = std::move(latencies)] {
-      monitor::Report made = monitor::server_report(*config, status, latencies);
+  options.publish = [&pages, own = seat.epoch, current = options.chain->epochs().back(),
+                     folder = options.folder](wire::StatusReply status,
+                                              metrics::Samples latencies) {
+    auto report = [own, current, folder, status = std::move(status),
+                   latencies = std::move(latencies)] {
+      monitor::Report made = monitor::server_report(*own, status, latencies);
+      monitor::add_epoch(*current, made.samples);
       monitor::add_disk_space(folder, made.samples);
       return made;
     };

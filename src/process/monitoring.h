@@ -6,6 +6,7 @@
 
 #include "process/command_line.h"
 #include "process/monitor/endpoint.h"
+#include "protocol/epochs/chain.h"
 #include "server/runtime/server_host.h"
 
 namespace steward::process {
@@ -13,13 +14,12 @@ namespace steward::process {
 // `address` must outlive the parsing, and stays empty without the option.
 void add_http_option(Verb verb, std::string& address);
 
-// Null if `address` is empty. `self` is a member of the cluster.
+// Null if `address` is empty.
 Result<std::unique_ptr<monitor::Endpoint>> open_endpoint(const std::string& address,
-                                                         const ClusterConfig& config,
-                                                         ServerId self);
+                                                         const epochs::Seat& seat);
 
-// Has the host publish on `pages`, which outlives it. `folder` is the data directory.
-void publish_on(monitor::Pages& pages, const std::string& folder,
+// Has the host publish on `endpoint`, which outlives it. `options` have a chain and a folder.
+void publish_on(monitor::Endpoint& endpoint, const epochs::Seat& seat,
                 runtime::ServerHostOptions& options);
 
 }  // namespace steward::process

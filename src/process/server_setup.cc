@@ -360,7 +360,7 @@ class Process {
   Status open_endpoint() {
     const auto seat = own_.seat();
     if (endpoint_ || !seat) return {};
-    auto opened = process::open_endpoint(flags_.http, seat->epoch->config, seat->id);
+    auto opened = process::open_endpoint(flags_.http, *seat);
     if (!opened) return opened.error();
     endpoint_ = std::move(*opened);
     return {};
@@ -404,7 +404,7 @@ class Process {
     options->check_next = [this](const epochs::Epoch& next) {
       return check_next(flags_, own_, next, unlock_);
     };
-    if (endpoint_) publish_on(endpoint_->pages(), flags_.data, *options);
+    if (endpoint_) publish_on(*endpoint_, seat, *options);
     publish_to(supervisor_, *options);
     return runtime::ServerHost::start(std::move(*options));
   }

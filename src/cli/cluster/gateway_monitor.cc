@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "process/monitor/counters.h"
+
 namespace steward::cli {
 
 Status GatewayMonitor::start(const std::string& address, const ClusterConfig& config, SiteId site) {
@@ -9,8 +11,8 @@ Status GatewayMonitor::start(const std::string& address, const ClusterConfig& co
     if (supervisor_.is_present()) tick();
     return {};
   }
-  auto endpoint = monitor::Endpoint::open(
-      address, {STEWARD_VERSION, config.name, config.sites[site].name, "gateway", ""});
+  identity_ = {STEWARD_VERSION, config.name, config.sites[site].name, "gateway"};
+  auto endpoint = monitor::Endpoint::open(address, identity_);
   if (!endpoint) return endpoint.error();
   endpoint_ = *std::move(endpoint);
   tick();
@@ -31,7 +33,10 @@ void GatewayMonitor::tick() {
 }
 
 void GatewayMonitor::publish() {
+  identity_.site = backend_.site_name();
+  endpoint_->set_identity(identity_);
   monitor::Report report;
+  report.samples.add(monitor::counters::kEpoch, backend_.epoch_number());
   gateway_.measure(report.samples);
   backend_.measure(report.samples);
   if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";

@@ -33,6 +33,7 @@ class GatewayMonitor {
   const connect::ClusterBackend& backend_;
   process::Supervisor& supervisor_;
   boost::asio::steady_timer timer_;
+  monitor::Identity identity_;
   std::unique_ptr<monitor::Endpoint> endpoint_;
   bool is_stopping_ = false;
 };

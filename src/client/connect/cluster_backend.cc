@@ -18,6 +18,7 @@
 #include "net/asker.h"
 #include "net/client_channel.h"
 #include "protocol/epochs/disabled_clients.h"
+#include "protocol/epochs/peer_labels.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
 #include "wire/sessions.h"
@@ -129,6 +130,7 @@ class ClusterBackend::Impl {
 
   std::vector<std::pair<std::string, std::string>> facts() const;
   void measure(metrics::Samples& samples) const;
+  const ClusterBackendOptions& options() const { return options_; }
   bool has_enough_servers() const;
   const Status& key_status() const { return key_status_; }
 
@@ -436,7 +438,8 @@ void ClusterBackend::Impl::measure(metrics::Samples& samples) const {
     samples.add(counters::kFailedRequests, outcomes->failed, {{"kind", kind}});
   }
   for (const auto& [server, channel] : channels_) {
-    const metrics::Labels labels = {{"peer", to_string(servers_[server])}};
+    const metrics::Labels labels =
+        peer_labels(epochs::member_of(options_.config, *options_.directory, servers_[server]));
     samples.add_flag(counters::kServerUp, channel->connected(), labels);
     samples.add_flag(counters::kServerSlow, client_.finds_slow(server, monotonic_time()), labels);
     samples.add(counters::kWrongAnswers, client_.lies().at(server), labels);
@@ -493,6 +496,12 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
   return impl_->facts();
 }
 void ClusterBackend::measure(metrics::Samples& samples) const { impl_->measure(samples); }
+std::uint32_t ClusterBackend::epoch_number() const {
+  return impl_->options().chain->current().number;
+}
+const std::string& ClusterBackend::site_name() const {
+  return impl_->options().config.sites.at(impl_->options().site).name;
+}
 bool ClusterBackend::has_enough_servers() const { return impl_->has_enough_servers(); }
 const Status& ClusterBackend::key_status() const { return impl_->key_status(); }
 

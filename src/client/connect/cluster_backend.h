@@ -55,6 +55,9 @@ class ClusterBackend : public Backend {
   void reconfigure(Bytes step, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;
   void measure(metrics::Samples& samples) const;
+  // These two follow the changes of the configuration.
+  std::uint32_t epoch_number() const;
+  const std::string& site_name() const;
   // Whether the connected servers are enough for an answer to be accepted.
   bool has_enough_servers() const;
   // Fails with kPermission once the chain has disabled the client's key. All requests then fail

@@ -19,7 +19,8 @@ configure_file(declarations.cc.in declarations.cc @ONLY)
 steward_library(monitor
   SOURCES endpoint.cc exposition.cc pages.cc server_report.cc status_counters.cc
     ${CMAKE_CURRENT_BINARY_DIR}/declarations.cc
-  DEPS steward_http steward_wire steward_common PkgConfig::prometheus HEADERS wire JOINED COLD)
+  DEPS steward_http steward_epochs steward_wire steward_common PkgConfig::prometheus
+  HEADERS wire JOINED COLD)
 steward_test(monitor
   SOURCES endpoint_test.cc exposition_test.cc pages_test.cc server_report_test.cc
     status_counters_test.cc

@@ -69,6 +69,18 @@ inline constexpr metrics::Gauge kAgreedTimeLag{{
 inline constexpr metrics::Gauge kClusterVersion{{
     "cluster_version", kObjects, "",
     "The cluster version that the state follows."}};
+inline constexpr metrics::Gauge kEpoch{{
+    "epoch", kObjects, "",
+    "The epoch of the configuration that this process follows. Each change adds one."}};
+inline constexpr metrics::Gauge kChangePending{{
+    "change_pending", kBoolean, "",
+    "Whether a change of the configuration has been proposed, and is not yet in force."}};
+inline constexpr metrics::Gauge kChangeLacksApproval{{
+    "change_lacks_approval", kBoolean, "",
+    "Whether a change is pending, and every pending change needs further operators."}};
+inline constexpr metrics::Gauge kMemberInfo{{
+    "member_info", kBoolean, "",
+    "Always 1. The labels describe one member of the current epoch."}};
 inline constexpr metrics::Gauge kQueuedEvents{{
     "queued_events", kEvents, "",
     "The updates and other events that wait to be ordered."}};

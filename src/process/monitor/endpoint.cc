@@ -15,6 +15,14 @@ constexpr std::size_t kMaxConnections = 16;
 
 bool has_colon(const std::string& text) { return text.find(':') != std::string::npos; }
 
+// Without the prefix, Prometheus would rename the labels that a target has too.
+metrics::Labels labels_of(const Identity& identity) {
+  return {{"version", identity.version},    {"own_cluster", identity.cluster},
+          {"own_site", identity.site},      {"own_role", identity.role},
+          {"own_server", identity.server},  {"own_name", identity.name},
+          {"own_address", identity.address}};
+}
+
 }  // namespace
 
 Result<ServerConfig> parse_address(const std::string& text) {
@@ -35,12 +43,9 @@ Result<ServerConfig> parse_address(const std::string& text) {
       "--http {} is no address: write 9640 for the loopback, 10.0.0.1:9640, or [::1]:9640", text));
 }
 
-Endpoint::Endpoint(const Identity& identity)
-    : pages_({{"version", identity.version},
-              {"own_cluster", identity.cluster},
-              {"own_site", identity.site},
-              {"own_role", identity.role},
-              {"own_server", identity.server}}) {}
+Endpoint::Endpoint(const Identity& identity) : pages_(labels_of(identity)) {}
+
+void Endpoint::set_identity(const Identity& identity) { pages_.set_identity(labels_of(identity)); }
 
 Result<std::unique_ptr<Endpoint>> Endpoint::open(const std::string& address,
                                                  const Identity& identity) {

@@ -16,8 +16,11 @@ struct Identity {
   std::string version;
   std::string cluster;
   std::string site;
-  std::string role;    // "server", "trusted", "executor" or "gateway"
-  std::string server;  // such as "0.2"; empty for a gateway
+  std::string role;  // "server", "trusted", "executor" or "gateway"
+  // These three are empty for a gateway.
+  std::string server = {};  // the number in the current epoch, such as "0.2"
+  std::string name = {};    // the permanent name
+  std::string address = {};
 };
 
 // "HOST:PORT", "[IPV6]:PORT", or "PORT" on the loopback. Port 0 selects a free one.
@@ -30,6 +33,8 @@ class Endpoint {
                                                 const Identity& identity);
 
   Pages& pages() { return pages_; }
+  // An epoch can change the number and the address of a server, and the site of a gateway.
+  void set_identity(const Identity& identity);
 
  private:
   explicit Endpoint(const Identity& identity);

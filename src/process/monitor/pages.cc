@@ -29,9 +29,14 @@ std::uint64_t cpu_time_us() {
 }  // namespace
 
 Pages::Pages(metrics::Labels identity)
-    : identity_(std::move(identity)),
-      start_unix_s_(static_cast<std::uint64_t>(std::time(nullptr))) {
+    : start_unix_s_(static_cast<std::uint64_t>(std::time(nullptr))),
+      identity_(std::move(identity)) {
   render({{}, kStarting}, true);
+}
+
+void Pages::set_identity(metrics::Labels identity) {
+  const std::lock_guard lock(mutex_);
+  identity_ = std::move(identity);
 }
 
 void Pages::publish(Source source, Clock::time_point now) {
@@ -91,7 +96,10 @@ void Pages::refresh(Clock::time_point now) {
 void Pages::render(Report report, bool is_healthy) {
   is_healthy_ = is_healthy;
   why_not_ready_ = std::move(report.why_not_ready);
-  report.samples.add(counters::kInfo, 1, identity_);
+  {
+    const std::lock_guard lock(mutex_);
+    report.samples.add(counters::kInfo, 1, identity_);
+  }
   report.samples.add_flag(counters::kHealthy, is_healthy_);
   report.samples.add_flag(counters::kReady, why_not_ready_.empty());
   report.samples.add(counters::kStuckStep, static_cast<std::uint64_t>(shown_stuck_for_.count()));

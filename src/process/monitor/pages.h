@@ -30,6 +30,10 @@ class Pages {
   // `identity` has the labels of steward_info.
   explicit Pages(metrics::Labels identity);
 
+  // Any thread may call this. The page shows the new labels with the next publication at the
+  // latest.
+  void set_identity(metrics::Labels identity);
+
   // Any thread may call these three. Before the first publication, and after a withdrawal, the
   // process is starting: it is healthy for however long that takes, and not ready.
   void publish(Source source, Clock::time_point now);
@@ -55,10 +59,10 @@ class Pages {
   void refresh(Clock::time_point now);
   void render(Report report, bool is_healthy);
 
-  const metrics::Labels identity_;
   const std::uint64_t start_unix_s_;
 
-  std::mutex mutex_;  // guards the next two
+  std::mutex mutex_;  // guards the next three
+  metrics::Labels identity_;
   std::shared_ptr<const Publication> latest_;
   bool is_stopping_ = false;
   std::atomic<Duration> stuck_for_{Duration(0)};

@@ -56,6 +56,17 @@ TEST_F(PagesTest, AStartingProcessIsHealthyAndNotReady) {
   }
 }
 
+TEST_F(PagesTest, TheIdentityChangesBetweenTwoRuns) {
+  publish();
+  EXPECT_TRUE(shows("steward_info{own_role=\"server\"} 1"));
+  pages_.withdraw();
+  pages_.set_identity({{"own_server", "0.1"}});
+  EXPECT_TRUE(shows("steward_info{own_server=\"0.1\"} 1"));
+  publish();
+  EXPECT_TRUE(shows("steward_info{own_server=\"0.1\"} 1"));
+  EXPECT_FALSE(shows("steward_info{own_role=\"server\"} 1"));
+}
+
 TEST_F(PagesTest, ReadySaysWhyNot) {
   publish("lags");
   EXPECT_EQ(get("/ready").status, 503U);

@@ -7,6 +7,7 @@
 
 #include "process/monitor/counters.h"
 #include "process/monitor/status_counters.h"
+#include "protocol/epochs/peer_labels.h"
 #include "wire/catch_up.h"
 #include "wire/site_silence.h"
 #include "wire/slow_holder.h"
@@ -14,6 +15,7 @@
 namespace steward::monitor {
 namespace {
 
+using epochs::Epoch;
 using metrics::Samples;
 using wire::StatusReply;
 
@@ -77,10 +79,9 @@ void add_config(const ClusterConfig& config, Samples& samples) {
   samples.add(counters::kSiteWitnesses, config.quorums().one_correct());
 }
 
-void add_peers(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+void add_peers(const Epoch& epoch, const StatusReply& status, Samples& samples) {
   for (const wire::PeerStatus& peer : status.peers()) {
-    const metrics::Labels labels = {{"peer", to_string(ServerId{peer.site(), peer.server()})},
-                                    {"peer_site", config.sites[peer.site()].name}};
+    const metrics::Labels labels = peer_labels(epoch.member({peer.site(), peer.server()}));
     samples.add_flag(counters::kPeerUp, is_up(peer), labels);
     samples.add_flag(counters::kPeerRunsTwice, peer.twin(), labels);
     samples.add_flag(counters::kPeerConfigDiffers, !peer.differs().empty(), labels);
@@ -90,8 +91,9 @@ void add_peers(const ClusterConfig& config, const StatusReply& status, Samples& 
   }
 }
 
-// The labels follow the cluster file, whatever numbers the evidence holds.
-void add_accusations(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+// The labels follow the epoch, whatever numbers the evidence holds.
+void add_accusations(const Epoch& epoch, const StatusReply& status, Samples& samples) {
+  const ClusterConfig& config = epoch.config;
   for (ServerIndex member = 0; member < config.sites[status.site()].members(); ++member) {
     if (member == status.server()) continue;
     const auto accuses = [member](const wire::Evidence& evidence) {
@@ -99,7 +101,7 @@ void add_accusations(const ClusterConfig& config, const StatusReply& status, Sam
     };
     samples.add_flag(counters::kEvidenceAgainstServer,
                      std::ranges::any_of(status.evidence(), accuses),
-                     {{"peer", to_string(ServerId{status.site(), member})}});
+                     peer_labels(epoch.member({status.site(), member})));
   }
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     if (site == status.site()) continue;
@@ -131,7 +133,8 @@ void add_ordering(const ClusterConfig& config, const StatusReply& status, Sample
 
 // Every possible holder has a series from the start, so that its first replacement shows in a rate.
 // A link counts for each of its ends, because large sites have too many pairs for that.
-void add_replacements(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+void add_replacements(const Epoch& epoch, const StatusReply& status, Samples& samples) {
+  const ClusterConfig& config = epoch.config;
   std::map<ServerId, std::uint64_t> leaders;
   std::map<ServerId, std::uint64_t> link_ends;
   std::map<SiteId, std::uint64_t> leader_sites;
@@ -147,8 +150,9 @@ void add_replacements(const ClusterConfig& config, const StatusReply& status, Sa
     const bool is_own = site == status.site();
     const auto add_servers = [&](const char* role, std::map<ServerId, std::uint64_t>& times) {
       for (ServerId id{site, 0}; id.server < config.sites[site].servers.size(); ++id.server) {
-        samples.add(counters::kPaceReplacements, times[id],
-                    {{"held_role", role}, {"peer", to_string(id)}, {"peer_site", name}});
+        metrics::Labels labels = peer_labels(epoch.member(id));
+        labels.emplace(labels.begin(), "held_role", role);
+        samples.add(counters::kPaceReplacements, times[id], std::move(labels));
       }
     };
     if (is_own) add_servers(wire::to_string(wire::ROLE_LEADER), leaders);
@@ -159,16 +163,16 @@ void add_replacements(const ClusterConfig& config, const StatusReply& status, Sa
   }
 }
 
-void add_pace(const ClusterConfig& config, const StatusReply& status, Samples& samples) {
+void add_pace(const Epoch& epoch, const StatusReply& status, Samples& samples) {
   if (!status.has_pace()) return;
   samples.add(counters::kPaceBeat, status.pace().beat_us());
   for (const wire::RoleDebt& debt : status.pace().debts()) {
     const metrics::Labels labels = {{"held_role", wire::to_string(debt.role())},
-                                    {"peer_site", config.sites[debt.site()].name}};
+                                    {"peer_site", epoch.config.sites[debt.site()].name}};
     samples.add(counters::kPaceDebt, debt.debt_us(), labels);
     samples.add(counters::kPaceBudget, debt.budget_us(), labels);
   }
-  add_replacements(config, status, samples);
+  add_replacements(epoch, status, samples);
 }
 
 void add_recovery(const StatusReply& status, Samples& samples) {
@@ -210,12 +214,15 @@ const char* role_name(const SiteConfig& site, ServerIndex member) {
   return site.is_trusted_node(member) ? "trusted" : "server";
 }
 
-Report server_report(const ClusterConfig& config, const StatusReply& status, Samples samples) {
+Report server_report(const Epoch& epoch, const StatusReply& status, Samples samples) {
+  const ClusterConfig& config = epoch.config;
   const SiteConfig& site = config.sites[status.site()];
   samples.add(counters::kSequence, status.sequence());
   samples.add(counters::kUpdatesExecuted, status.updates_executed());
   samples.add(counters::kSessions, status.sessions());
   samples.add(counters::kClusterVersion, status.rules());
+  samples.add_flag(counters::kChangePending, status.change_is_pending());
+  samples.add_flag(counters::kChangeLacksApproval, status.change_lacks_approval());
   samples.add(counters::kResident, status.resident_bytes());
   samples.add_flag(counters::kTransferring, status.transfer().sequence() != 0);
   samples.add(counters::kTransferFetched, status.transfer().fetched_bytes());
@@ -225,13 +232,21 @@ Report server_report(const ClusterConfig& config, const StatusReply& status, Sam
   if (status.has_clock()) add_clock(status.clock(), samples);
   if (!site.is_executor(status.server())) {
     add_ordering(config, status, samples);
-    add_accusations(config, status, samples);
-    add_pace(config, status, samples);
+    add_accusations(epoch, status, samples);
+    add_pace(epoch, status, samples);
   }
-  add_peers(config, status, samples);
+  add_peers(epoch, status, samples);
   add_config(config, samples);
   add_status_counters(status, samples);
   return {std::move(samples), why_not_ready(config, status)};
+}
+
+// Every server lists all members, so that no single server or site decides what an alert calls one.
+void add_epoch(const Epoch& current, Samples& samples) {
+  samples.add(counters::kEpoch, current.number);
+  for (const epochs::Member& member : current.members()) {
+    samples.add(counters::kMemberInfo, 1, peer_labels(member));
+  }
 }
 
 void add_disk_space(const std::string& folder, Samples& samples) {

@@ -21,6 +21,21 @@ class ServerReport : public testing::Test {
     trusted.servers.resize(3);
     trusted.executors.resize(3);
     trusted.executor_faults = 1;
+    const auto keys = std::make_shared<crypto::KeyDirectory>();
+    for (SiteConfig& site : config_.sites) {
+      keys->sites.emplace_back();
+      for (ServerIndex index = 0; index < site.members(); ++index) {
+        keys->sites.back().servers.push_back(site.name + std::to_string(index));
+      }
+      for (ServerConfig& server : site.servers) server = {"host-" + site.name, 7000};
+    }
+    epoch_.keys = keys;
+  }
+
+  std::string about(ServerId id) const {
+    const epochs::Member peer = epoch_.member(id);
+    return "peer=\"" + to_string(id) + "\",peer_site=\"" + peer.site + "\",peer_name=\"" +
+           peer.name() + "\",peer_address=\"host-" + peer.site + ":7000\"}";
   }
 
   void become(ServerId self, const std::vector<ServerId>& heard) {
@@ -35,12 +50,13 @@ class ServerReport : public testing::Test {
       peer.set_hears(true);
     }
   }
-  std::string why_not_ready() const { return server_report(config_, status_, {}).why_not_ready; }
+  std::string why_not_ready() const { return server_report(epoch_, status_, {}).why_not_ready; }
   bool exports(const std::string& part) const {
-    return exposition(server_report(config_, status_, {}).samples).find(part) != std::string::npos;
+    return exposition(server_report(epoch_, status_, {}).samples).find(part) != std::string::npos;
   }
 
-  ClusterConfig config_;
+  epochs::Epoch epoch_;
+  ClusterConfig& config_ = epoch_.config;
   wire::StatusReply status_;
 };
 
@@ -125,7 +141,7 @@ TEST_F(ServerReport, DescribesTheQuorumsOfAllSites) {
   EXPECT_TRUE(exports("steward_config_witnesses{for_site=\"c\",for_role=\"trusted\"} 1\n"));
 }
 
-TEST_F(ServerReport, LabelsComeOnlyFromTheClusterFile) {
+TEST_F(ServerReport, LabelsComeOnlyFromTheEpoch) {
   become({0, 0}, {{0, 1}});
   status_.mutable_peers(0)->add_differs("chosen by a peer");
   status_.add_evidence()->set_server(2);
@@ -134,13 +150,13 @@ TEST_F(ServerReport, LabelsComeOnlyFromTheClusterFile) {
   against_site.set_site(1);
   against_site.set_server(3);
   status_.mutable_fork()->add_sites(2);
-  EXPECT_TRUE(exports("steward_evidence_against_server{peer=\"0.2\"} 1\n"));
-  EXPECT_TRUE(exports("steward_evidence_against_server{peer=\"0.3\"} 0\n"));
+  EXPECT_TRUE(exports("steward_evidence_against_server{" + about({0, 2}) + " 1\n"));
+  EXPECT_TRUE(exports("steward_evidence_against_server{" + about({0, 3}) + " 0\n"));
   EXPECT_TRUE(exports("steward_evidence_against_site{peer_site=\"b\"} 1\n"));
   EXPECT_TRUE(exports("steward_site_state_differs{peer_site=\"b\"} 0\n"));
   EXPECT_TRUE(exports("steward_site_state_differs{peer_site=\"c\"} 1\n"));
-  EXPECT_TRUE(exports("steward_peer_config_differs{peer=\"0.1\",peer_site=\"a\"} 1\n"));
-  EXPECT_FALSE(exports("777"));
+  EXPECT_TRUE(exports("steward_peer_config_differs{" + about({0, 1}) + " 1\n"));
+  EXPECT_FALSE(exports(".777"));
   EXPECT_FALSE(exports("chosen"));
 }
 
@@ -159,10 +175,10 @@ TEST_F(ServerReport, CountsReplacementsFromZeroAndALinkForBothEnds) {
   count(wire::ROLE_LINK, 0, 1, 2);
   count(wire::ROLE_LINK, 2, 2, 3);
   count(wire::ROLE_LEADER_SITE, 0, 0, 4);
-  for (const std::string series :
-       {R"("leader",peer="1.3",peer_site="b"} 1)", R"("leader",peer="1.0",peer_site="b"} 0)",
-        R"("forwarder",peer="1.3",peer_site="b"} 5)", R"("peer",peer="0.1",peer_site="a"} 2)",
-        R"("peer",peer="2.2",peer_site="c"} 3)", R"("leader_site",peer_site="a"} 4)"}) {
+  for (const std::string& series :
+       {R"("leader",)" + about({1, 3}) + " 1", R"("leader",)" + about({1, 0}) + " 0",
+        R"("forwarder",)" + about({1, 3}) + " 5", R"("peer",)" + about({0, 1}) + " 2",
+        R"("peer",)" + about({2, 2}) + " 3", std::string(R"("leader_site",peer_site="a"} 4)")}) {
     EXPECT_TRUE(exports("steward_pace_replacements_total{held_role=" + series + "\n")) << series;
   }
   EXPECT_FALSE(exports("peer=\"2.3\"")) << "an executor holds no role";
@@ -179,6 +195,28 @@ TEST_F(ServerReport, ExportsDebtsAndTheBeatInSeconds) {
   EXPECT_TRUE(exports("\nsteward_pace_beat_seconds 0.25\n"));
   EXPECT_TRUE(exports("steward_pace_debt_seconds{held_role=\"link\",peer_site=\"b\"} 0.5\n"));
   EXPECT_TRUE(exports("steward_pace_budget_seconds{held_role=\"link\",peer_site=\"b\"} 2\n"));
+}
+
+TEST_F(ServerReport, ServersAndTrustedNodesExportAPendingChange) {
+  for (const ServerId self : {ServerId{0, 0}, ServerId{2, 0}}) {
+    become(self, {});
+    EXPECT_TRUE(exports("\nsteward_change_pending 0\n"));
+    status_.set_change_is_pending(true);
+    EXPECT_TRUE(exports("\nsteward_change_pending 1\n"));
+    EXPECT_TRUE(exports("\nsteward_change_lacks_approval 0\n"));
+    status_.set_change_lacks_approval(true);
+    EXPECT_TRUE(exports("\nsteward_change_lacks_approval 1\n"));
+  }
+}
+
+TEST_F(ServerReport, ListsTheEpochWithAllItsMembers) {
+  epoch_.number = 3;
+  metrics::Samples samples;
+  add_epoch(epoch_, samples);
+  EXPECT_EQ(samples.all().size(), 1U + 4 + 4 + 6);
+  const std::string text = exposition(samples);
+  EXPECT_NE(text.find("\nsteward_epoch 3\n"), std::string::npos);
+  EXPECT_NE(text.find("steward_member_info{" + about({1, 2}) + " 1\n"), std::string::npos);
 }
 
 TEST_F(ServerReport, HasADigestOnlyIfTheStatusHas) {
