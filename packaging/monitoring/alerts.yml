@@ -1,7 +1,7 @@
 # Alert rules for Steward; see docs/operations.md. They need the job name, the target labels and
 # the safeguards of prometheus.yml in this folder.
 #
-# A Byzantine server can export any series with any value. The rules therefore follow three
+# A Byzantine server can export any series with any value. The rules therefore follow these
 # conventions:
 #
 # - Each metric is first reduced to one series for each target, by the labels that Prometheus
@@ -9,6 +9,9 @@
 # - A claim about another server or a whole site counts only if enough members make it to include
 #   a correct one (steward:group:witnesses).
 # - Quorum sizes are the median of what all servers of the cluster report.
+# - A server's number can pass to another machine, so no rule finds a machine by it, and no text
+#   shows it. An alert about a process has the labels of steward:process:target. An alert that rests
+#   on the word of others has those of steward:cluster:member, or names no machine.
 #
 # A group is the members of one site that have the same role. Gateways form no group and are
 # no witnesses. The rules are evaluated in order.
@@ -51,12 +54,69 @@ groups:
           quantile by (cluster) (0.5,
             max by (cluster, instance) (steward_config_site_witnesses{role!="gateway"} > 0 < 1000))
 
+      # --- Who is who
+
+      # The labels of each target. When they change, the old `up` remains for a while.
+      - record: steward:process:listed
+        expr: topk by (cluster, instance) (1, timestamp(up{job="steward"})) * 0 + 1
+      # The process has another name than its target, or had one when it last answered.
+      - record: steward:process:misnamed
+        expr: |
+          max by (cluster, instance, name) (
+            steward:process:listed{name!=""}
+              and on (cluster, instance) steward_info{own_name!=""}
+              unless on (cluster, instance, name)
+            label_replace(max by (cluster, instance, own_name) (steward_info),
+              "name", "$1", "own_name", "(.*)"))
+          or
+          steward:process:misnamed and on (cluster, instance, name) up{job="steward"} == 0
+      # The labels of each target, without a name that its process contradicts. Either of the two
+      # names could be that of an innocent server.
+      - record: steward:process:target
+        expr: |
+          steward:process:listed unless on (cluster, instance) steward:process:misnamed
+            or on (cluster, instance)
+          label_replace(steward:process:listed, "name", "", "name", ".*")
+
+      # A member's epoch, both as the value and as a label.
+      - record: steward:member:epoch
+        expr: |
+          max by (cluster, instance) (steward_epoch{role!="gateway"})
+            * on (cluster, instance) group_left (epoch)
+          count_values by (cluster, instance) ("epoch", max by (cluster, instance) (steward_epoch))
+            * on (cluster, instance) group_left (site, role) steward:process:target
+      # The latest epoch that a correct server of a correct site is in.
+      - record: steward:cluster:epoch
+        expr: |
+          max by (cluster) (steward:member:epoch and on (cluster, epoch)
+            count by (cluster, epoch) (max by (cluster, site, epoch) (
+              count by (cluster, site, role, epoch) (steward:member:epoch)
+                >= on (cluster, site, role) group_left steward:group:witnesses
+            )) >= on (cluster) group_left steward:cluster:witnesses)
+      # What such a process says about members, changes and its state no longer holds.
+      - record: steward:process:outdated
+        expr: |
+          max by (cluster, instance) (steward_epoch) < on (cluster) group_left steward:cluster:epoch
+      # The members of that epoch, as a correct server of a correct site describes them. It is empty
+      # while too many servers are of release 0.3, which exports no names.
+      - record: steward:cluster:member
+        expr: |
+          topk by (cluster, peer_name) (1,
+            count by (cluster, peer, peer_site, peer_name, peer_address) (
+              max by (cluster, site, peer, peer_site, peer_name, peer_address) (
+                count by (cluster, site, role, peer, peer_site, peer_name, peer_address) (
+                  max by (cluster, site, role, instance, peer, peer_site, peer_name, peer_address) (
+                    steward_member_info{role!="gateway"})
+                  unless on (cluster, instance) steward:process:outdated
+                ) >= on (cluster, site, role) group_left steward:group:witnesses
+            )) >= on (cluster) group_left steward:cluster:witnesses) * 0 + 1
+
       # --- What works
 
       # 1 or 0 for every target, also for one that is down.
       - record: steward:process:ready
         expr: |
-          max by (cluster, site, role, server, instance) (up{job="steward"})
+          steward:process:target
             * on (cluster, instance) group_left ()
           (max by (cluster, instance) (steward_ready == bool 1)
             or max by (cluster, instance) (up{job="steward"}) * 0)
@@ -147,31 +207,40 @@ groups:
       # --- Single processes
 
       - alert: StewardProcessDown
-        expr: up{job="steward"} == 0
+        expr: |
+          steward:process:target and on (cluster, instance) max by (cluster, instance) (up{job="steward"}) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The {{ $labels.role }} at {{ $labels.instance }} does not answer.
+          summary: >-
+            The {{ $labels.role }} at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            does not answer.
           description: >-
             Read the end of its log with journalctl, remove the cause, and start it. If it runs,
-            check its --http option and the firewall. See docs/recovery.md#a-server-has-crashed.
+            check its --http option and the firewall. If it has been moved or removed, update the
+            targets. See docs/recovery.md#a-server-has-crashed.
 
       - alert: StewardProcessNotReady
         expr: steward:process:ready == 0 and on (cluster, instance) up{job="steward"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The {{ $labels.role }} at {{ $labels.instance }} runs, but is not ready.
+          summary: >-
+            The {{ $labels.role }} at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            runs, but is not ready.
           description: >-
             The page http://{{ $labels.instance }}/ready gives the reason. A state transfer ends by
             itself. If /health fails too, check the disk and restart the process.
 
       - alert: StewardServerStuck
         expr: |
-          max by (cluster, site, role, server, instance) (steward_stuck_seconds{role!="gateway"}) > 60
+          steward:process:target and on (cluster, instance)
+            steward_stuck_seconds{role!="gateway"} > 60
         labels: {severity: warning}
         annotations:
-          summary: Server {{ $labels.server }} has been stuck in one step for over a minute.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has been stuck in one step for over a minute.
           description: >-
             Run `steward status`. If only this server is stuck, check its disk. If many are, an
             update does not end. See docs/recovery.md#servers-are-stuck-in-one-step.
@@ -181,7 +250,9 @@ groups:
           steward:process:ready and on (cluster, instance) changes(steward_start_time_seconds[15m]) >= 3
         labels: {severity: warning}
         annotations:
-          summary: The {{ $labels.role }} at {{ $labels.instance }} keeps restarting.
+          summary: >-
+            The {{ $labels.role }} at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            keeps restarting.
           description: >-
             Read its log with journalctl, and look for a full disk or a lack of memory. See
             docs/recovery.md#a-disk-is-full-or-failing.
@@ -190,7 +261,8 @@ groups:
       # median counts only if the correct members were sure to be the majority.
       - alert: StewardServerBehind
         expr: |
-          max by (cluster, site, role, server, instance) (steward_sequence{role!="gateway"})
+          steward:process:target and on (cluster, instance)
+          max by (cluster, site, role, instance) (steward_sequence{role!="gateway"})
             < on (cluster, site, role) group_left
           quantile by (cluster, site, role) (0.5,
             max by (cluster, site, role, instance) (steward_sequence offset 2m >= 0 < 1e18))
@@ -201,64 +273,141 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Server {{ $labels.server }} does not keep up with site {{ $labels.site }}.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            does not keep up with site {{ $labels.site }}.
           description: >-
             Run `steward status`, which shows a state transfer and its progress. If there is none,
             check the server's links, disk and processor load.
 
+      - record: steward:member:saw_slow
+        expr: |
+          max by (cluster, site, role, instance, held_role, peer, peer_site, peer_name) (
+            increase(steward_pace_replacements_total{role!="gateway"}[15m]) > 0)
       # This rests on the word of one site, so the alert is about that site. A link raises one for
-      # each of its ends.
+      # each of its ends. If the witnesses agree only on a number, it names no server.
       - alert: StewardReplacedForSlowness
         expr: |
-          max by (cluster, site, held_role, peer, peer_site) (
-            count by (cluster, site, role, held_role, peer, peer_site) (
-              max by (cluster, site, role, instance, held_role, peer, peer_site) (
-                increase(steward_pace_replacements_total{role!="gateway"}[15m]) > 0)
+          max by (cluster, site, held_role, peer_site, peer_name) (
+            count by (cluster, site, role, held_role, peer_site, peer_name) (
+              max without (peer) (steward:member:saw_slow)
+            ) >= on (cluster, site, role) group_left steward:group:witnesses
+          ) * on (cluster, peer_site, peer_name) group_left (peer, peer_address) steward:cluster:member
+            or on (cluster, site, held_role, peer_site)
+          max by (cluster, site, held_role, peer_site) (
+            count by (cluster, site, role, held_role, peer_site, peer) (
+              max without (peer_name) (steward:member:saw_slow)
             ) >= on (cluster, site, role) group_left steward:group:witnesses)
         labels: {severity: warning}
         annotations:
           summary: >-
-            Site {{ $labels.site }} has seen {{ $labels.held_role }}
-            {{ or $labels.peer $labels.peer_site }} replaced for being slow.
+            Site {{ $labels.site }} has seen {{ with $labels.peer_name }}{{ . }} at
+            {{ $labels.peer_address }}{{ else }}site {{ $labels.peer_site }}, or one of its
+            servers,{{ end }} replaced as {{ $labels.held_role }} for being slow.
           description: >-
-            Check its disk, load and network, and whether it is compromised. Either end of a link may
-            be at fault, and a crash or a restart can be counted too. See
-            docs/operations.md#slow-servers-and-links.
+            Run `steward status`. Check the server's disk, load and network, and whether it is
+            compromised. Either end of a link may be at fault, and a crash or a restart can be
+            counted too. See docs/operations.md#slow-servers-and-links.
 
+      # The number is compared only for a target that has no name.
       - alert: StewardTargetMislabelled
         expr: |
-          max by (cluster, site, role, server, instance) (
-            label_join(up{job="steward"}, "id", "/", "site", "role", "server") == 1
-              unless on (instance, id)
-            label_join(max by (instance, own_site, own_role, own_server) (steward_info),
-              "id", "/", "own_site", "own_role", "own_server"))
+          steward:process:target and on (cluster, instance) up{job="steward"} == 1
+            and on (cluster, instance)
+          (
+            steward:process:misnamed
+            or
+            label_join(steward:process:listed, "id", "/", "site", "role")
+              unless on (cluster, instance, id)
+            label_join(max by (cluster, instance, own_site, own_role) (steward_info),
+              "id", "/", "own_site", "own_role")
+            or
+            steward:process:listed{name=""} unless on (cluster, instance, server)
+            label_replace(max by (cluster, instance, own_server) (steward_info),
+              "server", "$1", "own_server", "(.*)")
+          )
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: The process at {{ $labels.instance }} is not what its target labels say.
           description: >-
-            The other alerts rely on the labels site, role and server. Make them agree with
-            steward_info of this process. See docs/operations.md#set-up-prometheus.
+            Make the labels site, role and name agree with `steward cluster show`. A target without
+            a name needs the current number in the label server. See
+            docs/operations.md#set-up-prometheus.
+
+      # --- Changes of the configuration
+
+      - alert: StewardChangePending
+        expr: |
+          count by (cluster) (max by (cluster, site) (
+            count by (cluster, site, role) (
+              max by (cluster, site, role, instance) (steward_change_pending{role!="gateway"} == 1)
+              unless on (cluster, instance) steward:process:outdated
+            ) >= steward:group:witnesses
+          )) >= steward:cluster:witnesses
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: A change of {{ $labels.cluster }} has been pending for half an hour.
+          description: >-
+            Run `steward cluster show`, which says which servers or approvals it waits for. Then run
+            `steward cluster resume` or `steward cluster withdraw`. See
+            docs/changing.md#what-every-change-does.
+
+      - alert: StewardEpochBehind
+        expr: steward:process:target and on (cluster, instance) steward:process:outdated
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.role }} at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            stays in an older epoch than the cluster.
+          description: >-
+            Read its log and check its links. If it knows none of the current servers, copy
+            cluster.chain to it and restart it. If it has been removed, stop it and update the
+            targets. See docs/changing.md#the-chain-file.
 
       # --- Byzantine faults and differing states
 
-      # The accused must be a target in the accusers' own site.
+      - record: steward:member:accuses
+        expr: |
+          max by (cluster, site, role, instance, peer, peer_name) (
+            steward_evidence_against_server{role!="gateway"} == 1)
+          unless on (cluster, instance) steward:process:outdated
+      # The accused must be a member of the accusers' own site.
+      - record: steward:member:accused
+        expr: |
+          max by (cluster, site, peer_name, peer_address) (
+            label_replace(steward:cluster:member, "site", "$1", "peer_site", "(.*)"))
+            and on (cluster, site, peer_name)
+          count by (cluster, site, role, peer_name) (max without (peer) (steward:member:accuses))
+            >= on (cluster, site, role) group_left steward:group:witnesses
+
+      # The alert also has the labels of a target whose process claims the accused name, which no
+      # innocent process does. If the witnesses agree only on a number, it names no server.
       - alert: StewardEvidenceAgainstServer
         expr: |
-          max by (cluster, site, role, server, instance) (up{job="steward", role!="gateway"})
-            and on (cluster, site, server)
-          label_replace(
-            count by (cluster, site, role, peer) (
-              max by (cluster, site, role, instance, peer) (
-                steward_evidence_against_server{role!="gateway"} == 1)
-            ) >= on (cluster, site, role) group_left steward:group:witnesses,
-            "server", "$1", "peer", "(.*)")
+          max without (own_name) (
+            label_replace(
+              max by (cluster, instance, own_name) (steward_info)
+                * on (cluster, instance) group_left (site, role, server, name) steward:process:target,
+              "peer_name", "$1", "own_name", "(.*)")
+          ) * on (cluster, site, peer_name) group_left (peer_address) steward:member:accused
+            or on (cluster, site, peer_name)
+          steward:member:accused
+            or on (cluster, site)
+          max by (cluster, site) (
+            count by (cluster, site, role, peer) (max without (peer_name) (steward:member:accuses))
+              >= on (cluster, site, role) group_left steward:group:witnesses)
         labels: {severity: critical}
         annotations:
-          summary: Site {{ $labels.site }} holds evidence that server {{ $labels.server }} is faulty.
+          summary: >-
+            Site {{ $labels.site }} holds evidence that {{ with $labels.peer_name }}{{ . }} at
+            {{ $labels.peer_address }}{{ else }}one of its servers{{ end }} is faulty.
           description: >-
-            Isolate the host, and replace the server. `steward status` names the offence.
-            See docs/recovery.md#a-server-is-byzantine.
+            Run `steward status`, which names the server and its offence. Replace it on a clean host
+            with `steward cluster replace-server --server {{ or $labels.peer_name "NAME" }} --address
+            HOST:PORT --out DIR`, and update the targets. See docs/recovery.md#a-server-is-byzantine.
 
       - alert: StewardEvidenceAgainstSite
         expr: |
@@ -279,30 +428,40 @@ groups:
             Move its clients to another site's gateway, and treat all its servers as compromised.
             See docs/recovery.md#a-site-is-byzantine.
 
+      # A server that has been removed no longer counts.
+      - record: steward:gateway:outvoted
+        expr: |
+          max by (cluster, site, role, instance, peer_name) (
+            increase(steward_gateway_wrong_answers_total{role="gateway"}[10m]) > 0)
+            and on (cluster, instance, peer_name) steward_gateway_wrong_answers_total
       # This rests on the word of one gateway, so the alert is about that gateway.
       - alert: StewardWrongAnswers
         expr: |
-          max by (cluster, site, role, instance, peer) (
-            increase(steward_gateway_wrong_answers_total{role="gateway"}[10m]) > 0)
-            and on (cluster, peer)
-          label_replace(up{job="steward", role!="gateway"}, "peer", "$1", "server", "(.*)")
+          steward:gateway:outvoted
+            * on (cluster, peer_name) group_left (peer, peer_address) steward:cluster:member
+            or on (cluster, instance)
+          max without (peer_name) (steward:gateway:outvoted)
         labels: {severity: critical}
         annotations:
           summary: >-
-            The gateway at {{ $labels.instance }} has outvoted wrong answers of server
-            {{ $labels.peer }}.
+            The gateway at {{ $labels.instance }} has outvoted wrong answers of
+            {{ with $labels.peer_name }}{{ . }} at {{ $labels.peer_address }}{{ else }}a
+            server{{ end }}.
           description: >-
-            Confirm this with `steward status` or another gateway, then replace the server.
-            See docs/recovery.md#a-server-is-byzantine.
+            Confirm this with `steward status` or another gateway. Then replace the server with
+            `steward cluster replace-server --server {{ or $labels.peer_name "NAME" }} --address
+            HOST:PORT --out DIR`. See docs/recovery.md#a-server-is-byzantine.
 
       # A member's sequence number and digest as labels. It exists only while the state rests.
       - record: steward:member:state
         expr: |
-          count_values by (cluster, site, role, server, instance) ("digest",
-            max by (cluster, site, role, server, instance) (steward_state_digest{role!="gateway"}))
+          count_values by (cluster, instance) ("digest",
+            max by (cluster, instance) (steward_state_digest{role!="gateway"}))
             * on (cluster, instance) group_left (sequence)
           count_values by (cluster, instance) ("sequence",
             max by (cluster, instance) (steward_sequence))
+            * on (cluster, instance) group_left (site, role, server) steward:process:target
+            unless on (cluster, instance) steward:process:outdated
       # The members at the same sequence number that disagree with this one are at least as many as
       # those that agree, and include a correct one.
       - record: steward:member:outvoted
@@ -318,18 +477,26 @@ groups:
               >= on (cluster, site, role) group_left steward:group:witnesses)
 
       # Under load there are no digests, but the server notices a checkpoint that is not its own.
+      # A new server at the same instance does not inherit the alert. The command has no name, because
+      # only the suspect and the targets file could supply one.
       - alert: StewardServerStateDiffers
         expr: |
-          max_over_time(steward:member:outvoted[10m])
-          or
-          max by (cluster, site, role, server, instance) (
-            increase(steward_agreement_state_differs_total{role!="gateway", level="local"}[10m]) > 0)
+          steward:process:target and on (cluster, instance) (
+            max_over_time(steward:member:outvoted[10m])
+            or increase(steward_agreement_state_differs_total{role!="gateway", level="local"}[10m]) > 0
+          ) unless on (cluster, instance)
+          count by (cluster, instance) (max by (cluster, instance, own_name) (
+            last_over_time(steward_info{own_name!=""}[10m]))) > 1
         labels: {severity: critical}
         annotations:
-          summary: Server {{ $labels.server }} holds another state than its site.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            holds another state than its site.
           description: >-
             The server is compromised, its hardware is faulty, or the service is not deterministic.
-            Stop it and keep its data for analysis. See docs/recovery.md#a-server-is-byzantine.
+            Keep its data for analysis. Take its name from `steward status`, and run `steward cluster
+            replace-server --server NAME --address HOST:PORT --out DIR`. See
+            docs/recovery.md#a-server-is-byzantine.
 
       - alert: StewardSiteStateDiffers
         expr: |
@@ -348,35 +515,42 @@ groups:
 
       - alert: StewardRecordsDamaged
         expr: |
-          max by (cluster, site, role, server, instance) (
-            steward_server_damaged_ranges{role!="gateway"} > 0)
+          steward:process:target and on (cluster, instance)
+            steward_server_damaged_ranges{role!="gateway"} > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Server {{ $labels.server }} has damaged records that it has not repaired.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has damaged records that it has not repaired.
           description: >-
             Start the servers that are down, because they may hold the intact copy. Do not wipe this
             one. See docs/recovery.md#a-servers-records-are-damaged.
 
       - alert: StewardRecordsRepaired
         expr: |
-          max by (cluster, site, role, server, instance) (
-            increase(steward_server_repaired_bytes_total{role!="gateway"}[1h]) > 0)
+          steward:process:target and on (cluster, instance)
+            increase(steward_server_repaired_bytes_total{role!="gateway"}[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: Server {{ $labels.server }} has repaired damaged records.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has repaired damaged records.
           description: >-
             Check its disk and the kernel's log, and replace the disk if this happens again. See
             docs/recovery.md#a-servers-records-are-damaged.
 
       - alert: StewardDiskFilling
         expr: |
-          min by (cluster, site, role, server, instance) (steward_disk_available_bytes{role!="gateway"})
-            / max by (cluster, site, role, server, instance) (steward_disk_size_bytes) < 0.15
+          steward:process:target and on (cluster, instance)
+            min by (cluster, instance) (steward_disk_available_bytes{role!="gateway"})
+              / max by (cluster, instance) (steward_disk_size_bytes) < 0.15
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Less than 15% of the disk of server {{ $labels.server }} is free.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has less than 15% of its disk free.
           description: >-
             Make room or enlarge the disk, because a server stops when a write fails. The other
             servers hold the same data, so check them too. See
@@ -384,14 +558,15 @@ groups:
 
       - alert: StewardDiskSlow
         expr: |
-          sum by (cluster, site, role, server, instance) (
-            rate(steward_runtime_disk_write_seconds_sum{role!="gateway"}[5m]))
-            / sum by (cluster, site, role, server, instance) (
-            rate(steward_runtime_disk_write_seconds_count[5m])) > 0.25
+          steward:process:target and on (cluster, instance)
+            sum by (cluster, instance) (rate(steward_runtime_disk_write_seconds_sum{role!="gateway"}[5m]))
+              / sum by (cluster, instance) (rate(steward_runtime_disk_write_seconds_count[5m])) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Synced writes of server {{ $labels.server }} take more than 250 ms on average.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            takes more than 250 ms on average for a synced write.
           description: >-
             Look for other programs that use the disk, and check its health. See
             docs/recovery.md#a-disk-is-full-or-failing.
@@ -418,9 +593,10 @@ groups:
       # out in the difference from the median, which takes three servers.
       - record: steward:member:clock_lead
         expr: |
-          max by (cluster, site, role, server, instance) (
+          max by (cluster, instance) (
             steward_clock_seconds{role=~"server|executor"} - timestamp(steward_clock_seconds)
               > -1e13 < 1e13)
+            * on (cluster, instance) group_left (site, role, server) steward:process:target
       - record: steward:member:clock_offset
         expr: |
           steward:member:clock_lead - on (cluster) group_left
@@ -428,11 +604,15 @@ groups:
             and on (cluster) count by (cluster) (steward:member:clock_lead) >= 3
 
       - alert: StewardClockOff
-        expr: abs(steward:member:clock_offset) > 2
+        expr: |
+          steward:process:target and on (cluster, instance)
+            abs(steward:member:clock_offset) > 2
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The clock of server {{ $labels.server }} differs from most others by over 2 s.
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has a clock that differs from most others by over 2 s.
           description: >-
             Synchronise it, for example with NTP, because it counts as a fault when keys expire. See
             docs/operations.md#clocks.

@@ -1,4 +1,4 @@
-# An example for one site of four servers and its gateway; see docs/operations.md.
+# A Prometheus that watches Steward; see docs/operations.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -17,21 +17,15 @@ scrape_configs:
     sample_limit: 10000
     label_limit: 30
     label_name_length_limit: 100
-    label_value_length_limit: 300
+    label_value_length_limit: 300  # An address has up to 259 characters.
     # This keeps it from forging `up`, ALERTS or the results of recording rules.
     metric_relabel_configs:
       - source_labels: [__name__]
         regex: steward_[a-z0-9_]+
         action: keep
-    # The role is server, trusted, executor or gateway.
-    static_configs:
-      - targets: ["a1:9640"]
-        labels: {cluster: steward, site: amsterdam, role: server, server: "0.0"}
-      - targets: ["a2:9640"]
-        labels: {cluster: steward, site: amsterdam, role: server, server: "0.1"}
-      - targets: ["a3:9640"]
-        labels: {cluster: steward, site: amsterdam, role: server, server: "0.2"}
-      - targets: ["a4:9640"]
-        labels: {cluster: steward, site: amsterdam, role: server, server: "0.3"}
-      - targets: ["app1:9641"]
-        labels: {cluster: steward, site: amsterdam, role: gateway}
+    # `steward init --metrics` writes this file, and Prometheus notices when it changes. The role is
+    # server, trusted, executor or gateway. An entry looks like this:
+    #   {"targets": ["a1:9640"], "labels": {"cluster": "steward", "site": "amsterdam",
+    #    "role": "server", "server": "0.0", "name": "amsterdam-3fa9c1d2"}}
+    file_sd_configs:
+      - files: [/etc/prometheus/steward-targets.json]

@@ -11,107 +11,15 @@ import threading
 import unittest
 from pathlib import Path
 
+from alert_model import (DAY_S, MINUTES, PAXOS, PBFT, SINGLE, Model, PromtoolCase, address_of, clock,
+                         flat_pbft, name_of, rising, selector)
 from cluster_case import wait_for
 from demolib.cluster import die_with_parent, free_ports
-from monitored_case import PATIENCE_S, RULES, SHIPPED, fetch
-
-# Longer than every `for` of the rules.
-MINUTES = 14
-DAY_S = 86400
-# For each role of a site: members, quorum and witnesses.
-PBFT = {"server": (4, 3, 2)}
-PAXOS = {"server": (3, 2, 1)}
-SINGLE = {"server": (1, 1, 1)}
-TRUSTED = {"trusted": (3, 2, 1), "executor": (3, 2, 2)}
-
-
-def selector(name, labels):
-    return name + "{" + ",".join(f'{key}="{value}"' for key, value in labels.items()) + "}"
-
-
-class Model:
-    """The series of sites a, b, c and d. Servers are named as "0.2", and gateways as "a"."""
-
-    def __init__(self, sites=(PBFT, PAXOS, TRUSTED), quorum=2, witnesses=1):
-        self.targets = {}
-        self.series = {}
-        shape = dict(zip("abcd", sites))
-        for number, (site, groups) in enumerate(shape.items()):
-            roles = [role for role, sizes in groups.items() for _ in range(sizes[0])]
-            for index, role in enumerate(roles):
-                self.add_member(f"{number}.{index}", site, role)
-            self.add_target(site, {"site": site, "role": "gateway"})
-            self.set(site, "gateway_certificate_expiry_time_seconds", 15 * DAY_S)
-            self.set(site, "gateway_wrong_answers_total", 0, peer=f"{number}.0")
-        servers = " ".join(name for name in self.targets if "." in name)
-        for name, value in ("sites", len(sites)), ("site_quorum", quorum), (
-                "site_witnesses", witnesses):
-            self.set(servers, f"config_{name}", value)
-        for site, groups in shape.items():
-            for role, sizes in groups.items():
-                for name, value in zip(("members", "quorum", "witnesses"), sizes):
-                    self.set(servers, f"config_{name}", value, for_site=site, for_role=role)
-
-    def add_target(self, name, labels):
-        self.targets[name] = {"job": "steward", "cluster": "x", "instance": name, **labels}
-        self.series[name] = {selector("up", self.targets[name]): f"1x{MINUTES}"}
-        self.set(name, "info", 1, **{f"own_{key}": value for key, value in labels.items()})
-        self.set(name, "ready", 1).set(name, "start_time_seconds", 0)
-
-    def add_member(self, name, site, role):
-        self.add_target(name, {"site": site, "role": role, "server": name})
-        values = {"sequence": 50, "disk_size_bytes": 100, "disk_available_bytes": 16,
-                  "runtime_disk_write_seconds_sum": 9, "runtime_disk_write_seconds_count": 9,
-                  "server_unanswered_seconds": 0, "server_repaired_bytes_total": 7}
-        if role != "executor":
-            values |= {"hears_site_quorum": 1, "standstill_seconds": 0}
-        if role != "trusted":
-            values |= {"state_digest": 2**48 - 1, "stored_bytes": 95, "stored_limit_bytes": 0,
-                       "server_damaged_ranges": 0, "clock_seconds": clock(0),
-                       "agreed_time_lag_seconds": 0}
-        for metric, value in values.items():
-            self.set(name, metric, value)
-
-    def set(self, names, metric, values, **labels):
-        """`values` is a constant, or a text in promtool's notation."""
-        for name in names.split():
-            series = selector(f"steward_{metric}", labels | self.targets[name])
-            self.series[name][series] = values if isinstance(values, str) else f"{values}x{MINUTES}"
-        return self
-
-    def down(self, names):
-        for name in names.split():
-            self.series[name] = {selector("up", self.targets[name]): f"0x{MINUTES}"}
-        return self
-
-    def lie(self, name, values):
-        """Every metric of the rules, twice, and about everybody."""
-        abouts = [{}, {"level": "local"}, *({"peer": peer} for peer in ("0.1", "2.4", "9.9"))]
-        for site in "abz":
-            abouts += [{"peer_site": site}, {"for_site": site, "for_role": "server"}]
-        self.series[name] = {selector("up", self.targets[name]): f"1x{MINUTES}"}
-        for metric in set(re.findall(r"steward_(\w+)", RULES.read_text())) - {"ready"}:
-            for about in abouts:
-                for copy in "12":
-                    self.set(name, metric, values, id=copy, **about)
-        return self.set(name, "ready", 1, id=1).set(name, "ready", 1, id=2)
-
-
-def rising(step):
-    return f"0+{step}x{MINUTES}"
-
-
-def clock(offset_s):
-    """Prometheus' own clock begins at 0, and so is a day behind a right one."""
-    return f"{DAY_S + offset_s}+60x{MINUTES}"
+from monitored_case import RULES, SHIPPED, fetch
 
 
 def each(alert, names):
     return [f"{alert} {name}" for name in names.split()]
-
-
-def flat_pbft():
-    return Model([SINGLE] * 4, quorum=3, witnesses=2)
 
 
 def availability_cases():
@@ -150,32 +58,48 @@ def availability_cases():
     yield "a server is scraped earlier", Model().set("0.0 0.1 0.2", "sequence", "54+9x14").set(
         "0.3", "sequence", "50+9x14"), []
     replaced = "pace_replacements_total", "0x12 1 1"
-    yield "a slow leader", Model().set("0.1 0.2", *replaced, held_role="leader", peer="0.0"), [
+    yield "a slow leader", Model().about("0.0", "0.1 0.2", *replaced, held_role="leader"), [
         "ReplacedForSlowness a"]
-    yield "a trusted node saw it", Model().set("2.1", *replaced, held_role="peer", peer="0.0"), [
+    yield "a trusted node saw it", Model().about("0.0", "2.1", *replaced, held_role="peer"), [
         "ReplacedForSlowness c"]
-    yield "claims about different leaders", Model().set(
-        "0.1", *replaced, held_role="leader", peer="0.0").set(
-        "0.2", *replaced, held_role="leader", peer="0.3"), []
-    yield "a replacement long ago", Model().set(
-        "0.1 0.2", "pace_replacements_total", 1, held_role="leader", peer="0.0"), []
-    swapped = Model()
-    swapped.series["0.1"] = {series.replace('own_server="0.1"', 'own_server="0.2"'): values
-                             for series, values in swapped.series["0.1"].items()}
-    yield "a wrong label", swapped, ["TargetMislabelled 0.1"]
+    yield "claims about different leaders", Model().about(
+        "0.0", "0.1", *replaced, held_role="leader").about(
+        "0.3", "0.2", *replaced, held_role="leader"), []
+    yield "a replacement long ago", Model().about(
+        "0.0", "0.1 0.2", "pace_replacements_total", 1, held_role="leader"), []
+    yield "a wrong role", Model(stale={"2.4": {"role": "trusted"}}), [
+        "TargetMislabelled 2.4", "NoServerToSpare c"]
+
+
+def change_cases():
+    pending = "change_pending"
+    yield "a change is pending", Model().set("0.0 0.1", pending, 1), []
+    yield "it stays pending", Model().set("0.0 0.1", pending, 1).slowed(3), ["ChangePending x"]
+    yield "one server says so", Model([PBFT], quorum=1).set("0.0", pending, 1).slowed(3), []
+    yield "one site says so", flat_pbft().set("0.0", pending, 1).slowed(3), []
+    yield "a server has missed its end", Model([PAXOS], quorum=1).set("0.0", pending, 1).set(
+        "0.0", "epoch", 0).slowed(3), ["EpochBehind 0.0"]
+    yield "older epochs", Model().set("0.1 2.0 b", "epoch", 0), each("EpochBehind", "0.1 2.0 b")
+    yield "most are in an older epoch", Model([PBFT, SINGLE, SINGLE]).set(
+        "0.0 0.1 0.2 0.3", "epoch", 0), each("EpochBehind", "0.0 0.1 0.2 0.3")
+    yield "a short delay", Model().set("0.1", "epoch", "1x11 0 0 0"), []
+    yield "a site claims a later epoch", flat_pbft().set("0.0 a", "epoch", 9), []
+    yield "a digest of an older epoch", Model().set("0.2", "epoch", 0).set(
+        "0.2", "state_digest", 1), ["EpochBehind 0.2"]
 
 
 def integrity_cases():
     server, site = "evidence_against_server", "evidence_against_site"
-    yield "two accusers", Model().set("0.0 0.1", server, 1, peer="0.3"), [
+    yield "two accusers", Model().about("0.3", "0.0 0.1", server, 1), [
         "EvidenceAgainstServer 0.3"]
-    yield "a trusted accuser", Model().set("2.0", server, 1, peer="2.4"), [
+    yield "a trusted accuser", Model().about("2.4", "2.0", server, 1), [
         "EvidenceAgainstServer 2.4"]
-    yield "accusers of another site", Model().set("1.0 1.1", server, 1, peer="0.3"), []
+    yield "accusers of another site", Model().about("0.3", "1.0 1.1", server, 1), [
+        "EvidenceAgainstServer b"]
     yield "two sites accuse", flat_pbft().set("0.0 1.0", site, 1, peer_site="d"), [
         "EvidenceAgainstSite d"]
     yield "one site accuses", flat_pbft().set("0.0", site, 1, peer_site="d"), []
-    yield "wrong answers", Model().set("a", "gateway_wrong_answers_total", rising(1), peer="0.0"), [
+    yield "wrong answers", Model().about("0.0", "a", "gateway_wrong_answers_total", rising(1)), [
         "WrongAnswers a"]
     yield "digests differ", Model().set("0.2 1.1 2.5", "state_digest", 2**48 - 2), each(
         "ServerStateDiffers", "0.2 1.1 2.5")
@@ -223,7 +147,8 @@ def clock_cases():
 
 
 def cases():
-    return [*availability_cases(), *integrity_cases(), *resource_cases(), *clock_cases()]
+    return [*availability_cases(), *change_cases(), *integrity_cases(), *resource_cases(),
+            *clock_cases()]
 
 
 def promtool_case(name, model, expected, among='instance!="nobody"'):
@@ -231,27 +156,12 @@ def promtool_case(name, model, expected, among='instance!="nobody"'):
     about = f'ALERTS{{alertstate="firing", {among}}}'
     for label in "cluster", "site", "instance":
         about = f'label_replace({about}, "about", "$1", "{label}", "(.+)")'
-    samples = [{"labels": selector("", {"alertname": f"Steward{alert}", "about": subject}),
-                "value": 1} for alert, subject in map(str.split, expected)]
-    return {"name": name, "interval": "1m",
-            "input_series": [{"series": series, "values": values}
-                             for own in model.series.values() for series, values in own.items()],
-            "promql_expr_test": [{"expr": f"count by (alertname, about) ({about})",
-                                  "eval_time": f"{MINUTES}m", "exp_samples": samples}]}
+    return model.case(name, f"count by (alertname, about) ({about})",
+                      [{"alertname": f"Steward{alert}", "about": subject}
+                       for alert, subject in map(str.split, expected)])
 
 
-class AlertRules(unittest.TestCase):
-    def promtool(self, *arguments):
-        done = subprocess.run(["promtool", *arguments], capture_output=True, text=True,
-                              timeout=4 * PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def expect(self, tests):
-        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "tests.json"
-        file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "1m",
-                                    "tests": tests}))
-        self.promtool("test", "rules", file)
-
+class AlertRules(PromtoolCase):
     def test_the_files_are_valid(self):
         self.promtool("check", "rules", "--lint-fatal", RULES)
         self.promtool("check", "config", "--lint-fatal", SHIPPED / "prometheus.yml")
@@ -272,7 +182,7 @@ class AlertRules(unittest.TestCase):
                                           ("2.3", 1), ("2.3", "Inf " * 15), ("2.3", "NaN " * 15))])
 
     def test_a_server_cannot_make_a_gateway_a_witness(self):
-        model = Model().set("a", "evidence_against_server", 1, peer="0.1")
+        model = Model().about("0.1", "a", "evidence_against_server", 1)
         for metric in "evidence_against_site", "site_state_differs":
             model.set("a", metric, 1, peer_site="b")
         model.set("a", "stored_bytes", 1).set("a", "stored_limit_bytes", 1)
@@ -290,10 +200,149 @@ class AlertRules(unittest.TestCase):
             among='instance!="0.0"') for value in (1, 999)])
 
 
+class Naming(PromtoolCase):
+    """Which machine an alert points to. Changes have shifted the numbers, so that the server that
+    began as 0.3 is now 0.2, while the targets give that number to an innocent one."""
+
+    SHIFTED = {"0.2": "0.1", "0.3": "0.2", "0.1": "0.3"}
+    EVIDENCE = "evidence_against_server", 1
+    WRONG = "gateway_wrong_answers_total", rising(1)
+    SLOW = "pace_replacements_total", "0x12 1 1"
+    GUILTY = {"peer_name": name_of("0.3"), "peer_address": address_of("0.3")}
+    INNOCENT = {"peer_name": name_of("0.2"), "peer_address": address_of("0.2")}
+
+    def site(self, **options):
+        return Model([PBFT], quorum=1, numbers=self.SHIFTED, **options)
+
+    def check(self, *cases):
+        """Each case lists its alerts with all the labels that identify a machine."""
+        firing = ('count by (alertname, instance, name, peer, peer_name, peer_address) '
+                  '(ALERTS{alertstate="firing"})')
+        self.expect([model.case(name, firing, [{"alertname": f"Steward{alert}", **labels}
+                                               for alert, labels in alerts])
+                     for name, model, *alerts in cases])
+
+    @staticmethod
+    def target(instance):
+        return {"instance": instance, "name": name_of(instance)}
+
+    def test_evidence_follows_the_name_and_not_the_number(self):
+        def accused(**options):
+            return self.site(**options).about("0.3", "0.0 0.1", *self.EVIDENCE)
+
+        alert = "EvidenceAgainstServer"
+        mislabelled = [("TargetMislabelled", {"instance": one}) for one in self.SHIFTED]
+        swapped = {"0.2": {"name": name_of("0.3")}, "0.3": {"name": name_of("0.2")}}
+        self.check(
+            ("targets with names", accused(), (alert, self.GUILTY | self.target("0.3"))),
+            ("targets of 0.3", accused(target_names=False),
+             (alert, self.GUILTY | {"instance": "0.3"}), *mislabelled),
+            ("stale names", accused(stale=swapped), (alert, self.GUILTY | {"instance": "0.3"}),
+             *mislabelled[:2]),
+            ("it has no target", accused().drop("0.3", ""), (alert, self.GUILTY),
+             ("NoServerToSpare", {})))
+
+    def test_a_false_name_frames_nobody_and_hides_nobody(self):
+        alert = "EvidenceAgainstServer"
+        impostor = self.site().drop("0.3", "steward_info").set(
+            "0.3", "info", 1, own_site="a", own_role="server", own_name=name_of("0.2"))
+        seven = Model([{"server": (7, 5, 3)}], quorum=1).about("0.3", "0.0 0.1", *self.EVIDENCE)
+        faulty_site = flat_pbft().drop("0.0", "member_info")
+        for metric in "member_info", "evidence_against_server":
+            faulty_site.about("0.0", "0.0", metric, 1, peer_address=address_of("1.0"))
+        self.check(
+            ("the accused takes another's name",
+             impostor.about("0.3", "0.0 0.1", *self.EVIDENCE).set("0.3", "state_digest", 1).about(
+                 "0.2", "0.3", *self.EVIDENCE),
+             (alert, self.GUILTY), ("TargetMislabelled", {"instance": "0.3"}),
+             ("ServerStateDiffers", {"instance": "0.3"})),
+            ("a witness gives a false name",
+             seven.about("0.3", "0.4", *self.EVIDENCE, **self.INNOCENT), (alert, {})),
+            ("enough others give the true one",
+             Model([PBFT], quorum=1).about("0.3", "0.0 0.1", *self.EVIDENCE).about(
+                 "0.3", "0.3", *self.EVIDENCE, **self.INNOCENT),
+             (alert, self.GUILTY | self.target("0.3"))),
+            ("a Byzantine site gives a false address", faulty_site,
+             (alert, {"peer_name": name_of("0.0"), "peer_address": address_of("0.0"),
+                      **self.target("0.0")})),
+            ("a server exports the label name",
+             Model([PBFT], quorum=1, target_names=False).set(
+                 "0.3", "stuck_seconds", 61, name=name_of("0.2")),
+             ("ServerStuck", {"instance": "0.3"})))
+
+    def test_alerts_fire_during_an_upgrade_from_0_3(self):
+        def all_faults(old):
+            return self.site(old=old).about("0.3", "0.0 0.1", *self.EVIDENCE).about(
+                "0.3", "0.0 0.1", *self.SLOW, held_role="leader").about("0.3", "a", *self.WRONG)
+
+        unnamed = [("EvidenceAgainstServer", {}), ("ReplacedForSlowness", {}),
+                   ("WrongAnswers", {"instance": "a"})]
+        named = self.GUILTY | {"peer": "0.2"}
+        self.check(("nothing is upgraded", all_faults("0.0 0.1 0.2 0.3 a"), *unnamed),
+                   ("one witness is upgraded", all_faults("0.1 a"), *unnamed),
+                   ("the witnesses are upgraded", all_faults("0.2 0.3"),
+                    ("EvidenceAgainstServer", self.GUILTY), ("ReplacedForSlowness", named),
+                    ("WrongAnswers", named | {"instance": "a"})))
+
+    def test_a_new_server_inherits_no_alert(self):
+        before, after = "1x9 stale", "_x10 1x4"
+        model = Model([PBFT], quorum=1, target_names=False).drop("0.3", "steward_info")
+        for name, values in ("a-removed0", before), (name_of("0.3"), after):
+            model.set("0.3", "info", values, own_site="a", own_role="server", own_server="0.3",
+                      own_name=name)
+        model.set("0.3", "state_digest", before)
+        model.about("0.3", "a", self.WRONG[0], "0+1x9 stale", peer_name="a-removed0")
+        lagging = Model([PAXOS], quorum=1).set("0.0", "epoch", 0)
+        for metric in "member_info", "evidence_against_server":
+            lagging.about("0.2", "0.0", metric, 1, peer_name="a-removed0")
+        self.check(("on the same host", model),
+                   ("from a witness in an older epoch", lagging, ("EpochBehind", self.target("0.0"))))
+
+    def test_alerts_about_a_target_have_its_name_unless_that_is_wrong(self):
+        stopped = self.site(stale={"0.3": {"name": name_of("0.2")}})
+        stopped.series["0.3"] = {
+            series: "1x4 0x9" if series.startswith("up{") else "1x4 stale"
+            for series in stopped.series["0.3"] if series.startswith(("up{", "steward_info"))}
+        spare = "NoServerToSpare", {}
+        self.check(("shifted numbers", self.site()),
+                   ("down", self.site().down("0.3"), ("ProcessDown", self.target("0.3")), spare),
+                   ("down under a wrong name", stopped, ("ProcessDown", {"instance": "0.3"}), spare))
+
+    def test_a_relabelled_target_has_one_voice(self):
+        model = Model([PBFT], quorum=1).set("0.2", "state_digest", 1).set("0.0 0.1", "sequence", 51)
+        # After a restart, Prometheus finds the series of the old labels for five more minutes.
+        model.series["before"] = {
+            series.replace('server="0.2"', 'server="0.4"'): values.replace(f"x{MINUTES}", "x11")
+            for series, values in model.series["0.2"].items()}
+        model.series["0.2"] = {series: "_x12 " + values.replace(f"x{MINUTES}", "x2")
+                               for series, values in model.series["0.2"].items()}
+        self.expect([model.case("relabelled", 'ALERTS{alertname="StewardServerStateDiffers"} or '
+                                'count(steward:process:ready{instance="0.2"})', [{}])])
+
+    def test_the_advice_has_the_command_and_no_number(self):
+        case = self.site().about("0.3", "0.0 0.1", *self.EVIDENCE).case("advice", "vector(1)", [{}])
+        case["alert_rule_test"] = [{
+            "eval_time": f"{MINUTES}m", "alertname": "StewardEvidenceAgainstServer",
+            "exp_alerts": [{
+                "exp_labels": {"cluster": "x", "site": "a", "role": "server", "server": "0.3",
+                               "severity": "critical", **self.target("0.3"), **self.GUILTY},
+                "exp_annotations": {
+                    "summary": "Site a holds evidence that a-00000003 at host0.3:7000 is faulty.",
+                    "description":
+                        "Run `steward status`, which names the server and its offence. Replace it on "
+                        "a clean host with `steward cluster replace-server --server a-00000003 "
+                        "--address HOST:PORT --out DIR`, and update the targets. See "
+                        "docs/recovery.md#a-server-is-byzantine."}}]}]
+        self.expect([case])
+        self.assertNotRegex(RULES.read_text(), r"\$labels\.(server|peer)\b")
+
+
 class Answers(http.server.BaseHTTPRequestHandler):
     """One good page, and one for each limit of prometheus.yml."""
 
-    GOOD = "steward_ready 1\n"
+    # It has the longest name and the longest address that a server can have.
+    GOOD = selector("steward_x", {"peer_name": "s" * 64 + "-3fa9c1d2",
+                                  "peer_address": "h" * 253 + ":65535"}) + " 1\n"
     PAGES = {"/good": GOOD, "/redirect": GOOD, "/body": "# padding\n" * 500_000 + GOOD,
              "/samples": "".join(f'steward_x{{a="{n}"}} 1\n' for n in range(10_001)),
              "/labels": selector("steward_x", {f"a{n}": 1 for n in range(31)}) + " 1\n",
@@ -323,7 +372,7 @@ class ScrapeLimits(unittest.TestCase):
                    for path in Answers.PAGES]
         example = (SHIPPED / "prometheus.yml").read_text().replace("15s", "2s")
         (folder / "prometheus.yml").write_text(
-            f"{example[:example.index('static_configs:')]}static_configs: {json.dumps(targets)}\n")
+            f"{example[:example.index('file_sd_configs:')]}static_configs: {json.dumps(targets)}\n")
         port = free_ports(1)[0]
         prometheus = self.enterContext(subprocess.Popen(
             ["prometheus", "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}"],

@@ -42,10 +42,11 @@ class Site(RecordsCase):
     local = "pbft"
 
     def test_1_a_wrong_label(self):
-        self.targets["0.1"]["server"] = "0.7"
+        name = self.targets["0.1"]["name"]
+        self.targets["0.1"]["name"] = self.targets["0.2"]["name"]
         self.write_targets()
         self.expect("TargetMislabelled 0.1")
-        self.targets["0.1"]["server"] = "0.1"
+        self.targets["0.1"]["name"] = name
         self.write_targets()
         self.expect()
 

@@ -69,6 +69,12 @@ class HttpCase(ClusterCase):
             for _ in range(count):
                 redis.command("INCR", "counter")
 
+    @classmethod
+    def labels(cls, name, metric):
+        """The labels of each series of this metric that the process exports now."""
+        found = re.findall(rf"^{metric}{{(.*)}} ", fetch(cls.ports[name], "/metrics")[1], re.MULTILINE)
+        return [dict(re.findall(r'(\w+)="([^"]*)"', one)) for one in found]
+
     def value(self, name, series):
         """As the process exports it now; None if it does not."""
         found = re.search(rf"^{re.escape(series)} (.*)$", fetch(self.ports[name], "/metrics")[1],
@@ -84,10 +90,13 @@ class MonitoredCase(HttpCase):
         super().setUpClass()
         rules = re.sub(r"for: \d+m", "for: 1s", RULES.read_text()).replace("offset 2m", "offset 3s")
         (cls.directory / RULES.name).write_text(rules)
+        for name, labels in cls.targets.items():
+            if "server" in labels:
+                labels["name"] = cls.labels(name, "steward_info")[0]["own_name"]
         cls.write_targets()
         example = (SHIPPED / "prometheus.yml").read_text().replace("15s", "1s")
         config = cls.directory / "prometheus.yml"
-        config.write_text(example[:example.index("static_configs:")] +
+        config.write_text(example[:example.index("file_sd_configs:")] +
                           "file_sd_configs: [{files: [targets.json], refresh_interval: 1s}]\n")
         cls.prometheus_port = free_ports(1)[0]
         with open(cls.cluster.logs / "prometheus.log", "wb") as log:

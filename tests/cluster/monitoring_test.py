@@ -7,6 +7,7 @@ import re
 import subprocess
 import unittest
 
+from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, wait_for
 from monitored_case import RULES, SHIPPED, MonitoredCase, fetch, free_ports
 
@@ -52,7 +53,11 @@ class AllKindsOfSites(MonitoredCase):
                                  ("boston", "executor"): "1", ("chennai", "server"): "0"})
 
     def test_3_all_metrics_that_are_named_exist(self):
-        known = set(self.api("label/__name__/values")) | {"steward:member:outvoted"}
+        known = set(self.api("label/__name__/values")) | {
+            # These are empty in a healthy cluster.
+            "steward:member:outvoted", "steward:member:accuses", "steward:member:accused",
+            "steward:member:saw_slow", "steward:gateway:outvoted", "steward:process:misnamed",
+            "steward:process:outdated"}
         for file in RULES, SHIPPED / "grafana-dashboard.json", (
                 SHIPPED.parents[1] / "docs" / "operations.md"):
             self.assertEqual(set(re.findall(r"steward[_:][\w:]+", file.read_text())) - known, set())
@@ -100,6 +105,52 @@ class AllKindsOfSites(MonitoredCase):
 
         wait_for("the gateway and the trusted nodes accuse it", outvoted)
         self.expect("EvidenceAgainstServer 1.3", "WrongAnswers boston", "ServerStateDiffers 1.3")
+        named = self.query('ALERTS{alertname=~"Steward(EvidenceAgainstServer|WrongAnswers)"}')
+        self.assertEqual({(one["metric"]["peer_name"], one["metric"]["peer_address"]) for one in named},
+                         {(self.targets["1.3"]["name"], f"127.0.0.1:{self.cluster.server_ports[1, 3]}")})
+
+
+class Removal(MonitoredCase):
+    cluster_type = ChangingCluster
+    local = "paxos"
+    sites = 1
+
+    def peers(self, name, metric):
+        return {(one["peer"], one["peer_name"], one["peer_address"])
+                for one in self.labels(name, metric)}
+
+    def test_the_metrics_follow_without_a_restart(self):
+        cluster = self.cluster
+        first, last = ((self.targets[f"0.{index}"]["name"],
+                        f"127.0.0.1:{cluster.server_ports[0, index]}") for index in (0, 2))
+        self.assertRegex(last[0], "^amsterdam-[0-9a-f]{8}$")
+        self.assertIn(("0.2", *last), self.peers("0.0", "steward_peer_up"))
+        started = self.value("0.2", "steward_start_time_seconds")
+
+        cluster.ask("cluster replace-server", "--site=0", "--server=1", "--address", new_address(),
+                    "--out=unused", "--no-wait")
+        self.expect("ChangePending x")
+        cluster.ask("cluster withdraw")
+        self.expect()
+
+        cluster.change("cluster remove-server", "--site=0", "--server=1", "--faults=0")
+        for name in "0.0", "0.2", "amsterdam":
+            wait_for(f"{name} is in epoch 1", lambda: self.value(name, "steward_epoch") == 1)
+        own, = self.labels("0.2", "steward_info")
+        self.assertEqual((own["own_server"], own["own_name"], own["own_address"]), ("0.1", *last))
+        self.assertEqual(self.value("0.2", "steward_start_time_seconds"), started)
+        for metric in "peer_up", "evidence_against_server":
+            self.assertEqual(self.peers("0.0", f"steward_{metric}"), {("0.1", *last)})
+        for name, metric in (("0.0", "member_info"), ("0.0", "pace_replacements_total"),
+                             ("amsterdam", "gateway_wrong_answers_total"),
+                             ("amsterdam", "gateway_server_slow")):
+            self.assertEqual(self.peers(name, f"steward_{metric}"), {("0.0", *first), ("0.1", *last)})
+
+        # The targets are stale now: only the removed server is reported, under its own name.
+        self.expect("ProcessDown 0.1")
+        self.assertEqual([one["metric"]["name"] for one in self.query(
+            'ALERTS{alertname="StewardProcessDown", alertstate="firing"}')],
+            [self.targets["0.1"]["name"]])
 
 
 if __name__ == "__main__":
