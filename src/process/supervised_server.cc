@@ -32,7 +32,7 @@ void publish_to(Supervisor& supervisor, runtime::ServerHostOptions& options) {
   options.publish = [&pages, config, next = std::move(options.publish)](
                         wire::StatusReply status, metrics::Samples latencies) {
     auto readiness = [config, status] {
-      return monitor::Report{{}, monitor::server_report(*config, status, {}).why_not_ready};
+      return monitor::Report{{}, monitor::why_not_ready(*config, status)};
     };
     pages.publish(std::move(readiness), monitor::Pages::Clock::now());
     if (next) next(std::move(status), std::move(latencies));

@@ -33,8 +33,6 @@ void GatewayMonitor::tick() {
 }
 
 void GatewayMonitor::publish() {
-  identity_.site = backend_.site_name();
-  endpoint_->set_identity(identity_);
   monitor::Report report;
   report.samples.add(monitor::counters::kEpoch, backend_.epoch_number());
   gateway_.measure(report.samples);
@@ -50,6 +48,8 @@ void GatewayMonitor::publish() {
       },
       monitor::Pages::Clock::now());
   if (!endpoint_) return;
+  identity_.site = backend_.site_name();
+  endpoint_->set_identity(identity_);
   endpoint_->pages().publish([report = std::move(report)] { return report; },
                              monitor::Pages::Clock::now());
 }

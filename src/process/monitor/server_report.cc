@@ -43,22 +43,6 @@ bool hears_site_quorum(const ClusterConfig& config, const StatusReply& status) {
   return sites >= config.quorums().quorum();
 }
 
-// A server of a site that is cut off stays ready, because it still answers reads.
-std::string why_not_ready(const ClusterConfig& config, const StatusReply& status) {
-  const SiteConfig& site = config.sites[status.site()];
-  if (!status.silent().empty()) return status.silent();
-  if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
-  if (wire::is_catching_up(status)) return "belongs to a site that catches up";
-  const std::uint32_t heard = voters_heard(config, status, status.site());
-  if (site.is_executor(status.server())) return heard == 0 ? "hears no trusted node" : "";
-  if (heard + 1 < site.quorums().quorum()) return "hears no quorum of its site";
-  if (status.site_silence() != wire::SITE_VOTES) {
-    return std::string("belongs to a site that ") + wire::to_string(status.site_silence());
-  }
-  const bool signs = config.sites.size() == 1 || status.own_share_epoch() == status.share_epoch();
-  return signs ? "" : "has no current share of its site's key";
-}
-
 // Every server describes all sites, so the alert rules also know the quorum of a site that is down.
 void add_config(const ClusterConfig& config, Samples& samples) {
   for (const SiteConfig& site : config.sites) {
@@ -212,6 +196,22 @@ void add_state(const StatusReply& status, Samples& samples) {
 const char* role_name(const SiteConfig& site, ServerIndex member) {
   if (site.is_executor(member)) return "executor";
   return site.is_trusted_node(member) ? "trusted" : "server";
+}
+
+// A server of a site that is cut off stays ready, because it still answers reads.
+std::string why_not_ready(const ClusterConfig& config, const StatusReply& status) {
+  const SiteConfig& site = config.sites[status.site()];
+  if (!status.silent().empty()) return status.silent();
+  if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
+  if (wire::is_catching_up(status)) return "belongs to a site that catches up";
+  const std::uint32_t heard = voters_heard(config, status, status.site());
+  if (site.is_executor(status.server())) return heard == 0 ? "hears no trusted node" : "";
+  if (heard + 1 < site.quorums().quorum()) return "hears no quorum of its site";
+  if (status.site_silence() != wire::SITE_VOTES) {
+    return std::string("belongs to a site that ") + wire::to_string(status.site_silence());
+  }
+  const bool signs = config.sites.size() == 1 || status.own_share_epoch() == status.share_epoch();
+  return signs ? "" : "has no current share of its site's key";
 }
 
 Report server_report(const Epoch& epoch, const StatusReply& status, Samples samples) {

@@ -13,6 +13,9 @@ namespace steward::monitor {
 // "server", "trusted" or "executor"
 const char* role_name(const SiteConfig& site, ServerIndex member);
 
+// The words follow "it", and are empty if the process is ready.
+std::string why_not_ready(const ClusterConfig& config, const wire::StatusReply& status);
+
 // `status` is this process's own, with what its host adds. `samples` are included in the report.
 // `epoch` is the one whose numbers the status uses.
 Report server_report(const epochs::Epoch& epoch, const wire::StatusReply& status,

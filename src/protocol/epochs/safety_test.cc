@@ -43,6 +43,17 @@ TEST_F(Safety, ARemovedServerNeverReturns) {
                  "cannot become that of a client");
 }
 
+TEST_F(Safety, TwoServersNeverHaveOneName) {
+  // The fingerprints of both keys begin with 592ce560.
+  const auto add_both = [this](Draft& draft) {
+    for (const char* key : {"d94e4bfeaa72178d9f4cbf8d9d7df7d1f37e026a8e7300c300d84d3273bea16f",
+                            "80cddb9f4cd486ad631c8869e52211cc4afeafac9b4eec5d7ff080277f43161b"}) {
+      draft.add_server(1, from_hex(key).value(), cluster_.new_address());
+    }
+  };
+  expect_refusal(edited(add_both), "another server has had the name site1-592ce560");
+}
+
 TEST_F(Safety, AKeyHasOneSeatInOneSite) {
   const auto copy = [&](Draft& draft) {
     draft.add_server(1, key_of({0, 0}), cluster_.new_address());
@@ -107,7 +118,10 @@ TEST_F(Safety, AbsentMembersCountAsFaults) {
   EXPECT_EQ(refusal_of(next, absent), "");
 
   absent.insert(key_of({2, 3}));
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "0.0 1.0 1.1 2.0 2.3", refusal_of(next, absent));
+  for (const ServerId id : {ServerId{0, 0}, {1, 0}, {1, 1}, {2, 0}, {2, 3}}) {
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, cluster_.now().member(id).label(),
+                        refusal_of(next, absent));
+  }
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "no member", refusal_of(next, {key_of({0, 2})}));
 }
 
