@@ -16,6 +16,7 @@
 #include "net/listener.h"
 #include "net/occasional_log.h"
 #include "net/peer.h"
+#include "wire/server_label.h"
 
 namespace steward::net {
 namespace {
@@ -221,11 +222,14 @@ void Links::Impl::on_authenticated(ConnectionPtr connection) {
 
 void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
   ++twin_notices_;
+  const auto label = [this](ServerId id) {
+    return wire::server_label(options_.config, *options_.directory, id);
+  };
   twin_log_.warning(
       fmt::format("another server runs as {}, with this server's key, connected to server {} from "
                   "{}; two with one "
                   "key count as one that lies, so stop the one that does not belong there",
-                  to_string(options_.self), to_string(by), address));
+                  label(options_.self), label(by), address));
 }
 
 void Links::Impl::call_peers() {

@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "wire/bulk.h"
+#include "wire/server_label.h"
 
 namespace steward::net {
 namespace {
@@ -32,7 +33,7 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
            std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin,
            const OnRefused& on_refused)
     : id_(id),
-      name_("server " + to_string(id) + " at " + target.host + ":" + std::to_string(target.port)),
+      name_("server " + wire::server_label(options.config, *options.directory, id)),
       max_queue_bytes_(options.max_peer_queue_bytes),
       settings_(options.settings),
       hello_(make_hello(options.settings)),
@@ -210,11 +211,11 @@ void Peer::on_word(const wire::LinkWord& word) {
 }
 
 void Peer::on_twins(const std::string& heard, const std::string& other) {
-  log_.warning(
-      fmt::format("two servers run as {}, with one key: one is connected from {}, the other, which "
-                  "is not heard, "
-                  "from {}; stop the one that does not belong there",
-                  to_string(id_), heard, other));
+  log_.warning(fmt::format(
+      "two processes run as {}, with one key: one is connected from {}, the other, which "
+      "is not heard, "
+      "from {}; stop the one that does not belong there",
+      name_, heard, other));
 }
 
 PeerStats Peer::stats() const {

@@ -9,6 +9,7 @@
 #include "common/ids.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
+#include "wire/server_label.h"
 
 namespace steward::wire {
 
@@ -23,11 +24,12 @@ inline const char* to_string(Role role) {
 }
 
 // Returns a sentence without its full stop. The servers of site `reporter` have counted `holder`,
-// which must name a site of `config`.
+// which must name a site of `config`. Without `keys`, servers have only their numbers.
 inline std::string describe_replacement(const ClusterConfig& config, SiteId reporter,
-                                        const SlowHolder& holder) {
+                                        const SlowHolder& holder,
+                                        const crypto::KeyDirectory& keys = {}) {
   const std::string& site = config.sites[holder.site()].name;
-  const std::string server = steward::to_string(ServerId{reporter, holder.server()});
+  const std::string server = server_label(config, keys, {reporter, holder.server()});
   const std::string replaced =
       holder.times() == 1 ? "was replaced once for being slow"
                           : fmt::format("was replaced {} times for being slow", holder.times());
@@ -37,7 +39,7 @@ inline std::string describe_replacement(const ClusterConfig& config, SiteId repo
   if (holder.role() == ROLE_LEADER_SITE) return fmt::format("leader site {} {}", site, replaced);
   return fmt::format("the link from {} in {} to {} in {} {}; either end may be at fault", server,
                      config.sites[reporter].name,
-                     steward::to_string(ServerId{holder.site(), holder.peer()}), site, replaced);
+                     server_label(config, keys, {holder.site(), holder.peer()}), site, replaced);
 }
 
 }  // namespace steward::wire

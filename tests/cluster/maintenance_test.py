@@ -39,7 +39,7 @@ class Maintenance(LoadedCase):
         self.assertEqual(self.writers[0].failed, 0)
         with self.redis() as redis:
             self.writers[0].verify(self, redis)
-        self.assertRegex(cluster.log(0, 3), r"server 0\.\d leads site amsterdam")
+        self.assertRegex(cluster.log(0, 3), r"server amsterdam-\w+ \(0\.\d at \S+\) leads site amsterdam")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """What `steward status` says of clusters whose servers all run, and order nothing or not everything."""
 
 import socket
+import re
 import subprocess
 import time
 import unittest
@@ -165,11 +166,12 @@ class Servers(StatusCase):
             with self.redis() as redis:
                 for number in range(50):
                     redis.command("SET", f"key {number}", "value")
-            notice = "another server runs as 0.3, with this server's key"
-            wait_for("both are told", lambda: notice in log.read_text()
-                     and notice in self.cluster.log(0, 3))
+            notice = re.compile(r"another server runs as \S+ \(0\.3 at \S+\), with this server's key")
+            wait_for("both are told", lambda: notice.search(log.read_text())
+                     and notice.search(self.cluster.log(0, 3)))
             self.assertEqual(log.read_text().count("lost the connection"), 0)
-            self.assertIn("two servers run as 0.3, with one key", self.cluster.log(0, 0))
+            self.assertRegex(self.cluster.log(0, 0),
+                             r"two processes run as server \S+ \(0\.3 at \S+\), with one key")
         finally:
             twin.terminate()
             twin.wait()

@@ -21,6 +21,7 @@
 #include "protocol/epochs/peer_labels.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
+#include "wire/server_label.h"
 #include "wire/sessions.h"
 
 namespace steward::connect {
@@ -236,7 +237,8 @@ void ClusterBackend::Impl::note_reach(ServerIndex server, bool reached, const st
   const auto [known, first] = reached_.emplace(server, reached);
   if (!first && known->second == reached) return;
   known->second = reached;
-  const std::string name = to_string(servers_[server]);
+  const std::string name =
+      wire::server_label(options_.config, *options_.directory, servers_[server]);
   if (reached) return log::info("connected to server {}", name);
   log::warning("server {} cannot be reached, trying on: {}", name, reason);
 }
@@ -346,7 +348,7 @@ void ClusterBackend::Impl::note_lies() {
     log::warning(
         "server {} answers otherwise than the others, which is not believed (further wrong "
         "answers are only counted, as steward_wrong_answers in INFO)",
-        to_string(servers_[server]));
+        wire::server_label(options_.config, *options_.directory, servers_[server]));
   }
 }
 

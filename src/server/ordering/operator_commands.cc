@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "server/ordering/counters.h"
+#include "wire/server_label.h"
 
 namespace steward::ordering {
 
@@ -26,7 +27,8 @@ bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoc
     return false;
   }
   probe<"operator declares a peer gone">();
-  const std::string peer = is_near ? "server " + to_string(box.in_site(request.server()))
+  const std::string peer = is_near ? "server " + wire::server_label(epoch.cluster, *epoch.keys,
+                                                                    box.in_site(request.server()))
                                    : "site " + std::to_string(request.site());
   box.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
                                 " is gone");

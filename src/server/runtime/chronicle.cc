@@ -5,13 +5,17 @@
 
 #include <utility>
 
+#include "wire/offence.h"
 #include "wire/record_health.h"
+#include "wire/server_label.h"
 #include "wire/site_silence.h"
 #include "wire/slow_holder.h"
 
 namespace steward::runtime {
 
-Chronicle::Chronicle(const ClusterConfig& config, bool was_in_quarantine) : config_(config) {
+Chronicle::Chronicle(const ClusterConfig& config, const crypto::KeyDirectory& keys,
+                     bool was_in_quarantine)
+    : config_(config), keys_(keys) {
   if (was_in_quarantine) last_.back().clear();
 }
 
@@ -44,10 +48,28 @@ std::vector<std::string> Chronicle::new_replacements(const wire::StatusReply& st
   for (const wire::SlowHolder& one : status.pace().replaced()) {
     std::uint64_t& known = replaced_[{one.role(), one.site(), one.server(), one.peer()}];
     if (std::exchange(known, one.times()) == one.times()) continue;
-    lines.push_back(fmt::format("{}. {}", wire::describe_replacement(config_, status.site(), one),
+    lines.push_back(fmt::format("{}. {}",
+                                wire::describe_replacement(config_, status.site(), one, keys_),
                                 wire::kRemedyForSlowness));
   }
   return lines;
+}
+
+std::vector<std::string> Chronicle::new_evidence(const wire::StatusReply& status) {
+  std::vector<std::string> lines;
+  for (const wire::Evidence& one : status.evidence()) {
+    if (one.site() >= config_.sites.size()) continue;
+    const std::string accused = one.has_site() ? "site " + config_.sites[one.site()].name
+                                               : "server " + label({status.site(), one.server()});
+    if (!accused_.insert(accused).second) continue;
+    lines.push_back(fmt::format("this server holds evidence against {}: {}; see `steward status`",
+                                accused, wire::to_string(one.offence())));
+  }
+  return lines;
+}
+
+std::string Chronicle::label(ServerId server) const {
+  return wire::server_label(config_, keys_, server);
 }
 
 // Most repairs are over before the next look, so the line counts what has been repaired.
@@ -100,12 +122,11 @@ std::string Chronicle::local_leader(const wire::StatusReply& status) const {
   if (site.servers.size() == 1) return "";
   if (site.is_executor(status.server())) {
     return fmt::format("trusted node {} delivers to this executor",
-                       to_string(ServerId{status.site(), status.local_leader()}));
+                       label({status.site(), status.local_leader()}));
   }
   if (status.local_changing()) return "site " + site.name + " is choosing another leader";
   return fmt::format("server {} leads site {} (view {})",
-                     to_string(ServerId{status.site(), status.local_leader()}), site.name,
-                     status.local_view());
+                     label({status.site(), status.local_leader()}), site.name, status.local_view());
 }
 
 std::string Chronicle::leader_site(const wire::StatusReply& status) const {

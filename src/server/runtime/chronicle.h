@@ -8,11 +8,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "common/ids.h"
+#include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
 
@@ -20,13 +22,20 @@ namespace steward::runtime {
 
 class Chronicle {
  public:
-  // `config` outlives it. A new epoch can end a quarantine, so the flag comes from the last run.
-  explicit Chronicle(const ClusterConfig& config, bool was_in_quarantine = false);
+  // `config` and `keys` outlive it. A new epoch can end a quarantine, so the flag comes from the
+  // last run.
+  Chronicle(const ClusterConfig& config, const crypto::KeyDirectory& keys,
+            bool was_in_quarantine = false);
 
   // A line for each thing that is not as it was; at first, for what a healthy server would not say.
   std::vector<std::string> look(const wire::StatusReply& status);
   // Returns a warning for each holder that was replaced for being slow since the last call.
   std::vector<std::string> new_replacements(const wire::StatusReply& status);
+  // Returns a warning for each server or site against which there is evidence since the last call.
+  std::vector<std::string> new_evidence(const wire::StatusReply& status);
+
+  // The server's name, number and address. Any thread may call this.
+  std::string label(ServerId server) const;
 
  private:
   static constexpr const char* kNoWait = "this server no longer waits for silent peers";
@@ -44,6 +53,7 @@ class Chronicle {
   std::string leader_site(const wire::StatusReply& status) const;
 
   const ClusterConfig& config_;
+  const crypto::KeyDirectory& keys_;
   std::array<std::string, kSubjects> last_ = {"",
                                               "",
                                               "this server votes",
@@ -55,6 +65,7 @@ class Chronicle {
                                               kNoBacklog,
                                               kNoQuarantine};
   std::map<std::tuple<wire::Role, SiteId, ServerIndex, ServerIndex>, std::uint64_t> replaced_;
+  std::set<std::string> accused_;
 };
 
 }  // namespace steward::runtime

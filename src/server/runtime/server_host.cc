@@ -61,7 +61,8 @@ ServerHost::ServerHost(ServerHostOptions options)
     : options_(std::move(options)),
       domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
       verifier_(options_.config, options_.directory, options_.self),
-      telemetry_(options_.config, Telemetry::Clock::now(), options_.measurements),
+      telemetry_(options_.config, *options_.directory, Telemetry::Clock::now(),
+                 options_.measurements),
       operators_(options_.config, *options_.directory, *options_.store,
                  options_.state_machine.get(), options_.folder),
       heavy_keys_(options_.config),
@@ -230,7 +231,7 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   if (!ticket)
     return telemetry_.reject(
         of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
-        "too many bytes waiting");
+        "too many bytes waiting", from);
   if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
       !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
     return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
@@ -238,7 +239,8 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
   auto task = [=, this, frame = std::move(frame)] {
     verify::Work work;
     auto message = verifier_.from_server(from, frame, work);
-    if (!message) return telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+    if (!message)
+      return telemetry_.reject(counters::kRejectedServerFrame, message.error().message, from);
     auto hear = [this, from, ticket, message = std::move(*message)]() mutable {
       step(replica::FromServer{from, std::move(message)});
     };
@@ -355,7 +357,7 @@ void ServerHost::hear_vote(ServerId from, BytesView frame) {
   auto message = verifier_.from_server(from, frame, work, is_spare);
   if (message) return step(replica::FromServer{from, std::move(*message)});
   sent_bad_vote_.at(from.server) = true;
-  telemetry_.reject(counters::kRejectedServerFrame, message.error().message);
+  telemetry_.reject(counters::kRejectedServerFrame, message.error().message, from);
 }
 
 void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key, BytesView frame) {

@@ -55,11 +55,11 @@ void add_round_trips(const net::LinksStats& links, wire::StatusReply& reply) {
 
 }  // namespace
 
-Telemetry::Telemetry(const ClusterConfig& config, Clock::time_point start,
-                     std::shared_ptr<Lasting> lasting)
+Telemetry::Telemetry(const ClusterConfig& config, const crypto::KeyDirectory& keys,
+                     Clock::time_point start, std::shared_ptr<Lasting> lasting)
     : lasting_(lasting ? std::move(lasting)
                        : std::make_shared<Lasting>([](std::string_view) { return false; })),
-      chronicle_(config, lasting_->is_in_quarantine),
+      chronicle_(config, keys, lasting_->is_in_quarantine),
       standstill_(start) {
   lasting_->totals.begin_run();
   latency_.forget_unfinished();
@@ -71,14 +71,16 @@ void Telemetry::add_earlier_runs(wire::StatusReply& status, Clock::time_point no
   lasting_->scrub_clock.look(status, now);
 }
 
-void Telemetry::reject(const metrics::Counter& frames, const std::string& reason) {
+void Telemetry::reject(const metrics::Counter& frames, const std::string& reason,
+                       std::optional<ServerId> from) {
   bool is_first = false;
   {
     const std::lock_guard lock(mutex_);
     is_first = ++rejections_[{frames.status_key, reason}] == 1;
   }
   if (is_first) {
-    log::warning("refused a {}: {} (further ones are only counted)", frames.status_key, reason);
+    log::warning("refused a {}{}: {} (further ones are only counted)", frames.status_key,
+                 from ? " from " + chronicle_.label(*from) : "", reason);
   }
 }
 
@@ -93,6 +95,7 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   lasting_->is_in_quarantine = status.has_quarantine();
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
   for (const std::string& line : chronicle_.new_replacements(status)) log::warning("{}", line);
+  for (const std::string& line : chronicle_.new_evidence(status)) log::warning("{}", line);
   add_earlier_runs(status, now);
 }
 

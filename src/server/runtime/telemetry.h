@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -39,8 +40,8 @@ class Telemetry {
     bool is_in_quarantine = false;  // at the last look
   };
 
-  // `config` outlives this object. Without `lasting`, all measurements end with it.
-  Telemetry(const ClusterConfig& config, Clock::time_point start,
+  // `config` and `keys` outlive this object. Without `lasting`, all measurements end with it.
+  Telemetry(const ClusterConfig& config, const crypto::KeyDirectory& keys, Clock::time_point start,
             std::shared_ptr<Lasting> lasting = nullptr);
 
   // Any thread may call these five. Only the first rejection for each reason is logged.
@@ -48,7 +49,8 @@ class Telemetry {
   void on_answer(const site::UpdateKey& key, bool executed) { latency_.on_answer(key, executed); }
   void on_mark(const step::Mark& mark) { latency_.on_mark(mark); }
   void on_disk_write(Clock::duration took) { latency_.on_disk_write(took); }
-  void reject(const metrics::Counter& frames, const std::string& reason);
+  void reject(const metrics::Counter& frames, const std::string& reason,
+              std::optional<ServerId> from = {});
 
   // The server's status has to be looked at about once a second.
   bool is_look_due(Clock::time_point now) const;

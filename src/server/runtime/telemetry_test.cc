@@ -19,7 +19,8 @@ std::map<std::string, std::uint64_t> counters_of(Telemetry& telemetry,
 
 TEST(Telemetry, TimesAnUpdateOnceAndOnlyIfItsClientSentItHere) {
   const ClusterConfig config;
-  Telemetry telemetry(config, {});
+  const crypto::KeyDirectory keys;
+  Telemetry telemetry(config, keys, {});
   telemetry.on_update({"client", 1, 1});
   telemetry.on_answer({"client", 1, 1}, true);
   telemetry.on_update({"client", 1, 1});
@@ -30,7 +31,8 @@ TEST(Telemetry, TimesAnUpdateOnceAndOnlyIfItsClientSentItHere) {
 
 TEST(Telemetry, TheRoundTripToASiteIsTheMedianOfTheServersThatAreHeard) {
   const ClusterConfig config;
-  Telemetry telemetry(config, {});
+  const crypto::KeyDirectory keys;
+  Telemetry telemetry(config, keys, {});
   net::LinksStats links;
   const auto add = [&links](ServerId id, bool hears, Duration round_trip) {
     net::PeerStats& peer = links.peers.emplace_back();
@@ -50,12 +52,13 @@ TEST(Telemetry, TheRoundTripToASiteIsTheMedianOfTheServersThatAreHeard) {
 
 TEST(Telemetry, CountersAndTheAgeOfTheScrubOutliveAnEpoch) {
   const ClusterConfig config;
+  const crypto::KeyDirectory keys;
   const Telemetry::Clock::time_point start;
   const auto lasting = std::make_shared<Telemetry::Lasting>(
       [](std::string_view key) { return key == "scrub.passes" || key.starts_with("rejected."); });
   wire::StatusReply status;
   for (std::uint64_t epoch = 0; epoch < 3; ++epoch) {
-    Telemetry telemetry(config, start, lasting);
+    Telemetry telemetry(config, keys, start, lasting);
     if (epoch < 2) telemetry.reject(counters::kRejectedClientFrame, "too long");
     telemetry.on_disk_write(100us);
     status.Clear();
@@ -76,8 +79,9 @@ TEST(Telemetry, CountersAndTheAgeOfTheScrubOutliveAnEpoch) {
 // Programs read these keys from `steward status --json`.
 TEST(Telemetry, ReportsUnderTheReleasedKeys) {
   const ClusterConfig config;
+  const crypto::KeyDirectory keys;
   const Telemetry::Clock::time_point start;
-  Telemetry telemetry(config, start);
+  Telemetry telemetry(config, keys, start);
   telemetry.reject(counters::kRejectedClientFrame, "too long");
   telemetry.reject(counters::kRejectedClientFrame, "too long");
   telemetry.on_disk_write(300us);
