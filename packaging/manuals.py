@@ -46,7 +46,7 @@ def entries(section: str) -> dict[str, str]:
 def read_verbs(program: Path, words: list[str]) -> Iterator[Verb]:
     said = subprocess.check_output([str(program), *words[1:], "--help"], encoding="utf-8")
     about, rest = said.split("\nUsage: ")
-    options, _, listed = rest.partition("\nSubcommands:")
+    options, _, listed = rest.partition("\nSubcommands")
     verbs = dict(re.findall(r"^  (\S+)\s+(.*(?:\n {30}.*)*)", listed, re.MULTILINE))
     yield Verb(words, about, rest.splitlines()[0], entries(options) or PROGRAM_OPTIONS, verbs)
     for word in verbs:

@@ -21,14 +21,17 @@ int main(int argc, char** argv) {
   steward::process::occupy_standard_files();
   int exit_code = steward::process::kExitOk;
   const auto add_verbs = [&exit_code](steward::process::Verb program) {
+    program.begin_group("to set up a cluster");
     steward::cli::add_init(program, exit_code);
     steward::cli::add_keygen(program, exit_code);
     steward::cli::add_keys(program, exit_code);
+    program.begin_group("to run and watch it");
     steward::cli::add_server(program, exit_code);
     steward::cli::add_gateway(program, exit_code);
     steward::cli::add_status(program, exit_code);
     steward::cli::add_ready(program, exit_code);
     steward::cli::add_dashboard(program, exit_code);
+    program.begin_group("to change it");
     steward::cli::add_cluster(program, exit_code);
     steward::cli::add_client(program, exit_code);
     steward::cli::add_gone(program, exit_code);
@@ -36,9 +39,11 @@ int main(int argc, char** argv) {
     steward::cli::add_rules(program, exit_code);
     steward::cli::add_maxmemory(program, exit_code);
     steward::cli::add_scripts(program, exit_code);
+    program.begin_group("to save and check its data");
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);
     steward::cli::add_verify(program, exit_code);
+    program.begin_group("to simulate and analyse");
     steward::cli::add_sim(program, exit_code);
     steward::cli::add_measure(program, exit_code);
     steward::cli::add_graph(program, exit_code);

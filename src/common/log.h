@@ -19,7 +19,7 @@ inline constexpr std::size_t kMaxFileBytes = 16 << 20;
 inline constexpr std::size_t kOldFiles = 4;
 
 // `prefix` names the process in each line ("server 1.2"). An empty file means standard error.
-// Fails when the file cannot be opened. At most once, before there are other threads.
+// Fails when the file cannot be opened. Call it only while no other thread can log.
 Status configure(Level level, const std::string& prefix, const std::string& file = {});
 
 // Goes on in a new file of the same name, for those who renamed the old one. For signal handlers.

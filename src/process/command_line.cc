@@ -46,9 +46,11 @@ std::string summarize(const CLI::App* app, const std::string& name, CLI::AppForm
   const std::vector<const CLI::App*> verbs = app->get_subcommands({});
   std::size_t width = 0;
   for (const CLI::App* verb : verbs) width = std::max(width, verb->get_name().size());
-  std::string text = app->get_description() + "\nUsage: " + name +
-                     " [--version] SUBCOMMAND [--help] [OPTIONS]\nSubcommands:\n";
+  std::string text =
+      app->get_description() + "\nUsage: " + name + " [--version] SUBCOMMAND [--help] [OPTIONS]\n";
+  std::string group;
   for (const CLI::App* verb : verbs) {
+    if (std::exchange(group, verb->get_group()) != verb->get_group()) text += group + ":\n";
     const std::string description = verb->get_description();
     text += "  " + verb->get_name() + std::string(width + 2 - verb->get_name().size(), ' ') +
             description.substr(0, description.find('\n')) + "\n";
@@ -93,9 +95,20 @@ Option Option::not_empty() const {
       [](const std::string& text) { return text.empty() ? "it is empty" : std::string(); }));
 }
 
-Verb Verb::add_subcommand(const std::string& name, const std::string& help) const {
-  return Verb(*app_->add_subcommand(name, help));
+Option Option::on_value(std::function<void(const std::string&)> look) const {
+  return Option(option_->each([look = std::move(look)](const std::string& text) { look(text); }));
 }
+
+std::string Option::typed() const { return option_->empty() ? "" : option_->results().back(); }
+
+// A subcommand inherits the group of its parent, which is wanted only at the top.
+Verb Verb::add_subcommand(const std::string& name, const std::string& help) const {
+  CLI::App* verb = app_->add_subcommand(name, help);
+  if (app_->get_parent() != nullptr) verb->group("Subcommands");
+  return Verb(*verb);
+}
+
+void Verb::begin_group(const std::string& heading) const { app_->group("Subcommands " + heading); }
 
 void Verb::require_subcommand() const { app_->require_subcommand(1); }
 

@@ -35,6 +35,11 @@ class Option {
   Option needs(Option other) const;
   // Refuses what a variable that was never set leaves of "$FILE".
   Option not_empty() const;
+  // `look` sees the value before it is read, and may make other options required.
+  Option on_value(std::function<void(const std::string&)> look) const;
+
+  // What the command line gave, once it is parsed. It is empty if the option is absent.
+  std::string typed() const;
 
  private:
   CLI::Option* option_;
@@ -47,6 +52,9 @@ class Verb {
 
   Verb add_subcommand(const std::string& name, const std::string& help) const;
   void require_subcommand() const;
+  // The program's help lists the subcommands that are added from now on under this heading, which
+  // continues the word "Subcommands".
+  void begin_group(const std::string& heading) const;
 
   // For the types at the end of command_line.cc.
   template <class Value>

@@ -16,6 +16,12 @@ Result<ClusterConfig> config_for(Numbering numbering, const std::string& cluster
   return numbering == Numbering::kNewest ? peek_at_config(cluster) : load_cluster_config(cluster);
 }
 
+bool is_number_or_endpoint(const std::string& text) {
+  const std::size_t after_sign = text.find_first_not_of("+- \t");
+  return text.find_first_not_of("0123456789", after_sign) == std::string::npos ||
+         text.find(':') != std::string::npos;
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> whole_number(std::string_view text) {
@@ -50,31 +56,58 @@ void add_keys_option(Verb verb, std::string& directory, std::function<std::strin
 
 Option add_site_option(Verb verb, const std::string& cluster, SiteId& site, const std::string& what,
                        Numbering numbering) {
-  const auto number_of = [&cluster, numbering](const std::string& name) -> Result<SiteId> {
+  const auto number_of = [verb, &cluster, numbering](const std::string& name) -> Result<SiteId> {
     if (cluster.empty()) return SiteId{0};  // the missing --cluster is reported later
     const auto config = config_for(numbering, cluster);
     if (!config) return config.error();
-    return site_named(*config, name);
+    auto found = site_named(*config, name);
+    if (found || numbering == Numbering::kNewest) return found;
+    // The cluster file lacks a site that a change has added, but a server's name needs no site.
+    const TypedServer typed{name, verb.get_option("--server").typed()};
+    return may_be_name(typed) && typed.server.starts_with(name + "-") ? SiteId{0} : found;
   };
   return verb.add_number_or_name("--site", site, number_of,
                                  what + ".\nGive its name, or its number counted from 0");
 }
 
 Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
-                         ServerIndex& server, const std::string& what, Numbering numbering) {
-  const auto number_of = [&cluster, &site,
-                          numbering](const std::string& address) -> Result<ServerIndex> {
+                         ServerIndex& server, TypedServer& typed, const std::string& what,
+                         Numbering numbering) {
+  const auto number_of = [&cluster, &site, &typed,
+                          numbering](const std::string& text) -> Result<ServerIndex> {
     if (cluster.empty()) return ServerIndex{0};  // likewise
     const auto config = config_for(numbering, cluster);
     if (!config) return config.error();
-    if (Status known = check_site(*config, site); !known) return known.error();
-    return server_named(config->sites[site], address);
+    const Status known = check_site(*config, site);
+    const auto found = known ? server_named(config->sites[site], text) : known.error();
+    typed.is_name = !found && may_be_name(typed);
+    return typed.is_name ? ServerIndex{0} : found;
   };
-  return verb.add_number_or_name(
-      "--server", server, number_of,
-      what +
-          ".\nGive its HOST or HOST:PORT as in the cluster file, or its number in\n"
-          "the site, counted from 0. Executors follow the trusted nodes");
+  const auto note = [verb, &typed](const std::string& text) {
+    typed = {verb.get_option("--site").typed(), text};
+  };
+  return verb
+      .add_number_or_name("--server", server, number_of,
+                          what +
+                              ".\nGive its name, such as east-3fa9c1d2. With --site, you may give "
+                              "its\nHOST or HOST:PORT, or its number in the site, counted from 0.\n"
+                              "Executors follow the trusted nodes")
+      .on_value(note);
+}
+
+void require_site_unless_named(Verb verb) {
+  verb.get_option("--server").on_value([site = verb.get_option("--site")](const std::string& text) {
+    site.required(is_number_or_endpoint(text));
+  });
+}
+
+// Without --site, a mistyped name gets the list of names.
+bool may_be_name(const TypedServer& typed) {
+  constexpr std::size_t kDigits = 8;
+  const std::string& text = typed.server;
+  if (typed.site.empty()) return !is_number_or_endpoint(text);
+  const std::size_t dash = text.find_last_not_of("0123456789abcdefABCDEF");
+  return dash != std::string::npos && text[dash] == '-' && text.size() - dash == kDigits + 1;
 }
 
 Result<SiteId> site_named(const ClusterConfig& config, const std::string& name) {

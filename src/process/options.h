@@ -31,10 +31,22 @@ enum class Numbering { kNewest, kClusterFile };
 Option add_site_option(Verb verb, const std::string& cluster, SiteId& site, const std::string& what,
                        Numbering numbering = Numbering::kNewest);
 
-// --server, as a number or as its HOST or HOST:PORT in the cluster file. Add it after --site.
+// --site and --server as the user has typed them. Each is empty if it is absent.
+struct TypedServer {
+  std::string site;
+  std::string server;
+  bool is_name = false;  // Then only the keys tell which server is meant: see server_names.h.
+};
+
+// --server, as a permanent name, a number, or its HOST or HOST:PORT in the cluster file. Add it
+// after --site. `server` is meaningless if `typed.is_name`.
 Option add_server_option(Verb verb, const std::string& cluster, const SiteId& site,
-                         ServerIndex& server, const std::string& what,
+                         ServerIndex& server, TypedServer& typed, const std::string& what,
                          Numbering numbering = Numbering::kNewest);
+// Makes --site required if --server is a number or HOST:PORT. Call it when both have been added.
+void require_site_unless_named(Verb verb);
+// Whether --server is to be looked up as a permanent name, unless a server has it as its host.
+bool may_be_name(const TypedServer& typed);
 
 Result<SiteId> site_named(const ClusterConfig& config, const std::string& name);
 Result<ServerIndex> server_named(const SiteConfig& site, const std::string& address);

@@ -84,7 +84,7 @@ class Names : public ::testing::Test {
       [[site]]
       name = "1"
       protocol = "single"
-      servers = ["n9:7000"]
+      servers = ["db-0123abcd:7000"]
       [[site]]
       name = "boston"
       protocol = "pbft"
@@ -97,7 +97,7 @@ class Names : public ::testing::Test {
   int parse(const char* site, const char* server) {
     const auto add = [this](Verb verb) {
       add_site_option(verb, cluster_, id_.site, "Site");
-      add_server_option(verb, cluster_, id_.site, id_.server, "Server");
+      add_server_option(verb, cluster_, id_.site, id_.server, typed_, "Server");
     };
     const std::array arguments = {"test", "--server", server, "--site", site};
     ::testing::internal::CaptureStderr();
@@ -108,6 +108,7 @@ class Names : public ::testing::Test {
 
   const std::string cluster_ = ::testing::TempDir() + "names-" + std::to_string(::getpid());
   ServerId id_;
+  TypedServer typed_;
   std::string said_;
 };
 
@@ -117,6 +118,15 @@ TEST_F(Names, StandForNumbers) {
     EXPECT_EQ(parse("boston", text), 0) << said_;
     EXPECT_EQ(id_, (ServerId{1, server})) << text;
   }
+}
+
+TEST_F(Names, OfServersDoNotHideHostsThatLookLikeThem) {
+  EXPECT_EQ(parse("0", "db-0123abcd"), 0) << said_;
+  EXPECT_FALSE(typed_.is_name);
+  EXPECT_EQ(parse("boston", "Boston-0123ABCD"), 0) << said_;
+  EXPECT_TRUE(typed_.is_name);
+  EXPECT_EQ(typed_.site, "boston");
+  EXPECT_EQ(typed_.server, "Boston-0123ABCD");
 }
 
 TEST_F(Names, DoNotHideNumbers) {

@@ -12,12 +12,14 @@
 #include "config/address.h"
 #include "config/rules.h"
 #include "config/units.h"
+#include "crypto/fingerprint.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
 #include "process/monitor/status_counters.h"
 #include "process/monitoring.h"
 #include "process/options.h"
 #include "process/own_server.h"
+#include "process/server_names.h"
 #include "process/store_kind.h"
 #include "process/supervised_server.h"
 #include "protocol/epochs/recovery_setting.h"
@@ -39,15 +41,30 @@ constexpr Duration kShortestRun = 1s;
 
 constexpr Duration kInvitationPause = 1s;
 
-Status check_role(const ClusterConfig& config, ServerId id, const Role& role) {
-  if (config.sites[id.site].is_trusted_node(id.server) == role.is_trusted_node) return {};
+Status check_role(const std::string& server, bool is_trusted_node, const Role& role) {
+  if (is_trusted_node == role.is_trusted_node) return {};
   return bad_input(
       role.is_trusted_node
-          ? fmt::format("server {} is no trusted node: start it with `steward server`",
-                        to_string(id))
+          ? fmt::format("server {} is no trusted node: start it with `steward server`", server)
           : fmt::format(
                 "server {} is a trusted node: start it with `steward-trusted` and the same options",
-                to_string(id)));
+                server));
+}
+
+// Whether this program and its options are meant for the server whose key it has.
+Status check_self(const ServerFlags& flags, const OwnServer& own, const Role& role) {
+  const std::optional<epochs::Seat> seat = own.seat();
+  Status named = check_own_name(flags.typed, own.key(), own.identity.id, seat);
+  if (!named || !seat) return named;
+  const epochs::Member self = seat->epoch->member(seat->id);
+  return check_role(self.label(), self.role == epochs::Role::kTrustedNode, role);
+}
+
+// A new key does not tell the name of its site, which the server learns when a change adds it.
+std::string name_in_log(const ServerFlags& flags, const OwnServer& own) {
+  if (const auto seat = own.seat()) return "server " + seat->epoch->member(seat->id).name();
+  return "server " +
+         (flags.typed.is_name ? flags.typed.server : crypto::server_name("?", own.key()));
 }
 
 Status check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
@@ -58,7 +75,18 @@ Status check_id(const ClusterConfig& config, const ServerFlags& flags, const Rol
     return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", flags.server,
                                  config.sites[flags.site].name, servers - 1));
   }
-  return check_role(config, {flags.site, flags.server}, role);
+  return check_role(to_string(ServerId{flags.site, flags.server}),
+                    config.sites[flags.site].is_trusted_node(flags.server), role);
+}
+
+Result<ServerFolder> find_own_keys(const ClusterConfig& config, const ServerFlags& flags,
+                                   const Role& role, const crypto::Unlock& unlock) {
+  if (flags.typed.is_name) {
+    auto folder = find_named_folder(flags.keys, flags.typed.server, unlock);
+    return folder ? folder : advise_on_installed_keys(folder.error(), flags.keys);
+  }
+  if (Status known = check_id(config, flags, role); !known) return known.error();
+  return ServerFolder{flags.keys, {flags.site, flags.server}};
 }
 
 // Somebody else's lock is kUnavailable to the store, but no connection that could not be made.
@@ -377,8 +405,12 @@ class Process {
     if (!has_seat) return has_seat.error();
     if (!*has_seat) return Host();
     supervisor_.describe(subject_of(own_));
-    const epochs::Seat seat = own_.seat().value();
-    if (Status fits = check_role(seat.epoch->config, seat.id, role_); !fits) return fits.error();
+    if (Status fits = check_self(flags_, own_, role_); !fits) return fits.error();
+    // Before the first seat, no other thread writes to the log.
+    if (!std::exchange(has_had_seat_, true)) {
+      if (Status named = open_log(flags_.log, name_in_log(flags_, own_)); !named)
+        return named.error();
+    }
     // After the loss of its data, it could otherwise ask only the members of an old epoch.
     if (const Status saved = ChainFiles{flags_.cluster, own_.folder}.save(own_.chain); !saved) {
       log::warning("{}; copy that file here from an operator's machine", saved.error().message);
@@ -404,7 +436,7 @@ class Process {
     options->check_next = [this](const epochs::Epoch& next) {
       return check_next(flags_, own_, next, unlock_);
     };
-    if (endpoint_) publish_on(*endpoint_, seat, *options);
+    if (endpoint_) publish_on(*endpoint_, own_.seat().value(), *options);
     publish_to(supervisor_, *options);
     return runtime::ServerHost::start(std::move(*options));
   }
@@ -418,7 +450,8 @@ class Process {
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
       std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
   replica::StartConditions start_conditions_{flags_.restored};
-  OwnServer own_;                                // It changes only while no host runs.
+  OwnServer own_;  // It changes only while no host runs.
+  bool has_had_seat_ = own_.seat().has_value();
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.
   std::optional<Error> failure_;
@@ -429,12 +462,13 @@ class Process {
 
 void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
   add_cluster_option(verb, flags.cluster);
-  add_site_option(verb, flags.cluster, flags.site, "The server's site", Numbering::kClusterFile)
-      .required();
-  add_server_option(verb, flags.cluster, flags.site, flags.server, "The server to run",
+  add_site_option(verb, flags.cluster, flags.site, "The server's site", Numbering::kClusterFile);
+  add_server_option(verb, flags.cluster, flags.site, flags.server, flags.typed, "The server to run",
                     Numbering::kClusterFile)
       .required();
+  require_site_unless_named(verb);
   add_keys_option(verb, flags.keys, [&flags, is_trusted_node] {
+    if (flags.typed.is_name) return std::string(kServiceFolders);
     return installed_server_keys({flags.site, flags.server}, is_trusted_node);
   });
   add_unlock_options(verb, flags.unlock);
@@ -493,19 +527,20 @@ void add_server_options(Verb verb, ServerFlags& flags) {
 int run_host(const ServerFlags& flags, const Role& role) {
   outlive_signals();
   block_stop_signals();
-  const ServerId id{flags.site, flags.server};
-  const Status logging = open_log(flags.log, "server " + to_string(id));
-  if (!logging) return report(logging.error());
-  Supervisor supervisor("the server with the keys in " + flags.keys);
-  if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
   crypto::Unlock unlock = make_unlock(flags.unlock);
-  if (const auto known = check_id(*config, flags, role); !known) return report(known.error());
+  const auto keys = find_own_keys(*config, flags, role, unlock);
+  if (!keys) return report(keys.error());
   if (const auto options = read_flags(flags); !options) return report(options.error());
-  auto own = load_server(*config, flags.cluster, flags.keys, id, unlock);
+  auto own = load_server(*config, flags.cluster, keys->path, keys->id, unlock);
   if (!own) return report(own.error());
+  if (const Status fits = check_self(flags, *own, role); !fits) return report(fits.error());
+  const Status logging = open_log(flags.log, name_in_log(flags, *own));
+  if (!logging) return report(logging.error());
+  Supervisor supervisor(subject_of(*own));
+  if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
   return Process(flags, role, supervisor, std::move(unlock), std::move(*own)).go();
 }
 

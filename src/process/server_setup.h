@@ -8,6 +8,7 @@
 #include "process/command_line.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
+#include "process/options.h"
 #include "process/unlock.h"
 #include "server/runtime/server_host.h"
 
@@ -21,6 +22,7 @@ struct ServerFlags {
   LogFlags log;
   std::uint32_t site = 0;
   std::uint32_t server = 0;
+  TypedServer typed;
   std::uint32_t threads = 1;
   std::string cache = "64MiB";
   std::string scrub_interval = "24h";

@@ -175,15 +175,18 @@ class Files(Checks, unittest.TestCase):
 
     def test_the_help_fits_on_one_screen(self):
         lines = run("--help").stdout.splitlines()
-        self.assertLessEqual(len(lines), 24)
+        headings = [line for line in lines if line.startswith("Subcommands ")]
+        self.assertEqual(len(headings), 5)
+        self.assertLessEqual(len(lines), 32)
         self.assertEqual([line for line in lines if len(line) > 80], [])
-        summaries = dict(line.split(maxsplit=1) for line in lines[lines.index("Subcommands:") + 1:])
+        summaries = dict(line.split(maxsplit=1) for line in lines[2:] if line not in headings)
         self.assertIn("status", summaries)
         for name, summary in summaries.items():
             self.assertTrue(summary.endswith("."), name)
             first, *rest = run(name, "--help").stdout.splitlines()
             self.assertEqual(first, summary)
             self.assertIn("Options:", rest)
+        self.assertIn("Subcommands:", run("cluster", "--help").stdout.splitlines())
 
     def test_nobody_answers(self):
         status = run("status", cluster=self.mine.file, keys=self.mine.keys)

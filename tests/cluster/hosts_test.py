@@ -1,6 +1,7 @@
 """Servers, gateways and commands on machines with names, addresses and an installed cluster. The tests
 run in namespaces of their own, with a private network, /etc and /var/lib."""
 
+import hashlib
 import json
 import os
 import shutil
@@ -100,7 +101,7 @@ class Installed(unittest.TestCase):
 
     def test_commands_need_neither_paths_nor_numbers(self):
         logs = [self.start(*self.member(name)) for name in ADDRESSES] + [self.start(*GATEWAY)]
-        self.assertIn("server 0.4: ", logs[4].read_text())
+        self.assertRegex(logs[4].read_text(), r" I server home-\w{8}: ")
         self.assertIn(f"listening on 10.9.0.5:{self.port} (n4)", logs[4].read_text())
         self.assertFalse([log for log in logs if "loopback" in log.read_text()])
         wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
@@ -109,7 +110,20 @@ class Installed(unittest.TestCase):
         self.expect(run(STEWARD, "rules", "--site", "home"), OK)
         self.expect(run(STEWARD, "backup", "--site", "home"), OK, "0 keys")
         self.expect(run(STEWARD, "gone", "--site", "home", "--server", "n1"), BAD_INPUT,
-                    "server 0.1 answers")
+                    f"(0.1 at n1:{self.port}) answers")
+
+    def test_a_name_finds_the_installed_key_folder(self):
+        keys = json.loads(Path("/var/lib/steward/server-0-3/keys/cluster.pub").read_text())["sites"][0]
+        names = ["home-" + hashlib.sha256(bytes.fromhex(key)).hexdigest()[:8]
+                 for key in keys["servers"] + keys["executors"]]
+        for number in 4, 5:
+            Path(f"/var/lib/steward/server-0-{number}").rename(f"/var/lib/steward/server-{names[number]}")
+        for number, program in (0, TRUSTED_NODE), (3, SERVER), (4, SERVER):
+            log = self.start(*program, "--server", names[number], "--data", self.directory / str(number))
+            self.assertIn(f"server {names[number]}: ", log.read_text())
+        self.assertIn(f"server {names[5]}: ", self.start(*self.member("5")).read_text())
+        self.expect(run(*SERVER, "--server", names[1], "--data", self.directory / "unused"),
+                    BAD_INPUT, "start it with `steward-trusted`")
 
     def test_a_server_moves_to_a_name_of_253_characters(self):
         name = ".".join(["a" * 63] * 3 + ["b" * 61])

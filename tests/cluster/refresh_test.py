@@ -56,7 +56,8 @@ class Refresh(LoadedCase):
         self.cluster.kill_server(1, 3)
         self.progress(3)
         before = max(self.epochs(1))[0]
-        self.assertIn("not confirmed by 1.3", self.cluster.refresh_keys(1, "--wait", "20"))
+        self.assertRegex(self.cluster.refresh_keys(1, "--wait", "20"),
+                         r"not confirmed by boston-\w+ \(1\.3 at \S+\)\.")
         self.cluster.start_server(1, 3)
         wait_for("it has a share of the new epoch",
                  lambda: self.epochs(1) == {(before + 1, before + 1)} and
@@ -67,7 +68,8 @@ class Refresh(LoadedCase):
         before = max(self.epochs(1))[0]
         path = self.cluster.folder("server-1-2") / "site.share"
         aside = path.rename(path.with_name("aside"))
-        self.assertIn("not confirmed by 1.2", self.cluster.refresh_keys(1, "--wait", "10"))
+        self.assertRegex(self.cluster.refresh_keys(1, "--wait", "10"),
+                         r"not confirmed by boston-\w+ \(1\.2 at \S+\)\.")
         self.cluster.kill_server(1, 2)
         aside.rename(path)
         self.cluster.start_server(1, 2)

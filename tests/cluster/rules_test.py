@@ -44,7 +44,7 @@ class Rules(LoadedCase):
         with self.assertRaisesRegex(ClusterError, "names are used up"):
             cluster.graph("mark", "client:gateway-amsterdam/user1000")
         cluster.stop_server(0, 3)
-        with self.assertRaisesRegex(ClusterError, "server 0.3"):
+        with self.assertRaisesRegex(ClusterError, r"server amsterdam-\w+ \(0\.3 at"):
             cluster.rules("--raise")
         self.assertEqual(self.followed(), {0})
         self.assertEqual(self.format_of(0), OLDEST_FORMAT)

@@ -102,7 +102,7 @@ class Running(ClusterCase):
         process = self.start_victim(
             stderr=inside, preexec_fn=lambda: fcntl.ioctl(inside, termios.TIOCSCTTY, 0))
         os.close(inside)
-        self.assertIn(b"server 0.2: ", os.read(terminal, 1 << 16))
+        self.assertRegex(os.read(terminal, 1 << 16), rb"server amsterdam-\w{8}: ")
         os.close(terminal)
         self.make_it_talk()
         self.assertIsNone(process.poll())

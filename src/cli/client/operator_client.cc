@@ -6,6 +6,7 @@
 #include "client/connect/server_poll.h"
 #include "process/chain_file.h"
 #include "process/options.h"
+#include "process/server_names.h"
 #include "protocol/epochs/disabled_clients.h"
 
 namespace steward::cli {
@@ -57,6 +58,11 @@ Result<ClusterConfig> config_as_named(const OperatorOptions& options) {
                    process::chain_path(options.cluster) +
                    " was written: check the numbers with `steward cluster show`, as a user who may "
                    "write that file, and run the command again");
+}
+
+std::string labels_of(const OperatorOptions& options, const std::set<ServerId>& servers) {
+  const auto own = own_client(options);
+  return own ? process::labels_of((*own)->chain.current(), servers) : "unknown servers";
 }
 
 Status check_operator(const OperatorOptions& options) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,9 @@ Result<ClusterConfig> current_config(const OperatorOptions& options);
 // The same for a command that acts on the site or server which an option has named. It fails once
 // if their numbers have changed since the files were last brought up to date.
 Result<ClusterConfig> config_as_named(const OperatorOptions& options);
+
+// Names these servers of the newest configuration, each with its address.
+std::string labels_of(const OperatorOptions& options, const std::set<ServerId>& servers);
 
 // What came of a question to several servers: each is in one of the two.
 struct Heard {

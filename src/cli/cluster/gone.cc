@@ -5,11 +5,13 @@
 #include <memory>
 
 #include "cli/client/operator_client.h"
+#include "cli/client/witnesses.h"
 #include "cli/commands.h"
-#include "cli/status/reach.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
+#include "process/output.h"
+#include "process/server_names.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
@@ -21,12 +23,13 @@ struct GoneFlags {
   OperatorOptions connection;
   std::uint32_t site = 0;
   std::uint32_t server = kWholeSite;
+  process::TypedServer typed;
 };
 
 class GoneCommand {
  public:
-  GoneCommand(const GoneFlags& flags, const ClusterConfig& config)
-      : flags_(flags), config_(config), is_site_(flags.server == kWholeSite) {}
+  GoneCommand(const GoneFlags& flags, const epochs::Epoch& epoch)
+      : flags_(flags), epoch_(epoch), config_(epoch.config), is_site_(flags.server == kWholeSite) {}
 
   Status run() const {
     wire::ClientMessage request;
@@ -51,18 +54,19 @@ class GoneCommand {
       if (!after->contains(id)) missed.insert(id);
     }
     if (!missed.empty()) {
-      return Error{ErrorCode::kUnavailable,
-                   "the statement did not reach " + list(missed) + ": run this command again"};
+      return Error{ErrorCode::kUnavailable, "the statement did not reach " +
+                                                process::labels_of(epoch_, missed) +
+                                                ": run this command again"};
     }
     fmt::print("{} no longer wait for {}. If it returns, start it on empty data directories.\n",
-               list(waiting), name());
+               process::labels_of(epoch_, waiting), name());
     return {};
   }
 
  private:
   std::string name() const {
     return is_site_ ? "site " + config_.sites[flags_.site].name
-                    : "server " + to_string(ServerId{flags_.site, flags_.server});
+                    : "server " + epoch_.member({flags_.site, flags_.server}).label();
   }
 
   Result<Statuses> ask(const std::vector<ServerId>& servers,
@@ -108,27 +112,45 @@ class GoneCommand {
   }
 
   const GoneFlags& flags_;
+  const epochs::Epoch& epoch_;
   const ClusterConfig& config_;
   const bool is_site_;
 };
 
-int declare_gone(const GoneFlags& flags) {
-  const auto config = config_as_named(flags.connection);
-  if (!config) return process::report(config.error());
-  if (Status site = process::check_site(*config, flags.site); !site)
-    return process::report(site.error());
-  if (config->sites[flags.site].is_executor(flags.server)) {
-    return process::report(
-        bad_input(fmt::format("server {} is an executor, and nobody waits for an executor",
-                              to_string(ServerId{flags.site, flags.server}))));
+// Checks the site and the server that the options name, and leaves their numbers in `flags`.
+Status find_gone(GoneFlags& flags, const epochs::Chain& chain) {
+  if (flags.typed.is_name) {
+    const auto member = process::member_named(chain, flags.typed);
+    if (!member) return member.error();
+    flags.site = member->id.site;
+    flags.server = member->id.server;
+  } else if (const auto same = config_as_named(flags.connection); !same) {
+    return same.error();
   }
-  const std::size_t servers = config->sites[flags.site].members();
-  if (flags.server != kWholeSite && flags.server >= servers) {
-    return process::report(
-        bad_input(fmt::format("there is no server {}: site {} has servers 0 to {}", flags.server,
-                              flags.site, servers - 1)));
+  const ClusterConfig& config = chain.current().config;
+  if (Status site = process::check_site(config, flags.site); !site) return site;
+  if (flags.server == kWholeSite) return {};
+  const std::size_t servers = config.sites[flags.site].members();
+  if (flags.server >= servers) {
+    return bad_input(fmt::format("there is no server {}: site {} has servers 0 to {}", flags.server,
+                                 flags.site, servers - 1));
   }
-  const Status status = GoneCommand(flags, *config).run();
+  const epochs::Member member = chain.current().member({flags.site, flags.server});
+  if (member.role == epochs::Role::kExecutor) {
+    return bad_input(
+        fmt::format("server {} is an executor, and nobody waits for an executor", member.label()));
+  }
+  if (const auto warning = process::warning_about_number(chain, flags.typed, member)) {
+    process::remark("warning: {}\n", *warning);
+  }
+  return {};
+}
+
+int declare_gone(GoneFlags& flags) {
+  const auto own = own_client(flags.connection);
+  if (!own) return process::report(own.error());
+  Status status = find_gone(flags, (*own)->chain);
+  if (status) status = GoneCommand(flags, (*own)->chain.current()).run();
   return status ? process::kExitOk : process::report(status.error());
 }
 
@@ -145,13 +167,20 @@ void add_gone(process::Verb app, int& exit_code) {
       "good. Acknowledged writes that only that peer holds are lost. The statement needs\n"
       "an operator's key, is logged, and ends only the present wait.");
   add_operator_options(verb, flags->connection);
-  process::add_site_option(verb, flags->connection.cluster, flags->site,
-                           "The site that is gone, or whose server is")
-      .required();
+  const process::Option site = process::add_site_option(
+      verb, flags->connection.cluster, flags->site, "The site that is gone, or whose server is");
   process::add_server_option(
-      verb, flags->connection.cluster, flags->site, flags->server,
+      verb, flags->connection.cluster, flags->site, flags->server, flags->typed,
       "The server that is gone. Without this option, the whole site is gone");
-  verb.callback([flags, &exit_code] { exit_code = declare_gone(*flags); });
+  process::require_site_unless_named(verb);
+  verb.callback([flags, site, &exit_code] {
+    if (site.typed().empty() && flags->typed.server.empty()) {
+      process::remark("--site or --server is required\nRun with --help for more information.\n");
+      exit_code = process::kExitBadArguments;
+      return;
+    }
+    exit_code = declare_gone(*flags);
+  });
 }
 
 }  // namespace steward::cli

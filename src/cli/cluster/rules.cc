@@ -34,11 +34,11 @@ Result<std::map<ServerId, wire::ReadyReply>> ask_ready(const OperatorOptions& co
   if (!heard) return heard.error();
   if (!heard->failures.empty()) {
     const auto& [id, why] = *heard->failures.begin();
-    return Error{
-        ErrorCode::kUnavailable,
-        fmt::format("{} of {} servers do not say which rules they know; the first is "
-                    "server {}: {}. All have to run, with this version of steward",
-                    heard->failures.size(), all_servers(config).size(), to_string(id), why)};
+    return Error{ErrorCode::kUnavailable,
+                 fmt::format("{} of {} servers do not say which rules they know; the first is "
+                             "server {}: {}. All have to run, with this version of steward",
+                             heard->failures.size(), all_servers(config).size(),
+                             labels_of(connection, {id}), why)};
   }
   std::map<ServerId, wire::ReadyReply> replies;
   for (const auto& [id, answer] : heard->answers) replies.emplace(id, answer.ready_reply());
@@ -54,14 +54,14 @@ Status make_all_ready(const OperatorOptions& connection, const ClusterConfig& co
     return bad_input(
         fmt::format("server {} knows rules up to {} only: start this version of steward "
                     "there, then try again",
-                    to_string(id), reply.newest()));
+                    labels_of(connection, {id}), reply.newest()));
   }
   const auto ready = ask_ready(connection, config, kNewestRules);
   if (!ready) return ready.error();
   for (const auto& [id, reply] : *ready) {
     if (Rules(reply.ready()).includes(Rules::newest())) continue;
-    return Error{ErrorCode::kIo,
-                 fmt::format("server {} could not mark its data: see its log", to_string(id))};
+    return Error{ErrorCode::kIo, fmt::format("server {} could not mark its data: see its log",
+                                             labels_of(connection, {id}))};
   }
   return {};
 }

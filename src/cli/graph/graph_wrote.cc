@@ -16,6 +16,7 @@
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "process/server_names.h"
 #include "service/audit/account.h"
 #include "wire/limits.h"
 
@@ -32,21 +33,40 @@ struct GraphWroteFlags {
   std::string from;
   std::string to;
   std::uint32_t server = 0;
+  process::TypedServer typed;
 };
 
 using Passed = std::vector<wire::Passage>;
 
-Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
-  const OperatorOptions& connection = flags.live.connection;
-  const auto config = config_as_named(connection);
-  if (!config) return config.error();
-  if (Status status = check_operator(connection); !status) return status.error();
+// The server whose clock gives the times.
+Result<epochs::Member> find_timekeeper(const GraphWroteFlags& flags) {
+  const auto own = own_client(flags.live.connection);
+  if (!own) return own.error();
+  const epochs::Epoch& now = (*own)->chain.current();
   ServerId server{flags.live.site, flags.server};
-  if (std::ranges::count(all_servers(*config), server) == 0) {
+  if (flags.typed.is_name) {
+    auto member = process::member_named((*own)->chain, flags.typed);
+    if (!member) return member;
+    server = member->id;
+  } else if (const auto same = config_as_named(flags.live.connection); !same) {
+    return same.error();
+  }
+  if (std::ranges::count(all_servers(now.config), server) == 0) {
     return bad_input("there is no server " + to_string(server));
   }
   // A trusted node does not execute, so the first executor answers for it.
-  server.server = std::max(server.server, config->sites[server.site].first_holder());
+  server.server = std::max(server.server, now.config.sites[server.site].first_holder());
+  return now.member(server);
+}
+
+Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
+  const OperatorOptions& connection = flags.live.connection;
+  const auto config = current_config(connection);
+  if (!config) return config.error();
+  if (Status status = check_operator(connection); !status) return status.error();
+  const auto member = find_timekeeper(flags);
+  if (!member) return member.error();
+  const ServerId server = member->id;
   wire::ClientMessage request;
   request.mutable_passages_request()->set_from_second(span.from);
   request.mutable_passages_request()->set_to_second(span.to);
@@ -59,20 +79,20 @@ Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
       return Error{ErrorCode::kUnavailable,
                    fmt::format("server {} does not say when updates passed: {}. Ask another with "
                                "--server; older versions do not know",
-                               to_string(server), heard->failures.at(server))};
+                               member->label(), heard->failures.at(server))};
     }
     const wire::PassagesReply& reply = heard->answers.at(server).passages_reply();
     if (i == 0 && span.from > 0 && reply.started_second() > span.from) {
       process::remark(
           "server {} runs since {}: what it had missed counts as of when it caught up\n",
-          to_string(server), local_time(reply.started_second()));
+          member->label(), local_time(reply.started_second()));
     }
     std::ranges::copy(reply.passages(), std::back_inserter(out));
     if (!std::ranges::is_sorted(out, {}, &wire::Passage::end)) break;
     if (!reply.more() || out.empty()) return out;
     request.mutable_passages_request()->set_from_update(out.back().end());
   }
-  return bad_input("the times of server " + to_string(server) + " make no sense: ask another");
+  return bad_input("the times of server " + member->label() + " make no sense: ask another");
 }
 
 // A line each, or as JSON.
@@ -117,10 +137,15 @@ void add_update(const audit::UpdateInfo& update, const std::string& client,
                             what.empty() ? "(not kept any more)" : what));
 }
 
-int wrote_to_cluster(const GraphWroteFlags& flags) {
+int wrote_to_cluster(GraphWroteFlags& flags) {
   const auto span =
       parse_time_span(flags.from, flags.to, static_cast<std::uint64_t>(std::time(nullptr)));
   if (!span) return process::report(span.error());
+  if (flags.typed.is_name) {
+    const auto member = find_timekeeper(flags);
+    if (!member) return process::report(member.error());
+    flags.live.site = member->id.site;
+  }
   const auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());
   const auto client = (*live)->find_client(flags.client);
@@ -212,7 +237,7 @@ void add_graph_wrote(process::Verb graph, int& exit_code) {
                   "Start time, such as 09:00, 2026-03-29 or 2026-03-29T09:00:00Z");
   verb.add_option("--to", flags->to, "End time, inclusive, in the same form as --from");
   process::add_server_option(verb, flags->live.connection.cluster, flags->live.site, flags->server,
-                             "The server of --site whose clock gives the times")
+                             flags->typed, "The server whose clock gives the times")
       .show_default();
   verb.add_flag("--json", flags->live.json, "Print the result as JSON");
   verb.callback([flags, &exit_code] {

@@ -102,7 +102,7 @@ class Refresh {
       fmt::print(
           "{} of {} servers hold new shares; not confirmed by {}. What was stolen from a server "
           "counts until it takes part: renew again when all are back\n",
-          servers_.size() - left.size(), servers_.size(), list(left));
+          servers_.size() - left.size(), servers_.size(), labels_of(flags_.connection, left));
     }
     if (Rules(static_cast<std::uint32_t>(before.rules)).has(Feature::kFreshDealKeys)) return;
     process::remark(

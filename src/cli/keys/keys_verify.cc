@@ -6,7 +6,10 @@
 
 #include "cli/keys/keys.h"
 #include "crypto/key_files.h"
+#include "process/chain_file.h"
 #include "process/exit_code.h"
+#include "process/options.h"
+#include "process/output.h"
 #include "process/unlock.h"
 
 namespace steward::cli {
@@ -16,14 +19,35 @@ constexpr char kTestMessage[] = "steward keys verify";
 
 struct KeysVerifyFlags {
   std::string directory;
+  std::string cluster;
   process::UnlockFlags unlock;
 };
+
+Result<epochs::Chain> read_chain_for(const KeysVerifyFlags& flags) {
+  const auto config = load_cluster_config(flags.cluster);
+  if (!config) return config.error();
+  auto chain = process::load_first_epoch(*config, flags.directory);
+  if (!chain) return chain;
+  const Status extended = process::ChainFiles{flags.cluster, flags.directory}.extend(*chain);
+  if (!extended) return extended.error();
+  return chain;
+}
+
+// The default of --cluster may be the file of another cluster, which is no fault of the keys.
+std::optional<epochs::Chain> chain_for_names(const KeysVerifyFlags& flags) {
+  if (flags.cluster.empty()) return std::nullopt;
+  auto chain = read_chain_for(flags);
+  if (chain) return std::move(*chain);
+  process::remark("note: servers are shown without their names: {}\n", chain.error().message);
+  return std::nullopt;
+}
 
 // What was found in one go over the files; the first mistake ends it.
 class Check {
  public:
-  Check(const std::string& directory, const process::UnlockFlags& flags)
-      : directory_(directory), unlock_(process::make_unlock(flags)) {}
+  Check(const std::string& directory, const process::UnlockFlags& flags,
+        std::optional<epochs::Chain> chain)
+      : directory_(directory), unlock_(process::make_unlock(flags)), chain_(std::move(chain)) {}
 
   Status run() {
     auto cluster = crypto::load_cluster_keys(crypto::cluster_keys_path(directory_));
@@ -50,13 +74,23 @@ class Check {
            !later_shares_in(directory_).empty();
   }
 
+  // The name, as a line of its own. cluster.pub lacks the names of sites, so it needs the chain.
+  std::string name_line(const crypto::Signer& signer) const {
+    const auto seat = chain_ ? chain_->seat_of(signer.public_key()) : std::nullopt;
+    if (!seat) return "";
+    const epochs::Member member = seat->epoch->member(seat->id);
+    if (seat->is_current) return fmt::format("  it is {}\n", member.label());
+    return fmt::format("  it is {}, which was removed in epoch {}\n", member.name(),
+                       seat->epoch->number + 1);
+  }
+
   Status check_identity() const {
     const auto identity = crypto::load_server_identity(directory_, cluster_, unlock_);
     if (!identity) return identity.error();
     fmt::print(
         "server {}: its identity key is usable. The folder has keys from a change of the\n"
-        "  cluster, which only the running server can check\n",
-        to_string(identity->id));
+        "  cluster, which only the running server can check\n{}",
+        to_string(identity->id), name_line(*identity->signer));
     return {};
   }
 
@@ -95,8 +129,9 @@ class Check {
     if (expected && keys->id != *expected) {
       return bad_input(folder + " holds the keys of server " + to_string(keys->id));
     }
+    const std::string name = name_line(*keys->signer);
     if (!keys->site_share) {
-      fmt::print("executor {}: its identity is right\n", to_string(keys->id));
+      fmt::print("executor {}: its identity is right\n{}", to_string(keys->id), name);
       return {};
     }
     const crypto::SitePublicKey& site = *cluster_.directory.sites[keys->id.site].site;
@@ -107,16 +142,16 @@ class Check {
     if (keys->site_share->epoch() != site.epoch()) {
       fmt::print(
           "server {}: its identity is right; its share is of epoch {}, renewed since\n"
-          "  cluster.pub was made (epoch {}): the running site checks it\n",
-          to_string(keys->id), keys->site_share->epoch(), site.epoch());
+          "  cluster.pub was made (epoch {}): the running site checks it\n{}",
+          to_string(keys->id), keys->site_share->epoch(), site.epoch(), name);
       return {};
     }
     if (!site.verify_share(kTestMessage, share)) {
       return bad_input(crypto::share_path(folder) + " does not sign for its site's key");
     }
     shares_.push_back(std::move(share));
-    fmt::print("server {}: its identity and its share of the site's key are right\n",
-               to_string(keys->id));
+    fmt::print("server {}: its identity and its share of the site's key are right\n{}",
+               to_string(keys->id), name);
     return {};
   }
 
@@ -155,6 +190,7 @@ class Check {
 
   const std::string directory_;
   const crypto::Unlock unlock_;
+  const std::optional<epochs::Chain> chain_;
   crypto::ClusterKeys cluster_;
   std::vector<crypto::SignatureShare> shares_;  // of the site that is looked at
 };
@@ -170,14 +206,15 @@ void add_keys_verify(process::Verb keys, int& exit_code) {
       "that the identity key matches cluster.pub, and that the key share signs for the\n"
       "site's key. Given the directory that `steward keygen` wrote, it checks every\n"
       "folder and also that the shares of each site combine into a valid signature. The\n"
-      "exit code is 3 if a check fails.");
+      "exit code is 3 if a check fails. With the cluster file, it shows servers' names.");
   verb.add_option("DIR", flags->directory,
                   "The key folder of a server or client, or the directory that `steward\n"
                   "keygen` wrote")
       .required();
+  process::add_cluster_option(verb, flags->cluster).required(false);
   process::add_unlock_options(verb, flags->unlock);
   verb.callback([flags, &exit_code] {
-    const Status status = Check(flags->directory, flags->unlock).run();
+    const Status status = Check(flags->directory, flags->unlock, chain_for_names(*flags)).run();
     if (status) fmt::print("all is well\n");
     exit_code = status ? process::kExitOk : process::report(status.error());
   });

@@ -16,6 +16,7 @@
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "process/server_names.h"
 #include "protocol/epochs/link_version.h"
 #include "protocol/epochs/recovery_setting.h"
 #include "protocol/epochs/safety.h"
@@ -152,17 +153,16 @@ Error with_remedy(Error invalid) {
 }
 
 // The members that --absent names. A server that joins with `next` has only its permanent name.
-Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Epoch& now,
+Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Chain& chain,
                                      const epochs::Epoch& next) {
   std::set<Bytes> keys;
-  const std::vector<epochs::Member> members = now.members();
+  const std::vector<epochs::Member> members = chain.current().members();
   for (const std::string& name : flags.absent) {
-    const auto member = std::ranges::find_if(
-        members, [&](const auto& one) { return one.name() == name || to_string(one.id) == name; });
-    const auto found = member == members.end() ? next.member_named(name) : *member;
-    if (!found) {
-      return bad_input("--absent " + name + ": give a server as `steward status` shows it");
-    }
+    const auto member =
+        std::ranges::find_if(members, [&](const auto& one) { return to_string(one.id) == name; });
+    const auto known = member == members.end() ? next.member_named(name) : *member;
+    const auto found = known ? *known : process::member_named(chain, name, "--absent");
+    if (!found) return found.error();
     keys.insert(found->key);
   }
   return keys;
@@ -170,7 +170,7 @@ Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Epo
 
 // The members of the current epoch that are silent, or that --absent names.
 Result<std::set<Bytes>> members_away(const ChangeFlags& flags, const ChangeRun& run) {
-  auto away = named_absent(flags, run.chain().current(), run.chain().current());
+  auto away = named_absent(flags, run.chain(), run.chain().current());
   if (away) away->insert(run.silent().begin(), run.silent().end());
   return away;
 }
@@ -361,7 +361,7 @@ Status check_none_pending(const wire::ChangePage& page, const ChangeRun& run) {
 // Applies --absent to a change that is already signed.
 Result<epochs::Proposal> with_named_absent(const ChangeFlags& flags, ChangeRun& run,
                                            const epochs::Proposal& proposal) {
-  auto named = named_absent(flags, run.chain().current(), *proposal.next);
+  auto named = named_absent(flags, run.chain(), *proposal.next);
   if (!named) return named.error();
   std::erase_if(*named, [&proposal](const Bytes& key) { return !proposal.next->has_member(key); });
   if (std::ranges::includes(proposal.absent, *named)) return proposal;

@@ -104,7 +104,7 @@ Status ChangeRun::survey() {
     const auto status = statuses_.find(member.id);
     if (status == statuses_.end() || !status->second.silent().empty()) silent_.insert(member.key);
     if (status == statuses_.end()) {
-      unreachable += " " + to_string(member.id);
+      unreachable += (unreachable.empty() ? " " : ", ") + member.label();
       continue;
     }
     answering.insert(member.key);

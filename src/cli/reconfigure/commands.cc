@@ -8,6 +8,7 @@
 #include "cli/reconfigure/edits.h"
 #include "cli/reconfigure/show.h"
 #include "cli/reconfigure/site_return.h"
+#include "process/options.h"
 
 namespace steward::cli {
 namespace {
@@ -51,12 +52,18 @@ void add_site_name(const EditVerb& edit) {
   edit.verb.add_option("--site", edit.flags.site, "The site's name, or its number").required();
 }
 
-void add_server_name(const EditVerb& edit) {
-  add_site_name(edit);
-  edit.verb
-      .add_option("--server", edit.flags.server,
-                  "The server's HOST:PORT, or its number in the site")
+EditVerb add_server_edit(process::Verb parent, const char* name, const char* help, ServerEdit edit,
+                         int& exit_code) {
+  const auto run = [edit](const EditFlags& flags) { return change_server(flags, edit); };
+  const EditVerb added = add_change(parent, name, help, run, exit_code);
+  added.verb.add_option("--site", added.flags.site, "The site's name, or its number");
+  added.verb
+      .add_option("--server", added.flags.server,
+                  "The server's name, such as east-3fa9c1d2. With --site, you may give\n"
+                  "its HOST:PORT, or its number, which a removal can change")
       .required();
+  process::require_site_unless_named(added.verb);
+  return added;
 }
 
 void add_faults(const EditVerb& edit) {
@@ -79,13 +86,12 @@ void add_public_keys(const EditVerb& edit) {
 }
 
 void add_server_verbs(process::Verb cluster, int& exit_code) {
-  const EditVerb replace =
-      add_edit(cluster, "replace-server",
-               "Replace a server that is compromised or lost by one with a new key.\n"
-               "The new server fetches the state while the cluster runs. The old key is refused\n"
-               "from then on, and the old server exits if it still runs.",
-               replace_server, exit_code);
-  add_server_name(replace);
+  const EditVerb replace = add_server_edit(
+      cluster, "replace-server",
+      "Replace a server that is compromised or lost by one with a new key.\n"
+      "The new server fetches the state while the cluster runs. The old key is refused\n"
+      "from then on, and the old server exits if it still runs.",
+      replace_server, exit_code);
   replace.verb
       .add_option("--address", replace.flags.addresses,
                   "HOST:PORT of the new server. The default is the old address, at\n"
@@ -105,19 +111,18 @@ void add_server_verbs(process::Verb cluster, int& exit_code) {
   add_faults(add);
   add_public_keys(add);
 
-  const EditVerb remove = add_edit(cluster, "remove-server",
-                                   "Remove a server from a site.\n"
-                                   "The later servers of the site move up by one number.",
-                                   remove_server, exit_code);
-  add_server_name(remove);
+  const EditVerb remove =
+      add_server_edit(cluster, "remove-server",
+                      "Remove a server from a site.\n"
+                      "The later servers of the site move up by one number, and keep their names.",
+                      remove_server, exit_code);
   add_faults(remove);
 
-  const EditVerb move =
-      add_edit(cluster, "move-server",
-               "Give a server another address. It keeps its key and its data.\n"
-               "To move it to another machine, stop it first, and start it there afterwards.",
-               move_server, exit_code);
-  add_server_name(move);
+  const EditVerb move = add_server_edit(
+      cluster, "move-server",
+      "Give a server another address. It keeps its key and its data.\n"
+      "To move it to another machine, stop it first, and start it there afterwards.",
+      move_server, exit_code);
   move.verb.add_option("--address", move.flags.addresses, "The new HOST:PORT")
       .expected(1)
       .required();
@@ -232,8 +237,9 @@ void add_client(process::Verb app, int& exit_code) {
   add.verb.add_flag("--read-only", add.flags.is_read_only, "The service refuses its writes");
   add_public_keys(add);
   const EditVerb disable =
-      add_edit(client, "disable", "Revoke a client's key for good.", disable_client_key, exit_code);
-  disable.verb.add_option("NAME", disable.flags.name, "The client's name").required();
+      add_edit(client, "disable", "Revoke the keys of one or more clients for good.",
+               disable_client_keys, exit_code);
+  disable.verb.add_option("NAME", disable.flags.clients, "The name of each client").required();
 }
 
 }  // namespace steward::cli

@@ -89,8 +89,8 @@ void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Line
 }
 
 std::string member_text(const epochs::Member& member) {
-  return fmt::format("{} {} at {}, key {}", role_name(member.role), to_string(member.id),
-                     config::address_text(member.address), short_key(member.key));
+  return fmt::format("{} {}, key {}", role_name(member.role), member.label(),
+                     short_key(member.key));
 }
 
 void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Lines& lines) {
@@ -105,7 +105,7 @@ void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Li
     }
     const std::string was = config::address_text(before.member(*id).address);
     if (*id == member.id && was == config::address_text(member.address)) continue;
-    lines.push_back(fmt::format("~ server {} at {} becomes server {} at {}", to_string(*id), was,
+    lines.push_back(fmt::format("~ server {} becomes {} at {}", before.member(*id).label(),
                                 to_string(member.id), config::address_text(member.address)));
   }
 }

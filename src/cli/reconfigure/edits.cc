@@ -5,14 +5,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/reconfigure/change_run.h"
 #include "config/address.h"
 #include "process/options.h"
+#include "process/output.h"
+#include "process/server_names.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
 namespace {
 
-Result<ServerId> server_in(const ClusterConfig& config, const EditFlags& flags) {
+Result<ServerId> server_in_site(const ClusterConfig& config, const EditFlags& flags) {
   const auto site = site_in(config, flags.site);
   if (!site) return site.error();
   const SiteConfig& there = config.sites[*site];
@@ -22,6 +25,18 @@ Result<ServerId> server_in(const ClusterConfig& config, const EditFlags& flags) 
   const auto index = process::server_named(there, flags.server);
   if (!index) return index.error();
   return ServerId{*site, *index};
+}
+
+// A host may look like a permanent name, so it is tried if no server has ever had that name.
+Result<epochs::Member> member_in(const epochs::Chain& chain, const EditFlags& flags) {
+  const process::TypedServer typed{flags.site, flags.server};
+  const auto id = server_in_site(chain.current().config, flags);
+  if (process::may_be_name(typed)) {
+    auto named = process::member_named(chain, typed);
+    if (named || named.error().code != ErrorCode::kNotFound || !id) return named;
+  }
+  if (!id) return id.error();
+  return chain.current().member(*id);
 }
 
 Result<ServerConfig> address_in(const std::string& option, const std::string& text) {
@@ -86,15 +101,34 @@ Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
   return site;
 }
 
-Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
-  const auto id = server_in(draft.config(), flags);
-  if (!id) return id.error();
-  const auto address = flags.addresses.empty() ? draft.config().sites[id->site].member(id->server)
-                                               : address_in("--address", flags.addresses.front());
+// The edit looks the server up again, because the command may learn of a newer epoch meanwhile.
+int change_server(const EditFlags& flags, ServerEdit edit) {
+  const ChangeRun* cluster = nullptr;
+  const auto prepare = [&](const ChangeRun& run) -> Status {
+    cluster = &run;
+    const auto member = member_in(run.chain(), flags);
+    if (!member) return member.error();
+    const auto warning =
+        process::warning_about_number(run.chain(), {flags.site, flags.server}, *member);
+    if (warning) process::remark("warning: {}\n", *warning);
+    return {};
+  };
+  const auto apply = [&](epochs::Draft& draft, NewKeys& keys) -> Status {
+    const auto member = member_in(cluster->chain(), flags);
+    return member ? edit(flags, member->id, draft, keys) : member.error();
+  };
+  return make_change(flags.change, apply, {.prepare = prepare});
+}
+
+Status replace_server(const EditFlags& flags, ServerId server, epochs::Draft& draft,
+                      NewKeys& keys) {
+  const auto address = flags.addresses.empty()
+                           ? draft.config().sites[server.site].member(server.server)
+                           : address_in("--address", flags.addresses.front());
   if (!address) return address.error();
   auto key = keys.identity();
   if (!key) return key.error();
-  draft.replace_server(*id, std::move(*key), *address);
+  draft.replace_server(server, std::move(*key), *address);
   return {};
 }
 
@@ -108,22 +142,20 @@ Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) 
   return add_to_site(flags, *site, draft, keys);
 }
 
-Status remove_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
-  const auto id = server_in(draft.config(), flags);
-  if (!id) return id.error();
-  SiteConfig& site = draft.config().sites[id->site];
+Status remove_server(const EditFlags& flags, ServerId server, epochs::Draft& draft,
+                     NewKeys& /*keys*/) {
+  SiteConfig& site = draft.config().sites[server.site];
   if (site.members() == 1) return bad_input("that is the site's only server: use remove-site");
   apply_faults(flags, site);
-  draft.remove_server(*id);
+  draft.remove_server(server);
   return {};
 }
 
-Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
-  const auto id = server_in(draft.config(), flags);
-  if (!id) return id.error();
+Status move_server(const EditFlags& flags, ServerId server, epochs::Draft& draft,
+                   NewKeys& /*keys*/) {
   const auto address = address_in("--address", flags.addresses.at(0));
   if (!address) return address.error();
-  draft.move_server(*id, *address);
+  draft.move_server(server, *address);
   return {};
 }
 
@@ -190,8 +222,11 @@ Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& key
   return {};
 }
 
-Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
-  return draft.set_role(flags.name, wire::ROLE_DISABLED);
+Status disable_client_keys(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys*/) {
+  for (const std::string& name : flags.clients) {
+    if (Status set = draft.set_role(name, wire::ROLE_DISABLED); !set) return set;
+  }
+  return {};
 }
 
 }  // namespace steward::cli

@@ -22,6 +22,7 @@ struct EditFlags {
   std::string protocol;
   std::string gateway;
   std::string name;
+  std::vector<std::string> clients;
   bool is_operator = false;
   bool is_read_only = false;
 };
@@ -29,14 +30,19 @@ struct EditFlags {
 // `text` is the site's name or number.
 Result<SiteId> site_in(const ClusterConfig& config, const std::string& text);
 
-Status replace_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+using ServerEdit = Status (*)(const EditFlags& flags, ServerId server, epochs::Draft& draft,
+                              NewKeys& keys);
+// Makes a change to the server that the flags name, and returns the exit code.
+int change_server(const EditFlags& flags, ServerEdit edit);
+Status replace_server(const EditFlags& flags, ServerId server, epochs::Draft& draft, NewKeys& keys);
+Status remove_server(const EditFlags& flags, ServerId server, epochs::Draft& draft, NewKeys& keys);
+Status move_server(const EditFlags& flags, ServerId server, epochs::Draft& draft, NewKeys& keys);
+
 Status add_servers(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
-Status remove_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
-Status move_server(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status add_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status replace_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
-Status disable_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
+Status disable_client_keys(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys);
 
 }  // namespace steward::cli

@@ -14,6 +14,7 @@
 #include "cli/status/reach.h"
 #include "cli/status/readmission_status.h"
 #include "process/output.h"
+#include "process/server_names.h"
 
 namespace steward::cli {
 namespace {
@@ -103,7 +104,7 @@ void SiteReturn::await_freedom(ChangeRun& run) const {
       return process::remark(
           "warning: too few sites have answered {}, so this change may not end the quarantine: see "
           "`steward status`\n",
-          list(unsure));
+          process::labels_of(run.chain().current(), unsure));
     }
     std::this_thread::sleep_for(kReturnPoll);
   }
@@ -145,7 +146,7 @@ std::string SiteReturn::why_not_back(const epochs::Epoch& now, const Statuses& s
     return describe_catch_up(now.config, statuses, site_);
   for (const auto& [id, status] : statuses) {
     if (id.site != site_) continue;
-    const std::string waiting = "waiting for server " + to_string(id) + ", which ";
+    const std::string waiting = "waiting for server " + now.member(id).label() + ", which ";
     if (status.epoch() < now.number) return waiting + "has not entered the new epoch";
     if (!status.silent().empty()) return waiting + status.silent();
     if (status.sequence() <= now.initial_state().position() || status.transfer().sequence() != 0) {

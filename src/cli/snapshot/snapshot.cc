@@ -13,6 +13,7 @@
 #include "process/chain_file.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "process/server_names.h"
 
 namespace steward::cli {
 namespace {
@@ -88,11 +89,10 @@ Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotS
   return bytes;
 }
 
-std::string signers_of(const SnapshotCertificate& certificate) {
-  std::vector<std::string> names;
-  names.reserve(certificate.signatures.size());
-  for (const auto& [signer, signature] : certificate.signatures) names.push_back(to_string(signer));
-  return fmt::format("server{} {}", names.size() == 1 ? "" : "s", fmt::join(names, ", "));
+std::string signers_of(const epochs::Epoch& epoch, const SnapshotCertificate& certificate) {
+  std::set<ServerId> signers;
+  for (const auto& [signer, signature] : certificate.signatures) signers.insert(signer);
+  return (signers.size() == 1 ? "server " : "servers ") + process::labels_of(epoch, signers);
 }
 
 // Servers forget the state that they hold when their epoch ends, so there is one attempt in each.
@@ -151,7 +151,8 @@ class SnapshotCopy {
     warn_if_stale(manifest_.may_be_stale);
     fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
                directory, own_.config().name, manifest_.certificate.sequence,
-               static_cast<double>(bytes_) / 1e6, signers_of(manifest_.certificate));
+               static_cast<double>(bytes_) / 1e6,
+               signers_of(own_.chain.current(), manifest_.certificate));
     return {};
   }
 
@@ -203,8 +204,9 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
       "The cluster's id is {}.\n"
       "It was signed in epoch {}, and the newest epoch in your chain file is {}.\n",
-      directory, config->name, snapshot->certificate.sequence, signers_of(snapshot->certificate),
-      snapshot->keys.cluster_id().hex(), epoch.number, newest.number);
+      directory, config->name, snapshot->certificate.sequence,
+      signers_of(epoch, snapshot->certificate), snapshot->keys.cluster_id().hex(), epoch.number,
+      newest.number);
   return {};
 }
 

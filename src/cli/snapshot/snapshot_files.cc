@@ -14,6 +14,7 @@
 #include "process/chain_file.h"
 #include "process/cluster_keys.h"
 #include "process/output.h"
+#include "process/server_names.h"
 #include "server/state/page_keys.h"
 #include "storage/files.h"
 #include "wire/restore.pb.h"
@@ -208,8 +209,9 @@ Result<epochs::EpochPtr> Snapshot::check_against(const epochs::Chain& known) con
   }
   for (const auto& [signer, signature] : certificate.signatures) {
     if (is_signed_by(trusted, of_cluster, certificate, signer, signature)) continue;
-    return damaged_snapshot(directory,
-                            "the signature of server " + to_string(signer) + " is wrong");
+    return damaged_snapshot(
+        directory,
+        "the signature of server " + process::labels_of(chain.current(), {signer}) + " is wrong");
   }
   if (!has_enough_signers(trusted, certificate)) {
     return damaged_snapshot(directory, "too few servers have signed it");

@@ -1,6 +1,7 @@
 #include "protocol/epochs/epoch.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "config/address.h"
 #include "crypto/fingerprint.h"
@@ -54,10 +55,14 @@ std::vector<Member> Epoch::members() const {
 }
 
 std::optional<Member> Epoch::member_named(std::string_view name) const {
+  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  std::optional<Member> found;
   for (Member& one : members()) {
-    if (one.name() == name) return std::move(one);
+    const std::string own = one.name();
+    if (own == name) return std::move(one);  // The names of two sites may differ only in case.
+    if (std::ranges::equal(own, name, {}, lower, lower)) found = std::move(one);
   }
-  return std::nullopt;
+  return found;
 }
 
 bool Epoch::is_quorum_of(SiteId site, const std::set<Bytes>& members) const {
