@@ -1,6 +1,6 @@
 add_library(steward_verbs OBJECT
   client/operator_client.cc client/presentable.cc client/site_client.cc client/witnesses.cc
-  cluster/backup.cc cluster/cut.cc cluster/gateway.cc cluster/gone.cc cluster/host_archive.cc
+  cluster/backup.cc cluster/cut.cc cluster/gateway.cc cluster/gone.cc install/host_archive.cc
   client/store_order.cc cluster/gateway_monitor.cc cluster/scripts.cc
   cluster/init.cc cluster/maxmemory.cc cluster/new_cluster.cc cluster/rules.cc cluster/server.cc
   cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc graph/archived_graph.cc
@@ -23,6 +23,8 @@ add_library(steward_verbs OBJECT
   status/stuck_status.cc
   reconfigure/stranded_clients.cc
   status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
+  install/directory.cc install/install.cc install/machine.cc install/metrics_plan.cc install/party.cc
+  install/tar.cc install/targets.cc install/uninstall.cc reconfigure/change_archives.cc
   cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive

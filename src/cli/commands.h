@@ -7,6 +7,8 @@
 namespace steward::cli {
 
 void add_init(process::Verb app, int& exit_code);
+void add_install(process::Verb app, int& exit_code);
+void add_uninstall(process::Verb app, int& exit_code);
 void add_keygen(process::Verb app, int& exit_code);
 void add_keys(process::Verb app, int& exit_code);
 void add_server(process::Verb app, int& exit_code);
@@ -15,6 +17,7 @@ void add_status(process::Verb app, int& exit_code);
 void add_ready(process::Verb app, int& exit_code);
 void add_dashboard(process::Verb app, int& exit_code);
 void add_cluster(process::Verb app, int& exit_code);
+void add_targets(process::Verb cluster, int& exit_code);  // below `steward cluster`
 void add_client(process::Verb app, int& exit_code);
 void add_gone(process::Verb app, int& exit_code);
 void add_cut(process::Verb app, int& exit_code);

@@ -23,6 +23,8 @@ int main(int argc, char** argv) {
   const auto add_verbs = [&exit_code](steward::process::Verb program) {
     program.begin_group("to set up a cluster");
     steward::cli::add_init(program, exit_code);
+    steward::cli::add_install(program, exit_code);
+    steward::cli::add_uninstall(program, exit_code);
     steward::cli::add_keygen(program, exit_code);
     steward::cli::add_keys(program, exit_code);
     program.begin_group("to run and watch it");

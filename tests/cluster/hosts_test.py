@@ -162,6 +162,36 @@ class Installed(unittest.TestCase):
         shutil.rmtree("/etc/steward")
         self.expect(run(STEWARD, "status"), BAD_ARGUMENTS, "--cluster is required")
 
+    def test_install_and_uninstall_tell_systemd(self):
+        system("mount", "-t", "tmpfs", "none", "/run")
+        self.addCleanup(system, "umount", "/run")
+        Path("/run/systemd/system").mkdir(parents=True)
+        with open("/etc/passwd", "a") as users:
+            users.write("steward:x:0:0::/:/bin/false\n")
+        calls, stand_in = self.directory / "calls", self.directory / "systemctl"
+        stand_in.write_text(f'#!/bin/sh\necho "$*" >> {calls}\n[ "$1" != "$FAILS" ]\n')
+        stand_in.chmod(0o755)
+
+        def calls_of(code, words, *arguments, fails="is-failed"):
+            calls.write_text("")
+            self.expect(run(STEWARD, *arguments, PATH=str(self.directory), FAILS=fails), code, words)
+            return calls.read_text().splitlines()
+
+        install = "install", self.directory / "out/host-n3.tar"
+        unit = "steward-server@0-3.service"
+        start = ["daemon-reload", "enable --quiet --now steward.target", f"is-active --quiet {unit}"]
+        self.assertEqual(calls_of(OK, "Nothing was started", *install, "--no-start"), [])
+        self.assertEqual(calls_of(OK, f"{unit} is running", *install), start)
+        calls_of(ERROR, f"journalctl -u {unit}", *install, fails="is-active")
+        Path("/etc/steward/server-home-00000000.env").write_text(f"ADDRESS=n3:{self.port}\n")
+        self.assertEqual(calls_of(OK, "stopped and disabled", *install),
+                         ["stop steward-server@home-00000000.service", *start])
+        uninstall = "uninstall", "--server=0-3", "--force"
+        calls_of(ERROR, "has failed", *uninstall, fails="stop")
+        self.assertTrue(Path("/var/lib/steward/server-0-3/keys").exists())
+        self.assertEqual(calls_of(OK, "is uninstalled", *uninstall),
+                         [f"stop {unit}", f"is-failed --quiet {unit}", "daemon-reload"])
+
     def test_status_says_that_nobody_answers(self):
         result = run(STEWARD, "status")
         self.expect(result, NO_CONNECTION, "! no server answers: start the servers")

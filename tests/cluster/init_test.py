@@ -1,5 +1,6 @@
 """What `steward init` writes, and what it refuses. tests/packaging runs what it writes."""
 
+import json
 import os
 import subprocess
 import tarfile
@@ -32,7 +33,7 @@ class Init(unittest.TestCase):
 
     def test_each_machine_gets_its_own_keys_only(self):
         self.init(*(f"--site={site}={site}1,{site}2,{site}3,{site}4" for site in "abc"), "--client=shop")
-        self.assertEqual(len(list(self.out.iterdir())), 12 + 3 + 2 + 1)
+        self.assertEqual(len(list(self.out.iterdir())), 12 + 3 + 3 + 1)
         self.assertEqual(self.cluster()["site_faults"], 1)
         self.assertEqual(self.cluster()["recovery"], "epoch")
         self.assertEqual(self.secrets("host-b3.tar"), ["var/lib/steward/server-1-2/keys/server.key",
@@ -40,6 +41,36 @@ class Init(unittest.TestCase):
         self.assertEqual(self.secrets("gateway-c.tar"), ["var/lib/steward/gateway-c/keys/client.key"])
         self.assertEqual(self.secrets("client-shop.tar"), ["etc/steward/client-shop/client.key"])
         self.assertIn("is there already", self.init("--site=a=b,c,d,e", code=3))
+
+    def text(self, name, member):
+        with tarfile.open(self.out / name) as archive:
+            return archive.extractfile(member).read().decode()
+
+    def test_the_spare_key_gives_way_to_a_client_of_its_name(self):
+        self.init("--site=a=b,c,d,e", "--client=spare")
+        self.assertEqual(self.secrets("client-spare.tar"), ["etc/steward/client-spare/client.key"])
+        self.assertEqual(self.secrets("spare-operator.tar"), ["etc/steward/client-spare-2/client.key"])
+        self.assertEqual(self.secrets("operator.tar"), ["etc/steward/client-operator/client.key"])
+
+    def test_metrics_for_every_process(self):
+        self.init("--site=a=h,h,::1,k", "--site=b=t1,t2,t3/e1,e2,e3", "--metrics", "--metrics-host=b=app")
+        written = (self.out / "steward-targets.json").read_text()
+        targets = {one["targets"][0]: one["labels"] for one in json.loads(written)}
+        self.assertEqual(len(targets), 4 + 6 + 1)
+        self.assertEqual(targets["app:9020"], {"cluster": "steward", "site": "b", "role": "gateway"})
+        self.assertEqual([targets[one]["role"] for one in ("h:9640", "t1:9640", "e1:9640")],
+                         ["server", "trusted", "executor"])
+        self.assertEqual(targets["h:9641"]["server"], "0.1")
+        self.assertIn(f"Description=Steward server {targets['h:9641']['name']}\n", self.text(
+            "host-h.tar", "etc/systemd/system/steward-server@0-1.service.d/20-name.conf"))
+        for archive, party, http in (("host-h", "server-0-1", "h:9641"),
+                                     ("host-__1", "server-0-2", "[::1]:9640"),
+                                     ("gateway-a", "gateway-a", "9019"),
+                                     ("gateway-b", "gateway-b", "app:9020")):
+            self.assertIn(f'OPTIONS="--http {http}"\n',
+                          self.text(f"{archive}.tar", f"etc/steward/{party}.env"))
+        for archive in "operator.tar", "spare-operator.tar":
+            self.assertEqual(self.text(archive, "etc/steward/steward-targets.json"), written)
 
     def test_it_asks_and_takes_hosts_as_people_write_them(self):
         self.init(typed="home\r\none, one; two:9000 ::1,[::1], x y,\r\n\r\n")
@@ -101,6 +132,9 @@ class Init(unittest.TestCase):
                                 (['--site=a=b,c,d,e"'], "ASCII letters"),
                                 (["--site=a=b,c,d,224.0.0.1:7001"], "multicast"),
                                 (["--site=a=b,c,d/e,f,127.0.0.256"], "executors[2]': '127.0.0.256'"),
+                                (["--site=a=b,b:9640,d,e", "--metrics"], "another process"),
+                                (["--site=a=b,c,d,e:65000", "--metrics"], "--metrics-offset"),
+                                (["--site=a=b,c,d,e", "--metrics", "--metrics-host=x=h"], "SITE=HOST"),
                                 (["--site=../a=b,c,d,e"], "name"),
                                 (["--site=a=b,c,d,e", "--client=../x"], "name")):
             with self.subTest(arguments):

@@ -17,7 +17,7 @@ zgrep Prometheus /usr/share/man/man7/steward-monitoring.7.gz
 grep BLink /usr/share/doc/steward/docs/protocols/blink.md
 
 steward init --site home=127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4
-for archive in cluster/*.tar; do tar -C / --skip-old-files -xf "$archive"; done
+steward install cluster/*.tar
 [[ $(stat -c '%U %a' /var/lib/steward/server-0-2) == 'steward 700' ]]
 [[ $(stat -c '%U %a' /etc/steward/client-operator) == 'root 700' ]]
 [[ -z $(systemd-analyze verify --man=no steward.target 2>&1) ]]

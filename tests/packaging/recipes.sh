@@ -77,15 +77,20 @@ wait $!
 [[ -d $data/damaged-2 && -z $(find $data ! -user steward) ]]
 systemctl start steward-server@0-2
 
-# This machine is both the old host and the new one.
+# This machine is the operator's, the old host and the new one. No systemd runs, so `steward install`
+# only unpacks, and `steward uninstall` stops nothing.
+ssh() { "${@:2}"; }
+old=$(sed -n 's/^NAME=//p' /etc/steward/server-0-2.env)
+replacing() { recipe changing 'Replace a server' "$1" | sed -E "s/home-[0-9a-f]{8}/$old/"; }
 systemctl stop steward-server@0-2
-rm -r /var/lib/steward/server-0-2 /etc/steward/server-0-2.env
-follow changing 'Replace a server' 1 > /srv/said &
+eval "$(replacing 1)" > /srv/said &
 changing=$!
-until grep '^Move new/server-0-2' /srv/said; do kill -0 $changing; sleep 0.1; done
-mv new/server-0-2 .
-follow changing 'Replace a server' 3
+until grep 'steward install' /srv/said; do kill -0 $changing; sleep 0.1; done
+eval "$(replacing 2)"
+systemctl start "$(basename /etc/systemd/system/steward.target.wants/steward-server@home-* .service)"
 wait $changing
+eval "$(replacing 3)"
+[[ ! -e /var/lib/steward/server-0-2 ]]
 until steward status; do sleep 0.2; done
 
 for unit in "${!process_of[@]}"; do systemctl stop "$unit"; done

@@ -1,18 +1,20 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cctype>
+#include <filesystem>
 #include <iostream>
 #include <map>
 #include <memory>
 #include <set>
 
-#include "cli/cluster/host_archive.h"
 #include "cli/cluster/new_cluster.h"
 #include "cli/commands.h"
+#include "cli/install/host_archive.h"
+#include "cli/install/metrics_plan.h"
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
-#include "crypto/sha256.h"
+#include "crypto/key_file_io.h"
+#include "process/chain_file.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 
@@ -24,9 +26,13 @@ struct InitFlags {
   std::string file;
   std::vector<std::string> clients;
   std::string out = "cluster";
+  bool has_metrics = false;
+  MetricsFlags metrics;
 };
 
-using Machines = std::map<std::string, std::vector<Party>>;  // by the name of the archive
+constexpr const char* kSpareArchive = "spare-operator.tar";
+
+using Machines = std::map<std::string, HostArchive>;  // by the name of the file
 
 std::string answer_to(const std::string& question) {
   process::remark("{}: ", question);
@@ -53,54 +59,92 @@ Result<std::string> cluster_text(const InitFlags& flags) {
   return cluster_file_of(cluster);
 }
 
-// Nothing that a shell, scp or tar would take for more than a name.
-std::string archive_of_host(std::string host) {
-  for (char& c : host) {
-    const auto byte = static_cast<unsigned char>(c);
-    c = std::isalnum(byte) != 0 || c == '.' || c == '-' ? static_cast<char>(std::tolower(byte))
-                                                        : '_';
+// The name of the spare operator's key gives way to those of --client.
+std::string spare_name(const InitFlags& flags) {
+  std::string name = "spare";
+  for (int number = 2; std::ranges::count(flags.clients, name) > 0; ++number) {
+    name = fmt::format("spare-{}", number);
   }
-  // A file name has at most 255 bytes. A shortened host is longer than any that is kept whole.
-  constexpr std::size_t kLongestWhole = 160;
-  if (host.size() <= kLongestWhole) return "host-" + host;
-  return "host-" + host.substr(0, kLongestWhole) + "-" + crypto::sha256(host).hex();
+  return name;
 }
 
-Machines machines_of(const ClusterConfig& config, const InitFlags& flags) {
-  Machines machines{{"operator", {Party{"client-operator"}}}};
-  for (const std::string& name : flags.clients)
-    machines["client-" + name] = {Party{"client-" + name}};
-  for (SiteId id = 0; id < config.sites.size(); ++id) {
-    const SiteConfig& site = config.sites[id];
-    for (ServerIndex server = 0; server < site.members(); ++server) {
-      const std::string instance = fmt::format("{}-{}", id, server);
-      machines[archive_of_host(site.member(server).host)].push_back(
-          {"server-" + instance, site.is_trusted_node(server) ? "trusted" : "server", instance,
-           fmt::format("SITE={}\nSERVER={}\nOPTIONS=\"\"\n", id, server)});
-    }
-    const std::uint32_t port =
-        site.gateway_port != 0 ? site.gateway_port : flags.cluster.gateway_port + id;
-    machines["gateway-" + site.name].push_back(
-        {"client-gateway-" + site.name, "gateway", site.name,
-         fmt::format("SITE={}\nHOST=127.0.0.1\nPORT={}\nOPTIONS=\"\"\n", id, port)});
-  }
-  return machines;
+Result<std::optional<MetricsPlan>> metrics_of(const InitFlags& flags, const ClusterConfig& config) {
+  if (!flags.has_metrics) return std::optional<MetricsPlan>();
+  MetricsPlan plan;
+  Status usable = apply_metrics_flags(flags.metrics, config, plan, flags.cluster.gateway_port);
+  if (!usable) return usable.error();
+  usable = plan.check(config);
+  if (!usable) return bad_input(usable.error().message + ": give another --metrics-offset");
+  return std::optional(plan);
 }
 
-Status write_archives(const InitFlags& flags, const ClusterConfig& config,
-                      const std::string& text) try {
+// The parties with their folders of the ceremony, by the name of the archive.
+std::multimap<std::string, std::pair<Party, std::string>> parties_of(
+    const InitFlags& flags, const epochs::Epoch& first, const std::optional<MetricsPlan>& metrics) {
+  std::multimap<std::string, std::pair<Party, std::string>> parties;
+  const auto add_client = [&parties](const std::string& archive, const std::string& name) {
+    parties.insert({archive, {{"client", name}, "client-" + name}});
+  };
+  add_client("operator.tar", "operator");
+  add_client(kSpareArchive, spare_name(flags));
+  for (const std::string& name : flags.clients) add_client("client-" + name + ".tar", name);
+  for (const epochs::Member& member : first.members()) {
+    const Party party =
+        member_party(first, member, metrics ? metrics->http_of(member.address) : "");
+    parties.insert({archive_of_host(member.address.host), {party, "server-" + party.instance}});
+  }
+  for (SiteId site = 0; site < first.config.sites.size(); ++site) {
+    const std::string name = "gateway-" + first.config.sites[site].name;
+    ServerConfig address{"", gateway_port_of(first.config, site, flags.cluster.gateway_port)};
+    if (metrics && metrics->gateways.contains(name)) address = metrics->gateways.at(name).address;
+    const std::string http = metrics ? metrics->http_of(address) : "";
+    parties.insert(
+        {name + ".tar",
+         {gateway_party(name, std::to_string(site), address.port, http), "client-" + name}});
+  }
+  return parties;
+}
+
+Result<Machines> write_archives(const InitFlags& flags, const ClusterConfig& config,
+                                const std::string& text,
+                                const std::optional<MetricsPlan>& metrics) try {
   const std::filesystem::path out = flags.out;
   const std::filesystem::path ceremony = out / "ceremony";
   crypto::ClusterKeySpec spec;
   spec.clients = flags.clients;
-  if (Status made = make_keys(config, spec, ceremony); !made) return made;
-  for (const auto& [name, parties] : machines_of(config, flags)) {
-    if (Status done = write_host_archive(out / (name + ".tar"), text, parties, ceremony); !done)
-      return done;
+  spec.operators = {spare_name(flags)};
+  if (Status made = make_keys(config, spec, ceremony); !made) return made.error();
+  const auto chain = process::load_first_epoch(config, ceremony);
+  if (!chain) return chain.error();
+  Machines machines;
+  for (auto& [archive, entry] : parties_of(flags, chain->current(), metrics)) {
+    auto& [party, folder] = entry;
+    std::vector<std::string> files;
+    for (const auto& file : std::filesystem::directory_iterator(ceremony / folder)) {
+      files.push_back(file.path().filename());
+    }
+    if (Status read = read_key_files(ceremony / folder, files, party); !read) return read.error();
+    machines[archive].settings["cluster.toml"] = text;
+    machines[archive].parties.push_back(party);
+  }
+  if (metrics) {
+    const std::string targets = metrics->targets(chain->current());
+    for (const char* archive : {"operator.tar", kSpareArchive}) {
+      machines[archive].settings.insert(
+          {{kMetricsPlanFile, metrics->to_file()}, {kTargetsFile, targets}});
+    }
+    const Status written =
+        crypto::write_new_file(out / kTargetsFile, targets, crypto::kPublicFileMode);
+    if (!written) return written.error();
+  }
+  for (const auto& [name, archive] : machines) {
+    const Status written =
+        crypto::write_new_file(out / name, encode_archive(archive), crypto::kSecretFileMode);
+    if (!written) return written.error();
   }
   std::filesystem::rename(ceremony / "fingerprints.txt", out / "fingerprints.txt");
   std::filesystem::remove_all(ceremony);
-  return {};
+  return machines;
 } catch (const std::system_error& failure) {
   return process::cannot_write(flags.out, failure.code().value());
 }
@@ -125,23 +169,47 @@ void warn_of_shared_hosts(const ClusterConfig& config) {
   }
 }
 
-void tell_next_steps(const InitFlags& flags, const ClusterConfig& config) {
+std::string purpose_of(const std::string& name, const HostArchive& archive) {
+  const Party& first = archive.parties.front();
+  if (name == kSpareArchive) return "a second operator's key, to be kept offline";
+  if (name == "operator.tar") return "for the operator's machine";
+  if (first.is_client()) return "for whoever is to have this key";
+  if (!first.is_member()) return "for the machine of that site's Redis clients, at 127.0.0.1";
+  std::string text = "for the host of";
+  for (const Party& party : archive.parties) text += " " + party.variable("NAME");
+  return text;
+}
+
+void tell_next_steps(const InitFlags& flags, const ClusterConfig& config,
+                     const Machines& machines) {
   fmt::print("Cluster '{}' survives the loss of {} of its {} sites. In {}:\n", config.name,
              config.site_faults, config.sites.size(), flags.out);
-  for (const auto& [name, parties] : machines_of(config, flags)) {
-    const std::string& kind = parties.front().kind;
-    fmt::print("  {:<32} {}\n", name + ".tar",
-               kind == "gateway" ? "for the machine of that site's Redis clients, at 127.0.0.1"
-               : kind.empty()    ? "for whoever is to have this key"
-                                 : "for that host");
+  for (const auto& [name, archive] : machines) {
+    fmt::print("  {:<32} {}\n", name, purpose_of(name, archive));
   }
+  const std::string& host = config.sites.front().member(0).host;
   fmt::print(
-      "1. Bring each to its machine, where steward is installed, and to no other. There, as root:\n"
-      "     tar -C / --skip-old-files -xf ARCHIVE\n"
-      "     systemctl daemon-reload && systemctl enable --now steward.target\n"
+      "1. Install each archive but the spare on its own machine, and on no other. For example:\n"
+      "     {}\n"
+      "   On the machine itself, run `steward install ARCHIVE` as root.\n"
       "2. On the operator's machine, as root:\n"
       "     steward status\n"
-      "3. Keep fingerprints.txt and destroy the archives: their keys have no passphrase.\n");
+      "3. Keep {} and fingerprints.txt offline, away from all sites. If the\n"
+      "   operator's key is lost, install that archive and give commands --client {}.\n"
+      "4. Destroy all other archives and their copies, because their keys have no passphrase.\n",
+      install_command(flags.out + "/" + archive_of_host(host), host), kSpareArchive,
+      spare_name(flags));
+}
+
+void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const MetricsPlan& plan) {
+  fmt::print(
+      "5. Give Prometheus {0}/{1}. Changes update the operator's copy,\n"
+      "   /etc/steward/{1}. Metrics have no password, so let only Prometheus\n"
+      "   reach their ports.\n",
+      flags.out, kTargetsFile);
+  if (plan.gateways.size() == config.sites.size()) return;
+  fmt::print(
+      "   A gateway without --metrics-host serves them on the loopback, and is no target.\n");
 }
 
 int run(const InitFlags& flags) {
@@ -158,15 +226,19 @@ int run(const InitFlags& flags) {
   if (Status usable = check_new_cluster(*config, "the new cluster file"); !usable) {
     return process::report(usable.error());
   }
+  const auto metrics = metrics_of(flags, *config);
+  if (!metrics) return process::report(metrics.error());
   ::umask(077);
   if (::mkdir(flags.out.c_str(), 0700) != 0)
     return process::report(process::cannot_write(flags.out, errno));
-  if (Status written = write_archives(flags, *config, *text); !written) {
+  const auto machines = write_archives(flags, *config, *text, *metrics);
+  if (!machines) {
     std::filesystem::remove_all(flags.out, failed);
-    return process::report(written.error());
+    return process::report(machines.error());
   }
   warn_of_shared_hosts(*config);
-  tell_next_steps(flags, *config);
+  tell_next_steps(flags, *config, *machines);
+  if (metrics->has_value()) tell_of_metrics(flags, *config, **metrics);
   return process::kExitOk;
 }
 
@@ -209,6 +281,12 @@ void add_init(process::Verb app, int& exit_code) {
   verb.add_option("--client", flags->clients,
                   "Name of an additional client, such as a program that uses the C++\n"
                   "library. `steward client add` adds one later");
+  const process::Option metrics =
+      verb.add_flag("--metrics", flags->has_metrics,
+                    "Give every process --http, and write steward-targets.json for\n"
+                    "Prometheus. Later changes do the same for new members");
+  for (const process::Option option : add_metrics_options(verb, flags->metrics))
+    option.needs(metrics);
   verb.add_option("--out", flags->out, "Directory to create for the archives").show_default();
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -293,6 +293,7 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, const epochs::Propos
     deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
   const Status done = run.bring_into_force(*proposal, deadline);
   update_key_folders(flags, run, number, report);  // The epoch may have begun despite an error.
+  for (const std::string& line : conclude_change(run.own(), number)) report.add_instruction(line);
   if (!done) return report.fail(done.error());
   const std::string in_force = fmt::format("Epoch {} is in force.", number);
   if (!extras.await) return report.end("in force", in_force);
@@ -393,7 +394,7 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras&
   if (keys.has_files(run.chain(), *proposal) && flags.out.empty()) {
     return report.fail(bad_input("the change needs new keys: give --out DIRECTORY for them"));
   }
-  const auto instructions = keys.write(flags.out, flags.connection.keys, run.chain(), *proposal);
+  const auto instructions = keys.write(flags.out, flags.connection.keys, run.own(), *proposal);
   if (!instructions) return report.fail(instructions.error());
   report.instruct(*instructions);
   return follow_change(flags, run, *proposal, report, extras);
@@ -514,7 +515,8 @@ void add_change_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_flag("--allow-long-hosts", flags.allows_long_hosts,
                 "Accept the first host name of more than 64 characters, although clients\n"
                 "of release 0.3 can then follow no more changes");
-  verb.add_option("--out", flags.out, "Directory for the folders with new keys").not_empty();
+  verb.add_option("--out", flags.out, "Directory for the archives and folders with new keys")
+      .not_empty();
 }
 
 }  // namespace steward::cli

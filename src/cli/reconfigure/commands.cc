@@ -211,6 +211,7 @@ void add_cluster(process::Verb app, int& exit_code) {
            show_cluster, exit_code);
   add_view(cluster, "history", "Show every change, and who has approved it.", show_history,
            exit_code);
+  add_targets(cluster, exit_code);
   add_server_verbs(cluster, exit_code);
   add_site_verbs(cluster, exit_code);
   add_return_verbs(cluster, exit_code);
@@ -235,6 +236,13 @@ void add_client(process::Verb app, int& exit_code) {
   add.verb.add_option("NAME", add.flags.name, "The new client's name").required();
   add.verb.add_flag("--operator", add.flags.is_operator, "It may also run admin commands");
   add.verb.add_flag("--read-only", add.flags.is_read_only, "The service refuses its writes");
+  add.verb.add_option("--site", add.flags.site,
+                      "The site of a gateway whose NAME is not gateway-SITE, such as\n"
+                      "gateway-east-2. Its archive then has a gateway's unit");
+  add.verb.add_option("--port", add.flags.gateway_port, "A gateway's port, if not that of its site")
+      .between(1, 65535);
+  add.verb.add_option("--metrics-host", add.flags.metrics_host,
+                      "The host at which Prometheus reaches a gateway");
   add_public_keys(add);
   const EditVerb disable =
       add_edit(client, "disable", "Revoke the keys of one or more clients for good.",

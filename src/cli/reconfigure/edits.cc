@@ -91,6 +91,29 @@ Status apply_gateway(const EditFlags& flags, SiteConfig& site) {
   return {};
 }
 
+// A client is a gateway if it is named after a site, or if --site names one.
+Status describe_gateway(const EditFlags& flags, const ClusterConfig& config, NewKeys& keys) {
+  const auto named = party_of_folder(flags.name);
+  const bool has_prefix = named && named->kind == "gateway";
+  std::optional<SiteId> site =
+      has_prefix ? epochs::find_site(config, named->instance) : std::nullopt;
+  if (!flags.site.empty()) {
+    if (!has_prefix) return bad_input("--site is for gateways, whose names begin with 'gateway-'");
+    const auto given = site_in(config, flags.site);
+    if (!given) return given.error();
+    site = *given;
+  }
+  if (!site && (flags.gateway_port || !flags.metrics_host.empty())) {
+    return bad_input("--port and --metrics-host are for gateways: name its site with --site");
+  }
+  if (!flags.metrics_host.empty()) {
+    const auto reason = config::why_malformed(flags.metrics_host);
+    if (reason) return bad_input("--metrics-host: " + *reason);
+  }
+  if (site) keys.set_gateway({config.sites[*site].name, flags.gateway_port, flags.metrics_host});
+  return {};
+}
+
 }  // namespace
 
 Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
@@ -215,6 +238,7 @@ Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys
 Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
   if (flags.is_operator && flags.is_read_only)
     return bad_input("an operator cannot be read-only: leave one option out");
+  if (Status known = describe_gateway(flags, draft.config(), keys); !known) return known;
   const auto key = keys.identity();
   if (!key) return key.error();
   const wire::ClientRole role = flags.is_read_only ? wire::ROLE_READER : wire::ROLE_CLIENT;

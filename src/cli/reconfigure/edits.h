@@ -25,6 +25,8 @@ struct EditFlags {
   std::vector<std::string> clients;
   bool is_operator = false;
   bool is_read_only = false;
+  std::optional<std::uint16_t> gateway_port;
+  std::string metrics_host;
 };
 
 // `text` is the site's name or number.

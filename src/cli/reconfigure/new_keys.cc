@@ -47,6 +47,15 @@ Status make_key_folder(const std::string& folder, const std::string& keys,
   return made ? process::save_in_key_folder(folder, chain) : made;
 }
 
+std::string how_to_start(const std::string& folder, const epochs::Member& member) {
+  return fmt::format(
+      "Move {} to the host of {}, with the cluster file, and run there:\n"
+      "  {} --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
+      folder, config::address_text(member.address),
+      member.role == epochs::Role::kTrustedNode ? "steward-trusted" : "steward server",
+      member.id.site, member.id.server);
+}
+
 }  // namespace
 
 Status make_key_folder(const std::string& folder, const std::string& keys) {
@@ -102,69 +111,106 @@ bool NewKeys::has_files(const epochs::Chain& chain, const epochs::Proposal& prop
          std::ranges::any_of(proposal.next->members(), is_invited);
 }
 
-// The instruction is empty for a server that gets nothing.
-Result<std::string> NewKeys::write_server(const std::string& directory, const std::string& keys,
-                                          const epochs::Chain& chain,
-                                          const epochs::Proposal& proposal,
-                                          const epochs::Member& member) const {
-  const Bytes site_key = proposal.next->keys->sites[member.id.site].site->identity();
+struct NewKeys::Output {
+  const std::string& directory;
+  const std::string& keys;
+  const epochs::Chain& chain;
+  const epochs::Proposal& proposal;
+  ChangeArchives archives;
+  std::vector<std::string> instructions = {};
+  std::vector<std::string> created = {};  // the paths to remove after a failure
+
+  // Call it before `path` is written. An empty folder counts as new.
+  void note(const std::string& path) {
+    std::error_code failed;
+    const auto status = std::filesystem::symlink_status(path, failed);
+    if (status.type() == std::filesystem::file_type::not_found ||
+        (is_directory(status) && std::filesystem::is_empty(path, failed))) {
+      created.push_back(path);
+    }
+  }
+};
+
+Status NewKeys::write_server(const epochs::Member& member, Output& out) const {
+  const Bytes site_key = out.proposal.next->keys->sites[member.id.site].site->identity();
   const auto deal =
       std::ranges::find(deals_, site_key, [](const auto& one) { return one.key->identity(); });
   const crypto::Ed25519Signer* signer = made_for(member.key);
-  if (signer == nullptr && deal == deals_.end() && !needs_invitation(chain, proposal, member))
-    return std::string();
-  const std::string folder = crypto::server_folder(directory, member.id);
-  const crypto::ClusterKeys first = first_keys_of(chain);
-  Status status = signer == nullptr ? make_directory(folder) : make_key_folder(folder, keys, chain);
+  const std::string folder = crypto::server_folder(out.directory, member.id);
+  if (signer == nullptr && deal == deals_.end() &&
+      !needs_invitation(out.chain, out.proposal, member)) {
+    return out.archives.add_member(member, folder, {});
+  }
+  const crypto::ClusterKeys first = first_keys_of(out.chain);
+  std::vector<std::string> files;
+  out.note(folder);
+  Status status =
+      signer == nullptr ? make_directory(folder) : make_key_folder(folder, out.keys, out.chain);
   if (status && signer != nullptr) {
+    files.emplace_back("server.key");
     status =
         crypto::write_server_key(crypto::server_key_path(folder), first, member.id, *signer, {});
   }
   std::string file;
   if (status && member.role == epochs::Role::kExecutor) {
     file = process::invitation_path(folder);
-    status = crypto::write_new_file(file, proposal.signed_change.SerializeAsString(),
+    out.note(file);
+    status = crypto::write_new_file(file, out.proposal.signed_change.SerializeAsString(),
                                     crypto::kPublicFileMode);
   } else if (status && deal != deals_.end()) {
     file = crypto::share_path(folder, *deal->key);
+    out.note(file);
     status = crypto::ShareFile::create(file, first, member.id, *deal->shares[member.id.server], {});
   }
-  if (!status) return status.error();
-  if (signer == nullptr) {
-    return fmt::format("Move {} into the key folder of the server at {}.", file,
-                       config::address_text(member.address));
+  if (!status) return status;
+  if (!file.empty()) files.push_back(std::filesystem::path(file).filename());
+  out.instructions.push_back(signer == nullptr
+                                 ? fmt::format("Move {} into the key folder of the server at {}.",
+                                               file, config::address_text(member.address))
+                                 : how_to_start(folder, member));
+  return out.archives.add_member(member, folder, files);
+}
+
+Status NewKeys::write_client(const wire::ListedClient& client, Output& out) const {
+  const crypto::Ed25519Signer* signer = made_for(client.key());
+  if (signer == nullptr) return {};
+  const std::string folder = crypto::client_folder(out.directory, client.name());
+  out.note(folder);
+  Status status = make_key_folder(folder, out.keys, out.chain);
+  if (status) {
+    status = crypto::write_client_key(crypto::client_key_path(folder), first_keys_of(out.chain),
+                                      client.name(), *signer, {});
   }
-  return fmt::format(
-      "Move {} to the host of {}, with the cluster file, and run there:\n"
-      "  {} --cluster FILE --keys FOLDER --site {} --server {} --data NEW_DIRECTORY",
-      folder, config::address_text(member.address),
-      member.role == epochs::Role::kTrustedNode ? "steward-trusted" : "steward server",
-      member.id.site, member.id.server);
+  out.instructions.push_back(fmt::format("Move {} to the machine of that client.", folder));
+  return status ? out.archives.add_client(client, folder, gateway_) : status;
 }
 
 Result<std::vector<std::string>> NewKeys::write(const std::string& directory,
-                                                const std::string& keys, const epochs::Chain& chain,
+                                                const std::string& keys,
+                                                const process::OwnClient& own,
                                                 const epochs::Proposal& proposal) const {
+  if (directory.empty()) return std::vector<std::string>();
   const epochs::Epoch& next = *proposal.next;
-  std::vector<std::string> instructions;
+  Output out{directory, keys, own.chain, proposal, ChangeArchives(own, keys, next)};
+  std::error_code ignored;
+  if (!std::filesystem::exists(directory, ignored)) out.note(directory);
+  Status status;
   for (const epochs::Member& member : next.members()) {
-    auto instruction = write_server(directory, keys, chain, proposal, member);
-    if (!instruction) return instruction.error();
-    if (!instruction->empty()) instructions.push_back(std::move(*instruction));
+    if (status) status = write_server(member, out);
   }
   for (const wire::ListedClient& client : next.listed.clients()) {
-    const crypto::Ed25519Signer* signer = made_for(client.key());
-    if (signer == nullptr) continue;
-    const std::string folder = crypto::client_folder(directory, client.name());
-    Status status = make_key_folder(folder, keys, chain);
-    if (status) {
-      status = crypto::write_client_key(crypto::client_key_path(folder), first_keys_of(chain),
-                                        client.name(), *signer, {});
-    }
-    if (!status) return status.error();
-    instructions.push_back(fmt::format("Move {} to the machine of that client.", folder));
+    if (status) status = write_client(client, out);
   }
-  return instructions;
+  const auto commands = status ? out.archives.write(directory) : status.error();
+  if (commands) {
+    out.instructions.insert(out.instructions.end(), commands->begin(), commands->end());
+    return out.instructions;
+  }
+  for (const std::string& path : out.created) std::filesystem::remove_all(path, ignored);
+  // A change that needs no secret can do without its archives.
+  if (has_files(own.chain, proposal)) return commands.error();
+  process::remark("warning: no archives were written: {}\n", commands.error().message);
+  return std::vector<std::string>();
 }
 
 }  // namespace steward::cli

@@ -1,0 +1,134 @@
+#include "cli/install/tar.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <ctime>
+#include <optional>
+#include <utility>
+
+namespace steward::cli {
+namespace {
+
+constexpr std::size_t kTarBlock = 512;
+
+struct TarField {
+  std::size_t offset;
+  std::size_t size;
+
+  BytesView text_in(BytesView header) const {
+    const BytesView all = header.substr(offset, size);
+    return all.substr(0, all.find('\0'));
+  }
+  std::optional<std::size_t> number_in(BytesView header) const {
+    const BytesView text = text_in(header);
+    std::size_t value = 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), value, 8);
+    return read.ec == std::errc() ? std::optional(value) : std::nullopt;
+  }
+  void put(Bytes& header, BytesView text) const { text.copy(&header[offset], size); }
+  void put(Bytes& header, std::size_t number) const {
+    put(header, fmt::format("{:0{}o}", number, size - 1));
+  }
+};
+
+constexpr TarField kTarName{0, 100};
+constexpr TarField kTarMode{100, 8};
+constexpr TarField kTarUserId{108, 8};
+constexpr TarField kTarGroupId{116, 8};
+constexpr TarField kTarSize{124, 12};
+constexpr TarField kTarTime{136, 12};
+constexpr TarField kTarChecksum{148, 8};
+constexpr TarField kTarTarget{157, 100};
+constexpr TarField kTarMagic{257, 8};
+constexpr TarField kTarUser{265, 32};
+constexpr TarField kTarGroup{297, 32};
+constexpr TarField kTarPrefix{345, 155};
+constexpr std::size_t kTarTypeOffset = 156;
+constexpr char kTarLongName = 'L';  // The content is the path of the next member.
+
+std::size_t in_whole_blocks(std::size_t bytes) {
+  return (bytes + kTarBlock - 1) / kTarBlock * kTarBlock;
+}
+
+std::size_t tar_checksum(Bytes header) {
+  kTarChecksum.put(header, "        ");
+  std::size_t sum = 0;
+  for (const char byte : header) sum += static_cast<unsigned char>(byte);
+  return sum;
+}
+
+void append_tar_entry(Bytes& archive, const TarMember& member, char type) {
+  const bool is_link = member.type == TarMember::Type::kSymbolicLink;
+  Bytes header(kTarBlock, '\0');
+  kTarName.put(header, member.path);
+  kTarMode.put(header, member.mode);
+  kTarUserId.put(header, std::size_t{0});
+  kTarGroupId.put(header, std::size_t{0});
+  kTarSize.put(header, is_link ? 0 : member.content.size());
+  kTarTime.put(header, static_cast<std::size_t>(std::time(nullptr)));
+  header[kTarTypeOffset] = type;
+  if (is_link) kTarTarget.put(header, member.content);
+  kTarMagic.put(header, "ustar  ");
+  kTarUser.put(header, member.owner);
+  kTarGroup.put(header, member.owner);
+  kTarChecksum.put(header, tar_checksum(header));
+  archive += header;
+  if (!is_link) archive += member.content;
+  archive.resize(in_whole_blocks(archive.size()));
+}
+
+std::string path_in_tar_header(BytesView header) {
+  const bool has_prefix = kTarMagic.text_in(header) == "ustar" && header[kTarPrefix.offset] != '\0';
+  return fmt::format("{}{}{}", has_prefix ? kTarPrefix.text_in(header) : "", has_prefix ? "/" : "",
+                     kTarName.text_in(header));
+}
+
+}  // namespace
+
+Bytes encode_tar(const std::vector<TarMember>& members) {
+  Bytes archive;
+  for (TarMember member : members) {
+    if (member.type == TarMember::Type::kDirectory) member.path += '/';
+    if (member.path.size() > kTarName.size) {
+      append_tar_entry(archive, {"././@LongLink", TarMember::Type::kFile, member.path + '\0'},
+                       kTarLongName);
+    }
+    append_tar_entry(archive, member, static_cast<char>(member.type));
+  }
+  return archive.append(2 * kTarBlock, '\0');
+}
+
+Result<std::vector<TarMember>> decode_tar(BytesView archive) {
+  std::vector<TarMember> members;
+  std::string long_name;
+  while (archive.size() >= kTarBlock) {
+    const BytesView header = archive.substr(0, kTarBlock);
+    archive.remove_prefix(kTarBlock);
+    if (header.find_first_not_of('\0') == BytesView::npos) return members;
+    const auto size = kTarSize.number_in(header);
+    if (!size || kTarChecksum.number_in(header) != tar_checksum(Bytes(header))) {
+      return bad_input("it is damaged, or not a tar file");
+    }
+    if (in_whole_blocks(*size) > archive.size()) break;
+    const BytesView content = archive.substr(0, *size);
+    archive.remove_prefix(in_whole_blocks(*size));
+    if (header[kTarTypeOffset] == kTarLongName) {
+      long_name = content.substr(0, content.find('\0'));
+      continue;
+    }
+    TarMember member{long_name.empty() ? path_in_tar_header(header) : std::exchange(long_name, {}),
+                     static_cast<TarMember::Type>(header[kTarTypeOffset]), Bytes(content)};
+    if (member.type == TarMember::Type::kSymbolicLink) {
+      member.content = kTarTarget.text_in(header);
+    } else if (member.type == TarMember::Type::kDirectory) {
+      if (member.path.ends_with('/')) member.path.pop_back();
+    } else if (member.type != TarMember::Type::kFile) {
+      return bad_input("it has a member that is no file, directory or symbolic link");
+    }
+    members.push_back(std::move(member));
+  }
+  return bad_input("it is incomplete, or not a tar file");
+}
+
+}  // namespace steward::cli
