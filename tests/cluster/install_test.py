@@ -3,6 +3,7 @@
 import io
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -140,22 +141,20 @@ class Unpacking(MachinesCase):
         self.assertEqual((self.home.parent / "old-1/server-0-1/keys/server.key").read_bytes(), key)
 
 
-class Changes(MachinesCase):
-    """A site of four servers whose key has shares. Server I has the host 127.0.0.(I+1)."""
+class RunningCase(MachinesCase):
+    """One site, whose member I has the host 127.0.0.(I+1). One further host is empty."""
 
-    def setUp(self) -> None:
-        super().setUp()
+    def start(self, members: int, site: str) -> None:
         self.port, self.gateway_port, self.http_port = sorted(free_ports(3))
-        addresses = [f"127.0.0.{i}:{self.port}" for i in range(1, 5)]
+        addresses = [f'"127.0.0.{i + 1}:{self.port}"' for i in range(members)]
         (self.directory / "file.toml").write_text(
-            f'name = "test"\nwide = "paxos"\nsite_faults = 0\n[crypto]\nscheme = "bls12-381"\n'
-            f'[[site]]\nname = "home"\nprotocol = "pbft"\nfaults = 1\n'
-            f'servers = {json.dumps(addresses)}\n')
+            'name = "test"\nwide = "paxos"\nsite_faults = 0\n[[site]]\nname = "home"\nfaults = 1\n'
+            + site.format(*addresses))
         self.steward("init", "--cluster=file.toml", "--metrics",
                      f"--metrics-offset={self.http_port - self.port}")
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.hosts = {f"127.0.0.{i}": self.machine(f"host{i}") for i in range(1, 6)}
-        for host, root in list(self.hosts.items())[:4]:
+        self.hosts = {f"127.0.0.{i}": self.machine(f"host{i}") for i in range(1, members + 2)}
+        for host, root in list(self.hosts.items())[:members]:
             self.install(root, f"cluster/host-{host}.tar")
             self.start_units(root)
         self.settings = self.machine("operator") / "etc/steward"
@@ -172,7 +171,7 @@ class Changes(MachinesCase):
             unit = (units / f"steward-{kind}@.service").read_text().replace("\\\n", "")
             command = unit.split("\nExecStart=steward", 1)[1].split("\n")[0].replace("%i", instance)
             process = subprocess.Popen(
-                ["sh", "-c", f'exec "$0" {command.replace(" /", f" {root}/")}', STEWARD],
+                ["sh", "-c", f'exec "$0"{command.replace(" /", f" {root}/")}', STEWARD],
                 env=variables_of(root, party), stderr=subprocess.DEVNULL, preexec_fn=die_with_parent)
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
@@ -202,6 +201,8 @@ class Changes(MachinesCase):
 
     def propose_replacement(self, host: str, *more: str) -> dict[str, str]:
         """Returns the archives that the command wants installed, by host."""
+        for folder in self.directory.glob("new/server-*"):
+            shutil.rmtree(folder)
         said = self.steward("cluster", "replace-server", *self.operator, "--site=home", "--server",
                             f"{host}:{self.port}", *more, "--out=new", "--no-wait")
         commands = [line.split() for line in said.splitlines() if "steward install" in line]
@@ -215,6 +216,32 @@ class Changes(MachinesCase):
         self.wait_until_ready()
         return said
 
+
+class TrustedSite(RunningCase):
+    def test_a_trusted_node_and_an_executor_with_a_key_of_its_own(self) -> None:
+        self.start(6, 'protocol = "trusted"\nservers = [{}, {}, {}]\n'
+                      'executor_faults = 1\nexecutors = [{}, {}, {}]\n')
+        self.stop("trusted-0-1")
+        self.complete(self.propose_replacement("127.0.0.2"))
+        self.assertEqual(enabled_on(self.hosts["127.0.0.2"]), [f"trusted-{self.name_at('127.0.0.2')}"])
+
+        made = self.steward("keys", "new", "--keys", self.settings / "client-spare", "--site=0",
+                            "--server=4", "--out=own")
+        archives = self.propose_replacement("127.0.0.5", "--address", f"127.0.0.7:{self.port}",
+                                            "--public-key", re.findall("[0-9a-f]{64}", made)[-1])
+        refusal = self.install(self.hosts["127.0.0.7"], archives["127.0.0.7"], code=3)
+        shutil.copytree(self.directory / "own", refusal.split()[-1])
+        name = self.name_at("127.0.0.5")
+        self.complete(archives)
+        self.processes["server-0-4"].wait(PATIENCE_S)
+        self.uninstall(self.hosts["127.0.0.5"], "--server", name)
+
+        self.stop("server-0-5")
+        self.complete(self.propose_replacement("127.0.0.6"))
+        self.assertTrue(any(self.hosts["127.0.0.6"].glob("var/lib/steward/*/keys/invitation")))
+
+
+class SiteWithShares(RunningCase):
     def replace_a_server_whose_host_is_down(self) -> None:
         old, name = self.hosts["127.0.0.3"], self.name_at("127.0.0.3")
         self.assertIn("still belongs", self.uninstall(old, "--server", name, code=3))
@@ -257,11 +284,11 @@ class Changes(MachinesCase):
         self.assertIn("never overwritten", self.install(root, "new/gateway-home-2.tar", code=3))
         self.uninstall(root, "--gateway=gateway-home-2", "--force")
         self.install(root, "new/gateway-home-2.tar")
-        # Only this port of the gateway's is reserved for the test.
         http = f"127.0.0.6:{self.gateway_port + self.http_port - self.port}"
         self.assertEqual(self.targets()[http], "gateway")
         options = root / "etc/steward/gateway-home-2.env"
         self.assertIn(f"--http {http}", options.read_text())
+        # That port is not reserved for this test.
         options.write_text(options.read_text().replace(f"--http {http}", ""))
         self.start_units(root)
         with wait_for("the gateway listens", self.connect) as redis:
@@ -295,17 +322,30 @@ class Changes(MachinesCase):
         self.uninstall(root, "--server", name)
         self.assertIn("it was removed", self.install(root, "cluster/host-127.0.0.2.tar", code=3))
 
+    def replace_a_server_with_tar(self, older_chain: bytes) -> None:
+        self.stop("server-0-0")
+        root = self.hosts["127.0.0.1"]
+        (root / "etc/steward/cluster.chain").write_bytes(older_chain)
+        for host, archive in self.propose_replacement("127.0.0.1").items():
+            subprocess.run(["tar", "-C", self.hosts[host], "--skip-old-files", "-xf", archive],
+                           cwd=self.directory, check=True)
+        self.start_units(root)
+        self.complete({})
+
     def test_new_members_are_installed_from_their_archives(self) -> None:
+        self.start(4, 'protocol = "pbft"\nscheme = "bls12-381"\nservers = [{}, {}, {}, {}]\n')
         self.replace_a_server_whose_host_is_down()
+        older_chain = (self.settings / "cluster.chain").read_bytes()
         self.add_a_second_gateway()
         self.replace_a_server_at_its_address()
+        self.replace_a_server_with_tar(older_chain)
         self.assertEqual(self.steward("cluster", "targets", *self.operator),
                          (self.settings / "steward-targets.json").read_text())
 
         root = self.machine("late")
         chain = root / "etc/steward/cluster.chain"
         lengths = []
-        for archive in "gateway-home-2.tar", "host-127.0.0.2.tar", "gateway-home-2.tar":
+        for archive in "gateway-home-2.tar", "host-127.0.0.1.tar", "gateway-home-2.tar":
             self.install(root, f"new/{archive}")
             lengths.append(chain.stat().st_size)
         self.assertLess(lengths[0], lengths[1])

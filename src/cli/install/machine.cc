@@ -27,7 +27,8 @@ std::optional<FileOwner> service_user_in(const std::string& passwd_file) {
                                                              &std::fclose);
   if (!file) return std::nullopt;
   while (const passwd* user = ::fgetpwent(file.get())) {
-    if (std::string_view(user->pw_name) == kServiceUser) return {{user->pw_uid, user->pw_gid}};
+    if (std::string_view(user->pw_name) == kServiceUser)
+      return FileOwner{user->pw_uid, user->pw_gid};
   }
   return std::nullopt;
 }
