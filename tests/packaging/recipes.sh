@@ -64,7 +64,8 @@ start_unit $units steward-server@0-2
 wait $! && code=0 || code=$?
 [[ $code == 4 ]]
 unit_text $units steward-server@0-2 | grep -E "^RestartPreventExitStatus=.*\b$code\b"
-follow recovery "A server's log is damaged" 1
+# This machine has several servers, so the recipe has to name one.
+eval "$(recipe recovery "A server's log is damaged" 1 | sed 's/\*/0-2/; s/steward.target/steward-server@0-2/')"
 [[ -d $data/damaged-1 && $(< /etc/steward/server-0-2.env) != *--repair* ]]
 
 # A repair by hand, as root, leaves data that the unit can open.
