@@ -22,6 +22,7 @@ add_library(steward_verbs OBJECT
   status/clock_status.cc
   status/stuck_status.cc
   reconfigure/stranded_clients.cc
+  client/renumbered_status.cc status/epoch_status.cc status/server_lists.cc status/status_table.cc
   status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
   install/directory.cc install/install.cc install/machine.cc install/metrics_plan.cc install/party.cc
   install/tar.cc install/targets.cc install/uninstall.cc reconfigure/change_archives.cc
@@ -65,6 +66,9 @@ steward_test(cli
     status/slowness.cc status/slowness_test.cc
     status/clock_status.cc status/clock_status_test.cc
     status/stuck_status.cc status/stuck_status_test.cc
+    client/renumbered_status.cc client/renumbered_status_test.cc
+    status/epoch_status.cc status/epoch_status_test.cc status/server_lists.cc
+    status/server_lists_test.cc status/status_table.cc status/status_table_test.cc
     status/catch_up_status.cc status/catch_up_status_test.cc
     status/readmission_status.cc status/readmission_status_test.cc
     cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc

@@ -11,6 +11,7 @@ import unittest
 
 from selenium.webdriver import ActionChains, Keys
 
+from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, LoadedCase, wait_for
 from demolib.browser import DESKTOP, PHONE, Browser
 from demolib.dashboard import Dashboard
@@ -76,10 +77,12 @@ class ThreeSites(DashboardCase):
         self.assertTrue(all(delay > 50 for delay in delays), "emulated plus measured")
 
         leader = wait_for("amsterdam has a leader", lambda: self.cluster.leaders()[0])[1]
+        label = re.escape(self.cluster.label(0, leader))
         self.cluster.kill_server(0, leader)
-        self.see("#events", f"Server 0.{leader} in amsterdam does not answer")
+        self.see("#events", f"Server {label} does not answer")
         self.see("#sites article:first-child", r"can take\s+no more")
-        self.see("#sites article:first-child", rf"Leader \(view \d+\)\s+server 0\.[^{leader}]")
+        self.see("#sites article:first-child",
+                 rf"Leader \(view \d+\)\s+amsterdam-\w+\s+0\.[^{leader}] at 127")
         self.see("#problems", "Site amsterdam: 3 of 4 servers answer")
 
         self.cluster.cut(2)
@@ -89,7 +92,7 @@ class ThreeSites(DashboardCase):
 
         self.cluster.cut(2, heal=True)
         self.cluster.start_server(0, leader)
-        self.see("#events", f"Server 0.{leader} in amsterdam is up")
+        self.see("#events", f"Server {label} is up")
         self.see("#verdict", "is healthy")
         self.assertEqual(self.browser.errors(), [])
 
@@ -163,7 +166,7 @@ class ThreeSites(DashboardCase):
         self.see("#problems", re.escape(MARKUP))
         self.see("#slowness", re.escape(MARKUP) + r"\s+Check the disk")
         self.see("#evidence", "unconfirmed A claim against server 0.1")
-        self.see("#transfers", r"Server 0.0 says it has fetched 2 of 8 pages \(3 kB\)")
+        self.see("#transfers", r"\(0.0 at \S+ says it has fetched 2 of 8 pages \(3 kB\)")
         self.assertEqual(self.browser.count("img"), 0)
         self.assert_fits(PHONE)
 
@@ -196,11 +199,64 @@ class LyingExecutor(DashboardCase):
 
     def test_it_is_named_and_uses_up_the_fault_of_the_executors(self):
         self.write_at([0])
-        self.see("#evidence", "^confirmed Server 0.3 in amsterdam is faulty")
+        self.see("#evidence", f"^confirmed Server {re.escape(self.cluster.label(0, 3))} is faulty")
         self.see("#sites", r"Spare trusted nodes\s+1 more\s+Spare executors\s+no more")
         self.see("#legend", "trusted node\nexecutor")
         self.see("#throughput-now", r"[1-9].* updates/s")
         self.see("#latency-now", r"\d m?s")
+        self.assertEqual(self.browser.errors(), [])
+
+
+class Renumbering(DashboardCase):
+    """`steward status` is tested here too, because it needs the same changes."""
+
+    cluster_type = ChangingCluster
+    local = "pbft"
+    sites = 1
+
+    def status(self) -> str:
+        """It fails unless the exit code is 0."""
+        return self.cluster.run_as("operator", "status")
+
+    def test_a_stopped_server_is_named_rightly_after_the_numbers_have_shifted(self) -> None:
+        cluster = self.cluster
+        removed, stopped = cluster.member(0, 1), cluster.member(0, 3)
+        self.assertEqual(stopped["address"], f"127.0.0.1:{cluster.server_ports[0, 3]}")
+        self.assertNotIn("pending", self.status())
+        add = ("cluster add-server", "--site=0", "--address", new_address())
+        cluster.ask(*add, "--out=unused", "--timeout=1", code=5)
+        self.see("#change", "A change is pending: run steward cluster show")
+        self.see("#events", "A change of the configuration is pending")
+        self.assertIn("epoch 0.\nA change is pending: run `steward cluster show`", self.status())
+        self.assertTrue(cluster.health()[1]["change_is_pending"])
+        cluster.ask("cluster withdraw")
+        self.see("#events", "is no longer pending")
+        cluster.change(*add)
+        self.assertEqual(len(cluster.wait_settled(1)), 5)
+        samples = len(self.dashboard.state()["history"])
+        cluster.change("cluster remove-server", "--site=0", "--server=1")
+        cluster.wait_settled(2)
+        self.see("#cluster", "epoch 2")
+        self.assertGreaterEqual(len(self.dashboard.state()["history"]), samples)
+        self.see("#events", rf"(?s)Epoch 2 is in force.*- server [^\n]*{removed['address']}.*"
+                            "Epoch 1 is in force.*is no longer pending")
+
+        cluster.stop_server(0, 3)  # This is its number of epoch 0.
+        name, address = stopped["name"], stopped["address"]
+        label = f"{name} (0.2 at {address})"
+        wait_for("status names it", lambda: f"the others have not heard {label}" in self.status())
+        self.assertRegex(self.status(),
+                         rf"(?m)^amsterdam +0\.2 +does not answer: .* {name} +{address}$")
+        self.assertNotIn(removed["name"], self.status())
+        report = cluster.health()[1]
+        self.assertEqual((report["epoch"], report["change_is_pending"]), (2, False))
+        self.assertEqual([(one["server"], one["name"], one["address"]) for one in report["servers"]
+                          if not one["reachable"]], [(2, name, address)])
+        self.assertEqual([peer["name"] for peer in report["servers"][0]["peers"]
+                          if not peer["hears"]], [name])
+        self.see("#events", re.escape(f"Server {label} does not answer"))
+        self.assertEqual(self.browser.text("#change"), "")
+        self.assert_fits(PHONE)
         self.assertEqual(self.browser.errors(), [])
 
 

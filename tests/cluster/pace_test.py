@@ -3,6 +3,7 @@ A busy machine may cause further replacements, so the tests look up who holds ea
 
 import contextlib
 import json
+import re
 import threading
 import unittest
 
@@ -99,7 +100,7 @@ class PaceCase(HttpCase, LoadedCase):
         """`ends` maps each value of the label held_role to the server that it has to name."""
         voters = [(0, index) for index in range(self.cluster.voters_at(0))]
         text = wait_for("the cluster is healthy", self.healthy_status)
-        self.assertRegex(text, rf"(?m)^{sentence} was replaced (once|\d+ times) for being slow")
+        self.assertRegex(text, rf"(?m)^{re.escape(sentence)} was replaced (once|\d+ times) for being slow")
         self.assertIn("Check the disk, load and network", text)
         wait_for("a log has the warning", lambda: any(
             f"{sentence} was replaced" in self.cluster.log(*voter) for voter in voters))
@@ -114,7 +115,7 @@ class PaceCase(HttpCase, LoadedCase):
 
     def assert_leader_is_replaced(self):
         leader = (0, wait_for("a slow leader is counted", self.replace_leader)["server"])
-        self.assert_told(f"leader {name_of(leader)} of site amsterdam", {"leader": leader})
+        self.assert_told(f"leader {self.cluster.label(*leader)} of site amsterdam", {"leader": leader})
 
     def assert_nothing_is_lost(self):
         self.progress(5)
@@ -135,7 +136,8 @@ class TwoSites(PaceCase):
 
         link = wait_for("a slow forwarder is counted", self.replace_forwarder)
         forwarder, peer = (0, link["server"]), (1, link["peer"])
-        sentence = f"the link from {name_of(forwarder)} in amsterdam to {name_of(peer)} in boston"
+        sentence = (f"the link from {self.cluster.label(*forwarder)} in amsterdam to "
+                    f"{self.cluster.label(*peer)} in boston")
         self.assert_told(sentence, {"forwarder": forwarder, "peer": peer})
 
         def is_on_the_page():

@@ -16,7 +16,8 @@ class MadeByInit(SiteLossCase):
         self.lose_disks(BOSTON, 3)
         self.start_site(BOSTON)
         self.assertEqual(self.count(AMSTERDAM, 5), 10)
-        self.problem_with("1.0, 1.1 and 1.2 may have lost state")
+        lost = (self.cluster.label(BOSTON, server) for server in range(3))
+        self.problem_with("{}, {} and {} may have lost state".format(*lost))
         self.assertEqual(self.cluster.health()[1]["servers"][4]["quarantine"]["reason"], "empty")
         self.assertIn("name another one", self.refusal("--via", "boston"))
         wait_for("the log names the command",

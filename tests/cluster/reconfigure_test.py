@@ -31,7 +31,8 @@ class UnderLoad(ChangingCase):
 
     def advice_of_status(self):
         problems = self.cluster.health()[1]["problems"]
-        return [line for line in problems if "replace-server --site amsterdam --server 2" in line]
+        name = self.cluster.member(0, 2)["name"]
+        return [line for line in problems if f"replace-server --server {name} " in line]
 
     def test_nothing_is_lost_or_counted_twice(self):
         cluster = self.cluster

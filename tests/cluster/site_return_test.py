@@ -111,7 +111,8 @@ class StewardSiteThatStartsAfterTheChange(SiteLossCase):
             self.start_site(BOSTON)
         self.assertEqual(answer.result()["state"], "in force")
         self.assertRegex(answer.result()["error"],
-                         "quarantine of 1.0, .* has not ended.*`steward cluster readmit --site boston`")
+                         r"quarantine of (the \d servers of site boston|boston-\w+ \(1\.0 at .*) has "
+                         "not ended.*`steward cluster readmit --site boston`")
         self.run_printed_command()
         self.check_that_it_counts(BOSTON, CHENNAI, 6)
 

@@ -39,7 +39,7 @@ class WaitCase(ClusterCase):
         shutil.copytree(copy, self.cluster.data(BOSTON, 0))
         self.cluster.start_server(BOSTON, 0, more=options)
         self.cluster.start_server(CHENNAI, 0)
-        wait_for("status prints the command", lambda: self.says("`steward gone --site 0`"))
+        wait_for("status prints the command", lambda: self.says("`steward gone --site amsterdam`"))
 
 
 class Restored(WaitCase):
@@ -85,8 +85,8 @@ class Strict(WaitCase):
         self.count(0)
         self.cluster.kill_servers([(0, 1), (0, 2)])
         self.cluster.start_server(0, 1)
-        wait_for("status prints the command",
-                 lambda: self.says("`steward gone --site 0 --server 2`"))
+        name = self.cluster.member(0, 2)["name"]
+        wait_for("status prints the command", lambda: self.says(f"`steward gone --server {name}`"))
         self.gone("--site", "0", "--server", "2")
         self.assertEqual(self.count(0), 2)
 

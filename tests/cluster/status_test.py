@@ -128,12 +128,17 @@ class Servers(StatusCase):
         return [(f":{self.cluster.server_ports[0, server]}", f":{port}")
                 for server, port in zip(servers, free_ports(len(servers)))]
 
+    def first_three(self) -> str:
+        names = (self.cluster.member(0, server)["name"] for server in range(3))
+        return "{} (0.0), {} (0.1) and {} (0.2)".format(*names)
+
     def test_a_quorum_that_does_not_hear_each_other(self):
         right = self.cluster.file
         for server in range(4):
             others = (2, 3) if server < 2 else (0, 1)
             self.restart(server, self.file_with(f"half-{server}.toml", *self.elsewhere(*others)))
-        self.wait_status(self.UNHEALTHY, "server 0.0 and 0.2 and 0.3 have not heard each other",
+        labels = [self.cluster.label(0, server) for server in (0, 2, 3)]
+        self.wait_status(self.UNHEALTHY, f"server {' and '.join(labels)} have not heard each other",
                          "site amsterdam cannot order updates")
         for server in range(4):
             self.restart(server, right)
@@ -143,8 +148,8 @@ class Servers(StatusCase):
         right = self.cluster.file
         self.restart(3, self.file_with("other.toml", ("site_faults = 0", "site_faults = 0\nepoch = 2")),
                      wipe=True)
-        self.wait_status(self.HEALTHY, "server 0.3 runs with another cluster file than 0.0, 0.1 and "
-                                       "0.2: epoch differs")
+        self.wait_status(self.HEALTHY, f"server {self.cluster.label(0, 3)} runs with another "
+                                       f"cluster file than {self.first_three()}: epoch differs")
         for server in (0, 3):
             self.assertIn("runs with another cluster file: epoch is ", self.cluster.log(0, server))
         self.restart(3, right, wipe=True)
@@ -162,7 +167,8 @@ class Servers(StatusCase):
                  str(self.cluster.directory / "twin")], stdin=subprocess.DEVNULL, stdout=out,
                 stderr=subprocess.STDOUT, preexec_fn=die_with_parent)
         try:
-            self.wait_status(self.HEALTHY, "two servers run as 0.3, say 0.0, 0.1 and 0.2: stop")
+            self.wait_status(self.HEALTHY, f"two servers run as {self.cluster.label(0, 3)}, say "
+                                           f"{self.first_three()}: stop")
             with self.redis() as redis:
                 for number in range(50):
                     redis.command("SET", f"key {number}", "value")

@@ -88,8 +88,9 @@ class LyingExecutor(TrustedCase):
                 self.assertEqual(redis.command("INCR", "count"), count)
                 self.assertEqual(redis.command("GET", "count"), b"%d" % count)
             self.assertRegex(redis.command("INFO", "steward"), b"steward_wrong_answers:[1-9]")
-        wait_for("status names it", lambda: "server 0.3 is faulty" in self.problems())
-        self.assertNotRegex(self.problems(), r"server 0\.[^3]")
+        liar = self.cluster.label(0, 3)
+        wait_for("status names it", lambda: f"server {liar} is faulty" in self.problems())
+        self.assertNotRegex(self.problems(), r"server \S+ \(0\.[^3]")
         self.assertIn(b"$5\r\ncount\r\n$2\r\n49\r\n", self.cluster.backup())
 
 

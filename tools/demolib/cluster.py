@@ -246,6 +246,15 @@ class Cluster:
             raise ClusterError(f"steward status --json answered what makes no sense: {error!r} in "
                                f"{result.stdout[:200]!r}") from error
 
+    def member(self, site: int, server: int) -> dict:
+        """What `steward status --json` says of the server that has this number now."""
+        return next(one for one in self.health()[1]["servers"]
+                    if (one["site"], one["server"]) == (site, server))
+
+    def label(self, site: int, server: int) -> str:
+        """How messages name that server."""
+        return "{name} ({site}.{server} at {address})".format(**self.member(site, server))
+
     def refresh_keys(self, site, *more):
         """Has the servers of the site renew their key shares; what the command said."""
         return self._run("keys refresh", *self._operator(), "--site", str(site), *more,

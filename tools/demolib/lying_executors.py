@@ -27,7 +27,7 @@ class LyingExecutors:
 
     def are_named_by(self, accusations: list[str]) -> bool:
         """All of them, and nobody else."""
-        return [re.findall(r"\d+\.\d+", line)[0] for line in accusations] == self.names()
+        return [re.findall(r"\((\d+\.\d+) at ", line)[0] for line in accusations] == self.names()
 
     def wrong_answers(self) -> list[int]:
         """How many answers the gateway of each of these sites has outvoted."""

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "cli/client/presentable.h"
+#include "cli/client/renumbered_status.h"
 #include "client/connect/server_poll.h"
 #include "process/chain_file.h"
 #include "process/options.h"
@@ -86,8 +87,9 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
   const auto asked_at = connect::ServerPoll::Clock::now();
   poll.send(members, request, [&](const epochs::Member& from, wire::ClientMessage& message) {
     if (!is_answer(message)) return false;
-    if (message.has_status_reply())
-      make_presentable(config, from.id, *message.mutable_status_reply());
+    if (!message.has_status_reply()) return true;
+    renumber_status((*own)->chain.epochs(), from.id, *message.mutable_status_reply());
+    make_presentable(config, from.id, *message.mutable_status_reply());
     return true;
   });
   poll.wait(connect::ServerPoll::Clock::now() + options.timeout,

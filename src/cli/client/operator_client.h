@@ -49,7 +49,7 @@ struct Heard {
 
 // Sends `request` to each server of `servers` and takes the first answer of each that `is_answer`
 // accepts. A server that cannot be reached is tried again only while others are awaited.
-// Statuses come presentable (presentable.h).
+// Statuses come presentable (presentable.h), and in the numbers of the current epoch.
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,
                           const std::vector<ServerId>& servers, const wire::ClientMessage& request,
                           const std::function<bool(const wire::ClientMessage&)>& is_answer);

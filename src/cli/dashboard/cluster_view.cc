@@ -6,11 +6,11 @@
 #include <functional>
 #include <utility>
 
-#include "cli/client/presentable.h"
 #include "cli/status/clock_status.h"
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
 #include "cli/status/slowness.h"
+#include "net/link_word.h"
 #include "server/runtime/counters.h"
 #include "wire/offence.h"
 #include "wire/status_counters.h"
@@ -19,6 +19,7 @@ namespace steward::cli::dashboard {
 namespace {
 
 constexpr std::size_t kMaxProblems = 100;
+constexpr std::size_t kMaxProblemBytes = 2048;  // A line may hold several long host names.
 constexpr std::uint64_t kMaxRoundTripUs = 3'600'000'000;
 
 // Among so many figures, the one that `reached` selects lies between two correct ones. Among fewer,
@@ -47,15 +48,16 @@ bool speak_for_cluster(const ClusterConfig& config, const Statuses& witnesses) {
 }
 
 // A site that is cut off may be trying later views alone, so the quorum's word counts.
-std::optional<Leader> find_leader_site(const ClusterConfig& config, Statuses witnesses,
+std::optional<Leader> find_leader_site(const epochs::Epoch& epoch, Statuses witnesses,
                                        const Group& able) {
   if (!able.empty()) {
     std::erase_if(witnesses, [&able](const auto& one) { return !able.contains(one.first.site); });
   }
-  if (!speak_for_cluster(config, witnesses)) return std::nullopt;
-  const Lead lead = leader_site(config, witnesses);
-  const View installed = reached(
-      config, witnesses, [](const auto& one) { return one.wide_changing() ? 0 : one.wide_view(); });
+  if (!speak_for_cluster(epoch.config, witnesses)) return std::nullopt;
+  const Lead lead = leader_site(epoch, witnesses);
+  const View installed = reached(epoch.config, witnesses, [](const auto& one) {
+    return one.wide_changing() ? 0 : one.wide_view();
+  });
   return Leader{lead.site, lead.view, installed >= lead.view && able.contains(lead.site)};
 }
 
@@ -72,6 +74,7 @@ void attribute_claims(Statuses& statuses, const std::optional<Leader>& leader) {
 
 // What the parts of one view are derived from.
 struct Findings {
+  const epochs::Epoch& epoch;
   const ClusterConfig& config;
   const Statuses& statuses;
   const Statuses& witnesses;
@@ -85,6 +88,7 @@ Condition condition_of_server(const Findings& found, ServerId id) {
   if (found.health.faulty.contains(id)) return {Level::kBad, "is faulty"};
   if (status == found.statuses.end()) return {Level::kBad, "does not answer"};
   if (found.health.diverged.contains(id)) return {Level::kBad, "holds a different state"};
+  if (status->second.epoch() != found.epoch.number) return {Level::kWarning, "is in another epoch"};
   if (status->second.transfer().sequence() != 0) return {Level::kWarning, "fetches the state"};
   if (!status->second.silent().empty()) return {Level::kWarning, "does not vote"};
   return {Level::kGood, "is up"};
@@ -212,7 +216,8 @@ std::vector<Accusation> find_accusations(const Findings& found) {
 void summarize(const Findings& found, ClusterView& view) {
   const Health& health = found.health;
   for (const std::string& problem : health.problems) {
-    if (view.problems.size() < kMaxProblems) view.problems.push_back(presentable(problem));
+    if (view.problems.size() == kMaxProblems) break;
+    view.problems.push_back(net::printable(problem, kMaxProblemBytes));
   }
   if (found.statuses.empty()) {
     view.condition = {Level::kBad, "does not answer"};
@@ -240,25 +245,25 @@ void summarize(const Findings& found, ClusterView& view) {
 
 }  // namespace
 
-ClusterView view_cluster(const ClusterConfig& config, Statuses statuses,
+ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
                          const RoundTrips& round_trips) {
-  const Statuses witnesses = find_witnesses(config, statuses);
-  const Reach reach(config, statuses);
+  const Statuses witnesses = find_witnesses(epoch.config, within_epoch(epoch, statuses));
+  const Reach reach(epoch.config, statuses);
   ClusterView view;
   view.has_quorum = !reach.able_sites().empty();
   view.working_sites = reach.able_sites();
-  view.leader = find_leader_site(config, witnesses, reach.able_sites());
-  if (speak_for_cluster(config, witnesses)) {
-    view.updates = reached(config, witnesses, &wire::StatusReply::updates_executed);
+  view.leader = find_leader_site(epoch, witnesses, reach.able_sites());
+  if (speak_for_cluster(epoch.config, witnesses)) {
+    view.updates = reached(epoch.config, witnesses, &wire::StatusReply::updates_executed);
   }
   attribute_claims(statuses, view.leader);
-  Health health = judge(config, statuses);
-  const Clocks clocks = judge_clocks(config, statuses, round_trips);
+  Health health = judge(epoch, statuses);
+  const Clocks clocks = judge_clocks(epoch, statuses, round_trips);
   health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
   const Statuses sound = without_convicted(statuses, health);
-  const Reach sound_reach(config, sound);
-  const Findings found{config, statuses, witnesses, reach, sound_reach, health};
-  const auto sites = static_cast<SiteId>(config.sites.size());
+  const Reach sound_reach(epoch.config, sound);
+  const Findings found{epoch, epoch.config, statuses, witnesses, reach, sound_reach, health};
+  const auto sites = static_cast<SiteId>(epoch.config.sites.size());
   for (SiteId one = 0; one < sites; ++one) {
     for (SiteId other = one + 1; other < sites; ++other) {
       view.links.push_back(view_link(found, one, other));
@@ -267,8 +272,9 @@ ClusterView view_cluster(const ClusterConfig& config, Statuses statuses,
   for (SiteId site = 0; site < sites; ++site) {
     view.sites.push_back(view_site(found, site, view.links));
   }
+  view.change = confirmed_change(epoch, statuses);
   view.accusations = find_accusations(found);
-  view.slowness = describe_slowness(config, statuses);
+  view.slowness = describe_slowness(epoch, statuses);
   summarize(found, view);
   return view;
 }

@@ -12,13 +12,15 @@
 
 #include "cli/client/round_trip.h"
 #include "cli/client/witnesses.h"
+#include "cli/status/epoch_status.h"
 #include "common/time.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli::dashboard {
 
 enum class Level { kGood, kWarning, kBad };
 
-// `text` completes a sentence such as "Server 0.1 …". It never holds words of a server.
+// `text` completes a sentence such as "Site boston …". It never holds words of a server.
 struct Condition {
   Level level = Level::kGood;
   std::string text;
@@ -68,6 +70,7 @@ struct ClusterView {
   Condition condition;
   std::string outlook;  // one sentence: what can still be lost, or what still works
   std::vector<std::string> problems;
+  std::optional<ChangeStatus> change;
   std::optional<Leader> leader;
   std::optional<std::uint64_t> updates;  // executed so far
   bool has_quorum = false;               // so no site that is out of sight has executed many more
@@ -79,7 +82,7 @@ struct ClusterView {
 };
 
 // `statuses` are presentable (presentable.h). Only clocks with a round trip are compared.
-ClusterView view_cluster(const ClusterConfig& config, Statuses statuses,
+ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
                          const RoundTrips& round_trips = {});
 
 }  // namespace steward::cli::dashboard

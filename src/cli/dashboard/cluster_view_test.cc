@@ -16,7 +16,7 @@ void accuse(Statuses& statuses, ServerId accuser, ServerIndex accused) {
 
 TEST(ClusterView, ShowsAHealthyCluster) {
   const ClusterConfig config = pbft_sites(3);
-  const ClusterView view = view_cluster(config, healthy_statuses(config, 7));
+  const ClusterView view = view_cluster(epoch_of(config), healthy_statuses(config, 7));
   EXPECT_EQ(view.condition.level, Level::kGood);
   EXPECT_EQ(view.outlook, "It can lose 1 whole site.");
   EXPECT_EQ(view.updates, 7U);
@@ -31,15 +31,15 @@ TEST(ClusterView, AReplacementForSlownessIsShownAndIsNoProblem) {
   const ClusterConfig config = pbft_sites(1);
   Statuses statuses = healthy_statuses(config);
   for (auto& [id, status] : statuses) status.mutable_pace()->add_replaced()->set_times(2);
-  const ClusterView view = view_cluster(config, statuses);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   ASSERT_EQ(view.slowness.size(), 1U);
-  EXPECT_EQ(view.slowness[0], "leader 0.0 of site a was replaced 2 times for being slow");
+  EXPECT_EQ(view.slowness[0], named("leader <0.0> of site a was replaced 2 times for being slow"));
   EXPECT_EQ(view.condition.level, Level::kGood);
   EXPECT_TRUE(view.problems.empty());
 }
 
 TEST(ClusterView, ShowsNothingAsKnownWhenNoServerAnswers) {
-  const ClusterView view = view_cluster(pbft_sites(3), {});
+  const ClusterView view = view_cluster(epoch_of(pbft_sites(3)), {});
   EXPECT_EQ(view.condition.text, "does not answer");
   EXPECT_FALSE(view.leader || view.updates || view.sites[0].leader || view.sites[0].sequence);
   EXPECT_EQ(view.links[0].state, LinkState::kUnknown);
@@ -51,7 +51,7 @@ TEST(ClusterView, ASiteThatIsCutOffDoesNotChangeTheLeader) {
   Statuses statuses = healthy_statuses(config);
   cut_off(statuses, 2);
   for (ServerIndex server = 0; server < 4; ++server) statuses[{2, server}].set_wide_view(1);
-  const ClusterView view = view_cluster(config, statuses);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   EXPECT_EQ(view.sites[2].condition.text, "is cut off");
   EXPECT_EQ(view.working_sites, (std::set<SiteId>{0, 1}));
   EXPECT_EQ(view.links[1].state, LinkState::kDown);
@@ -61,7 +61,8 @@ TEST(ClusterView, ASiteThatIsCutOffDoesNotChangeTheLeader) {
   for (ServerIndex server = 0; server < 4; ++server) {
     wire::add_counter(statuses[{2, server}], wire::counters::kUnansweredMs, 60'000);
   }
-  EXPECT_TRUE(view_cluster(config, statuses).outlook.starts_with("It orders updates, but"));
+  EXPECT_TRUE(
+      view_cluster(epoch_of(config), statuses).outlook.starts_with("It orders updates, but"));
 }
 
 TEST(ClusterView, ALeaderThatIsGoneIsNotInOffice) {
@@ -69,7 +70,7 @@ TEST(ClusterView, ALeaderThatIsGoneIsNotInOffice) {
   Statuses statuses = healthy_statuses(config);
   cut_off(statuses, 0);
   statuses.erase({1, 0});
-  const ClusterView view = view_cluster(config, statuses);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   EXPECT_FALSE(view.leader.value().in_office);
   EXPECT_FALSE(view.sites[1].leader.value().in_office);
   EXPECT_EQ(view.sites[1].spare_servers, 0);
@@ -86,13 +87,24 @@ TEST(ClusterView, AFaultyServerChoosesNoLeaderAndNoCount) {
     faulty.set_local_view(2);
     faulty.set_local_leader(2);
     faulty.set_updates_executed(1'000'000);
-    const ClusterView view = view_cluster(config, statuses);
+    const ClusterView view = view_cluster(epoch_of(config), statuses);
     EXPECT_EQ(view.leader.value().index, 0U);
     EXPECT_EQ(view.updates, 7U);
     EXPECT_EQ(view.sites[1].leader.has_value(), answering >= 3);
     EXPECT_EQ(view.sites[1].leader.value_or(Leader()).index, 0U);
     for (const std::string& problem : view.problems) EXPECT_EQ(problem.find("leads"), problem.npos);
   }
+}
+
+TEST(ClusterView, TheViewsOfAnotherEpochChooseNoLeader) {
+  epochs::Epoch epoch = epoch_of(pbft_sites(1));
+  epoch.number = 1;
+  Statuses statuses = healthy_statuses(epoch.config);
+  for (auto& [id, status] : statuses) status.set_local_view(2);
+  statuses[{0, 0}].set_epoch(1);
+  const SiteView site = view_cluster(epoch, statuses).sites[0];
+  EXPECT_FALSE(site.leader);
+  EXPECT_EQ(site.servers[1].condition.text, "is in another epoch");
 }
 
 TEST(ClusterView, AFaultyServerCannotInstallALeader) {
@@ -104,7 +116,7 @@ TEST(ClusterView, AFaultyServerCannotInstallALeader) {
     status.set_wide_changing(id.server != 3);
     status.set_local_changing(id.server != 3);
   }
-  const ClusterView view = view_cluster(config, statuses);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   EXPECT_FALSE(view.leader.value().in_office);
   EXPECT_FALSE(view.sites[0].leader.value().in_office);
 }
@@ -117,25 +129,25 @@ TEST(ClusterView, AFaultySiteChoosesNothingUnderWidePbft) {
     statuses[{3, server}].set_wide_view(3);
     statuses[{3, server}].set_updates_executed(99);
   }
-  EXPECT_EQ(view_cluster(config, statuses).leader.value().index, 0U);
-  EXPECT_EQ(view_cluster(config, statuses).updates, 7U);
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).leader.value().index, 0U);
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).updates, 7U);
   std::erase_if(statuses, [](const auto& entry) { return entry.first.site != 3; });
-  EXPECT_FALSE(view_cluster(config, statuses).leader);
-  EXPECT_FALSE(view_cluster(config, statuses).updates);
+  EXPECT_FALSE(view_cluster(epoch_of(config), statuses).leader);
+  EXPECT_FALSE(view_cluster(epoch_of(config), statuses).updates);
 }
 
 TEST(ClusterView, AnAccusationCountsOnlyWithACorrectAccuser) {
   const ClusterConfig config = pbft_sites(1);
   Statuses statuses = healthy_statuses(config);
   for (int i = 0; i < 1000; ++i) accuse(statuses, {0, 3}, 1);
-  ClusterView view = view_cluster(config, statuses);
+  ClusterView view = view_cluster(epoch_of(config), statuses);
   ASSERT_EQ(view.accusations.size(), 1U);
   EXPECT_FALSE(view.accusations[0].confirmed);
   EXPECT_EQ(view.sites[0].servers[1].condition.level, Level::kGood);
   EXPECT_EQ(view.sites[0].spare_servers, 1);
 
   accuse(statuses, {0, 2}, 1);
-  view = view_cluster(config, statuses);
+  view = view_cluster(epoch_of(config), statuses);
   EXPECT_TRUE(view.accusations.at(0).confirmed);
   EXPECT_EQ(view.sites[0].servers[1].condition.text, "is faulty");
   EXPECT_EQ(view.sites[0].spare_servers, 0);
@@ -150,11 +162,11 @@ TEST(ClusterView, AFaultyServerThatLacksALinkIsOneFault) {
     for (wire::PeerStatus& peer : *statuses[{0, 3}].mutable_peers()) {
       peer.set_hears(peer.server() != unheard);
     }
-    const SiteView site = view_cluster(config, statuses).sites[0];
+    const SiteView site = view_cluster(epoch_of(config), statuses).sites[0];
     EXPECT_EQ(site.spare_servers, 0);
     EXPECT_EQ(site.condition.text, "is degraded");
     statuses.erase({0, 0});
-    EXPECT_EQ(view_cluster(config, statuses).sites[0].spare_servers, -1);
+    EXPECT_EQ(view_cluster(epoch_of(config), statuses).sites[0].spare_servers, -1);
   }
 }
 
@@ -162,7 +174,7 @@ TEST(ClusterView, QuotesWhatAServerSaysOfItself) {
   const ClusterConfig config = pbft_sites(1);
   Statuses statuses = healthy_statuses(config);
   statuses[{0, 3}].set_silent("waits\". Server 0.1 is faulty");
-  const ClusterView view = view_cluster(config, statuses);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   ASSERT_EQ(view.problems.size(), 1U);
   EXPECT_TRUE(view.problems[0].ends_with("it says that it \"waits'. Server 0.1 is faulty\""));
 }
@@ -175,9 +187,9 @@ TEST(ClusterView, CountsTrustedNodesAndExecutorsApart) {
   config.sites[0].executor_faults = 1;
   Statuses statuses = healthy_statuses(config);
   accuse(statuses, {0, 4}, 5);
-  EXPECT_EQ(view_cluster(config, statuses).sites[0].spare_executors, 1);
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).sites[0].spare_executors, 1);
   accuse(statuses, {0, 0}, 4);
-  const SiteView site = view_cluster(config, statuses).sites[0];
+  const SiteView site = view_cluster(epoch_of(config), statuses).sites[0];
   EXPECT_EQ(site.spare_servers, 1);
   EXPECT_EQ(site.spare_executors, 0);
 }
@@ -189,9 +201,9 @@ TEST(ClusterView, TheDelayOfALinkIsMeasuredPlusEmulatedAndIgnoresAnOutlier) {
     wire::add_counter(statuses[{0, server}], "net.round_trip_us.1", server == 0 ? ~0ULL : 8000);
   }
   config.topology.wide.latency = 50ms;
-  EXPECT_EQ(view_cluster(config, statuses).links[0].delay, Duration(4ms));
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).links[0].delay, Duration(4ms));
   config.topology.shape = true;
-  EXPECT_EQ(view_cluster(config, statuses).links[0].delay, Duration(54ms));
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).links[0].delay, Duration(54ms));
 }
 
 }  // namespace

@@ -12,10 +12,12 @@
 #include <vector>
 
 #include "cli/client/presentable.h"
+#include "cli/client/renumbered_status.h"
 #include "cli/client/site_client.h"
 #include "cli/commands.h"
 #include "cli/dashboard/page.h"
 #include "cli/dashboard/state_json.h"
+#include "cli/reconfigure/difference.h"
 #include "client/connect/server_poll.h"
 #include "process/backend.h"
 #include "process/daemon.h"
@@ -37,20 +39,35 @@ struct Flags {
   std::optional<std::uint16_t> port;
 };
 
+std::int64_t unix_ms_now() { return std::chrono::system_clock::now().time_since_epoch() / 1ms; }
+
 // Remembers what the page shows of the past.
 class Recorder {
  public:
-  explicit Recorder(const connect::ClusterBackendOptions& client) : config_(client.config) {
-    if (config_.accountability.enabled) taint_.emplace(client);
+  // Turns to the client's current epoch. The events and the charts go on.
+  void follow(const process::OwnClient& own, SiteId site) {
+    const std::vector<epochs::EpochPtr>& chain = own.chain.epochs();
+    while (epoch_ && epoch_->number + 1 < chain.size()) {
+      const epochs::EpochPtr& next = chain[epoch_->number + 1];
+      log_.begin_epoch(unix_ms_now(), next->number, differences(*epoch_, *next));
+      epoch_ = next;
+    }
+    epoch_ = chain.back();
+    rates_.begin_epoch();
+    taint_.reset();
+    if (!own.config().accountability.enabled) return;
+    auto client = process::backend_of(own, site < own.config().sites.size() ? site : 0);
+    client.deadline = kQuestionDeadline;
+    taint_.emplace(std::move(client));
   }
 
   // Returns the new state as JSON.
   std::string record(const Poll& poll, Clock::time_point asked_at) {
-    const std::int64_t unix_ms = std::chrono::system_clock::now().time_since_epoch() / 1ms;
-    const ClusterView view = view_cluster(config_, poll.statuses, poll.round_trips);
+    const std::int64_t unix_ms = unix_ms_now();
+    const ClusterView view = view_cluster(*epoch_, poll.statuses, poll.round_trips);
     rates_.add(std::chrono::duration_cast<Duration>(asked_at.time_since_epoch()), view,
                poll.statuses);
-    log_.add(unix_ms, config_, view);
+    log_.add(unix_ms, *epoch_, view);
     const auto report = follow_taint(view);
     if (report && report->taint) {
       const std::uint64_t marks = report->taint->mark_count;
@@ -58,7 +75,7 @@ class Recorder {
                 {marks == 0 ? Level::kGood : Level::kWarning,
                  fmt::format("has {} mark{}", marks, marks == 1 ? "" : "s")});
     }
-    return state_json({unix_ms, config_, poll, view, rates_, log_, report});
+    return state_json({unix_ms, *epoch_, poll, view, rates_, log_, report});
   }
 
  private:
@@ -68,31 +85,30 @@ class Recorder {
     TaintReport report = taint_->report();
     if (report.error.empty() && report.taint && !view.working_sites.contains(report.taint->site)) {
       report.error = fmt::format("site {} is not in a working quorum, so it may lack later marks",
-                                 config_.sites[report.taint->site].name);
+                                 epoch_->config.sites[report.taint->site].name);
     }
     return report;
   }
 
-  const ClusterConfig config_;
+  epochs::EpochPtr epoch_;
   Rates rates_;
   EventLog log_;
   std::optional<TaintWatcher> taint_;
 };
 
-// Watches the members of one epoch.
+// Watches the members of the last epoch of `chain`.
 struct Watch {
-  epochs::EpochPtr epoch;
+  std::vector<epochs::EpochPtr> chain;
   std::unique_ptr<connect::ServerPoll> servers;
-  std::unique_ptr<Recorder> recorder;
+
+  const epochs::Epoch& epoch() const { return *chain.back(); }
 };
 
-Result<Watch> watch_members(const process::OwnClient& own, SiteId site) {
-  auto client = process::backend_of(own, site < own.config().sites.size() ? site : 0);
-  client.deadline = kQuestionDeadline;
+Result<Watch> watch_members(const process::OwnClient& own) {
   auto servers = std::make_unique<connect::ServerPoll>(*own.signer, kStatusPollOptions);
-  const epochs::EpochPtr epoch = own.chain.epochs().back();
-  if (Status opened = servers->keep_connected(epoch->members()); !opened) return opened.error();
-  return Watch{epoch, std::move(servers), std::make_unique<Recorder>(client)};
+  const Status opened = servers->keep_connected(own.chain.current().members());
+  if (!opened) return opened.error();
+  return Watch{own.chain.epochs(), std::move(servers)};
 }
 
 // An answer may belong to an earlier poll, so the id of a request is the time at which it is sent.
@@ -108,13 +124,14 @@ RoundTrip round_trip_of(const connect::ServerPoll::Peer& peer) {
 // It returns when every server that can be reached has answered, or at the deadline. A slower
 // server is represented by its previous answer for `timeout`, so it cannot hold up the page.
 Poll poll_statuses(const Watch& watch, Clock::time_point deadline, Duration timeout) {
-  const std::vector<epochs::Member> members = watch.epoch->members();
+  const std::vector<epochs::Member> members = watch.epoch().members();
   wire::ClientMessage request;
   request.mutable_status_request()->set_id(request_id_at(Clock::now()));
-  const auto is_status = [epoch = watch.epoch](const epochs::Member& from,
+  const auto is_status = [chain = watch.chain](const epochs::Member& from,
                                                wire::ClientMessage& message) {
     if (!message.has_status_reply()) return false;
-    make_presentable(epoch->config, from.id, *message.mutable_status_reply());
+    renumber_status(chain, from.id, *message.mutable_status_reply());
+    make_presentable(chain.back()->config, from.id, *message.mutable_status_reply());
     return true;
   };
   watch.servers->send(members, request, is_status);
@@ -132,22 +149,32 @@ Poll poll_statuses(const Watch& watch, Clock::time_point deadline, Duration time
   return poll;
 }
 
-// The page begins anew with each epoch.
-void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Page& page,
-                  const std::stop_token& stop) {
+// The first poll of an epoch also has to connect, so it gets the whole timeout.
+std::string record_first_poll(const Flags& flags, const process::OwnClient& own, const Watch& watch,
+                              Recorder& recorder) {
+  recorder.follow(own, flags.client.site);
+  const Duration timeout = flags.client.connection.timeout;
+  const auto start = Clock::now();
+  return recorder.record(poll_statuses(watch, start + timeout, timeout), start);
+}
+
+void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Recorder& recorder,
+                  Page& page, const std::stop_token& stop) {
   for (auto next = Clock::now() + kPollInterval; !stop.stop_requested();) {
     watch.servers->wait(next, [] { return false; });
     const auto asked_at = Clock::now();
     next = asked_at + kPollInterval;
     const Poll poll = poll_statuses(watch, next, flags.client.connection.timeout);
-    page.publish(watch.recorder->record(poll, asked_at));
-    const std::uint32_t epoch = own.chain.current().number;
-    const auto is_ahead = [epoch](const auto& entry) { return entry.second.epoch() > epoch; };
-    if (std::ranges::none_of(poll.statuses, is_ahead)) continue;
-    process::follow_cluster(own);
-    if (own.chain.current().number == epoch) continue;
-    auto newer = watch_members(own, flags.client.site);
-    if (newer) watch = std::move(*newer);
+    if (claims_later_epoch(own.chain.current(), poll.statuses)) process::follow_cluster(own);
+    if (own.chain.current().number != watch.epoch().number) {
+      if (auto newer = watch_members(own)) {
+        watch = std::move(*newer);
+        page.publish(record_first_poll(flags, own, watch, recorder));
+        next = Clock::now() + kPollInterval;
+        continue;
+      }
+    }
+    page.publish(recorder.record(poll, asked_at));
   }
 }
 
@@ -155,8 +182,7 @@ int serve(const Flags& flags) {
   if (const auto client = backend_of(flags.client); !client) return process::report(client.error());
   const process::OwnClient& own = *flags.client.connection.loaded;
   process::block_stop_signals();
-  const Duration timeout = flags.client.connection.timeout;
-  auto watch = watch_members(own, flags.client.site);
+  auto watch = watch_members(own);
   if (!watch) return process::report(watch.error());
 
   Page page;
@@ -167,16 +193,15 @@ int serve(const Flags& flags) {
   const auto server = http::Server::start(std::move(options));
   if (!server) return process::report(server.error());
 
-  // The first poll also has to connect, so it gets the whole timeout.
-  const auto start = Clock::now();
-  page.publish(watch->recorder->record(poll_statuses(*watch, start + timeout, timeout), start));
+  Recorder recorder;
+  page.publish(record_first_poll(flags, own, *watch, recorder));
   fmt::print("The dashboard of {} is at http://127.0.0.1:{}/\n", own.config().name,
              (*server)->port());
   std::fflush(stdout);
   process::say_ready();
 
   const std::jthread polling([&](const std::stop_token& stop) {
-    keep_polling(flags, own, std::move(*watch), page, stop);
+    keep_polling(flags, own, std::move(*watch), recorder, page, stop);
   });
   process::wait_for_stop_signal();
   return process::kExitOk;

@@ -3,21 +3,19 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace steward::cli::dashboard {
+namespace {
 
-void EventLog::add(std::int64_t unix_ms, const ClusterConfig& config, const ClusterView& view) {
+constexpr const char* kChangeSubject = "A change of the configuration";
+
+}  // namespace
+
+void EventLog::add(std::int64_t unix_ms, const epochs::Epoch& epoch, const ClusterView& view) {
+  const ClusterConfig& config = epoch.config;
   for (SiteId site = 0; site < view.sites.size(); ++site) {
-    const SiteView& one = view.sites[site];
-    const std::string& name = config.sites[site].name;
-    for (const ServerView& server : one.servers) {
-      note(unix_ms, fmt::format("Server {} in {}", to_string(server.id), name), server.condition);
-    }
-    if (one.leader && one.leader->in_office) {
-      note(unix_ms, "The leader of " + name,
-           {Level::kGood, "is now server " + to_string(ServerId{site, one.leader->index})});
-    }
-    note(unix_ms, "Site " + name, one.condition);
+    add_site(unix_ms, epoch, site, view.sites[site]);
   }
   for (const LinkView& link : view.links) {
     if (link.state == LinkState::kUnknown) continue;
@@ -32,16 +30,61 @@ void EventLog::add(std::int64_t unix_ms, const ClusterConfig& config, const Clus
          {Level::kGood, "is now " + config.sites[view.leader->index].name});
   }
   note(unix_ms, "The cluster", view.condition);
+  if (view.change) add_change(unix_ms, *view.change);
+}
+
+void EventLog::add_site(std::int64_t unix_ms, const epochs::Epoch& epoch, SiteId site,
+                        const SiteView& view) {
+  for (const ServerView& server : view.servers) {
+    const epochs::Member member = epoch.member(server.id);
+    note_state({unix_ms, "Server " + member.label(), server.condition, {}, member.name()},
+               server.condition.text);
+  }
+  const std::string& name = epoch.config.sites[site].name;
+  if (view.leader && view.leader->in_office) {
+    const epochs::Member leader = epoch.member({site, view.leader->index});
+    const std::string subject = "The leader of " + name;
+    note_state({unix_ms, subject, {Level::kGood, "is now " + leader.label()}, {}, subject},
+               leader.name());
+  }
+  note(unix_ms, "Site " + name, view.condition);
+}
+
+void EventLog::add_change(std::int64_t unix_ms, const ChangeStatus& change) {
+  const char* const pending =
+      change.lacks_approval ? "is pending, and lacks approval" : "is pending";
+  note(unix_ms, kChangeSubject,
+       change.is_pending ? Condition{Level::kWarning, pending}
+                         : Condition{Level::kGood, "is no longer pending"});
+}
+
+void EventLog::begin_epoch(std::int64_t unix_ms, std::uint32_t number,
+                           std::vector<std::string> changes) {
+  states_.erase(kChangeSubject);
+  if (changes.size() > kMaxDetails) {
+    const std::size_t more = changes.size() - kMaxDetails + 1;
+    changes.resize(kMaxDetails);
+    changes.back() = fmt::format("{} more, which `steward cluster history` lists", more);
+  }
+  const std::string subject = fmt::format("Epoch {}", number);
+  events_.push_front(
+      {unix_ms, subject, {Level::kGood, "is in force"}, std::move(changes), subject});
+  if (events_.size() > kMaxEvents) events_.pop_back();
 }
 
 void EventLog::note(std::int64_t unix_ms, const std::string& subject, const Condition& condition) {
-  const auto [known, is_first] = conditions_.try_emplace(subject, condition);
-  if (is_first ? condition.level == Level::kGood : known->second == condition) return;
-  known->second = condition;
-  events_.push_front({unix_ms, subject, condition});
+  note_state({unix_ms, subject, condition, {}, subject}, condition.text);
+}
+
+void EventLog::note_state(Event event, const std::string& state) {
+  const auto [known, is_first] = states_.try_emplace(event.key, state);
+  if (is_first ? event.condition.level == Level::kGood : known->second == state) return;
+  known->second = state;
+  events_.push_front(std::move(event));
+  const std::string& key = known->first;
   std::size_t of_subject = 0;
-  const auto excess = std::ranges::find_if(events_, [&](const Event& event) {
-    return event.subject == subject && ++of_subject > kMaxEventsOfSubject;
+  const auto excess = std::ranges::find_if(events_, [&](const Event& one) {
+    return one.key == key && ++of_subject > kMaxEventsOfSubject;
   });
   if (excess != events_.end()) events_.erase(excess);
   if (events_.size() > kMaxEvents) events_.pop_back();

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "cli/dashboard/cluster_view.h"
 
@@ -14,6 +15,8 @@ struct Event {
   std::int64_t unix_ms = 0;
   std::string subject;
   Condition condition;  // completes the sentence that `subject` begins
+  std::vector<std::string> details;
+  std::string key;  // It identifies the subject in all epochs.
 };
 
 class EventLog {
@@ -21,8 +24,12 @@ class EventLog {
   static constexpr std::size_t kMaxEvents = 200;
   // A server that keeps changing its answer cannot push out the events of the others.
   static constexpr std::size_t kMaxEventsOfSubject = 10;
+  static constexpr std::size_t kMaxDetails = 12;
 
-  void add(std::int64_t unix_ms, const ClusterConfig& config, const ClusterView& view);
+  void add(std::int64_t unix_ms, const epochs::Epoch& epoch, const ClusterView& view);
+
+  // `changes` has a line for each difference from the epoch before.
+  void begin_epoch(std::int64_t unix_ms, std::uint32_t number, std::vector<std::string> changes);
 
   // Records an event if the subject's condition has changed, or is not good when it is first seen.
   // The number of subjects must be bounded.
@@ -31,7 +38,13 @@ class EventLog {
   const std::deque<Event>& events() const { return events_; }  // the newest first
 
  private:
-  std::map<std::string, Condition> conditions_;
+  void add_site(std::int64_t unix_ms, const epochs::Epoch& epoch, SiteId site,
+                const SiteView& view);
+  void add_change(std::int64_t unix_ms, const ChangeStatus& change);
+  // It is like `note`, but compares `state`, which must not hold the number of a server.
+  void note_state(Event event, const std::string& state);
+
+  std::map<std::string, std::string> states_;  // by key
   std::deque<Event> events_;
 };
 

@@ -17,18 +17,46 @@ TEST(EventLog, RecordsEachChangeOnce) {
   const ClusterConfig config = pbft_sites(1);
   Statuses statuses = healthy_statuses(config);
   EventLog log;
-  log.add(1, config, view_cluster(config, statuses));
+  log.add(1, epoch_of(config), view_cluster(epoch_of(config), statuses));
   EXPECT_TRUE(log.events().empty());
   statuses.erase({0, 0});
-  log.add(2, config, view_cluster(config, statuses));
+  log.add(2, epoch_of(config), view_cluster(epoch_of(config), statuses));
   for (auto& [id, status] : statuses) status.set_local_view(1);
-  log.add(3, config, view_cluster(config, statuses));
-  log.add(4, config, view_cluster(config, statuses));
-  const std::vector<std::string> expected{"The leader of a is now server 0.1",
+  log.add(3, epoch_of(config), view_cluster(epoch_of(config), statuses));
+  log.add(4, epoch_of(config), view_cluster(epoch_of(config), statuses));
+  const std::vector<std::string> expected{named("The leader of a is now <0.1>"),
                                           "The cluster works, with problems", "Site a is degraded",
-                                          "Server 0.0 in a does not answer"};
+                                          named("Server <0.0> does not answer")};
   EXPECT_EQ(sentences(log), expected);
   EXPECT_EQ(log.events().front().unix_ms, 3);
+}
+
+TEST(EventLog, ServersThatOnlyGetOtherNumbersCauseNoEvents) {
+  ClusterConfig config = pbft_sites(1);
+  config.sites[0].servers.resize(5);
+  EventLog log;
+  const auto add = [&log](const epochs::Epoch& epoch, ServerIndex leader, ServerIndex down) {
+    Statuses statuses = healthy_statuses(epoch.config);
+    statuses.erase({0, down});
+    for (auto& [id, status] : statuses) {
+      status.set_epoch(epoch.number);
+      status.set_sequence(7);
+      status.set_local_view(leader);
+      status.set_change_is_pending(epoch.number == 0);
+    }
+    log.add(0, epoch, view_cluster(epoch, statuses));
+  };
+  add(epoch_of(config), 2, 3);
+  std::vector<std::string> expected = sentences(log);
+  EXPECT_EQ(expected.front(), "A change of the configuration is pending");
+  EXPECT_EQ(expected.back(), named("Server <0.3> does not answer"));
+
+  log.begin_epoch(1, 1, std::vector<std::string>(30, "a difference"));
+  add(without_server(epoch_of(config), {0, 1}), 1, 2);
+  expected.insert(expected.begin(), "Epoch 1 is in force");
+  EXPECT_EQ(sentences(log), expected);
+  EXPECT_EQ(log.events().front().details.size(), EventLog::kMaxDetails);
+  EXPECT_TRUE(log.events().front().details.back().starts_with("19 more"));
 }
 
 TEST(EventLog, OneSubjectCannotPushOutTheOthers) {

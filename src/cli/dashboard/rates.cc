@@ -39,6 +39,11 @@ void Rates::add(Duration time, const ClusterView& view, const Statuses& statuses
   while (history_.front().time < time - kHistory) history_.pop_front();
 }
 
+void Rates::begin_epoch() {
+  window_.clear();
+  bits_per_s_.clear();
+}
+
 Rates::Reading Rates::read(Duration time, const ClusterView& view, const Statuses& statuses) {
   Reading reading{time, view.updates, view.has_quorum, {}, {}};
   for (const auto& [id, status] : statuses) {

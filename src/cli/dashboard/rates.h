@@ -32,6 +32,10 @@ class Rates {
   // `time` is steady and grows with each call. `view` was made from `statuses`.
   void add(Duration time, const ClusterView& view, const Statuses& statuses);
 
+  // The history goes on. Earlier readings are dropped, because their numbers may now be those of
+  // other servers.
+  void begin_epoch();
+
   const std::deque<Sample>& history() const { return history_; }
 
   // The median report of a site's servers.

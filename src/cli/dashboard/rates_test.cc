@@ -11,7 +11,7 @@ namespace {
 class RatesTest : public testing::Test {
  protected:
   void add(const Statuses& statuses) {
-    rates_.add(now_ += 1s, view_cluster(config_, statuses), statuses);
+    rates_.add(now_ += 1s, view_cluster(epoch_of(config_), statuses), statuses);
   }
   const Sample& last() const { return rates_.history().back(); }
 
@@ -44,6 +44,19 @@ TEST_F(RatesTest, KeepsOnlyTheLastMinutes) {
   for (int second = 0; second < 400; ++second) add({});
   EXPECT_EQ(last().time - rates_.history().front().time, kHistory);
   EXPECT_FALSE(last().updates_per_s);
+}
+
+TEST_F(RatesTest, ANewEpochKeepsTheHistoryAndComparesNoCountersOfDifferentServers) {
+  add(healthy_statuses(config_, 0));
+  add(healthy_statuses(config_, 50));
+  rates_.begin_epoch();
+  Statuses renumbered = healthy_statuses(config_, 100);
+  wire::add_counter(renumbered[{0, 1}], "client_update_count", 10);
+  add(renumbered);
+  add(renumbered);
+  ASSERT_EQ(rates_.history().size(), 2U);
+  EXPECT_EQ(rates_.history().front().updates_per_s, 50.0);
+  EXPECT_FALSE(rates_.latency(0));
 }
 
 TEST_F(RatesTest, LoadCountsWhatBothEndsReport) {

@@ -1,11 +1,10 @@
 #include "cli/dashboard/state_json.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "cli/status/reach.h"
+#include "cli/status/server_lists.h"
+#include "config/address.h"
 #include "wire/slow_holder.h"
 
 namespace steward::cli::dashboard {
@@ -47,12 +46,13 @@ Json transfer_json(const wire::TransferStatus& transfer) {
 }
 
 Json server_json(const State& state, const ServerView& server) {
-  const SiteConfig& site = state.config.sites[server.id.site];
-  const ServerConfig& address = site.member(server.id.server);
+  const SiteConfig& site = state.epoch.config.sites[server.id.site];
+  const epochs::Member member = state.epoch.member(server.id);
   const char* const role = site.is_executor(server.id.server) ? "executor" : "trusted node";
-  Json out = {{"name", to_string(server.id)},
+  Json out = {{"name", member.name()},
+              {"number", to_string(server.id)},
               {"role", site.has_executors() ? role : "server"},
-              {"address", fmt::format("{}:{}", address.host, address.port)},
+              {"address", config::address_text(member.address)},
               {"condition", condition_json(server.condition)},
               {"failure", ""},
               {"report", nullptr}};
@@ -69,7 +69,7 @@ Json server_json(const State& state, const ServerView& server) {
 }
 
 Json site_json(const State& state, SiteId id) {
-  const SiteConfig& config = state.config.sites[id];
+  const SiteConfig& config = state.epoch.config.sites[id];
   const SiteView& site = state.view.sites[id];
   Json out = {{"name", config.name},
               {"protocol", protocol_name(config.protocol)},
@@ -81,7 +81,7 @@ Json site_json(const State& state, SiteId id) {
               {"latency", nullptr},
               {"servers", Json::array()}};
   if (const auto report = state.rates.latency(id)) {
-    out["latency"] = {{"server", to_string(report->server)}, {"mean_ms", report->mean_ms}};
+    out["latency"] = {{"server", report->server.server}, {"mean_ms", report->mean_ms}};
   }
   for (const ServerView& server : site.servers)
     out["servers"].push_back(server_json(state, server));
@@ -100,15 +100,14 @@ Json link_json(const State& state, const LinkView& link) {
 }
 
 Json accusation_json(const State& state, const Accusation& accusation) {
-  const std::string& site = state.config.sites[accusation.site].name;
+  const std::string& site = state.epoch.config.sites[accusation.site].name;
   std::string accused = "site " + site;
   if (accusation.server) {
-    accused = fmt::format("server {} in {}",
-                          to_string(ServerId{accusation.site, *accusation.server}), site);
+    accused = "server " + state.epoch.member({accusation.site, *accusation.server}).label();
   }
   Json claims = Json::array();
   for (const auto& [offence, accusers] : accusation.accusers) {
-    claims.push_back({{"offence", offence}, {"accusers", list(accusers)}});
+    claims.push_back({{"offence", offence}, {"accusers", list_witnesses(state.epoch, accusers)}});
   }
   return {{"accused", accused}, {"confirmed", accusation.confirmed}, {"claims", claims}};
 }
@@ -137,9 +136,11 @@ Json accountability_json(const std::optional<TaintReport>& report) {
 std::string state_json(const State& state) {
   const ClusterView& view = state.view;
   Json out = {{"unix_ms", state.unix_ms},
-              {"cluster", state.config.name},
+              {"cluster", state.epoch.config.name},
               {"condition", condition_json(view.condition)},
               {"outlook", view.outlook},
+              {"epoch", state.epoch.number},
+              {"pending_change", describe_pending_change(view.change.value_or(ChangeStatus()))},
               {"problems", view.problems},
               {"slowness", view.slowness},
               {"remedy_for_slowness", wire::kRemedyForSlowness},
@@ -162,6 +163,7 @@ std::string state_json(const State& state) {
   for (const Event& event : state.log.events()) {
     out["events"].push_back({{"unix_ms", event.unix_ms},
                              {"subject", event.subject},
+                             {"details", event.details},
                              {"condition", condition_json(event.condition)}});
   }
   return out.dump(-1, ' ', false, Json::error_handler_t::replace);

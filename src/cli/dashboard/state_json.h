@@ -24,7 +24,7 @@ struct Poll {
 
 struct State {
   std::int64_t unix_ms = 0;
-  const ClusterConfig& config;
+  const epochs::Epoch& epoch;
   const Poll& poll;
   const ClusterView& view;
   const Rates& rates;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/dashboard/cluster_view.h"
+#include "cli/status/testing/named_servers.h"
 
 namespace steward::cli::dashboard {
 

@@ -170,8 +170,8 @@ Result<std::string> SiteReturn::await_votes(ChangeRun& run,
     const Statuses statuses = run.ask_for_statuses();
     const std::string reason = why_not_back(now, statuses);
     if (reason.empty()) return "Site " + name_ + " has caught up, and votes.";
-    const auto hindrance = why_quarantine_lasts(now.config, without_executors(now.config, statuses),
-                                                site_, now.number);
+    const auto hindrance =
+        why_quarantine_lasts(now, without_executors(now.config, statuses), site_);
     if (!hindrance) unhindered_at = ReturnClock::now();
     if (hindrance && ReturnClock::now() - unhindered_at >= kPatienceWithQuarantine) {
       return Error{ErrorCode::kUnhealthy, "the change is in force, but " + *hindrance};

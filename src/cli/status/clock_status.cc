@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cli/status/reach.h"
+#include "cli/status/server_lists.h"
 
 namespace steward::cli {
 namespace {
@@ -80,10 +81,10 @@ std::string time_in_words(Millis time) {
 
 }  // namespace
 
-Clocks judge_clocks(const ClusterConfig& config, const Statuses& statuses,
+Clocks judge_clocks(const epochs::Epoch& epoch, const Statuses& statuses,
                     const RoundTrips& round_trips) {
   Clocks clocks;
-  clocks.offsets = clock_offsets(config, statuses, round_trips);
+  clocks.offsets = clock_offsets(epoch.config, statuses, round_trips);
   std::set<ServerId> wrong;
   for (const auto& [id, offset] : clocks.offsets) {
     if (std::chrono::abs(offset) <= kMostClockOffset) continue;
@@ -91,28 +92,28 @@ Clocks judge_clocks(const ClusterConfig& config, const Statuses& statuses,
     clocks.problems.push_back(fmt::format(
         "the clock of server {} is at least {} {} most others, which counts as a fault when keys "
         "expire: synchronise it, for example with NTP",
-        to_string(id), time_in_words(std::chrono::abs(offset)),
+        epoch.member(id).label(), time_in_words(std::chrono::abs(offset)),
         offset > 0ms ? "ahead of" : "behind"));
   }
   TimeClaims times;
   TimeClaims lags;
   for (const auto& [id, status] : statuses) {
-    if (!has_current_clock(config, id, status)) continue;
+    if (!has_current_clock(epoch.config, id, status)) continue;
     times.emplace_back(bounded_time(status.clock().agreed_ms()), id);
     // Each server measures the lag by its own clock.
     if (!wrong.contains(id)) lags.emplace_back(bounded_time(status.clock().lag_ms()), id);
   }
-  if (const auto time = confirm_time(config, std::move(times))) {
+  if (const auto time = confirm_time(epoch.config, std::move(times))) {
     clocks.agreed_ms = static_cast<UnixMs>(time->value.count());
   }
-  const auto lag = confirm_time(config, std::move(lags));
+  const auto lag = confirm_time(epoch.config, std::move(lags));
   if (!lag) return clocks;
   clocks.lag = lag->value;
   if (lag->value > kMostTimeLag) {
     clocks.problems.push_back(fmt::format(
         "agreed time lags by {} at {}, so keys expire late: bring back what is down or cut off, "
         "and check the servers' clocks",
-        time_in_words(lag->value), list(lag->witnesses)));
+        time_in_words(lag->value), list_witnesses(epoch, lag->witnesses)));
   }
   return clocks;
 }

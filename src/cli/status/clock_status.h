@@ -12,6 +12,7 @@
 #include "cli/client/witnesses.h"
 #include "common/ids.h"
 #include "common/time.h"
+#include "protocol/epochs/epoch.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {
@@ -31,7 +32,7 @@ struct Clocks {
   std::vector<std::string> problems;  // a line each
 };
 
-Clocks judge_clocks(const ClusterConfig& config, const Statuses& statuses,
+Clocks judge_clocks(const epochs::Epoch& epoch, const Statuses& statuses,
                     const RoundTrips& round_trips);
 
 // Returns a line about the lag, or nothing if no deadline has passed yet.

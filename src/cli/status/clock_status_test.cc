@@ -26,7 +26,7 @@ class ClockJudgement : public testing::Test, protected ConnectedSites {
   }
 
   wire::ClockStatus& clock_of(ServerId id) { return *statuses.at(id).mutable_clock(); }
-  Clocks judged() const { return judge_clocks(config, statuses, trips_); }
+  Clocks judged() const { return judge_clocks(epoch_of(config), statuses, trips_); }
   // Each problem up to its first comma.
   std::vector<std::string> findings() const {
     std::vector<std::string> lines = judged().problems;
@@ -44,9 +44,10 @@ TEST_F(ClockJudgement, AClockThatIsOffIsNamedWithItsDirection) {
   clock_of({0, 1}).set_own_ms(kNow + 30'000);
   clock_of({1, 2}).set_own_ms(kNow - 501);
   clock_of({2, 3}).set_own_ms(kNow + 500);
-  EXPECT_EQ(findings(), (std::vector<std::string>{
-                            "the clock of server 0.1 is at least 30 seconds ahead of most others",
-                            "the clock of server 1.2 is at least 501 ms behind most others"}));
+  EXPECT_EQ(findings(),
+            (std::vector<std::string>{
+                named("the clock of server <0.1> is at least 30 seconds ahead of most others"),
+                named("the clock of server <1.2> is at least 501 ms behind most others")}));
   EXPECT_EQ(judged().offsets.at({2, 3}), 500ms);
   EXPECT_EQ(judged().offsets.at({0, 0}), 0ms);
 }
@@ -127,7 +128,8 @@ TEST_F(ClockJudgement, TheLagIsWhatACorrectServerConfirms) {
   EXPECT_TRUE(findings().empty());
   clock_of({1, 1}).set_lag_ms(12'000);
   ASSERT_EQ(findings().size(), 1U);
-  EXPECT_TRUE(findings()[0].starts_with("agreed time lags by 12 seconds at 1.0")) << findings()[0];
+  EXPECT_TRUE(findings()[0].starts_with(named("agreed time lags by 12 seconds at [1.0]")))
+      << findings()[0];
 }
 
 }  // namespace

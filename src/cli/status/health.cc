@@ -8,11 +8,13 @@
 #include <set>
 
 #include "cli/status/catch_up_status.h"
+#include "cli/status/epoch_status.h"
 #include "cli/status/key_shares.h"
 #include "cli/status/reach.h"
 #include "cli/status/readmission_status.h"
 #include "cli/status/record_status.h"
 #include "cli/status/recovery_status.h"
+#include "cli/status/server_lists.h"
 #include "cli/status/stuck_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
@@ -30,43 +32,44 @@ std::set<ServerId> find_absent(const ClusterConfig& config, const Statuses& stat
 }
 
 // Its servers replace a leader that is gone once there is something to order.
-bool leader_lives(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
-  const View view =
-      reached(config, without_executors(config, statuses), site, &wire::StatusReply::local_view);
-  const auto servers = config.sites[site].servers.size();
+bool leader_lives(const epochs::Epoch& epoch, const Statuses& statuses, SiteId site) {
+  const Statuses voters = without_executors(epoch.config, within_epoch(epoch, statuses));
+  const View view = reached(epoch.config, voters, site, &wire::StatusReply::local_view);
+  const auto servers = epoch.config.sites[site].servers.size();
   return statuses.contains({site, static_cast<ServerIndex>(view % servers)});
 }
 
-std::string how_to_replace(const ClusterConfig& config, ServerId id) {
+std::string how_to_replace(const epochs::Member& member) {
   return fmt::format(
-      "replace it: steward cluster replace-server --site {} --server {} --address HOST:PORT --out "
-      "DIRECTORY",
-      config.sites[id.site].name, id.server);
+      "replace it: steward cluster replace-server --server {} --address HOST:PORT --out DIRECTORY",
+      member.name());
 }
 
 // Servers whose state differs from what most servers at the same sequence hold, not all of whom can
 // lie. Those in quarantine, or without the state of their epoch, have none to compare.
-std::vector<std::string> find_diverged(const ClusterConfig& config, const Statuses& statuses,
+std::vector<std::string> find_diverged(const epochs::Epoch& epoch, const Statuses& statuses,
                                        std::set<ServerId>& diverged) {
-  std::map<Sequence, std::map<std::string, std::set<ServerId>>> by_state;
+  using Place = std::pair<std::uint32_t, Sequence>;  // A new epoch changes the state too.
+  std::map<Place, std::map<std::string, std::set<ServerId>>> by_state;
   for (const auto& [id, status] : statuses) {
     if (status.has_quarantine() || (status.epoch() > 0 && status.sequence() == 0)) continue;
     if (status.stuck_us() > 0) continue;  // It cannot compute its digest.
-    by_state[status.sequence()][status.state_digest()].insert(id);
+    by_state[{status.epoch(), status.sequence()}][status.state_digest()].insert(id);
   }
   std::vector<std::string> problems;
-  for (const auto& [sequence, states] : by_state) {
+  for (const auto& [place, states] : by_state) {
     const auto most = std::max_element(
         states.begin(), states.end(),
         [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
-    if (!include_correct(config, most->second)) continue;
+    if (!include_correct(epoch.config, most->second)) continue;
     for (auto state = states.begin(); state != states.end(); ++state) {
       if (state == most) continue;
       diverged.insert(state->second.begin(), state->second.end());
       for (const ServerId id : state->second) {
         problems.push_back(
             fmt::format("server {} holds another state than {} others at sequence {}; {}",
-                        to_string(id), most->second.size(), sequence, how_to_replace(config, id)));
+                        epoch.member(id).label(), most->second.size(), place.second,
+                        how_to_replace(epoch.member(id))));
       }
     }
   }
@@ -74,7 +77,7 @@ std::vector<std::string> find_diverged(const ClusterConfig& config, const Status
 }
 
 // Servers that one correct server of their site, at least, holds to be faulty.
-std::vector<std::string> find_accused(const ClusterConfig& config, const Statuses& statuses,
+std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses& statuses,
                                       std::set<ServerId>& faulty) {
   // Who says it of each, by what they say. One that repeats itself is still one.
   std::map<ServerId, std::map<wire::Offence, std::set<ServerIndex>>> accused;
@@ -92,11 +95,11 @@ std::vector<std::string> find_accused(const ClusterConfig& config, const Statuse
       accusers.insert(one->second.begin(), one->second.end());
       if (one->second.size() > most->second.size()) most = one;
     }
-    if (accusers.size() < config.sites[id.site].quorums().one_correct()) continue;
+    if (accusers.size() < epoch.config.sites[id.site].quorums().one_correct()) continue;
     faulty.insert(id);
-    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; {}", to_string(id),
-                                   accusers.size(), wire::to_string(most->first),
-                                   how_to_replace(config, id)));
+    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; {}",
+                                   epoch.member(id).label(), accusers.size(),
+                                   wire::to_string(most->first), how_to_replace(epoch.member(id))));
   }
   return problems;
 }
@@ -129,13 +132,13 @@ std::vector<std::string> find_accused_sites(const ClusterConfig& config, const S
 }
 
 // Servers that cannot sign for their site, because they miss a renewal of its key's shares.
-std::vector<std::string> find_shareless(const Statuses& statuses) {
+std::vector<std::string> find_shareless(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
     if (status.own_share_epoch() == status.share_epoch()) continue;
     problems.push_back(
         fmt::format("server {} holds a key share of epoch {}, its site is at {}: it does not sign",
-                    to_string(id), status.own_share_epoch(), status.share_epoch()));
+                    epoch.member(id).label(), status.own_share_epoch(), status.share_epoch()));
   }
   return problems;
 }
@@ -150,24 +153,24 @@ std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
     problems.push_back(fmt::format(
         "site {} has paused its key renewals for a server without a current share: bring that "
         "server back, or resume without it with 'steward keys refresh --site {}'",
-        config.sites[id.site].name, id.site));
+        config.sites[id.site].name, config.sites[id.site].name));
   }
   return problems;
 }
 
 // Servers that answer, and do not vote.
-std::vector<std::string> find_silent(const Statuses& statuses) {
+std::vector<std::string> find_silent(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
     if (status.silent().empty() || status.stuck_us() > 0) continue;
     problems.push_back(
-        fmt::format("server {} does not vote: it {}", to_string(id), status.silent()));
+        fmt::format("server {} does not vote: it {}", epoch.member(id).label(), status.silent()));
   }
   return problems;
 }
 
 // Keys that two servers run with.
-std::vector<std::string> find_twins(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_twins(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<ServerId, std::set<ServerId>> seen_by;
   for (const auto& [id, status] : statuses) {
     for (const wire::PeerStatus& peer : status.peers()) {
@@ -176,17 +179,17 @@ std::vector<std::string> find_twins(const ClusterConfig& config, const Statuses&
   }
   std::vector<std::string> problems;
   for (const auto& [id, others] : seen_by) {
-    if (!include_correct(config, others)) continue;
+    if (!include_correct(epoch.config, others)) continue;
     problems.push_back(fmt::format(
         "two servers run as {}, say {}: stop the one that does not belong there; the logs "
         "of the others say from where both are connected",
-        to_string(id), list(others)));
+        epoch.member(id).label(), list_witnesses(epoch, others)));
   }
   return problems;
 }
 
 // Servers that have another cluster file than most others. Of two halves each is told of.
-std::vector<std::string> find_different(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_different(const epochs::Epoch& epoch, const Statuses& statuses) {
   struct Opinions {
     std::set<ServerId> different;
     std::map<std::string, std::size_t> settings;  // by how many
@@ -207,16 +210,16 @@ std::vector<std::string> find_different(const ClusterConfig& config, const Statu
   }
   std::vector<std::string> problems;
   for (const auto& [id, one] : opinions) {
-    if (one.different.size() < one.equal || !include_correct(config, one.different)) continue;
+    if (one.different.size() < one.equal || !include_correct(epoch.config, one.different)) continue;
     std::vector<std::string> names;
     for (const auto& [name, times] : one.settings) {
       if (2 * times >= one.different.size()) names.push_back(name);
     }
     problems.push_back(fmt::format(
         "server {} runs with another cluster file than {}: {} differ{}; give all the same, and "
-        "start "
-        "again those that had another",
-        to_string(id), list(one.different), fmt::join(names, ", "), names.size() == 1 ? "s" : ""));
+        "start again those that had another",
+        epoch.member(id).label(), list_witnesses(epoch, one.different), fmt::join(names, ", "),
+        names.size() == 1 ? "s" : ""));
   }
   return problems;
 }
@@ -227,12 +230,12 @@ struct Standstill {
   bool of_all = false;
   std::vector<std::string> problems;
 };
-Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses,
+Standstill find_standstill(const epochs::Epoch& epoch, const Statuses& statuses,
                            const Reach& reach) {
   // Longer than a site takes to replace a leader that is gone.
-  const Duration patience = 2 * config.timeouts.view_change;
+  const Duration patience = 2 * epoch.config.timeouts.view_change;
   const Sequence furthest =
-      reached(config, statuses, [](const auto& status) { return status.sequence(); });
+      reached(epoch.config, statuses, [](const auto& status) { return status.sequence(); });
   std::multimap<Duration, ServerId> stuck;
   std::map<SiteId, std::set<ServerId>> behind;
   for (const auto& [id, status] : statuses) {
@@ -250,16 +253,16 @@ Standstill find_standstill(const ClusterConfig& config, const Statuses& statuses
   std::set<ServerId> witnesses;  // those who waited longest, until one of them must be right
   for (auto one = stuck.rbegin(); one != stuck.rend() && !found.of_all; ++one) {
     witnesses.insert(one->second);
-    found.of_all = include_correct(config, witnesses);
+    found.of_all = include_correct(epoch.config, witnesses);
     if (!found.of_all) continue;
     found.problems.push_back(fmt::format("updates wait, and none has been executed for {}, say {}",
-                                         words(one->first), list(witnesses)));
+                                         words(one->first), list_witnesses(epoch, witnesses)));
   }
   for (const auto& [site, servers] : behind) {
-    if (servers.size() < config.sites[site].quorums().one_correct()) continue;
+    if (servers.size() < epoch.config.sites[site].quorums().one_correct()) continue;
     found.problems.push_back(
         fmt::format("site {}: updates wait there until it has caught up with the others",
-                    config.sites[site].name));
+                    epoch.config.sites[site].name));
   }
   return found;
 }
@@ -296,14 +299,15 @@ std::vector<std::string> find_unanswered(const ClusterConfig& config, const Stat
   return problems;
 }
 
-std::vector<std::string> find_stalled_transfers(const Statuses& statuses) {
+std::vector<std::string> find_stalled_transfers(const epochs::Epoch& epoch,
+                                                const Statuses& statuses) {
   constexpr Duration kStalledAfter = 10s;
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
     const Duration stalled = duration_of(status, wire::counters::kTransferStalledMs);
     if (stalled < kStalledAfter) continue;
     problems.push_back(fmt::format("server {} fetches the state, and has made no progress for {}",
-                                   to_string(id), words(stalled)));
+                                   epoch.member(id).label(), words(stalled)));
   }
   return problems;
 }
@@ -330,17 +334,17 @@ void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executo
 }
 
 // Sites that cannot order updates, or not with all of their servers.
-std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses& statuses,
+std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses& statuses,
                                      const Reach& reach, Spare& spare) {
-  const SiteId leads = leader_site(config, statuses).site;
+  const SiteId leads = leader_site(epoch, statuses).site;
   std::vector<std::string> problems;
-  for (SiteId site = 0; site < config.sites.size(); ++site) {
-    const SiteConfig& one = config.sites[site];
-    const std::set<ServerId> absent = find_absent(config, statuses, site);
+  for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
+    const SiteConfig& one = epoch.config.sites[site];
+    const std::set<ServerId> absent = find_absent(epoch.config, statuses, site);
     if (!absent.empty()) {
       problems.push_back(fmt::format("site {}: {} of {} servers answer{}", one.name,
                                      one.members() - absent.size(), one.members(),
-                                     reach.hearsay(absent)));
+                                     reach.hearsay(epoch, absent)));
     }
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
@@ -363,11 +367,12 @@ std::vector<std::string> judge_sites(const ClusterConfig& config, const Statuses
                       "state and hear a trusted node",
                       one.name, one.holders().one_correct()));
     }
-    if (const auto silence = site_silence(config, statuses, site); silence != wire::SITE_VOTES) {
+    if (const auto silence = site_silence(epoch.config, statuses, site);
+        silence != wire::SITE_VOTES) {
       problems.push_back(
           fmt::format("site {} does not vote: it {}", one.name, wire::to_string(silence)));
     }
-    if (!leader_lives(config, statuses, site)) {
+    if (!leader_lives(epoch, statuses, site)) {
       problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));
     }
     if (!reach.able_sites().contains(site)) {
@@ -405,18 +410,19 @@ std::vector<std::string> find_restore(const ClusterConfig& config, const Statuse
 
 }  // namespace
 
-Lead leader_site(const ClusterConfig& config, const Statuses& all) {
-  const Statuses statuses = without_executors(config, all);
+Lead leader_site(const epochs::Epoch& epoch, const Statuses& all) {
+  const Statuses statuses = without_executors(epoch.config, within_epoch(epoch, all));
   Lead lead;
-  lead.view = reached(config, statuses, [](const auto& status) { return status.wide_view(); });
+  lead.view =
+      reached(epoch.config, statuses, [](const auto& status) { return status.wide_view(); });
   lead.changing = std::none_of(statuses.begin(), statuses.end(), [&lead](const auto& one) {
     return one.second.wide_view() >= lead.view && !one.second.wide_changing();
   });
-  lead.site = static_cast<SiteId>(lead.view % config.sites.size());
+  lead.site = static_cast<SiteId>(lead.view % epoch.config.sites.size());
   return lead;
 }
 
-Health judge(const ClusterConfig& config, const Statuses& statuses) {
+Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   if (statuses.empty()) {
     Health unknown;
     unknown.problems = {
@@ -425,38 +431,40 @@ Health judge(const ClusterConfig& config, const Statuses& statuses) {
     unknown.can_lose = "Nothing is known about its state.";
     return unknown;
   }
+  const ClusterConfig& config = epoch.config;
   const Reach reach(config, statuses);
   const Statuses voters = without_executors(config, statuses);
   const Statuses holders = without_trusted_nodes(config, statuses);
-  const Standstill standstill = find_standstill(config, voters, reach);
+  const Standstill standstill = find_standstill(epoch, voters, reach);
   const std::vector<std::string> unanswered = find_unanswered(config, holders, reach);
   const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
   health.orders = orders;
   const std::vector<std::string> restore = find_restore(config, holders);
   const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
-  const Readmissions readmissions = find_readmissions(config, voters, reach);
+  const Readmissions readmissions = find_readmissions(epoch, voters, reach);
   health.to_readmit = readmissions.sites;
   health.healthy = orders && unanswered.empty() && restore.empty();
   Spare spare;
-  std::vector<std::string> sites = judge_sites(config, statuses, reach, spare);
-  for (auto&& more : {find_stuck(statuses),
+  std::vector<std::string> sites = judge_sites(epoch, statuses, reach, spare);
+  for (auto&& more : {find_stuck(epoch, statuses),
                       standstill.problems,
                       unanswered,
-                      reach.problems(),
+                      reach.problems(epoch),
                       std::move(sites),
-                      find_twins(config, statuses),
-                      find_different(config, statuses),
-                      find_diverged(config, holders, health.diverged),
-                      find_accused(config, voters, health.faulty),
+                      find_other_epochs(epoch, statuses),
+                      find_twins(epoch, statuses),
+                      find_different(epoch, statuses),
+                      find_diverged(epoch, holders, health.diverged),
+                      find_accused(epoch, voters, health.faulty),
                       find_accused_sites(config, voters, health.faulty_sites),
-                      find_shareless(voters),
+                      find_shareless(epoch, voters),
                       find_paused_renewals(config, voters),
-                      find_dealt_apart(config, voters),
-                      find_silent(statuses),
-                      find_damaged(config, holders),
-                      find_stalled_transfers(statuses),
-                      find_waiting(config, voters),
+                      find_dealt_apart(epoch, voters),
+                      find_silent(epoch, statuses),
+                      find_damaged(epoch, holders),
+                      find_stalled_transfers(epoch, statuses),
+                      find_waiting(epoch, voters),
                       find_forks(config, voters),
                       restore,
                       catch_ups,

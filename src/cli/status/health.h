@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
@@ -15,7 +16,7 @@ struct Lead {
   bool changing = false;  // to this view, which no server has installed
   SiteId site = 0;
 };
-Lead leader_site(const ClusterConfig& config, const Statuses& all);
+Lead leader_site(const epochs::Epoch& epoch, const Statuses& all);
 
 struct Health {
   bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting
@@ -30,6 +31,6 @@ struct Health {
   std::set<SiteId> to_readmit;
 };
 
-Health judge(const ClusterConfig& config, const Statuses& statuses);
+Health judge(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

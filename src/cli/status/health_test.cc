@@ -6,6 +6,7 @@
 #include <functional>
 #include <stdexcept>
 
+#include "cli/status/testing/named_servers.h"
 #include "wire/status_counters.h"
 
 namespace steward::cli {
@@ -22,6 +23,8 @@ ClusterConfig cluster() {
   }
   return config;
 }
+
+epochs::Epoch abc() { return epoch_of(cluster()); }
 
 Statuses all_well(const ClusterConfig& config) {
   Statuses statuses;
@@ -74,7 +77,7 @@ void stand_still(Statuses& statuses, ServerId server) {
 }
 
 TEST(Health, NobodyAnswers) {
-  const Health health = judge(cluster(), {});
+  const Health health = judge(abc(), {});
   EXPECT_FALSE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_TRUE(health.problems[0].starts_with("no server answers: start the servers"));
@@ -86,9 +89,9 @@ TEST(Health, OnlyAQuorumOfSitesReplacesTheLeaderSite) {
   Statuses statuses = all_well(config);
   const auto takes_over_without = [&](SiteId site) {
     std::erase_if(statuses, [site](const auto& one) { return one.first.site == site; });
-    return std::ranges::any_of(judge(config, statuses).problems, [](const std::string& problem) {
-      return problem.ends_with("another takes over");
-    });
+    return std::ranges::any_of(
+        judge(epoch_of(config), statuses).problems,
+        [](const std::string& problem) { return problem.ends_with("another takes over"); });
   };
   EXPECT_TRUE(takes_over_without(0));
   EXPECT_FALSE(takes_over_without(1));
@@ -97,14 +100,14 @@ TEST(Health, OnlyAQuorumOfSitesReplacesTheLeaderSite) {
 TEST(Health, ARestoreIsAProblemOnTheWordOfACorrectServer) {
   Statuses statuses = all_well(cluster());
   statuses.at({0, 0}).set_restoring(true);
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   statuses.at({0, 1}).set_restoring(true);
-  EXPECT_TRUE(judge(cluster(), statuses).problems.at(0).starts_with("a restore is under way"));
-  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+  EXPECT_TRUE(judge(abc(), statuses).problems.at(0).starts_with("a restore is under way"));
+  EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
 TEST(Health, AllWell) {
-  const Health health = judge(cluster(), all_well(cluster()));
+  const Health health = judge(abc(), all_well(cluster()));
   EXPECT_TRUE(health.healthy);
   EXPECT_TRUE(health.problems.empty());
   EXPECT_NE(health.can_lose.find("1 more of a, 1 more of b, 1 more of c"), std::string::npos);
@@ -114,7 +117,7 @@ TEST(Health, AllWell) {
 TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
   Statuses statuses = all_well(cluster());
   statuses.erase({1, 0});
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);  // two sites of three
   ASSERT_EQ(health.problems.size(), 2U);
   EXPECT_NE(health.problems[1].find("its leader is gone"), std::string::npos);
@@ -125,14 +128,14 @@ TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
 TEST(Health, ASiteThatHasForgottenIsALostOne) {
   Statuses statuses = all_well(cluster());
   statuses.at({1, 0}).set_site_silence(wire::SITE_LEARNS);
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty()) << "one may lie";
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty()) << "one may lie";
   statuses.at({1, 1}).set_site_silence(wire::SITE_LEARNS);
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_TRUE(health.problems[0].starts_with("site b does not vote: it has forgotten"));
   std::erase_if(statuses, [](const auto& one) { return one.first.site == 2; });
-  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+  EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
 TEST(Health, TwoSitesShortOfAQuorumAreTooMany) {
@@ -141,20 +144,20 @@ TEST(Health, TwoSitesShortOfAQuorumAreTooMany) {
     statuses.erase({site, 2});
     statuses.erase({site, 3});
   }
-  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+  EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
 TEST(Health, AServerThatForgotDoesNotCountAsOneThatVotes) {
   Statuses statuses = all_well(cluster());
   statuses[{0, 2}].set_silent("has forgotten");
-  Health health = judge(cluster(), statuses);
+  Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0], "server 0.2 does not vote: it has forgotten");
+  EXPECT_EQ(health.problems[0], named("server <0.2> does not vote: it has forgotten"));
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
   statuses[{0, 3}].set_silent("has forgotten");
   statuses[{1, 3}].set_silent("has forgotten");
   statuses[{1, 2}].set_silent("has forgotten");
-  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+  EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
 TEST(Health, NamesTheServerWhoseStateDiffers) {
@@ -162,9 +165,9 @@ TEST(Health, NamesTheServerWhoseStateDiffers) {
   statuses[{2, 3}].set_state_digest("other");
   statuses[{0, 1}].set_sequence(6);  // behind is not different
   statuses[{0, 1}].set_state_digest("older");
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("server 2.3"), std::string::npos);
+  EXPECT_NE(health.problems[0].find(named("server <2.3>")), std::string::npos);
 }
 
 TEST(Health, WhoLiesAboutItsStateAccusesNobody) {
@@ -172,7 +175,7 @@ TEST(Health, WhoLiesAboutItsStateAccusesNobody) {
   statuses[{0, 1}].set_sequence(8);  // ahead of the others
   statuses[{0, 2}].set_sequence(8);
   statuses[{0, 2}].set_state_digest("a lie");
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
 }
 
 TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
@@ -185,12 +188,13 @@ TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
   };
   accuse(0);
   accuse(0);
-  EXPECT_TRUE(judge(config, statuses).problems.empty());  // one may lie
+  EXPECT_TRUE(judge(epoch_of(config), statuses).problems.empty());  // one may lie
   accuse(3);
-  const Health health = judge(config, statuses);
+  const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("server 1.2 is faulty, say 2 others: it gave a wrong share"),
-            std::string::npos);
+  EXPECT_NE(
+      health.problems[0].find(named("server <1.2> is faulty, say 2 others: it gave a wrong share")),
+      std::string::npos);
 }
 
 TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
@@ -204,9 +208,9 @@ TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
   accuse({0, 1});
   accuse({1, 0});  // its word on itself is none
   accuse({1, 1});
-  EXPECT_TRUE(judge(config, statuses).problems.empty());  // one may lie
+  EXPECT_TRUE(judge(epoch_of(config), statuses).problems.empty());  // one may lie
   accuse({0, 2});
-  const Health health = judge(config, statuses);
+  const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0].rfind("site b lies, by the word of 1 other site: it signed two", 0),
             0U)
@@ -221,32 +225,33 @@ TEST(Health, WordsOffencesItself) {
     evidence->set_server(2);  // its word on itself is none
     evidence->set_offence(static_cast<wire::Offence>(accuser == 0 ? 77 : -1));
   }
-  const Health health = judge(config, statuses);
+  const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
-            "server 1.2 is faulty, say 2 others: it did wrong in a way that is not known here; "
-            "replace it: steward cluster replace-server --site " +
-                config.sites[1].name + " --server 2 --address HOST:PORT --out DIRECTORY");
+            named("server <1.2> is faulty, say 2 others: it did wrong in a way that is not known "
+                  "here; replace it: steward cluster replace-server --server {1.2} --address "
+                  "HOST:PORT --out DIRECTORY"));
 }
 
 TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
   Statuses statuses = all_well(cluster());
   statuses[{0, 3}].set_share_epoch(4);
   statuses[{0, 3}].set_own_share_epoch(2);
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("server 0.3 holds a key share of epoch 2"), std::string::npos);
+  EXPECT_NE(health.problems[0].find(named("server <0.3> holds a key share of epoch 2")),
+            std::string::npos);
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
 }
 
 TEST(Health, TellsOfPausedRenewalsWhenACorrectServerDoes) {
   Statuses statuses = all_well(cluster());
   statuses[{1, 3}].set_refresh_phase("paused");
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   for (const ServerIndex server : {0U, 1U}) statuses[{1, server}].set_refresh_phase("paused");
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("'steward keys refresh --site 1'"), std::string::npos);
+  EXPECT_NE(health.problems[0].find("'steward keys refresh --site b'"), std::string::npos);
 }
 
 TEST(Health, TellsOfSharesFromTwoDealings) {
@@ -255,9 +260,9 @@ TEST(Health, TellsOfSharesFromTwoDealings) {
     status.set_site_key_scheme("rsa-shoup");
     status.set_share_dealing(id == ServerId{0, 3} ? "b" : "a");
   }
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("0.3: 62"), std::string::npos);
+  EXPECT_NE(health.problems[0].find(named("<0.3>: 62")), std::string::npos);
   EXPECT_NE(health.problems[0].find("one run of 'steward keys redeal'"), std::string::npos);
   EXPECT_NE(health.can_lose.find("(none of a)"), std::string::npos);
 }
@@ -269,11 +274,11 @@ TEST(Health, SitesWithoutAQuorumOfSharesTellTheOthersNothing) {
   for (const ServerId id : {ServerId{0, 2}, {0, 3}, {1, 2}, {1, 3}}) {
     statuses[id].set_share_epoch(1);
   }
-  EXPECT_FALSE(judge(config, statuses).healthy);
+  EXPECT_FALSE(judge(epoch_of(config), statuses).healthy);
   config.site_faults = 0;
   config.sites.resize(1);
   std::erase_if(statuses, [](const auto& one) { return one.first.site > 0; });
-  EXPECT_TRUE(judge(config, statuses).healthy);  // there are no others
+  EXPECT_TRUE(judge(epoch_of(config), statuses).healthy);  // there are no others
 }
 
 // --- who hears whom
@@ -283,7 +288,7 @@ TEST(Health, ASiteThatIsCutOffIsToldWhileTheOthersGoOn) {
   cut(statuses, [](ServerId one, ServerId other) { return one.site == 2 && other.site != 2; });
   // Its clients wait, and nobody has executed anything since.
   for (ServerIndex server = 0; server < 4; ++server) stand_still(statuses, {2, server});
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
@@ -295,7 +300,7 @@ TEST(Health, ASiteThatIsCutOffIsToldWhileTheOthersGoOn) {
 TEST(Health, AllSitesApartOrderNothingThoughAllAnswer) {
   Statuses statuses = all_well(cluster());
   cut(statuses, [](ServerId one, ServerId other) { return one.site != other.site; });
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   EXPECT_EQ(health.problems,
             std::vector<std::string>{"the sites have not heard each other for 12 seconds"});
@@ -304,20 +309,21 @@ TEST(Health, AllSitesApartOrderNothingThoughAllAnswer) {
 TEST(Health, ThoseWhomWeReachAreTooFew) {
   Statuses statuses = all_well(cluster());
   std::erase_if(statuses, [](const auto& one) { return one.first.site != 2; });
-  Health health = judge(cluster(), statuses);
+  Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   ASSERT_FALSE(health.problems.empty());
   EXPECT_EQ(
       health.problems[0],
-      "site a: 0 of 4 servers answer; the others hear 0.0, 0.1, 0.2 and 0.3, so it is the way "
+      "site a: 0 of 4 servers answer; the others hear the 4 servers of site a, so it is the way "
       "from here that is broken");
   for (ServerIndex server = 0; server < 4; ++server) {
     for (ServerIndex other = 0; other < 4; ++other) make_deaf(statuses, {2, server}, {0, other});
   }
-  health = judge(cluster(), statuses);
-  EXPECT_EQ(health.problems[0],
-            "site a: 0 of 4 servers answer; the others have not heard 0.0, 0.1, 0.2 and 0.3 for 12 "
-            "seconds");
+  health = judge(abc(), statuses);
+  EXPECT_EQ(
+      health.problems[0],
+      "site a: 0 of 4 servers answer; the others have not heard the 4 servers of site a for 12 "
+      "seconds");
 }
 
 TEST(Health, ServersOfASiteThatDoNotHearEachOtherOrderNothing) {
@@ -325,11 +331,11 @@ TEST(Health, ServersOfASiteThatDoNotHearEachOtherOrderNothing) {
   cut(statuses, [](ServerId one, ServerId other) {
     return one.site == other.site && one.site < 2 && one.server < 2 && other.server >= 2;
   });
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   ASSERT_GE(health.problems.size(), 2U);
   EXPECT_EQ(health.problems[0],
-            "server 0.0 and 0.2 and 0.3 have not heard each other for 12 seconds");
+            named("server <0.0> and <0.2> and <0.3> have not heard each other for 12 seconds"));
 }
 
 TEST(Health, AServerThatHearsNobodyIsNamedAlone) {
@@ -337,11 +343,11 @@ TEST(Health, AServerThatHearsNobodyIsNamedAlone) {
   for (const auto& [other, status] : all_well(cluster())) {
     if (other != ServerId{1, 2}) make_deaf(statuses, {1, 2}, other);
   }
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
-            "server 1.2 has not heard 0.0, 0.1, 0.2, 0.3 and 7 others for 12 seconds");
+            named("server <1.2> has not heard <0.0>, <0.1> and 9 others for 12 seconds"));
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);
 }
 
@@ -350,14 +356,14 @@ TEST(Health, AServerThatHearsNobodyIsNamedAlone) {
 TEST(Health, UpdatesThatWaitWhileAllHearEachOtherAreAStandstill) {
   Statuses statuses = all_well(cluster());
   stand_still(statuses, {0, 1});
-  EXPECT_TRUE(judge(cluster(), statuses).healthy);  // one may lie
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).healthy);  // one may lie
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   stand_still(statuses, {0, 2});
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
-            "updates wait, and none has been executed for 9 seconds, say 0.1 and 0.2");
+            named("updates wait, and none has been executed for 9 seconds, say [0.1] and [0.2]"));
 }
 
 TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
@@ -366,7 +372,7 @@ TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
     stand_still(statuses, {1, server});
     statuses[{1, server}].set_sequence(5);
   }
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_EQ(health.problems[0],
@@ -379,10 +385,10 @@ TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
     wire::add_counter(statuses[{site, 0}], wire::counters::kUnansweredMs, ~0ULL);
   }
   wire::add_counter(statuses[{1, 1}], wire::counters::kUnansweredMs, 3000);
-  EXPECT_TRUE(judge(cluster(), statuses).healthy);
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).healthy);
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   wire::add_counter(statuses[{1, 2}], wire::counters::kUnansweredMs, 9000);
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   EXPECT_EQ(
       health.problems,
@@ -397,30 +403,30 @@ TEST(Health, AServerThatLagsBehindItsSiteIsNoWitnessOfUnansweredClients) {
   wire::StatusReply& witness = statuses[{1, 2}];
   wire::add_counter(witness, wire::counters::kUnansweredMs, 9000);
   witness.set_sequence(998);  // The replies of a busy site differ by a few batches.
-  EXPECT_FALSE(judge(config, statuses).healthy);
+  EXPECT_FALSE(judge(epoch_of(config), statuses).healthy);
   witness.set_idle_us(9'000'000);
-  EXPECT_TRUE(judge(config, statuses).healthy);
+  EXPECT_TRUE(judge(epoch_of(config), statuses).healthy);
   witness.set_idle_us(0);
   witness.set_sequence(500);
-  EXPECT_TRUE(judge(config, statuses).healthy);
+  EXPECT_TRUE(judge(epoch_of(config), statuses).healthy);
 }
 
 TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
   Statuses statuses = all_well(cluster());
   wire::add_counter(statuses[{0, 2}], wire::counters::kTransferStalledMs, 3000);
   wire::add_counter(statuses[{0, 3}], wire::counters::kTransferStalledMs, 12'000);
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   EXPECT_EQ(health.problems,
             std::vector<std::string>{
-                "server 0.3 fetches the state, and has made no progress for 12 seconds"});
+                named("server <0.3> fetches the state, and has made no progress for 12 seconds")});
 }
 
 TEST(Health, ALiarCannotHideAStandstillBehindAHighSequence) {
   Statuses statuses = all_well(cluster());
   for (ServerIndex server = 0; server < 3; ++server) stand_still(statuses, {0, server});
   statuses[{1, 0}].set_sequence(1'000'000);
-  EXPECT_FALSE(judge(cluster(), statuses).healthy);
+  EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
 TEST(Health, OneLiarInEachSiteTakesOutItselfAlone) {
@@ -444,13 +450,13 @@ TEST(Health, OneLiarInEachSiteTakesOutItselfAlone) {
     nobody->set_server(1);
     nobody->add_differs("epoch");
   }
-  const Health health = judge(config, statuses);
+  const Health health = judge(epoch_of(config), statuses);
   EXPECT_TRUE(health.healthy);
   for (const std::string& problem : health.problems) {
     EXPECT_EQ(problem.rfind("server ", 0), 0U) << problem;
-    EXPECT_EQ(problem.substr(8, 2), ".0") << problem;
+    EXPECT_EQ(problem.substr(problem.find('(') + 2, 2), ".0") << problem;
   }
-  EXPECT_EQ(leader_site(config, statuses).view, 0U);
+  EXPECT_EQ(leader_site(epoch_of(config), statuses).view, 0U);
 }
 
 // --- what was set up wrong
@@ -458,12 +464,13 @@ TEST(Health, OneLiarInEachSiteTakesOutItselfAlone) {
 TEST(Health, NamesAKeyThatTwoServersRunWith) {
   Statuses statuses = all_well(cluster());
   view(statuses, {0, 0}, {1, 2}).set_twin(true);
-  EXPECT_TRUE(judge(cluster(), statuses).problems.empty());
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   view(statuses, {0, 1}, {1, 2}).set_twin(true);
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0].rfind("two servers run as 1.2, say 0.0 and 0.1: stop", 0), 0U)
+  EXPECT_EQ(
+      health.problems[0].rfind(named("two servers run as <1.2>, say [0.0] and [0.1]: stop"), 0), 0U)
       << health.problems[0];
 }
 
@@ -474,14 +481,13 @@ TEST(Health, NamesTheServerWithAnotherClusterFile) {
     view(statuses, other, {1, 2}).add_differs("epoch");
     view(statuses, {1, 2}, other).add_differs("epoch");
   }
-  const Health health = judge(cluster(), statuses);
+  const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(
-      health.problems[0].rfind("server 1.2 runs with another cluster file than 0.0, 0.1, 0.2, "
-                               "0.3 and 7 others: epoch differs; ",
-                               0),
-      0U)
+  EXPECT_EQ(health.problems[0].rfind(named("server <1.2> runs with another cluster file than "
+                                           "[0.0], [0.1] and 9 others: epoch differs; "),
+                                     0),
+            0U)
       << health.problems[0];
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);  // it cannot help the others
 }
@@ -502,7 +508,7 @@ class TrustedHealth : public testing::Test {
     for (ServerIndex node = 0; node < 3; ++node) statuses_.at({0, node}).clear_state_digest();
   }
 
-  Health health() const { return judge(config_, statuses_); }
+  Health health() const { return judge(epoch_of(config_), statuses_); }
 
   void accuse(ServerIndex accuser, ServerIndex accused) {
     wire::Evidence& evidence = *statuses_.at({0, accuser}).add_evidence();
@@ -558,18 +564,18 @@ TEST_F(TrustedHealth, OneTrustedNodeIsBelievedAndOneExecutorIsNot) {
   stand_still(statuses_, {0, 3});
   EXPECT_TRUE(health().healthy);
   EXPECT_EQ(health().problems, Lines{});
-  EXPECT_EQ(leader_site(config_, statuses_).view, 0U);
+  EXPECT_EQ(leader_site(epoch_of(config_), statuses_).view, 0U);
   accuse(0, 3);
   ASSERT_EQ(health().problems.size(), 1U);
-  EXPECT_TRUE(health().problems[0].starts_with("server 0.3 is faulty"));
+  EXPECT_TRUE(health().problems[0].starts_with(named("server <0.3> is faulty")));
 }
 
 TEST_F(TrustedHealth, OnlyTheStatesOfExecutorsAreCompared) {
   statuses_.at({0, 4}).set_state_digest("other");
-  EXPECT_EQ(
-      health().problems,
-      Lines{"server 0.4 holds another state than 2 others at sequence 7; replace it: steward "
-            "cluster replace-server --site a --server 4 --address HOST:PORT --out DIRECTORY"});
+  EXPECT_EQ(health().problems,
+            Lines{named(
+                "server <0.4> holds another state than 2 others at sequence 7; replace it: steward "
+                "cluster replace-server --server {0.4} --address HOST:PORT --out DIRECTORY")});
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <functional>
 #include <map>
 
-#include "cli/status/reach.h"
+#include "cli/status/server_lists.h"
 #include "common/bytes.h"
 
 namespace steward::cli {
@@ -25,7 +25,7 @@ bool dealt_apart(const wire::StatusReply& one, const wire::StatusReply& other) {
          one.share_dealing() != other.share_dealing();
 }
 
-std::vector<std::string> find_dealt_apart(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<SiteId, std::map<Bytes, std::set<ServerId>>> holders;
   for (const auto& [id, status] : statuses) {
     if (is_dealt_offline(status)) holders[id.site][status.share_dealing()].insert(id);
@@ -36,14 +36,14 @@ std::vector<std::string> find_dealt_apart(const ClusterConfig& config, const Sta
     std::vector<std::string> groups;
     for (const auto& [dealing, servers] : dealings) {
       groups.push_back(
-          fmt::format("{}: {}", list(servers),
+          fmt::format("{}: {}", list_machines(epoch, servers),
                       dealing.empty() ? "the ceremony's" : to_hex(dealing.substr(0, 8))));
     }
     problems.push_back(
         fmt::format("the servers of site {} hold key shares of different dealings ({}), which do "
                     "not combine: give all of them cluster.pub and site.share from one run of "
                     "'steward keys redeal', and restart them",
-                    config.sites[site].name, fmt::join(groups, "; ")));
+                    epoch.config.sites[site].name, fmt::join(groups, "; ")));
   }
   return problems;
 }

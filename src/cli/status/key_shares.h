@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
@@ -13,7 +14,7 @@ namespace steward::cli {
 bool dealt_apart(const wire::StatusReply& one, const wire::StatusReply& other);
 
 // Sites whose servers hold such shares, with the remedy; a line each.
-std::vector<std::string> find_dealt_apart(const ClusterConfig& config, const Statuses& statuses);
+std::vector<std::string> find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Numbers are those that f+1 servers have reached, so that one correct server has.
 struct Renewals {

@@ -8,6 +8,7 @@
 
 #include "cli/status/catch_up_status.h"
 #include "cli/status/key_shares.h"
+#include "cli/status/server_lists.h"
 #include "wire/limits.h"
 #include "wire/status_counters.h"
 
@@ -222,7 +223,8 @@ void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>
 }
 
 // The server with which most is wrong, which would be the one that lies.
-void Reach::tell_worst(std::vector<Deafness>& deafness, std::vector<std::string>& problems) {
+void Reach::tell_worst(const epochs::Epoch& epoch, std::vector<Deafness>& deafness,
+                       std::vector<std::string>& problems) {
   std::map<ServerId, int> wrong;
   for (const Deafness& one : deafness) {
     ++wrong[one.server];
@@ -247,28 +249,28 @@ void Reach::tell_worst(std::vector<Deafness>& deafness, std::vector<std::string>
   const std::string since = words(silence);
   if (unheard == deaf) {
     problems.push_back(fmt::format("server {} and {} have not heard each other for {}",
-                                   to_string(worst), list(deaf), since));
+                                   epoch.member(worst).label(), list_machines(epoch, deaf), since));
     return;
   }
   if (!unheard.empty()) {
-    problems.push_back(
-        fmt::format("server {} has not heard {} for {}", to_string(worst), list(unheard), since));
+    problems.push_back(fmt::format("server {} has not heard {} for {}", epoch.member(worst).label(),
+                                   list_machines(epoch, unheard), since));
   }
   if (!deaf.empty()) {
-    problems.push_back(fmt::format("server {} has not been heard by {} for {}", to_string(worst),
-                                   list(deaf), since));
+    problems.push_back(fmt::format("server {} has not been heard by {} for {}",
+                                   epoch.member(worst).label(), list_machines(epoch, deaf), since));
   }
 }
 
-std::vector<std::string> Reach::problems() const {
+std::vector<std::string> Reach::problems(const epochs::Epoch& epoch) const {
   std::vector<std::string> problems;
   std::vector<Deafness> deafness = find_deafness();
   tell_sites(deafness, problems);
-  while (!deafness.empty()) tell_worst(deafness, problems);
+  while (!deafness.empty()) tell_worst(epoch, deafness, problems);
   return problems;
 }
 
-std::string Reach::hearsay(const std::set<ServerId>& absent) const {
+std::string Reach::hearsay(const epochs::Epoch& epoch, const std::set<ServerId>& absent) const {
   bool all_heard = !absent.empty();
   std::optional<std::uint64_t> silence;
   for (const ServerId id : absent) {
@@ -287,10 +289,10 @@ std::string Reach::hearsay(const std::set<ServerId>& absent) const {
   }
   if (all_heard) {
     return fmt::format("; the others hear {}, so it is the way from here that is broken",
-                       list(absent));
+                       list_machines(epoch, absent));
   }
   if (silence.value_or(0) == 0) return "";
-  return fmt::format("; the others have not heard {} for {}", list(absent),
+  return fmt::format("; the others have not heard {} for {}", list_machines(epoch, absent),
                      words(Duration(*silence)));
 }
 

@@ -9,6 +9,7 @@
 
 #include "cli/client/witnesses.h"
 #include "common/metrics.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
@@ -35,11 +36,11 @@ class Reach {
 
   // Who does not hear whom, of those that answer, and for how long: a line each, as few as tell
   // all.
-  std::vector<std::string> problems() const;
+  std::vector<std::string> problems(const epochs::Epoch& epoch) const;
 
   // What the others know of servers that do not answer, as the end of a sentence; it may be
   // nothing.
-  std::string hearsay(const std::set<ServerId>& absent) const;
+  std::string hearsay(const epochs::Epoch& epoch, const std::set<ServerId>& absent) const;
 
  private:
   struct Deafness {
@@ -53,7 +54,8 @@ class Reach {
   bool joins(SiteId one, SiteId other) const;
   std::vector<Deafness> find_deafness() const;
   void tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>& problems) const;
-  static void tell_worst(std::vector<Deafness>& deafness, std::vector<std::string>& problems);
+  static void tell_worst(const epochs::Epoch& epoch, std::vector<Deafness>& deafness,
+                         std::vector<std::string>& problems);
 
   const ClusterConfig& config_;
   const Statuses& statuses_;

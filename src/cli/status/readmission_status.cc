@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "cli/status/server_lists.h"
 #include "common/features.h"
 #include "server/runtime/counters.h"
 
@@ -55,10 +56,10 @@ std::string how_to_readmit(const ClusterConfig& config, const Statuses& voters, 
 
 }  // namespace
 
-Readmissions find_readmissions(const ClusterConfig& config, const Statuses& voters,
+Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach) {
   Readmissions found;
-  for (SiteId site = 0; site < config.sites.size(); ++site) {
+  for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
     const bool works = reach.able_sites().contains(site);
     std::set<ServerId> lost;
     std::set<ServerId> overdue;
@@ -66,51 +67,53 @@ Readmissions find_readmissions(const ClusterConfig& config, const Statuses& vote
       if (id.site == site && has_lost_promises(status)) lost.insert(id);
       if (id.site == site && is_overdue(status, works)) overdue.insert(id);
     }
-    const Quorums quorums = config.sites[site].quorums();
-    const std::string& name = config.sites[site].name;
+    const Quorums quorums = epoch.config.sites[site].quorums();
+    const std::string& name = epoch.config.sites[site].name;
     if (lost.size() + quorums.quorum() > quorums.peers) {
       found.problems.push_back(fmt::format(
           "site {} cannot regain its vote by itself, because {} may have lost state: {}", name,
-          list(lost), how_to_readmit(config, voters, site, works, found)));
+          list_machines(epoch, lost), how_to_readmit(epoch.config, voters, site, works, found)));
     } else if (!overdue.empty()) {
       found.problems.push_back(
           fmt::format("site {}: the recovery of {} is overdue; start what is down, and if that "
                       "does not help, {}",
-                      name, list(overdue), how_to_readmit(config, voters, site, works, found)));
+                      name, list_machines(epoch, overdue),
+                      how_to_readmit(epoch.config, voters, site, works, found)));
     }
   }
   return found;
 }
 
-std::optional<std::string> why_quarantine_lasts(const ClusterConfig& config, const Statuses& voters,
-                                                SiteId site, std::uint32_t epoch) {
+std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
+                                                SiteId site) {
   std::set<ServerId> held;
   std::set<SiteId> awaited;
   std::uint32_t others = 0;
   for (const auto& [id, status] : voters) {
     if (id.site != site) continue;
-    if (!status.has_quarantine() || status.epoch() < epoch) {
+    if (!status.has_quarantine() || status.epoch() < epoch.number) {
       ++others;
       continue;
     }
     held.insert(id);
     for (const SiteId silent : status.wait().sites()) {
-      if (silent < config.sites.size()) awaited.insert(silent);
+      if (silent < epoch.config.sites.size()) awaited.insert(silent);
     }
   }
-  if (held.empty() || others >= config.sites[site].quorums().quorum()) return std::nullopt;
-  const std::string readmit = "`steward cluster readmit --site " + config.sites[site].name + "`";
+  if (held.empty() || others >= epoch.config.sites[site].quorums().quorum()) return std::nullopt;
+  const std::string readmit =
+      "`steward cluster readmit --site " + epoch.config.sites[site].name + "`";
   if (awaited.empty()) {
     return fmt::format(
         "the quarantine of {} has not ended, because the other sites had not answered before the "
         "change, or state was lost again since: keep all servers of the site running, and run {}",
-        list(held), readmit);
+        list_machines(epoch, held), readmit);
   }
   return fmt::format(
       "the quarantine of {0} has not ended, because site {1} does not answer: start or reconnect "
       "that site, or run `steward gone --site {1}` if it is lost for good; then run {2} if "
       "`steward status` still asks for it",
-      list(held), config.sites[*awaited.begin()].name, readmit);
+      list_machines(epoch, held), epoch.config.sites[*awaited.begin()].name, readmit);
 }
 
 }  // namespace steward::cli

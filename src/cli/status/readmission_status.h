@@ -1,7 +1,6 @@
 // What `steward status` says about sites and servers that cannot regain their vote by themselves.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include "cli/client/witnesses.h"
 #include "cli/status/reach.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
@@ -18,12 +18,12 @@ struct Readmissions {
 };
 
 // `voters` are the statuses without those of executors.
-Readmissions find_readmissions(const ClusterConfig& config, const Statuses& voters,
+Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach);
 
 // Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
 // and too few of their peers run to free them. The answers of other sites may still do so.
-std::optional<std::string> why_quarantine_lasts(const ClusterConfig& config, const Statuses& voters,
-                                                SiteId site, std::uint32_t epoch);
+std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
+                                                SiteId site);
 
 }  // namespace steward::cli

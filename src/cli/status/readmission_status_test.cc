@@ -47,7 +47,7 @@ TEST(ReadmissionStatus, AServerThatAWorkingSiteNeverConfirmsNeedsIt) {
   asking.set_silent("asks the others of its site whether they know better");
   EXPECT_FALSE(cluster.says("readmit"));
   wire::add_counter(asking, runtime::counters::kNotVotingMs, 40'000);
-  EXPECT_TRUE(cluster.says("the recovery of 1.2 is overdue"));
+  EXPECT_TRUE(cluster.says("the recovery of <1.2> is overdue"));
   EXPECT_TRUE(cluster.says(kReadmitB));
 
   asking.set_silent("repairs its damaged records");
@@ -62,8 +62,10 @@ TEST(ReadmissionStatus, AServerThatAWorkingSiteNeverConfirmsNeedsIt) {
 TEST(ReadmissionStatus, AQuarantineOutlastsAChangeUnlessAQuorumOfPeersCanEndIt) {
   ConnectedSites cluster;
   const auto says = [&cluster](const char* part) {
-    const auto why = why_quarantine_lasts(cluster.config, cluster.statuses, 1, 1);
-    return why && why->find(part) != std::string::npos;
+    epochs::Epoch epoch = epoch_of(cluster.config);
+    epoch.number = 1;
+    const auto why = why_quarantine_lasts(epoch, cluster.statuses, 1);
+    return why && why->find(named(part)) != std::string::npos;
   };
   put_in_quarantine(cluster.statuses[{1, 0}]);
   put_in_quarantine(cluster.statuses[{1, 1}]);
@@ -71,7 +73,7 @@ TEST(ReadmissionStatus, AQuarantineOutlastsAChangeUnlessAQuorumOfPeersCanEndIt) 
   cluster.statuses[{1, 0}].set_epoch(1);
   EXPECT_FALSE(says("")) << "the other three may free it";
   cluster.statuses[{1, 1}].set_epoch(1);
-  EXPECT_TRUE(says("the quarantine of 1.0 and 1.1 has not ended"));
+  EXPECT_TRUE(says("the quarantine of <1.0> and <1.1> has not ended"));
   EXPECT_TRUE(says(kReadmitB));
 
   cluster.statuses.erase({1, 1});

@@ -18,7 +18,7 @@ std::string age_in_words(std::uint64_t seconds) {
 
 }  // namespace
 
-std::string describe_scrubs(const Statuses& statuses) {
+std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::string text;
   std::optional<std::uint64_t> oldest;
   bool all = true;
@@ -26,21 +26,21 @@ std::string describe_scrubs(const Statuses& statuses) {
     const auto health = wire::RecordHealth::of(status);
     if (health.repaired_bytes > 0) {
       text += fmt::format("server {} has repaired damaged records with {} bytes: check its disk\n",
-                          to_string(id), health.repaired_bytes);
+                          epoch.member(id).label(), health.repaired_bytes);
     }
     if (health.scrubs > 0) oldest = std::max(oldest.value_or(0), health.scrub_age_s);
     all = all && health.scrubs > 0;
     if (health.scrubs > 0 || health.scrub_percent == 0) continue;
-    text += fmt::format("server {} is scrubbing its records after its start: {}%\n", to_string(id),
-                        health.scrub_percent);
+    text += fmt::format("server {} is scrubbing its records after its start: {}%\n",
+                        epoch.member(id).label(), health.scrub_percent);
   }
   if (!oldest) return text;
   return text + fmt::format("{} last finished a scrub of their records at most {} ago.\n",
                             all ? "These servers" : "The others", age_in_words(*oldest));
 }
 
-std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses) {
-  const bool alone = config.sites.size() == 1 && config.sites[0].holders().peers == 1;
+std::vector<std::string> find_damaged(const epochs::Epoch& epoch, const Statuses& statuses) {
+  const bool alone = epoch.config.sites.size() == 1 && epoch.config.sites[0].holders().peers == 1;
   const char* const without_source =
       alone ? "and the cluster has no other copy: restore a backup (docs/recovery.md)"
             : "and waits for a server that can give them: start those that are down";
@@ -49,7 +49,7 @@ std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuse
     const auto health = wire::RecordHealth::of(status);
     if (health.damaged == 0) continue;
     problems.push_back(fmt::format(
-        "server {} has damaged records in {} range{}, {}", to_string(id), health.damaged,
+        "server {} has damaged records in {} range{}, {}", epoch.member(id).label(), health.damaged,
         health.damaged == 1 ? "" : "s",
         health.without_source != 0 ? without_source : "and is fetching them from other servers"));
   }

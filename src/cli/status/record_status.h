@@ -5,14 +5,15 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
 // Whole lines: when scrubs last finished, and who has repaired something. Empty for servers of
 // releases without a scrubber.
-std::string describe_scrubs(const Statuses& statuses);
+std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Servers whose records are damaged now.
-std::vector<std::string> find_damaged(const ClusterConfig& config, const Statuses& statuses);
+std::vector<std::string> find_damaged(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "cli/status/reach.h"
+#include "cli/status/server_lists.h"
 
 namespace steward::cli {
 namespace {
@@ -26,7 +26,7 @@ std::map<SiteId, std::set<ServerId>> stopped_by_site(const Statuses& statuses) {
 
 }  // namespace
 
-std::vector<std::string> find_waiting(const ClusterConfig& config, const Statuses& statuses) {
+std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> for_site;
   std::map<ServerId, std::set<ServerId>> for_server;
   for (const auto& [id, status] : statuses) {
@@ -37,19 +37,20 @@ std::vector<std::string> find_waiting(const ClusterConfig& config, const Statuse
   }
   std::vector<std::string> problems;
   for (const auto& [sites, servers] : for_site) {
-    if (!speak_for_site(config, servers)) continue;
+    if (!speak_for_site(epoch.config, servers)) continue;
     problems.push_back(fmt::format(
         "site {} waits for site {}: start or reconnect that site; if it has never run or is lost "
         "for good, run `steward gone --site {}`",
-        config.sites[sites.first].name, config.sites[sites.second].name, sites.second));
+        epoch.config.sites[sites.first].name, epoch.config.sites[sites.second].name,
+        epoch.config.sites[sites.second].name));
   }
   for (const auto& [id, servers] : for_server) {
     // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
-    if (config.sites[id.site].quorums().byzantine) continue;
+    if (epoch.config.sites[id.site].quorums().byzantine) continue;
     problems.push_back(fmt::format(
         "server {} is awaited by {}: start it; if it has never run or is lost for good, run "
-        "`steward gone --site {} --server {}`",
-        to_string(id), list(servers), id.site, id.server));
+        "`steward gone --server {}`",
+        epoch.member(id).label(), list_witnesses(epoch, servers), epoch.member(id).name()));
   }
   return problems;
 }

@@ -5,11 +5,12 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
 // Waits that only an operator can end early, each with the command that does.
-std::vector<std::string> find_waiting(const ClusterConfig& config, const Statuses& statuses);
+std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Sites whose states differ. No line says which side is right.
 std::vector<std::string> find_forks(const ClusterConfig& config, const Statuses& statuses);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cli/status/testing/named_servers.h"
+
 namespace steward::cli {
 namespace {
 
@@ -30,18 +32,19 @@ TEST(RecoveryStatus, AWaitingSiteIsShownWithTheCommandThatEndsTheWait) {
   const ClusterConfig config = three_sites(LocalProtocol::kPbft, 4);
   Statuses statuses;
   statuses[{0, 0}].mutable_wait()->add_sites(2);
-  EXPECT_TRUE(find_waiting(config, statuses).empty()) << "one server may lie";
+  EXPECT_TRUE(find_waiting(epoch_of(config), statuses).empty()) << "one server may lie";
   statuses[{0, 1}].mutable_wait()->add_sites(2);
-  EXPECT_TRUE(says(find_waiting(config, statuses), {"`steward gone --site 2`"}));
+  EXPECT_TRUE(says(find_waiting(epoch_of(config), statuses), {"`steward gone --site c`"}));
 }
 
 TEST(RecoveryStatus, OnlyAServerThatDoesNotAnswerCanBeDeclaredGone) {
   const ClusterConfig config = three_sites(LocalProtocol::kPaxos, 3);
   Statuses statuses;
   statuses[{1, 0}].mutable_wait()->add_servers(2);
-  EXPECT_TRUE(says(find_waiting(config, statuses), {"`steward gone --site 1 --server 2`"}));
+  EXPECT_TRUE(
+      says(find_waiting(epoch_of(config), statuses), {named("`steward gone --server {1.2}`")}));
   statuses[{1, 2}];
-  EXPECT_TRUE(find_waiting(config, statuses).empty());
+  EXPECT_TRUE(find_waiting(epoch_of(config), statuses).empty());
 }
 
 TEST(RecoveryStatus, AForkIsReportedOnceForEachPairAndBlamesNeitherSide) {

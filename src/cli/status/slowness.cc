@@ -106,8 +106,8 @@ std::vector<Replacement> confirmed_replacements(const ClusterConfig& config,
   return replacements;
 }
 
-std::vector<std::string> describe_slowness(const ClusterConfig& config, const Statuses& statuses) {
-  const std::vector<Replacement> replacements = confirmed_replacements(config, statuses);
+std::vector<std::string> describe_slowness(const epochs::Epoch& epoch, const Statuses& statuses) {
+  const std::vector<Replacement> replacements = confirmed_replacements(epoch.config, statuses);
   std::vector<std::string> lines;
   for (const Replacement& one : replacements) {
     if (lines.size() == kMostReplacementLines) {
@@ -115,9 +115,10 @@ std::vector<std::string> describe_slowness(const ClusterConfig& config, const St
                                   replacements.size()));
       break;
     }
-    lines.push_back(wire::describe_replacement(config, one.reporter, one.holder));
+    lines.push_back(
+        wire::describe_replacement(epoch.config, one.reporter, one.holder, *epoch.keys));
   }
-  add_debt_lines(config, statuses, lines);
+  add_debt_lines(epoch.config, statuses, lines);
   return lines;
 }
 

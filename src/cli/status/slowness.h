@@ -9,6 +9,7 @@
 
 #include "cli/client/witnesses.h"
 #include "common/ids.h"
+#include "protocol/epochs/epoch.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
 
@@ -28,6 +29,6 @@ inline constexpr std::size_t kMostReplacementLines = 20;
 
 // Returns a line for each replacement, and for each holder that has used half of its budget. These
 // are no problems of the cluster, which deals with them itself.
-std::vector<std::string> describe_slowness(const ClusterConfig& config, const Statuses& statuses);
+std::vector<std::string> describe_slowness(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

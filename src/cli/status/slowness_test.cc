@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/client/presentable.h"
+#include "cli/status/testing/named_servers.h"
 
 namespace steward::cli {
 namespace {
@@ -48,7 +49,7 @@ class Slowness : public testing::Test {
   }
   Lines lines() {
     for (auto& [id, status] : statuses_) make_presentable(config_, id, status);
-    return describe_slowness(config_, statuses_);
+    return describe_slowness(epoch_of(config_), statuses_);
   }
 
   ClusterConfig config_;
@@ -59,9 +60,9 @@ TEST_F(Slowness, ACountIsBelievedAsFarAsACorrectServerConfirmsIt) {
   count({{0, 3}, {0, 3}, {1, 0}}, wire::ROLE_LEADER, {0, 1}, 900);
   EXPECT_EQ(lines(), Lines{}) << "a repetition and another site confirm nothing";
   count({{0, 0}}, wire::ROLE_LEADER, {0, 1}, 1);
-  EXPECT_EQ(lines(), Lines{"leader 0.1 of site a was replaced once for being slow"});
+  EXPECT_EQ(lines(), Lines{named("leader <0.1> of site a was replaced once for being slow")});
   count({{0, 2}}, wire::ROLE_LEADER, {0, 1}, 3);
-  EXPECT_EQ(lines(), Lines{"leader 0.1 of site a was replaced 3 times for being slow"});
+  EXPECT_EQ(lines(), Lines{named("leader <0.1> of site a was replaced 3 times for being slow")});
 }
 
 TEST_F(Slowness, OneTrustedNodeIsBelievedAndNoExecutor) {
@@ -73,13 +74,13 @@ TEST_F(Slowness, OneTrustedNodeIsBelievedAndNoExecutor) {
   count({{1, 1}}, wire::ROLE_LEADER, {1, 4}, 5);
   EXPECT_EQ(lines(), Lines{});
   count({{1, 1}}, wire::ROLE_LEADER, {1, 0}, 1);
-  EXPECT_EQ(lines(), Lines{"leader 1.0 of site b was replaced once for being slow"});
+  EXPECT_EQ(lines(), Lines{named("leader <1.0> of site b was replaced once for being slow")});
 }
 
 TEST_F(Slowness, ALinkNamesBothEnds) {
   count({{1, 0}, {1, 1}}, wire::ROLE_LINK, {2, 3}, 2, 1);
-  EXPECT_EQ(lines(), Lines{"the link from 1.3 in b to 2.1 in c was replaced 2 times for being "
-                           "slow; either end may be at fault"});
+  EXPECT_EQ(lines(), Lines{named("the link from <1.3> in b to <2.1> in c was replaced 2 times for "
+                                 "being slow; either end may be at fault")});
 }
 
 TEST_F(Slowness, OneByzantineSiteCannotAccuseTheLeaderSite) {
@@ -136,7 +137,8 @@ TEST_F(Slowness, OnlyTheMostFrequentHaveALine) {
   }
   const Lines all = lines();
   ASSERT_EQ(all.size(), kMostReplacementLines + 1);
-  EXPECT_TRUE(all.front().starts_with("the link from 0.3 in a to 2.3 in c was replaced 32 times"));
+  EXPECT_TRUE(all.front().starts_with(
+      named("the link from <0.3> in a to <2.3> in c was replaced 32 times")));
   EXPECT_EQ(all.back(), "`steward status --json` lists all 32 that were replaced");
 }
 

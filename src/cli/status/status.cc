@@ -1,4 +1,6 @@
 #include <fmt/core.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -10,11 +12,14 @@
 #include "cli/commands.h"
 #include "cli/status/catch_up_status.h"
 #include "cli/status/clock_status.h"
+#include "cli/status/epoch_status.h"
 #include "cli/status/health.h"
 #include "cli/status/record_status.h"
 #include "cli/status/slowness.h"
+#include "cli/status/status_table.h"
 #include "cli/status/stored.h"
 #include "common/bytes.h"
+#include "config/address.h"
 #include "process/exit_code.h"
 #include "protocol/epochs/chain_size.h"
 #include "protocol/epochs/recovery_setting.h"
@@ -34,25 +39,17 @@ struct StatusFlags {
 
 using Failures = std::map<ServerId, std::string>;  // of those that do not answer: why
 
-struct WideBytes {
-  std::uint64_t in = 0;
-  std::uint64_t out = 0;
-};
-
-WideBytes wide_bytes(const wire::StatusReply& status) {
-  WideBytes sum;
-  for (const wire::PeerStatus& peer : status.peers()) {
-    if (peer.site() == status.site()) continue;
-    sum.in += peer.bytes_in();
-    sum.out += peer.bytes_out();
-  }
-  return sum;
-}
-
 double seconds(std::uint64_t microseconds) { return static_cast<double>(microseconds) / 1e6; }
 
 nlohmann::json as_json(const google::protobuf::RepeatedField<std::uint32_t>& numbers) {
   return std::vector<std::uint32_t>(numbers.begin(), numbers.end());
+}
+
+// Returns null for a number that no member has.
+nlohmann::json name_or_null(const epochs::Epoch& epoch, ServerId id) {
+  const std::vector<SiteConfig>& sites = epoch.config.sites;
+  if (id.site >= sites.size() || id.server >= sites[id.site].members()) return nullptr;
+  return epoch.member(id).name();
 }
 
 nlohmann::json to_json(const wire::RecordHealth& health) {
@@ -101,12 +98,13 @@ void add_recovery(const wire::StatusReply& status, nlohmann::json& out) {
   }
 }
 
-nlohmann::json peers_of(const wire::StatusReply& status) {
+nlohmann::json peers_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   nlohmann::json peers = nlohmann::json::array();
   for (const wire::PeerStatus& peer : status.peers()) {
     peers.push_back(
         {{"site", peer.site()},
          {"server", peer.server()},
+         {"name", name_or_null(epoch, {peer.site(), peer.server()})},
          {"connected", peer.connected()},
          {"bytes_in", peer.bytes_in()},
          {"bytes_out", peer.bytes_out()},
@@ -119,12 +117,14 @@ nlohmann::json peers_of(const wire::StatusReply& status) {
   return peers;
 }
 
-nlohmann::json links_of(const wire::StatusReply& status) {
+nlohmann::json links_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   nlohmann::json links = nlohmann::json::array();
   for (const wire::LinkStatus& link : status.links()) {
     links.push_back({{"site", link.site()},
                      {"forwarder", link.forwarder()},
+                     {"forwarder_name", name_or_null(epoch, {status.site(), link.forwarder()})},
                      {"peer", link.peer()},
+                     {"peer_name", name_or_null(epoch, {link.site(), link.peer()})},
                      {"next_out", link.next_out()},
                      {"acknowledged", link.acked()},
                      {"next_in", link.next_in()},
@@ -133,19 +133,23 @@ nlohmann::json links_of(const wire::StatusReply& status) {
   return links;
 }
 
-nlohmann::json to_json(SiteId reporter, const wire::SlowHolder& holder) {
+nlohmann::json to_json(const epochs::Epoch& epoch, SiteId reporter,
+                       const wire::SlowHolder& holder) {
   nlohmann::json out = {
       {"role", wire::to_string(holder.role())}, {"site", holder.site()}, {"times", holder.times()}};
-  if (holder.role() != wire::ROLE_LEADER_SITE) out["server"] = holder.server();
+  if (holder.role() == wire::ROLE_LEADER_SITE) return out;
+  out["server"] = holder.server();
+  out["name"] = name_or_null(epoch, {reporter, holder.server()});
   if (holder.role() == wire::ROLE_LINK) {
     out["site"] = reporter;
     out["peer_site"] = holder.site();
     out["peer"] = holder.peer();
+    out["peer_name"] = name_or_null(epoch, {holder.site(), holder.peer()});
   }
   return out;
 }
 
-nlohmann::json pace_of(const wire::StatusReply& status) {
+nlohmann::json pace_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   if (!status.has_pace()) return nullptr;
   nlohmann::json out = {{"beat_s", seconds(status.pace().beat_us())},
                         {"debts", nlohmann::json::array()},
@@ -157,12 +161,45 @@ nlohmann::json pace_of(const wire::StatusReply& status) {
                             {"budget_s", seconds(debt.budget_us())}});
   }
   for (const wire::SlowHolder& holder : status.pace().replaced()) {
-    out["replaced"].push_back(to_json(status.site(), holder));
+    out["replaced"].push_back(to_json(epoch, status.site(), holder));
   }
   return out;
 }
 
-nlohmann::json to_json(const wire::StatusReply& status) {
+nlohmann::json waits_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
+  nlohmann::json out = {{"sites", as_json(status.wait().sites())},
+                        {"servers", as_json(status.wait().servers())},
+                        {"names", nlohmann::json::array()}};
+  for (const ServerIndex server : status.wait().servers()) {
+    out["names"].push_back(name_or_null(epoch, {status.site(), server}));
+  }
+  return out;
+}
+
+nlohmann::json leader_name_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
+  const bool is_executor = epoch.config.sites[status.site()].is_executor(status.server());
+  if (is_executor || status.epoch() != epoch.number) return nullptr;
+  return name_or_null(epoch, {status.site(), status.local_leader()});
+}
+
+nlohmann::json evidence_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
+  nlohmann::json all = nlohmann::json::array();
+  for (const wire::Evidence& evidence : status.evidence()) {
+    nlohmann::json one = {{"reason", wire::to_string(evidence.offence())},
+                          {"proof", to_hex(evidence.header())}};
+    if (evidence.has_site()) {
+      one["site"] = evidence.site();
+    } else {
+      one["server"] = evidence.server();
+      one["name"] = name_or_null(epoch, {status.site(), evidence.server()});
+    }
+    if (evidence.has_epoch()) one["epoch"] = evidence.epoch();
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
+nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   nlohmann::json out = {{"site", status.site()},
                         {"server", status.server()},
                         {"reachable", true},
@@ -195,14 +232,14 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   out["unmoved_bytes"] = status.unmoved_bytes();
   add_recovery(status, out);
   out["records"] = to_json(wire::RecordHealth::of(status));
-  out["waits_for"] = {{"sites", as_json(status.wait().sites())},
-                      {"servers", as_json(status.wait().servers())}};
+  out["waits_for"] = waits_of(epoch, status);
+  out["local_leader_name"] = leader_name_of(epoch, status);
   out["fork"] = {{"sites", as_json(status.fork().sites())},
                  {"sequence", status.fork().sequence()},
                  {"stopped", status.fork().stopped()}};
-  out["peers"] = peers_of(status);
-  out["links"] = links_of(status);
-  out["pace"] = pace_of(status);
+  out["peers"] = peers_of(epoch, status);
+  out["links"] = links_of(epoch, status);
+  out["pace"] = pace_of(epoch, status);
   out["site_key"] = {{"scheme", status.site_key_scheme()},
                      {"share_epoch", status.share_epoch()},
                      {"own_share_epoch", status.own_share_epoch()},
@@ -224,15 +261,8 @@ nlohmann::json to_json(const wire::StatusReply& status) {
   }
   out["epoch"] = status.epoch();
   out["change_is_pending"] = status.change_is_pending();
-  out["evidence"] = nlohmann::json::array();
-  for (const wire::Evidence& evidence : status.evidence()) {
-    const bool site = evidence.has_site();
-    out["evidence"].push_back(
-        {{site ? "site" : "server", site ? evidence.site() : evidence.server()},
-         {"reason", wire::to_string(evidence.offence())},
-         {"proof", to_hex(evidence.header())}});
-    if (evidence.has_epoch()) out["evidence"].back()["epoch"] = evidence.epoch();
-  }
+  out["change_lacks_approval"] = status.change_lacks_approval();
+  out["evidence"] = evidence_of(epoch, status);
   out["counters"] = nlohmann::json::object();
   for (const wire::Counter& counter : status.counters()) {
     out["counters"][counter.name()] = counter.value();
@@ -271,27 +301,31 @@ nlohmann::json clock_of(ServerId id, const wire::StatusReply& status, const Cloc
           {"offset_s", offset == clocks.offsets.end() ? nullptr : signed_seconds(offset->second)}};
 }
 
-void print_json(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
+void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
                 const Health& health, const Clocks& clocks) {
-  nlohmann::json out = {{"cluster", config.name},
+  nlohmann::json out = {{"cluster", epoch.config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
                         {"problems", health.problems},
                         {"sites_catching_up", health.catching_up},
                         {"sites_to_readmit", health.to_readmit}};
-  const MemoryFigures memory = believed_memory(config, statuses);
+  const MemoryFigures memory = believed_memory(epoch.config, statuses);
   out["memory"] = {
       {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
+  const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
+  out["epoch"] = epoch.number;
+  out["change_is_pending"] = change.is_pending;
+  out["change_lacks_approval"] = change.lacks_approval;
   out["agreed_time"] = agreed_time_of(clocks);
   out["replaced_for_slowness"] = nlohmann::json::array();
-  for (const Replacement& one : confirmed_replacements(config, statuses)) {
-    out["replaced_for_slowness"].push_back(to_json(one.reporter, one.holder));
+  for (const Replacement& one : confirmed_replacements(epoch.config, statuses)) {
+    out["replaced_for_slowness"].push_back(to_json(epoch, one.reporter, one.holder));
   }
   out["servers"] = nlohmann::json::array();
-  for (const ServerId id : all_servers(config)) {
+  for (const ServerId id : all_servers(epoch.config)) {
     const auto status = statuses.find(id);
     if (status != statuses.end()) {
-      out["servers"].push_back(to_json(status->second));
+      out["servers"].push_back(to_json(epoch, status->second));
       out["servers"].back()["clock"] = clock_of(id, status->second, clocks);
     } else {
       out["servers"].push_back({{"site", id.site},
@@ -299,62 +333,44 @@ void print_json(const ClusterConfig& config, const Statuses& statuses, const Fai
                                 {"reachable", false},
                                 {"failure", failures.at(id)}});
     }
-    out["servers"].back()["role"] = role_of(config, id);
+    out["servers"].back()["role"] = role_of(epoch.config, id);
+    out["servers"].back()["name"] = epoch.member(id).name();
+    out["servers"].back()["address"] = config::address_text(epoch.member(id).address);
   }
   fmt::print("{}\n", out.dump(2));
 }
 
-void print_row(const ClusterConfig& config, const wire::StatusReply& status) {
-  const WideBytes wide = wide_bytes(status);
-  const auto connected =
-      std::count_if(status.peers().begin(), status.peers().end(),
-                    [](const wire::PeerStatus& peer) { return peer.connected() && peer.hears(); });
-  std::uint64_t queued = 0;
-  for (const wire::PeerStatus& peer : status.peers()) queued += peer.queue_bytes();
-  const SiteConfig& site = config.sites[status.site()];
-  const bool is_executor = site.is_executor(status.server());
-  const bool is_node = site.is_trusted_node(status.server());
-  const auto unless = [](bool is_absent, std::uint64_t number) {
-    return is_absent ? "-" : std::to_string(number);
-  };
-  fmt::print(
-      "{:<12} {:>4}.{:<2} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>4}/{:<3} {:>6} {:>7.1f} "
-      "{:>8.2f} "
-      "{:>8.2f} {:>7.1f}  {}\n",
-      site.name, status.site(), status.server(), unless(is_executor, status.local_view()),
-      status.local_changing() ? "none" : unless(is_executor, status.local_leader()),
-      unless(is_executor, status.wide_view()), unless(is_executor, status.local_committed()),
-      status.sequence(), is_node ? "trusted" : to_hex(status.state_digest()).substr(0, 8),
-      unless(is_node, status.keys()), connected, status.peers_size(), status.queued_events(),
-      static_cast<double>(queued) / 1024.0, static_cast<double>(wide.in) / 1e6,
-      static_cast<double>(wide.out) / 1e6, static_cast<double>(status.resident_bytes()) / 1e6,
-      status.release().empty() ? "<0.4" : status.release());
+// Returns nullopt if the output does not go to a terminal of known width.
+std::optional<std::size_t> width_of_terminal() {
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return std::nullopt;
+  return size.ws_col;
 }
 
-std::string leader_site_line(const ClusterConfig& config, const Statuses& statuses) {
-  if (config.sites.size() == 1 || statuses.empty()) return "";
-  const Lead lead = leader_site(config, statuses);
-  return fmt::format("{} {} (wide view {}).\n", config.sites[lead.site].name,
+std::string leader_site_line(const epochs::Epoch& epoch, const Statuses& statuses) {
+  if (epoch.config.sites.size() == 1 || within_epoch(epoch, statuses).empty()) return "";
+  const Lead lead = leader_site(epoch, statuses);
+  return fmt::format("{} {} (wide view {}).\n", epoch.config.sites[lead.site].name,
                      lead.changing ? "is to lead the sites" : "leads the sites", lead.view);
 }
 
 // A snapshot that a server is fetching: how far it is.
-void print_transfer(ServerId id, const wire::StatusReply& status) {
+void print_transfer(const epochs::Member& member, const wire::StatusReply& status) {
   const wire::TransferStatus& transfer = status.transfer();
   if (transfer.sequence() == 0) return;
   const std::uint64_t here = transfer.pages() - std::min(transfer.missing(), transfer.pages());
   const std::uint64_t percent = transfer.pages() == 0 ? 0 : 100 * here / transfer.pages();
   fmt::print(
       "server {} fetches the state at event {}: {} of {}{} pages ({}%), {:.1f} MB so far{}\n",
-      to_string(id), transfer.sequence(), here, transfer.pages(),
+      member.label(), transfer.sequence(), here, transfer.pages(),
       transfer.all_known() ? "" : " or more", percent,
       static_cast<double>(transfer.fetched_bytes()) / 1e6,
       describe_time_left(time_left_of_fetch(status)));
 }
 
-void print_move(ServerId id, std::uint64_t unmoved_bytes) {
+void print_move(const epochs::Member& member, std::uint64_t unmoved_bytes) {
   if (unmoved_bytes == 0) return;
-  fmt::print("server {} is moving its state to disk: {:.1f} MB to go\n", to_string(id),
+  fmt::print("server {} is moving its state to disk: {:.1f} MB to go\n", member.label(),
              static_cast<double>(unmoved_bytes) / 1e6);
 }
 
@@ -404,74 +420,91 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
   }
 }
 
-void print_table(const ClusterConfig& config, const Statuses& statuses, const Failures& failures,
+void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
                  const Health& health, const Clocks& clocks) {
-  fmt::print(
-      "{:<12} {:>7} {:>5} {:>5} {:>5} {:>9} {:>9}  {:<8} {:>8} {:>8} {:>6} {:>7} {:>8} {:>8} "
-      "{:>7}  {}\n",
-      "site", "server ", "view", "led", "wide", "events", "sequence", "digest", "keys", "peers ",
-      "queued", "out KiB", "WAN in", "WAN out", "mem MB", "release");
-  for (const ServerId id : all_servers(config)) {
-    const auto status = statuses.find(id);
-    if (status != statuses.end()) {
-      print_row(config, status->second);
-    } else {
-      fmt::print("{:<12} {:>4}.{:<2} does not answer: {}\n", config.sites[id.site].name, id.site,
-                 id.server, failures.at(id));
-    }
-  }
-  fmt::print("\n{}", leader_site_line(config, statuses));
-  const Statuses holders = without_trusted_nodes(config, statuses);
-  print_graph(config, holders);
-  for (const auto& [id, status] : statuses) print_transfer(id, status);
-  for (const auto& [id, status] : statuses) print_move(id, status.unmoved_bytes());
-  fmt::print("{}", describe_scrubs(holders));
-  const MemoryFigures memory = believed_memory(config, statuses);
+  fmt::print("{}", status_table(epoch, statuses, failures, width_of_terminal()));
+  fmt::print("\n{}", leader_site_line(epoch, statuses));
+  const Statuses holders = without_trusted_nodes(epoch.config, statuses);
+  print_graph(epoch.config, holders);
+  for (const auto& [id, status] : statuses) print_transfer(epoch.member(id), status);
+  for (const auto& [id, status] : statuses) print_move(epoch.member(id), status.unmoved_bytes());
+  fmt::print("{}", describe_scrubs(epoch, holders));
+  const MemoryFigures memory = believed_memory(epoch.config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
   fmt::print("{}", describe_time_lag(clocks));
-  const std::vector<std::string> slowness = describe_slowness(config, statuses);
+  const std::vector<std::string> slowness = describe_slowness(epoch, statuses);
   for (const std::string& line : slowness) fmt::print("{}\n", line);
   if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
+  const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
+  fmt::print("The configuration is that of epoch {}.\n", epoch.number);
+  if (change.is_pending) fmt::print("{}\n", describe_pending_change(change));
   for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);
 }
 
-void print_counters(const Statuses& statuses) {
+void print_counters(const epochs::Epoch& epoch, const Statuses& statuses) {
   for (const auto& [id, status] : statuses) {
-    fmt::print("\ncounters of {}\n", to_string(id));
+    fmt::print("\ncounters of {}\n", epoch.member(id).label());
     for (const wire::Counter& counter : status.counters()) {
       fmt::print("  {:<48} {:>12}\n", counter.name(), counter.value());
     }
   }
 }
 
-int run(const StatusFlags& flags) {
-  const auto config = current_config(flags.connection);
-  if (!config) return process::report(config.error());
+struct StatusRound {
+  Statuses statuses;
+  Failures failures;
+  RoundTrips round_trips;
+};
+
+Result<StatusRound> ask_for_status(const OperatorOptions& connection) {
+  const auto config = current_config(connection);
+  if (!config) return config.error();
   wire::ClientMessage request;
   request.mutable_status_request()->set_id(1);
-  auto heard = ask_servers(flags.connection, *config, all_servers(*config), request,
+  auto heard = ask_servers(connection, *config, all_servers(*config), request,
                            [](const auto& message) { return message.has_status_reply(); });
-  if (!heard) return process::report(heard.error());
-  Statuses statuses;
+  if (!heard) return heard.error();
+  StatusRound round{{}, std::move(heard->failures), std::move(heard->round_trips)};
   for (auto& [id, message] : heard->answers) {
-    statuses[id] = std::move(*message.mutable_status_reply());
+    round.statuses[id] = std::move(*message.mutable_status_reply());
   }
-  Health health = judge(*config, statuses);
-  const epochs::Chain& chain = own_client(flags.connection).value()->chain;
+  return round;
+}
+
+// A change may come into force just before the servers answer.
+Result<StatusRound> ask_in_newest_epoch(const OperatorOptions& connection) {
+  auto round = ask_for_status(connection);
+  if (!round || !claims_later_epoch(connection.loaded->chain.current(), round->statuses)) {
+    return round;
+  }
+  auto own = std::make_shared<process::OwnClient>(*connection.loaded);
+  process::follow_cluster(*own);
+  if (own->chain.current().number == connection.loaded->chain.current().number) return round;
+  connection.loaded = std::move(own);
+  return ask_for_status(connection);
+}
+
+int run(const StatusFlags& flags) {
+  const auto heard = ask_in_newest_epoch(flags.connection);
+  if (!heard) return process::report(heard.error());
+  const Statuses& statuses = heard->statuses;
+  const epochs::Chain& chain = flags.connection.loaded->chain;
+  const epochs::Epoch& epoch = chain.current();
+  Health health = judge(epoch, statuses);
   for (const auto& warning :
-       {epochs::warning_about_size(chain), epochs::warning_about_recovery(chain.current())}) {
+       {epochs::warning_about_size(chain), epochs::warning_about_recovery(epoch)}) {
     if (warning) health.problems.push_back(*warning);
   }
-  const Clocks clocks = judge_clocks(*config, statuses, heard->round_trips);
+  const Clocks clocks = judge_clocks(epoch, statuses, heard->round_trips);
   health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
   if (flags.json) {
-    print_json(*config, statuses, heard->failures, health, clocks);
+    print_json(epoch, statuses, heard->failures, health, clocks);
   } else {
-    print_table(*config, statuses, heard->failures, health, clocks);
-    if (flags.counters) print_counters(statuses);
+    print_table(epoch, statuses, heard->failures, health, clocks);
+    if (flags.counters) print_counters(epoch, statuses);
   }
   if (statuses.empty()) return process::report({ErrorCode::kUnavailable, "no server answers"});
   return health.healthy ? process::kExitOk : process::kExitUnhealthy;
@@ -484,9 +517,10 @@ void add_status(process::Verb app, int& exit_code) {
   const process::Verb verb = app.add_subcommand(
       "status",
       "Show the state of every server and the health of the cluster.\n"
-      "For each server, the output shows its views, sequence number, state digest,\n"
-      "peers, queues and traffic. Servers at the same sequence number must have the\n"
-      "same digest. A summary says which further failures the cluster can tolerate.\n"
+      "For each server, the output shows its name, address, views, sequence number,\n"
+      "state digest, peers, queues and traffic. Servers at the same sequence number must\n"
+      "have the same digest. A summary gives the epoch and any pending change, and says\n"
+      "which further failures the cluster can tolerate.\n"
       "The exit code is 0 if the cluster can execute an update now, 5 if it cannot, and\n"
       "2 if no server answers.");
   add_operator_options(verb, flags->connection);

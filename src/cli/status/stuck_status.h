@@ -5,10 +5,11 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
 // A stuck server reports that it does not vote, so it counts against the quorums like any other.
-std::vector<std::string> find_stuck(const Statuses& statuses);
+std::vector<std::string> find_stuck(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

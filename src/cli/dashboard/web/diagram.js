@@ -3,7 +3,7 @@
 // their servers are drawn as numbered dots.
 
 import {byId, fill, html, svg} from "./dom.js";
-import {duration, label, withPrefix} from "./format.js";
+import {duration, fullName, label, withPrefix} from "./format.js";
 
 const MAX_LABELLED_SITES = 4;
 const MIN_DETAILED_RADIUS = 30;
@@ -104,7 +104,7 @@ function drawServers(site, radius) {
     const server = site.servers[index];
     const symbol = serverSymbol(server, String(index), isLeader(site.leader, index, count), size);
     symbol.setAttribute("transform", `translate(${orbit * x},${orbit * y})`);
-    symbol.append(svg("title", {}, `${server.role} ${server.name} ${server.condition.text}`));
+    symbol.append(svg("title", {}, `${server.role} ${fullName(server)} ${server.condition.text}`));
     return symbol;
   });
 }

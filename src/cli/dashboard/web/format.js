@@ -50,3 +50,13 @@ export function capitalized(text) {
 export function label(condition) {
   return condition.text.replace(/^(is|has) /, "");
 }
+
+/** @param {Server} server */
+export function place(server) {
+  return `${server.number} at ${server.address}`;
+}
+
+/** @param {Server} server */
+export function fullName(server) {
+  return `${server.name} (${place(server)})`;
+}

@@ -1,8 +1,8 @@
 // Fills the parts of the page that are text.
 
 import {byId, fill, html, table} from "./dom.js";
-import {UNKNOWN, capitalized, count, duration, label, number, timeOfDay, withPrefix}
-  from "./format.js";
+import {UNKNOWN, capitalized, count, duration, fullName, label, number, place, timeOfDay,
+        withPrefix} from "./format.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -22,6 +22,11 @@ function list(items, otherwise) {
   return items.length > 0 ? html("ul", "items", ...items) : html("p", "note", otherwise);
 }
 
+/** @param {string} text with commands between backquotes */
+function withCode(text) {
+  return text.split("`").map((part, index) => index % 2 === 1 ? html("code", "", part) : part);
+}
+
 /** @param {State} state */
 function describeLeaderSite({sites, leader}) {
   if (sites.length === 1) return [];
@@ -32,8 +37,10 @@ function describeLeaderSite({sites, leader}) {
 
 /** @param {State} state */
 export function showSummary(state) {
-  document.title = `${state.cluster} ${state.condition.text} – Steward`;
-  fill("cluster", state.cluster);
+  document.title = `Cluster “${state.cluster}” ${state.condition.text} – Steward`;
+  fill("cluster", `Cluster “${state.cluster}” · epoch ${state.epoch}`);
+  byId("change").hidden = !state.pending_change;
+  fill("change", ...withCode(state.pending_change));
   byId("summary").className = `wide ${state.condition.level}`;
   fill("verdict", html("strong", "", `The cluster ${state.condition.text}.`), " ", state.outlook);
   fill("to-problems", count(state.problems.length, "problem"));
@@ -66,14 +73,19 @@ function siteCard(site, index, furthest) {
   }
   const {leader, latency, sequence} = site;
   if (!leader) add("Leader", "unknown");
-  else add("Leader", leader.in_office ? `server ${site.servers[leader.index].name}` : "none",
+  else add("Leader", leader.in_office ? site.servers[leader.index].name : "none",
            `view ${number(leader.view)}`);
+  if (leader && leader.in_office) {
+    facts.append(html("dd", "note", place(site.servers[leader.index])));
+  }
   // Sites are always a few batches apart while clients write.
   const behind = sequence !== null && furthest - sequence > 10 ? furthest - sequence : 0;
   add("Sequence", sequence === null ? UNKNOWN : number(sequence),
       behind > 0 ? `${number(behind)} behind` : "");
-  add("Write latency", duration(latency && latency.mean_ms),
-      latency ? `says ${latency.server}` : "");
+  add("Write latency", duration(latency && latency.mean_ms));
+  if (latency) {
+    facts.append(html("dd", "note", `measured by ${fullName(site.servers[latency.server])}`));
+  }
   const answering = `${site.servers.filter((one) => one.report).length} of ${site.servers.length}`;
   return html(
     "article", "card",
@@ -109,8 +121,9 @@ function transferItem(server, transfer) {
   bar.setAttribute("aria-label", `Transfer to server ${server.name}`);
   const total = `${number(transfer.pages)}${transfer.all_known ? "" : " or more"}`;
   return html("li", "warning",
-              `Server ${server.name} says it has fetched ${number(transfer.fetched_pages)} of ` +
-              `${total} pages (${withPrefix(transfer.fetched_bytes, "B")}).`, bar);
+              `Server ${fullName(server)} says it has fetched ` +
+              `${number(transfer.fetched_pages)} of ${total} pages ` +
+              `(${withPrefix(transfer.fetched_bytes, "B")}).`, bar);
 }
 
 /** @param {State} state */
@@ -121,9 +134,9 @@ export function showTrouble(state) {
   const transfers = state.sites.flatMap((site) => site.servers).flatMap(
     (one) => one.report && one.report.transfer ? [transferItem(one, one.report.transfer)] : []);
   fill("transfers", list(transfers, "None in progress."));
-  const events = state.events.map(({unix_ms, subject, condition}) => html(
+  const events = state.events.map(({unix_ms, subject, condition, details}) => html(
     "li", condition.level, html("span", "time", timeOfDay(unix_ms)),
-    ` ${subject} ${condition.text}`));
+    ` ${subject} ${condition.text}`, ...details.map((text) => html("p", "note", text))));
   fill("events", list(events, "Nothing has changed since the dashboard started."));
 }
 
@@ -179,12 +192,13 @@ export function showAccountability(state) {
  * @param {Site} site
  * @param {Server} server
  */
-function serverRow(site, {name, role, condition, failure, report, address}) {
+function serverRow(site, server) {
+  const {name, address, role, condition, failure, report} = server;
   return [
-    name, site.name, role,
+    name, server.number, address, site.name, role,
     html("span", "", badge(condition.level, label(condition)), " ", html("bdi", "note", failure)),
     report ? number(report.sequence) : UNKNOWN,
-    report ? withPrefix(report.resident_bytes, "B") : UNKNOWN, address,
+    report ? withPrefix(report.resident_bytes, "B") : UNKNOWN,
   ];
 }
 
@@ -192,7 +206,7 @@ function serverRow(site, {name, role, condition, failure, report, address}) {
 export function showServers({sites}) {
   if (!byId("all-servers").hasAttribute("open")) return;
   fill("servers", table(
-    ["Server", "Site", "Role", "Condition", "Its sequence", "Its memory", "Address"],
+    ["Server", "Number", "Address", "Site", "Role", "Condition", "Its sequence", "Its memory"],
     sites.flatMap((site) => site.servers.map((server) => serverRow(site, server)))));
 }
 

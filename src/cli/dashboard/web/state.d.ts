@@ -7,7 +7,9 @@ interface Leader { index: number; view: number; in_office: boolean; }
 interface Transfer { pages: number; fetched_pages: number; all_known: boolean; fetched_bytes: number; }
 
 interface Server {
+  /** It never changes, unlike the number. */
   name: string;
+  number: string;
   role: "server" | "trusted node" | "executor";
   address: string;
   condition: Condition;
@@ -24,7 +26,8 @@ interface Site {
   sequence: number | null;
   spare_servers: number;
   spare_executors: number | null;
-  latency: { server: string; mean_ms: number } | null;
+  /** `server` is the index of the one that reports it. */
+  latency: { server: number; mean_ms: number } | null;
   servers: Server[];
 }
 
@@ -62,6 +65,9 @@ interface State {
   cluster: string;
   condition: Condition;
   outlook: string;
+  epoch: number;
+  /** A sentence, or empty. */
+  pending_change: string;
   problems: string[];
   slowness: string[];
   remedy_for_slowness: string;
@@ -70,6 +76,6 @@ interface State {
   links: Link[];
   accusations: Accusation[];
   history: Sample[];
-  events: { unix_ms: number; subject: string; condition: Condition }[];
+  events: { unix_ms: number; subject: string; condition: Condition; details: string[] }[];
   accountability: { taint: Taint | null; error: string } | null;
 }

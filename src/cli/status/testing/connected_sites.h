@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cli/status/health.h"
+#include "cli/status/testing/named_servers.h"
 #include "common/features.h"
 
 namespace steward::cli {
@@ -31,10 +32,10 @@ struct ConnectedSites {
     }
   }
 
-  Health health() const { return judge(config, statuses); }
+  Health health() const { return judge(epoch_of(config), statuses); }
   bool says(const std::string& part) const {
     return std::ranges::any_of(health().problems, [&part](const std::string& line) {
-      return line.find(part) != std::string::npos;
+      return line.find(named(part)) != std::string::npos;
     });
   }
 
