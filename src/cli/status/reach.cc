@@ -312,17 +312,4 @@ std::string words(Duration duration) {
   return seconds < 2 * kDay ? count(seconds / kHour, "hour") : count(seconds / kDay, "day");
 }
 
-std::string list(const std::set<ServerId>& servers) {
-  std::string out;
-  std::size_t left = servers.size();
-  for (const ServerId id : servers) {
-    const std::size_t named = servers.size() - left;
-    if (named == kMaxNamed && left > 1) return out + fmt::format(" and {} others", left);
-    if (named > 0) out += left == 1 ? " and " : ", ";
-    out += to_string(id);
-    --left;
-  }
-  return out;
-}
-
 }  // namespace steward::cli

@@ -70,7 +70,4 @@ Duration duration_of(const wire::StatusReply& status, const metrics::Metric& gau
 // "12 seconds", "5 minutes"
 std::string words(Duration duration);
 
-// "0.1, 0.2 and 5 others"
-std::string list(const std::set<ServerId>& servers);
-
 }  // namespace steward::cli

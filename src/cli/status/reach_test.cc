@@ -71,16 +71,5 @@ TEST(Words, AreAsShortAsTheyMayBe) {
   EXPECT_EQ(words(Duration(1LL << 60)), "13343998 days");
 }
 
-TEST(List, NamesAFew) {
-  std::set<ServerId> servers{{0, 1}};
-  EXPECT_EQ(list(servers), "0.1");
-  servers.insert({0, 2});
-  EXPECT_EQ(list(servers), "0.1 and 0.2");
-  for (SiteId site = 1; site < 4; ++site) servers.insert({site, 0});
-  EXPECT_EQ(list(servers), "0.1, 0.2, 1.0, 2.0 and 3.0");
-  servers.insert({4, 0});
-  EXPECT_EQ(list(servers), "0.1, 0.2, 1.0, 2.0 and 2 others");
-}
-
 }  // namespace
 }  // namespace steward::cli
