@@ -82,6 +82,7 @@ std::vector<PairedFeature> paired_features() {
       {"raise of the version", reached_probe("cluster version grows")},
       {"key renewal", reached_probe("key shares renewed")},
       {"restore of a snapshot", drew_mechanism("the cluster starts from a snapshot")},
+      {"restore after earlier use", reached_probe("snapshot restored after earlier updates")},
       {"deadlines", reached_probe("expired key removed")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},

@@ -176,7 +176,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   world.faults().schedule(plan);
   Readmitter readmitter(world);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
-  drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer) : world.start_clients();
+  drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer, drawn.earlier_use)
+                 : world.start_clients();
   BulkWriters bulk_writers(world);
   if (drawn.bulk_pause) bulk_writers.start(*drawn.bulk_pause);
   const auto stopped = [&] {

@@ -120,6 +120,7 @@ class MechanismDraw {
     draw_leases();
     if (begins_with(Feature::kRestore) && chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
+      if (chosen("the cluster is used before the restore", 2)) run_.earlier_use = random_.fork();
     }
     draw_epoch_recovery();
     draw_checkpoint_ambush();

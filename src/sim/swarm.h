@@ -20,7 +20,8 @@ struct DrawnRun {
   std::vector<std::string> mechanisms;                // as people read them
   std::optional<ServerId> loses_share = {};           // once everything else is healed
   std::optional<FirstSiteLoss> first_site_loss = {};  // at the very end
-  std::optional<SiteId> restorer = {};  // the site of an operator who first restores a snapshot
+  std::optional<SiteId> restorer = {};     // the site of an operator who first restores a snapshot
+  std::optional<Random> earlier_use = {};  // what that operator does before the restore
   std::optional<ServerId> misses_changes = {};  // once the cluster has come to rest
   bool misses_renewal = false;                  // likewise
   std::optional<LostVoter> loses_voter = {};    // likewise

@@ -353,12 +353,12 @@ void WiredServer::on_client_message(const FromClient& input) {
   std::visit(take, *input.message);
 }
 
-// Any other update would end a restore. Its client repeats it, and so waits for the restore.
+// A write would end a restore. Its client repeats it, and so waits for the restore.
 void WiredServer::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
   const site::UpdateKey key{update.client, update.session, update.timestamp};
   if (answers_.answer_executed(connection, key, update.origin)) return;
   if (execution_.has_ended()) return;  // Its client sends it again in the next epoch.
-  if (execution_.is_restoring() && !update.restores) {
+  if (!update.restores && execution_.holds_back(update.encoded)) {
     return box_.count(state::counters::kHeldBackByRestore);
   }
   answers_.asked(key, ordering_->submit(update));

@@ -56,20 +56,48 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
     runner_.advance_time(clock_.now());
     return {};
   }
-  const bool is_operator = keys_ != nullptr && keys_->is_operator(update.client());
+  const bool is_operator = is_from_operator(update);
   const UpdateKind kind = kind_of(update, is_operator, rules());
-  if (kind == UpdateKind::kRestoreStep) {
-    Bytes result = restore_.execute(update.payload(), updates_of_clients(progress_, clock_));
-    progress_.count_update();
-    if (const auto command = restore_.take_order()) {
-      admin_log_.add(position(), update.client(), *command, rules());
-    }
+  if (kind == UpdateKind::kRestoreStep) return restore(update);
+  if (!rules().has(Feature::kRestoreIntoEmptyStore)) restore_.abandon();
+  if (kind == UpdateKind::kForService) {
+    Bytes result = runner_.execute(update, signed_part, is_operator);
+    restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
     return result;
   }
-  restore_.abandon();
-  if (kind == UpdateKind::kChangeStep) return reconfigure(update);
-  if (kind == UpdateKind::kRaise) return raise(update);
-  return runner_.execute(update, signed_part, is_operator);
+  if (is_restoring()) probe<"restore outlasts a step of a change">();
+  const std::uint64_t before = updates_of_clients(progress_, clock_);
+  Bytes result = kind == UpdateKind::kRaise ? raise(update) : reconfigure(update);
+  if (rules().has(Feature::kRestoreIntoEmptyStore)) restore_.pass(before);
+  return result;
+}
+
+Bytes Execution::restore(const wire::Update& update) {
+  pages_.flush_sessions();
+  Bytes result = restore_.execute(update.payload(), updates_of_clients(progress_, clock_), rules());
+  progress_.count_update();
+  if (const auto command = restore_.take_order()) {
+    admin_log_.add(position(), update.client(), *command, rules());
+  }
+  return result;
+}
+
+// If changes had to wait, a stolen operator key could block its revocation by starting restores.
+bool Execution::holds_back(BytesView item) const {
+  if (!is_restoring()) return false;
+  wire::SignedUpdate outer;
+  wire::Update update;
+  if (!rules().has(Feature::kRestoreIntoEmptyStore) ||
+      !outer.ParseFromArray(item.data(), static_cast<int>(item.size())) ||
+      !update.ParseFromString(outer.update())) {
+    return true;
+  }
+  const UpdateKind kind = kind_of(update, is_from_operator(update), rules());
+  return kind == UpdateKind::kForService;
+}
+
+bool Execution::is_from_operator(const wire::Update& update) const {
+  return keys_ != nullptr && keys_->is_operator(update.client());
 }
 
 Bytes Execution::reconfigure(const wire::Update& update) {

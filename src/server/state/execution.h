@@ -52,6 +52,8 @@ class Execution : public site::Application, public step::OrderState {
 
   crypto::Digest digest() { return pages_.digest(); }
   bool is_restoring() const { return restore_.is_under_way(); }
+  // Whether a restore makes this encoded SignedUpdate wait, which is not one of its steps.
+  bool holds_back(BytesView item) const;
   void add_status(wire::StatusReply& reply) const;
 
   const Sessions& sessions() const { return sessions_; }
@@ -70,6 +72,8 @@ class Execution : public site::Application, public step::OrderState {
  private:
   void execute_update(BytesView item);
   Bytes apply(const wire::Update& update, BytesView signed_part);
+  bool is_from_operator(const wire::Update& update) const;
+  Bytes restore(const wire::Update& update);
   Bytes reconfigure(const wire::Update& update);
   Bytes raise(const wire::Update& update);
 

@@ -24,7 +24,7 @@ void StatePages::flush() {
   pages_.apply({{kExecutionPage, progress_.encode(progress_.executed())}}, 0);
   pages_.apply(clock_.collect(), kClockPage);
   pages_.apply(progress_.collect_change(), kChangePage);
-  pages_.apply(sessions_.collect(), kTablePages);
+  flush_sessions();
   pages_.apply(service_.collect(), kServicePages);
   pages_.apply(admin_log_.collect(), kOrdersPage);
   pages_.apply(restore_.collect(), kRestorePage);
@@ -54,7 +54,7 @@ bool StatePages::load(const Pages* before) {
   if (!sessions_.load(pages_.range(kTablePages, kRecordsPages))) return false;
   const Restore::Loaded restore = restore_.load();
   if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
-  if (restore == Restore::Loaded::kOtherKey) before = nullptr;
+  if (restore == Restore::Loaded::kReplaced) before = nullptr;
   if (!admin_log_.load(pages_.range(kOrdersPage, kServicePages))) return false;
   // The service is still in its first state, whose pages it may not be able to load.
   if (restore_.has_spared_service(updates_of_clients(progress_, clock_))) return true;

@@ -47,6 +47,7 @@ class StatePages {
   void set_rules(Rules rules);
   // It moves what has changed into the page set.
   void flush();
+  void flush_sessions() { pages_.apply(sessions_.collect(), kTablePages); }
   // It takes the whole state from the page set. `before` is what the set held at the last flush, if
   // nothing was executed since. The service then takes only what differs, where it can.
   bool load(const Pages* before = nullptr);

@@ -389,6 +389,31 @@ void AuditedService::read_regenerated(const Request& request, Response& response
   read(request, made->state(), response);
 }
 
+// --- restores
+
+// A restore replaces the graph too, so it would erase the evidence of writes.
+std::optional<std::string> AuditedService::why_not_empty() const {
+  const AccountFigures figures = account_->figures();
+  if (figures.next_number > 0) {
+    return "its Accountability Graph records writes, and a restore would erase that evidence. To "
+           "undo writes, see `steward graph --help`";
+  }
+  if (figures.marks > 0) return "its Accountability Graph has marks, which you can withdraw";
+  return restorable() == nullptr ? std::nullopt : restorable()->why_not_empty();
+}
+
+std::string AuditedService::settings() const {
+  return restorable() == nullptr ? "" : restorable()->settings();
+}
+
+Bytes AuditedService::lasting_state() const {
+  return restorable() == nullptr ? Bytes() : restorable()->lasting_state();
+}
+
+void AuditedService::continue_after_restore(BytesView lasting) {
+  if (restorable() != nullptr) restorable()->continue_after_restore(lasting);
+}
+
 // --- as records
 
 std::array<State*, 4> AuditedService::states() {

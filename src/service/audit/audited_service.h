@@ -17,6 +17,7 @@
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
 #include "service/hash_keyed.h"
+#include "service/restorable.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
 
@@ -32,6 +33,7 @@ class AuditedService final : public StateMachine,
                              public BatchBudget,
                              public HashKeyed,
                              public ReadOnlyClients,
+                             public Restorable,
                              public Timed {
  public:
   // `fresh` is in its first state.
@@ -63,11 +65,17 @@ class AuditedService final : public StateMachine,
   bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
+  std::optional<std::string> why_not_empty() const override;
+  std::string settings() const override;
+  Bytes lasting_state() const override;
+  void continue_after_restore(BytesView lasting) override;
+
   const Account& graph() const { return *account_; }
   Node base() const { return history_->base(); }
 
  private:
   bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
+  Restorable* restorable() const { return dynamic_cast<Restorable*>(live_.service.get()); }
   using Execute = void (AuditedService::*)(const Author&, const Request&, Response&);
   Bytes run(const Author& author, BytesView payload, Execute on_service);
   void execute(const Author& author, const Request& request, Response& response);

@@ -187,6 +187,13 @@ void Keyspace::continue_from(const Keyspace& live) {
   counters_changed_ = true;
 }
 
+void Keyspace::continue_after_restore(UnixMs time, std::uint64_t versions_given) {
+  time_ = std::max(time_, time);
+  versions_given_ = std::max(versions_given_, versions_given);
+  counters_changed_ = true;
+  trees_->versions.clear();
+}
+
 // --- the limit
 
 MemoryFigures Keyspace::memory() const {

@@ -79,6 +79,9 @@ class Keyspace {
 
   // For a regenerated state that replaces `live`.
   void continue_from(const Keyspace& live);
+  // For a restored state that replaces one with these figures. It voids all versions.
+  void continue_after_restore(UnixMs time, std::uint64_t versions_given);
+  std::uint64_t versions_given() const { return versions_given_; }
 
   // As in Records. A key in a bucket has no tag.
   std::uint64_t tag(BytesView key) const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "common/probe.h"
 #include "service/kv/own_time.h"
 #include "service/kv/reply.h"
@@ -176,6 +177,38 @@ std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
 }
 
 std::size_t KvStore::earned_removals() const { return kRemovedForEachAdded * added_deadlines_; }
+
+// --- restores
+
+std::optional<std::string> KvStore::why_not_empty() const {
+  if (size() == 0) return std::nullopt;
+  return "its store holds " + std::to_string(size()) + (size() == 1 ? " key" : " keys");
+}
+
+std::string KvStore::settings() const {
+  const std::uint64_t limit = memory().limit;
+  std::string words = "maxmemory " + (limit == 0 ? "none" : std::to_string(limit)) + ", scripts";
+  const ScriptPolicy policy = scripts_.policy();
+  if (policy.all()) return words + " all";
+  if (policy.digests().empty()) return words + " none";
+  for (const Bytes& digest : policy.digests()) words += " " + digest;
+  return words;
+}
+
+Bytes KvStore::lasting_state() const {
+  Bytes lasting;
+  append_u64(lasting, map_.time());
+  append_u64(lasting, map_.versions_given());
+  return lasting + senders_.page().value_or("");
+}
+
+void KvStore::continue_after_restore(BytesView lasting) {
+  map_.continue_after_restore(read_u64(lasting, 0), read_u64(lasting, sizeof(UnixMs)));
+  const BytesView senders = lasting.substr(sizeof(UnixMs) + sizeof(std::uint64_t));
+  const bool is_loaded = senders_.load(senders.empty() ? std::nullopt : std::optional(senders));
+  STEWARD_CHECK(is_loaded);
+  senders_.mark_changed();
+}
 
 // --- the state
 

@@ -14,6 +14,7 @@
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
 #include "service/kv/sender_times.h"
+#include "service/restorable.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
 #include "steward/state_machine.h"
@@ -31,6 +32,7 @@ class KvStore final : public TraceableService,
                       public BatchBudget,
                       public HashKeyed,
                       public ReadOnlyClients,
+                      public Restorable,
                       public Timed {
  public:
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
@@ -58,6 +60,11 @@ class KvStore final : public TraceableService,
   void remove_expired() override { (void)take_expired(kRemovedEachBatch + earned_removals()); }
   bool has_deadlines() const override { return map_.has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
+
+  std::optional<std::string> why_not_empty() const override;
+  std::string settings() const override;
+  Bytes lasting_state() const override;
+  void continue_after_restore(BytesView lasting) override;
 
   UnixMs time() const override { return map_.time(); }
   std::vector<audit::Expired> take_expired(std::size_t most) override;

@@ -77,8 +77,8 @@ class Checker {
   void server_executed(ServerId server, const step::Executed& executed);
   void server_ordered(ServerId server, const step::Ordered& ordered);
   void server_at(ServerId server, Sequence sequence, const crypto::Digest& state);
-  void expect_restore(std::vector<wire::Update> history) {
-    reference_->expect_restore(std::move(history));
+  void expect_restore(std::vector<wire::Update> history, NewStateMachine new_service) {
+    reference_->expect_restore(std::move(history), std::move(new_service));
   }
   // Payloads of updates are all different.
   void update_completed(const Bytes& payload, const Bytes& result, Sequence sequence);

@@ -42,6 +42,9 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   bool load(const std::map<PageKey, Bytes>& /*pages*/) override { return false; }
   std::uint64_t size() const override { return store_->size(); }
 
+  kv::KvStore& store() { return *store_; }
+  bool has_writes() const { return !updates_.empty(); }
+
  private:
   struct Update {
     Bytes client;  // its key, with its user's name

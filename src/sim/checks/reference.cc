@@ -7,7 +7,9 @@
 #include "common/probe.h"
 #include "crypto/sha256.h"
 #include "service/batch_budget.h"
+#include "service/restorable.h"
 #include "service/timed.h"
+#include "sim/checks/naive_account.h"
 #include "wire/epoch.pb.h"
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
@@ -18,6 +20,11 @@ namespace {
 
 // It is part of Feature::kRecords, and shows in results because no script runs during the move.
 constexpr std::uint64_t kBytesMovedAfterBatch = 128 << 10;
+
+Restorable& store_in(StateMachine& service) {
+  auto* account = dynamic_cast<NaiveAccount*>(&service);
+  return account != nullptr ? account->store() : dynamic_cast<Restorable&>(service);
+}
 
 }  // namespace
 
@@ -101,12 +108,38 @@ bool Reference::admit(Sequence sequence, const wire::Update& update) {
   return true;
 }
 
+bool Reference::takes_restore() const {
+  if (!rules_.has(Feature::kRestoreIntoEmptyStore)) return is_new_;
+  const auto* account = dynamic_cast<const NaiveAccount*>(service_.get());
+  return service_->size() == 0 && (account == nullptr || !account->has_writes());
+}
+
 void Reference::take_restore_step(const wire::Update& update) {
   wire::RestoreStep step;
-  if (!step.ParseFromString(update.payload()) || !step.has_end()) return;
-  for (const wire::Update& old : std::exchange(restored_, {})) {
+  if (!new_service_ || !step.ParseFromString(update.payload()) || !takes_restore()) return;
+  if (step.cancels()) restore_id_.clear();
+  if (step.id().empty()) return;
+  if (step.number() == 0 && step.id() != restore_id_) {
+    restore_id_ = step.id();
+    next_restore_step_ = 0;
+  }
+  if (step.id() != restore_id_ || step.number() != next_restore_step_) return;
+  ++next_restore_step_;
+  if (step.has_end()) restore();
+}
+
+void Reference::restore() {
+  const std::unique_ptr<StateMachine> replaced = std::exchange(service_, new_service_());
+  set_rules(std::exchange(rules_, Rules::oldest()));
+  for (const wire::Update& old : restored_) {
     service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
   }
+  begin_batch_of(*service_);
+  if (rules_.has(Feature::kRestoreIntoEmptyStore)) {
+    store_in(*service_).continue_after_restore(store_in(*replaced).lasting_state());
+  }
+  restore_id_.clear();
+  is_new_ = false;
 }
 
 bool Reference::has_enough_operators(const Bytes& sender, const wire::ChangeStep& step,
@@ -156,7 +189,15 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
     take_restore_step(update);
     return std::nullopt;
   }
-  restored_.clear();
+  is_new_ = false;
+  if (!rules_.has(Feature::kRestoreIntoEmptyStore)) restore_id_.clear();
+  std::optional<Bytes> result = execute_other(update, encoded, is_read_only);
+  if (!restore_id_.empty() && !takes_restore()) restore_id_.clear();
+  return result;
+}
+
+std::optional<Bytes> Reference::execute_other(const wire::Update& update, BytesView encoded,
+                                              bool is_read_only) {
   if (is_read_only) return Bytes();
   if (update.reconfigures() && keys_->is_operator(update.client())) {
     take_change_step(update);

@@ -38,8 +38,11 @@ class Reference {
                     const crypto::KeyDirectory& keys);
   bool has_deadlines() const;
 
-  // A restore that ends before any other update has the effect of these.
-  void expect_restore(std::vector<wire::Update> history) { restored_ = std::move(history); }
+  // A complete restore gives the state of a new service that has executed these updates.
+  void expect_restore(std::vector<wire::Update> history, NewStateMachine new_service) {
+    restored_ = std::move(history);
+    new_service_ = std::move(new_service);
+  }
 
   Rules rules() const { return rules_; }
 
@@ -54,19 +57,27 @@ class Reference {
   };
 
   bool admit(Sequence sequence, const wire::Update& update);
+  std::optional<Bytes> execute_other(const wire::Update& update, BytesView encoded,
+                                     bool is_read_only);
+  bool takes_restore() const;
   void take_restore_step(const wire::Update& update);
+  void restore();
   void take_change_step(const wire::Update& update);
   bool has_enough_operators(const Bytes& sender, const wire::ChangeStep& step, bool withdraws);
   Bytes raise(const wire::Update& update);
   void set_rules(Rules rules);
 
   const std::shared_ptr<const crypto::KeyDirectory> keys_;
-  const std::unique_ptr<StateMachine> service_;
+  std::unique_ptr<StateMachine> service_;
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
   std::vector<wire::Update> restored_;
+  NewStateMachine new_service_;
+  Bytes restore_id_;  // It is empty unless a restore is under way.
+  std::uint64_t next_restore_step_ = 0;
+  bool is_new_ = true;  // The cluster has executed only the steps of an unfinished restore.
   Bytes epoch_id_;
   std::uint64_t change_serial_ = 0;
   bool is_change_pending_ = false;

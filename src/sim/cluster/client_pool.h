@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "sim/attacks/bad_client.h"
@@ -25,7 +26,8 @@ class ClientPool {
 
   void start();
   // This replaces start(): the users start when an operator of this site has restored a snapshot.
-  void start_with_restore(SiteId site);
+  // `earlier_use` is as for RestoredStart.
+  void start_with_restore(SiteId site, std::optional<Random> earlier_use);
   bool is_restoring() const { return is_restoring_; }
   // A change of the configuration that cannot wait is about to end the restore, if there is one.
   void expect_end_of_restore() {

@@ -57,8 +57,9 @@ void Reconfigurer::tick() {
   for (const auto& client : world_.client_pool().bad_clients()) {
     client->set_operator(world_.chain().current().keys->is_operator(client->public_key()));
   }
-  // A change would end a restore.
-  if (phase_ != Phase::kIdle || has_stopped_ || world_.client_pool().is_restoring() ||
+  const bool would_end_restore = world_.client_pool().is_restoring() &&
+                                 !world_.checker().rules().has(Feature::kRestoreIntoEmptyStore);
+  if (phase_ != Phase::kIdle || has_stopped_ || would_end_restore ||
       !world_.checker().rules().has(Feature::kReconfiguration)) {
     return;
   }

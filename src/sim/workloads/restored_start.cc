@@ -2,11 +2,13 @@
 
 #include <utility>
 
+#include "common/probe.h"
 #include "server/state/backup/restore_steps.h"
 #include "server/state/execution.h"
 #include "server/state/transfer/state_donor.h"
 #include "service/hash_keyed.h"
 #include "service/kv/kv.pb.h"
+#include "sim/checks/naive_account.h"
 #include "wire/batch.h"
 
 namespace steward::sim {
@@ -36,7 +38,8 @@ std::vector<wire::Update> old_history(const ClusterConfig& config) {
 }
 
 std::deque<wire::RestoreStep> steps_after(const std::vector<wire::Update>& history,
-                                          std::unique_ptr<StateMachine> service) {
+                                          std::unique_ptr<StateMachine> service,
+                                          std::size_t step_bytes) {
   adopt_hash_key_in(*service, kOldHashKey);
   state::PageSet pages;
   state::Execution execution(std::move(service), pages);
@@ -46,7 +49,7 @@ std::deque<wire::RestoreStep> steps_after(const std::vector<wire::Update>& histo
     execution.execute(execution.executed() + 1, wire::make_batch({outer.SerializeAsString()}));
   }
   const state::Pages snapshot = execution.pages().shared();
-  state::RestoreSteps steps(execution.digest(), Bytes(kOldHashKey), kSmallStepBytes);
+  state::RestoreSteps steps(execution.digest(), Bytes(kOldHashKey), step_bytes);
   state::SnapshotWalk walk(execution.digest(), steps.visitor());
   while (!walk.is_complete()) {
     const bool has_advanced = walk.take(state::answer_request(walk.request(), snapshot));
@@ -56,34 +59,114 @@ std::deque<wire::RestoreStep> steps_after(const std::vector<wire::Update>& histo
   return steps.take();
 }
 
+Bytes operators_command(std::initializer_list<const char*> words) {
+  kv::Request request;
+  kv::Command& command = *request.add_commands();
+  for (const char* word : words) command.add_args(word);
+  return request.SerializeAsString();
+}
+
 }  // namespace
 
 RestoredStart::RestoredStart(const Environment& environment, SiteClients& clients,
-                             bool may_be_ended, std::function<void()> done)
-    : env_(environment), clients_(clients), may_be_ended_(may_be_ended), done_(std::move(done)) {
+                             bool may_be_ended, std::optional<Random> earlier_use, Hooks hooks)
+    : env_(environment), clients_(clients), may_be_ended_(may_be_ended), hooks_(std::move(hooks)) {
   std::vector<wire::Update> history = old_history(env_.config);
-  steps_ = steps_after(history, env_.new_state_machine());
-  env_.checker.expect_restore(std::move(history));
-}
-
-void RestoredStart::send_step() {
-  clients_.restore(steps_.front().SerializeAsString(),
-                   [this](const Result<Bytes>& result) { on_result(result); });
-}
-
-// A step whose outcome is unknown is repeated.
-void RestoredStart::on_result(const Result<Bytes>& result) {
-  using Progress = wire::RestoreProgress;
-  if (!result) return send_step();
-  const Progress::Phase expected = steps_.size() == 1 ? Progress::DONE : Progress::UNDER_WAY;
-  Progress progress;
-  const bool is_taken = progress.ParseFromString(*result) && progress.phase() == expected &&
-                        progress.next() == steps_.front().number() + 1;
-  if (!is_taken && !may_be_ended_) {
-    env_.checker.violation("restore: the cluster refuses a step: " + progress.error());
+  if (earlier_use) {
+    add_earlier_use(*earlier_use,
+                    steps_after(history, env_.new_state_machine(), kSmallStepBytes - 1));
   }
-  steps_.pop_front();
-  is_taken && !steps_.empty() ? send_step() : done_();
+  for (const auto& step : steps_after(history, env_.new_state_machine(), kSmallStepBytes)) {
+    add_step(step);
+  }
+  if (earlier_use) {
+    actions_.emplace_back([this] {
+      probe<"snapshot restored after earlier updates">();
+      env_.events.after(Duration(0), [this] { go_on(true); });
+    });
+    add_update(operators_command({"WATCH", "after"}));  // Its version must be a new one.
+  }
+  const NewStateMachine new_account = [] { return std::make_unique<NaiveAccount>(); };
+  env_.checker.expect_restore(std::move(history), env_.config.accountability.enabled
+                                                      ? new_account
+                                                      : env_.new_state_machine);
+}
+
+// With accountability, no write may precede a restore.
+void RestoredStart::add_earlier_use(Random& random,
+                                    const std::deque<wire::RestoreStep>& other_steps) {
+  const auto sometimes = [&random] { return random.below(2) == 0; };
+  const bool may_write = !env_.config.accountability.enabled;
+  add_update(operators_command({"WATCH", "before"}));
+  if (sometimes()) {
+    kv::Request limit;
+    limit.set_new_maxmemory(std::uint64_t{1} << 40);
+    add_update(limit.SerializeAsString());
+  }
+  if (may_write && sometimes()) {
+    add_update(operators_command({"SET", "c0", "1"}));
+    add_update(operators_command({"DEL", "c0"}));
+  }
+  if (!env_.checker.rules().has(Feature::kRestoreIntoEmptyStore)) add_raise();
+  wire::RestoreStep note;
+  note.set_notes_history(true);
+  if (sometimes()) add_step(note);
+  if (sometimes()) return;
+  if (may_write && sometimes()) {
+    for (const wire::RestoreStep& step : other_steps) add_step(step);
+    return add_update(operators_command({"FLUSHALL"}));
+  }
+  add_step(other_steps[0]);
+  add_step(other_steps[1]);
+  wire::RestoreStep cancel;
+  cancel.set_cancels(true);
+  if (sometimes()) add_step(cancel);
+}
+
+void RestoredStart::add_update(const Bytes& request) {
+  const Bytes payload =
+      env_.config.accountability.enabled ? audit::Provenance().request(request, true) : request;
+  actions_.emplace_back([this, payload] {
+    clients_.submit(payload, [this](const Result<Bytes>& result) { go_on(result.ok()); });
+  });
+}
+
+void RestoredStart::add_raise() {
+  actions_.emplace_back([this] {
+    hooks_.before_raise();
+    clients_.raise_rules(Rules::newest(), [this](const Result<Bytes>& result) {
+      go_on(result.ok() && (clients_.is_deceived() || !result->empty()));
+    });
+  });
+}
+
+void RestoredStart::add_step(const wire::RestoreStep& step) {
+  actions_.emplace_back([this, step] {
+    clients_.restore(step.SerializeAsString(), [this, step](const Result<Bytes>& result) {
+      result ? on_step_result(step, *result) : go_on(false);
+    });
+  });
+}
+
+void RestoredStart::act() { actions_.empty() ? hooks_.done() : actions_.front()(); }
+
+void RestoredStart::go_on(bool is_finished) {
+  if (is_finished) actions_.pop_front();
+  act();
+}
+
+void RestoredStart::on_step_result(const wire::RestoreStep& step, const Bytes& result) {
+  using Progress = wire::RestoreProgress;
+  const Progress::Phase expected = step.has_end() ? Progress::DONE : Progress::UNDER_WAY;
+  Progress progress;
+  const bool is_taken = progress.ParseFromString(result) && progress.phase() == expected &&
+                        progress.next() == step.number() + 1;
+  if (is_taken || step.id().empty()) return go_on(true);
+  if (!may_be_ended_) {
+    env_.checker.violation("restore: the cluster refuses a step: " + progress.error() +
+                           progress.obstacle());
+  }
+  hooks_.done();
 }
 
 }  // namespace steward::sim

@@ -1,9 +1,12 @@
 // An operator who restores a snapshot into the simulated cluster before its users begin. The
 // snapshot is of a cluster with another hash key, and sets the counters that the users increment.
+// The operator may first use the cluster in ways that leave its store empty.
 #pragma once
 
 #include <deque>
 #include <functional>
+#include <initializer_list>
+#include <optional>
 
 #include "sim/workloads/site_clients.h"
 #include "wire/restore.pb.h"
@@ -12,22 +15,36 @@ namespace steward::sim {
 
 class RestoredStart {
  public:
-  // `may_be_ended`: other clients write meanwhile, or the operator's whole site lies.
-  RestoredStart(const Environment& environment, SiteClients& clients, bool may_be_ended,
-                std::function<void()> done);
+  struct Hooks {
+    std::function<void()> before_raise;
+    std::function<void()> done;
+  };
 
-  void start() { send_step(); }
+  // `may_be_ended`: other clients write meanwhile, or the operator's whole site lies.
+  // `earlier_use` draws what the operator does first.
+  RestoredStart(const Environment& environment, SiteClients& clients, bool may_be_ended,
+                std::optional<Random> earlier_use, Hooks hooks);
+
+  void start() { act(); }
   void expect_end() { may_be_ended_ = true; }
 
  private:
-  void send_step();
-  void on_result(const Result<Bytes>& result);
+  // An action sends one request. It is repeated until its result arrives.
+  using Action = std::function<void()>;
+
+  void add_earlier_use(Random& random, const std::deque<wire::RestoreStep>& other_steps);
+  void add_update(const Bytes& request);
+  void add_raise();
+  void add_step(const wire::RestoreStep& step);
+  void act();
+  void go_on(bool is_finished);
+  void on_step_result(const wire::RestoreStep& step, const Bytes& result);
 
   const Environment& env_;
   SiteClients& clients_;
   bool may_be_ended_;
-  const std::function<void()> done_;
-  std::deque<wire::RestoreStep> steps_;
+  const Hooks hooks_;
+  std::deque<Action> actions_;
 };
 
 }  // namespace steward::sim

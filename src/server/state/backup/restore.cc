@@ -1,5 +1,6 @@
 #include "server/state/backup/restore.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/probe.h"
@@ -14,6 +15,14 @@ using Progress = wire::RestoreProgress;
 
 constexpr PageKey kServicePageKeys = 1 << 24;
 constexpr std::size_t kMaxRestoreNameBytes = 64;  // of an id or a hash key
+constexpr int kMostHistories = 1024;              // It is part of Feature::kRestoreIntoEmptyStore.
+constexpr const char* kMalformedStep = "the step is malformed";
+
+bool parse_restore_step(BytesView encoded, wire::RestoreStep& step) {
+  return step.ParseFromArray(encoded.data(), static_cast<int>(encoded.size())) &&
+         step.id().size() <= kMaxRestoreNameBytes &&
+         step.end().hash_key().size() <= kMaxRestoreNameBytes;
+}
 
 }  // namespace
 
@@ -23,29 +32,101 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
   return crypto::sha256_parts({before.view(), number, page_digest(content).view()});
 }
 
-Bytes Restore::execute(BytesView step, std::uint64_t updates) {
+Bytes Restore::execute(BytesView step, std::uint64_t updates, Rules rules) {
+  if (!rules.has(Feature::kRestoreIntoEmptyStore)) {
+    return execute_in_new_cluster(step, updates, rules);
+  }
+  wire::RestoreStep parsed;
+  const bool is_sound = parse_restore_step(step, parsed);
+  const std::uint64_t restores_before = restores();
+  const Failure failure = is_sound ? follow(parsed, updates, rules) : kMalformedStep;
+  if (restores() != restores_before) state_.set_updates(updates);
+  pass(updates);
+  const Bytes history = is_sound && parsed.notes_history() ? note_history() : parsed.history();
+
+  Progress result = report(failure);
+  if (std::ranges::count(state_.histories(), history) > 0) result.set_history(history);
+  const auto obstacle = why_not_empty(updates + 1);
+  result.set_is_empty(!obstacle);
+  if (obstacle) {
+    result.set_obstacle(*obstacle);
+    result.set_is_used(updates + 1 != state_.updates());
+    if (result.phase() != Progress::DONE) result.set_phase(Progress::USED);
+  }
+  return result.SerializeAsString();
+}
+
+Bytes Restore::execute_in_new_cluster(BytesView step, std::uint64_t updates, Rules rules) {
   const bool is_unused = updates == state_.updates();
   Failure failure;
   if (is_unused) {
-    state_.set_updates(updates + 1);
-    has_changed_ = true;
+    pass(updates);
     wire::RestoreStep parsed;
-    const bool is_sound = parsed.ParseFromArray(step.data(), static_cast<int>(step.size())) &&
-                          parsed.id().size() <= kMaxRestoreNameBytes &&
-                          parsed.end().hash_key().size() <= kMaxRestoreNameBytes;
-    failure = is_sound ? take(parsed) : "the step is malformed";
-    if (failure && is_under_way()) {
-      enter(Progress::NEW);
-      order_ = "the restore has failed: " + *failure;
+    if (!parse_restore_step(step, parsed)) {
+      failure = kMalformedStep;
+    } else if (state_.phase() != Progress::DONE) {
+      failure = take(parsed, rules);
     }
   }
-  Progress result = state_;
+  Progress result = report(failure);
   if (!is_unused && result.phase() != Progress::DONE) result.set_phase(Progress::USED);
   result.set_is_used(!is_unused);
+  return result.SerializeAsString();
+}
+
+Restore::Failure Restore::follow(const wire::RestoreStep& step, std::uint64_t updates,
+                                 Rules rules) {
+  if (step.cancels() && is_under_way()) {
+    probe<"restore cancelled">();
+    enter(Progress::NEW);
+    order_ = "the restore is cancelled";
+  }
+  if (why_not_empty(updates)) return {};
+  // A store that has been emptied can take the same snapshot again.
+  const bool was_emptied = state_.phase() == Progress::DONE && updates != state_.updates();
+  if (was_emptied || state_.phase() == Progress::USED) enter(Progress::NEW);
+  return take(step, rules);
+}
+
+// A failure ends the restore.
+Progress Restore::report(const Failure& failure) {
+  if (failure && is_under_way()) {
+    enter(Progress::NEW);
+    order_ = "the restore has failed: " + *failure;
+  }
+  Progress result = state_;
   result.clear_hash_key();
+  result.clear_histories();
+  result.clear_earlier_restores();
   result.set_error(failure.value_or(""));
   result.set_mark(kRestoreMark);
-  return result.SerializeAsString();
+  return result;
+}
+
+std::optional<std::string> Restore::why_not_empty(std::uint64_t updates) const {
+  if (restorable_ != nullptr) return restorable_->why_not_empty();
+  if (updates == state_.updates() && restores() == 0) return std::nullopt;
+  return "its service has executed updates or was restored, and cannot say whether it is empty";
+}
+
+Bytes Restore::note_history() {
+  const Pages& all = pages_.pages();
+  const Pages table(all.lower_bound(group_of(kTablePages)), all.lower_bound(kRecordsGroup));
+  auto& histories = *state_.mutable_histories();
+  if (histories.size() >= kMostHistories) histories.erase(histories.begin());
+  state_.add_histories(crypto::sha256(encode_groups(table)).str());
+  has_changed_ = true;
+  return *histories.rbegin();
+}
+
+void Restore::pass(std::uint64_t updates) {
+  if (updates != state_.updates()) return;
+  state_.set_updates(updates + 1);
+  has_changed_ = true;
+}
+
+void Restore::abandon_unless_empty(std::uint64_t updates) {
+  if (is_under_way() && why_not_empty(updates)) abandon();
 }
 
 void Restore::abandon() {
@@ -55,23 +136,24 @@ void Restore::abandon() {
 }
 
 // A step that is repeated or out of turn changes nothing. Its result says which one is expected.
-Restore::Failure Restore::take(const wire::RestoreStep& step) {
-  if (step.id().empty() || state_.phase() == Progress::DONE) return {};
+Restore::Failure Restore::take(const wire::RestoreStep& step, Rules rules) {
+  if (step.id().empty()) return {};
   if (step.id() != state_.id() && step.number() == 0) {
     if (!make_trees()) return "the service has too many collections of records to be restored";
     enter(Progress::UNDER_WAY);
     state_.set_id(step.id());
     order_ = "a restore begins";
   }
-  if (step.id() != state_.id() || step.number() != state_.next()) return {};
+  if (!is_under_way() || step.id() != state_.id() || step.number() != state_.next()) return {};
   state_.set_next(step.number() + 1);
+  has_changed_ = true;
   for (const wire::RestoreRecord& record : step.records()) {
     if (!put(record)) return "the snapshot has records that this cluster's service cannot have";
   }
   for (const wire::RestorePiece& piece : step.pieces()) {
     if (!put(piece)) return "the snapshot has a page that no service can have";
   }
-  return step.has_end() ? finish(step.end()) : Failure();
+  return step.has_end() ? finish(step.end(), rules) : Failure();
 }
 
 bool Restore::make_trees() {
@@ -113,7 +195,7 @@ std::map<PageKey, Bytes> Restore::staged_pages() const {
   return pages;
 }
 
-Restore::Failure Restore::finish(const wire::RestoreEnd& end) {
+Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   std::map<PageKey, Bytes> pages = staged_pages();
   crypto::Digest digest{};
   for (PageKey tree = 0; tree + 1 < trees_.size(); ++tree) {
@@ -123,10 +205,13 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end) {
   for (const auto& [key, content] : pages) digest = fold_page(digest, kServicePages + key, content);
   if (digest.view() != end.digest()) return "what has arrived does not match the snapshot's digest";
 
+  const bool continues = restorable_ != nullptr && rules.has(Feature::kRestoreIntoEmptyStore);
+  const Bytes lasting = continues ? restorable_->lasting_state() : Bytes();
+  const std::string settings = continues ? restorable_->settings() : "";
   pages_.apply(service_.collect(), kServicePages);
   const std::map<PageKey, Bytes> first = pages_.range(kServicePages, 0);
   if (!exchange_state(end.hash_key(), pages)) {
-    const bool is_back = exchange_state({}, first);
+    const bool is_back = exchange_state(state_.hash_key(), first);
     STEWARD_CHECK(is_back);
     return "this cluster's service cannot read the snapshot, which must be of another service";
   }
@@ -135,9 +220,14 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end) {
   for (auto& [key, content] : pages) changes[key] = std::move(content);
   pages_.apply(changes, kServicePages);
   probe<"snapshot restored">();
+  if (restores() > 0) probe<"snapshot restored over an earlier one">();
   enter(Progress::DONE);
   state_.set_hash_key(end.hash_key());
   order_ = "a snapshot is restored";
+  if (!continues) return {};
+  restorable_->continue_after_restore(lasting);
+  state_.set_replaced_settings(settings);
+  state_.set_restored_settings(restorable_->settings());
   return {};
 }
 
@@ -157,6 +247,9 @@ bool Restore::exchange_state(BytesView hash_key, const std::map<PageKey, Bytes>&
 void Restore::enter(Progress::Phase phase) {
   for (Records& tree : trees_) tree.clear();
   if (phase != Progress::DONE) {
+    state_.set_earlier_restores(restores());
+    state_.clear_replaced_settings();
+    state_.clear_restored_settings();
     state_.clear_id();
     state_.clear_next();
   }
@@ -178,6 +271,7 @@ PageChanges Restore::collect() {
 
 Restore::Loaded Restore::load() {
   const Bytes key_before = state_.hash_key();
+  const std::uint64_t restores_before = restores();
   const StoredPage* page = find_page(pages_.pages(), kRestorePage);
   has_changed_ = false;
   if (!state_.ParseFromString(page == nullptr ? Bytes() : *page->content) ||
@@ -185,9 +279,9 @@ Restore::Loaded Restore::load() {
     return Loaded::kMalformed;
   }
   if (is_under_way()) probe<"state loaded during a restore">();
-  if (state_.hash_key() == key_before) return Loaded::kSameKey;
+  if (state_.hash_key() == key_before && restores() == restores_before) return Loaded::kContinued;
   adopt_hash_key_in(service_, state_.hash_key());
-  return Loaded::kOtherKey;
+  return Loaded::kReplaced;
 }
 
 }  // namespace steward::state

@@ -1,7 +1,6 @@
-// Takes a snapshot of another cluster's service in ordered steps, and puts it in the place of the
-// service's first state (docs/protocols/storage.md#snapshots-for-backups). What has arrived is part
-// of the replicated state, so restarts and state transfers need no rules of their own. Not
-// thread-safe.
+// Takes a snapshot of a service in ordered steps, and puts it in the place of an empty state
+// (docs/protocols/storage.md#restoring). What has arrived is part of the replicated state, so
+// restarts, state transfers and epochs need no rules of their own. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -10,7 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/features.h"
 #include "server/state/page_set.h"
+#include "service/restorable.h"
 #include "wire/restore.pb.h"
 
 namespace steward::state {
@@ -24,20 +25,27 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
 class Restore {
  public:
   // Both outlive it.
-  Restore(StateMachine& service, PageSet& pages) : service_(service), pages_(pages) {}
+  Restore(StateMachine& service, PageSet& pages)
+      : service_(service), restorable_(dynamic_cast<Restorable*>(&service)), pages_(pages) {}
 
-  // Returns an encoded RestoreProgress. `updates` were executed before this one, steps included.
-  Bytes execute(BytesView step, std::uint64_t updates);
+  // `updates` always counts the clients' updates that have been executed, steps included.
+
+  // Returns an encoded RestoreProgress. The pages of the client table must be up to date.
+  Bytes execute(BytesView step, std::uint64_t updates, Rules rules);
   // For the log of admin commands, if the last step has begun or ended a restore.
   std::optional<Bytes> take_order() { return std::exchange(order_, std::nullopt); }
-  // The service is about to execute an update, which ends a restore that is under way.
+  // Ends a restore that is under way.
   void abandon();
   bool is_under_way() const { return state_.phase() == wire::RestoreProgress::UNDER_WAY; }
 
-  // Whether these updates were all steps that have left the service in its first state.
+  // The owner calls one of these after every other update, from Feature::kRestoreIntoEmptyStore on.
+  // The first is for those that do not reach the service, with the number before that update.
+  void pass(std::uint64_t updates);
+  void abandon_unless_empty(std::uint64_t updates);
+
+  // Whether there were updates, and all have left the service in its first state.
   bool has_spared_service(std::uint64_t updates) const {
-    return updates > 0 && updates == state_.updates() &&
-           state_.phase() != wire::RestoreProgress::DONE;
+    return updates > 0 && updates == state_.updates() && restores() == 0;
   }
 
   // The trees that hold what has arrived. They are numbered after those of the service.
@@ -45,22 +53,32 @@ class Restore {
   // Its page, if that has changed.
   PageChanges collect();
   // The caller then loads the trees of staged(), and the service.
-  enum class Loaded { kMalformed, kSameKey, kOtherKey };
+  // After kReplaced, the service has to load all its pages.
+  enum class Loaded { kMalformed, kContinued, kReplaced };
   Loaded load();
 
  private:
   using Failure = std::optional<std::string>;
 
-  Failure take(const wire::RestoreStep& step);
+  Bytes execute_in_new_cluster(BytesView step, std::uint64_t updates, Rules rules);
+  Failure follow(const wire::RestoreStep& step, std::uint64_t updates, Rules rules);
+  wire::RestoreProgress report(const Failure& failure);
+  std::optional<std::string> why_not_empty(std::uint64_t updates) const;
+  std::uint64_t restores() const {
+    return state_.earlier_restores() + (state_.phase() == wire::RestoreProgress::DONE ? 1 : 0);
+  }
+  Bytes note_history();
+  Failure take(const wire::RestoreStep& step, Rules rules);
   bool make_trees();
   bool put(const wire::RestoreRecord& record);
   bool put(const wire::RestorePiece& piece);
   std::map<PageKey, Bytes> staged_pages() const;
-  Failure finish(const wire::RestoreEnd& end);
+  Failure finish(const wire::RestoreEnd& end, Rules rules);
   bool exchange_state(BytesView hash_key, const std::map<PageKey, Bytes>& pages);
   void enter(wire::RestoreProgress::Phase phase);
 
   StateMachine& service_;
+  Restorable* const restorable_;  // This is the service, if it can say that it is empty.
   PageSet& pages_;
   wire::RestoreProgress state_;
   std::optional<Bytes> order_;

@@ -28,7 +28,7 @@ SnapshotWalk::Visitor RestoreSteps::visitor() {
 void RestoreSteps::add_page(PageKey key, BytesView content) {
   wire::RestoreProgress earlier;
   if (key == kRestorePage && earlier.ParseFromString(Bytes(content)) &&
-      earlier.phase() == wire::RestoreProgress::DONE) {
+      !earlier.hash_key().empty()) {
     hash_key_ = earlier.hash_key();
   }
   if (group_of(key) != kRecordsGroup && key < kServicePages) return;

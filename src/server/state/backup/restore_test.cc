@@ -4,12 +4,54 @@
 #include <gtest/gtest.h>
 
 #include "server/state/testing/kv_state.h"
+#include "service/kv/watch.h"
 
 namespace steward::state {
 namespace {
 
 using testing::KvState;
 using wire::RestoreProgress;
+
+constexpr Rules kVersion7 = Rules::first_with(Feature::kRestore);
+
+wire::Update step_of_a_change() {
+  wire::Update update;
+  update.set_reconfigures(true);
+  return update;
+}
+
+wire::Update raise_to_newest() {
+  wire::Update update;
+  update.set_raise_rules(kNewestRules);
+  return update;
+}
+
+kv::Response submit_request(KvState& state, const kv::Request& request) {
+  const Bytes payload = request.SerializeAsString();
+  Bytes result =
+      state.order(state.is_audited ? audit::Provenance().request(payload, true) : payload);
+  if (state.is_audited) result = audit::Provenance().result(result).value();
+  kv::Response response;
+  response.ParseFromString(result);
+  return response;
+}
+
+kv::Request request_of(std::initializer_list<const char*> words) {
+  kv::Request request;
+  kv::Command& command = *request.add_commands();
+  for (const char* word : words) command.add_args(word);
+  return request;
+}
+
+void set_maxmemory(KvState& state, std::uint64_t bytes) {
+  kv::Request request;
+  request.set_new_maxmemory(bytes);
+  submit_request(state, request);
+}
+
+std::uint64_t watched_version(KvState& state, const char* key) {
+  return read_u64(submit_request(state, request_of({"WATCH", key})).values(0).bulk(), 0);
+}
 
 // The parameter is whether the clusters have accountability.
 class RestoreTest : public ::testing::TestWithParam<bool> {
@@ -69,11 +111,15 @@ TEST_P(RestoreTest, AServerCanTakeTheStateAfterEachStep) {
   PageSet pages(new_.pages.forest());
   Execution other(new_.make_service(), pages, KvState::make_keys());
   other.pages().flush();
+  set_maxmemory(new_, 1);
   for (const wire::RestoreStep& step : steps_) {
     new_.restore(step);
     copy_state(new_, other, pages);
     EXPECT_EQ(other.digest(), new_.execution.digest());
     EXPECT_EQ(other.is_restoring(), new_.execution.is_restoring());
+    RestoreProgress stored;
+    stored.ParseFromString(*find_page(pages.pages(), kRestorePage)->content);
+    EXPECT_EQ(stored.next(), step.number() + 1);
   }
   const Bytes get = new_.request({"GET", "7"}, false);
   EXPECT_EQ(other.service().read(KvState::kOperator, get),
@@ -150,6 +196,122 @@ TEST_P(RestoreTest, RefusesARecordBeyondTheLimit) {
   EXPECT_NE(new_.restore(step).error(), "");
 }
 
+TEST_P(RestoreTest, HarmlessUpdatesNeitherPreventNorEndIt) {
+  for (const wire::RestoreStep& step : steps_) {
+    set_maxmemory(new_, 1);
+    submit_request(new_, request_of({"DBSIZE"}));
+    watched_version(new_, "7");
+    new_.order(step_of_a_change());
+    new_.order(raise_to_newest());
+    const RestoreProgress progress = new_.restore(step);
+    ASSERT_EQ(progress.next(), step.number() + 1) << progress.obstacle();
+    if (!step.has_end()) continue;
+    EXPECT_FALSE(progress.is_used());
+    EXPECT_EQ(progress.replaced_settings(), "maxmemory 1, scripts none");
+    EXPECT_EQ(progress.restored_settings(), "maxmemory none, scripts none");
+  }
+  expect_all_values(new_);
+}
+
+TEST_P(RestoreTest, Version7RefusesAfterAnyUpdateUntilItIsRaised) {
+  KvState older(3, GetParam(), kVersion7);
+  older.restore(steps_.front());
+  EXPECT_TRUE(older.execution.holds_back(older.next_item(step_of_a_change())));
+  submit_request(older, request_of({"DBSIZE"}));
+  EXPECT_FALSE(older.execution.is_restoring());
+  RestoreProgress refusal;
+  refusal.set_phase(RestoreProgress::USED);
+  refusal.set_updates(1);
+  refusal.set_is_used(true);
+  refusal.set_mark(kRestoreMark);
+  EXPECT_EQ(restore_all(older, steps_).SerializeAsString(), refusal.SerializeAsString());
+  older.order(raise_to_newest());
+  EXPECT_EQ(restore_all(older, steps_).phase(), RestoreProgress::DONE);
+  expect_all_values(older);
+}
+
+TEST_P(RestoreTest, HoldsBackClientsButNoChangeAndCanBeCancelled) {
+  const Execution& execution = new_.execution;
+  new_.restore(steps_.front());
+  EXPECT_TRUE(execution.holds_back(new_.next_item({})));
+  EXPECT_TRUE(execution.holds_back(new_.next_item(step_of_a_change(), Bytes(32, 'u'))));
+  EXPECT_FALSE(execution.holds_back(new_.next_item(step_of_a_change())));
+  EXPECT_FALSE(execution.holds_back(new_.next_item(raise_to_newest())));
+  wire::RestoreStep cancel;
+  cancel.set_cancels(true);
+  EXPECT_EQ(new_.restore(cancel).phase(), RestoreProgress::NEW);
+  EXPECT_FALSE(execution.holds_back(new_.next_item({})));
+  EXPECT_EQ(restore_all(new_, steps_).phase(), RestoreProgress::DONE);
+}
+
+TEST_P(RestoreTest, AnEmptiedStoreTakesTheSnapshotAgainUnlessThatErasesEvidence) {
+  restore_all(new_, steps_);
+  submit_request(new_, request_of({"FLUSHALL"}));
+  const RestoreProgress progress = restore_all(new_, steps_);
+  if (GetParam()) {
+    EXPECT_THAT(progress.obstacle(), ::testing::HasSubstr("evidence"));
+    EXPECT_EQ(new_.execution.service().records(), 0U);
+  } else {
+    EXPECT_FALSE(progress.is_used());
+    expect_all_values(new_);
+  }
+}
+
+TEST_P(RestoreTest, NoVersionFromBeforeItIsValidOrGivenAgain) {
+  const std::uint64_t in_snapshot = watched_version(old_, "missing");
+  ASSERT_EQ(watched_version(new_, "missing"), in_snapshot);
+  const std::uint64_t last = watched_version(new_, "other");
+  ASSERT_EQ(restore_all(new_, old_.steps()).phase(), RestoreProgress::DONE);
+  kv::Request transaction = request_of({"SET", "missing", "x"});
+  transaction.set_atomic(true);
+  transaction.add_watches(kv::Watch{"missing", in_snapshot}.encode());
+  EXPECT_TRUE(submit_request(new_, transaction).conflict());
+  EXPECT_GT(watched_version(new_, "other"), last);
+}
+
+TEST_P(RestoreTest, OnlyTheSameSessionsGiveTheSameHistory) {
+  wire::RestoreStep note;
+  note.set_notes_history(true);
+  wire::RestoreStep question;
+  question.set_history(old_.restore(note).history());
+  ASSERT_NE(question.history(), "");
+  old_.set("later", "write");
+  old_.restore(note);
+  EXPECT_EQ(old_.restore(question).history(), question.history());
+
+  KvState wiped(1, GetParam());
+  wiped.restore(note);  // A Byzantine server can replay this step.
+  EXPECT_EQ(wiped.restore(question).history(), "");
+}
+
+TEST(SecondRestore, AFailedOneLeavesTheAdoptedHashKey) {
+  KvState first(1);
+  first.set("key", "value");
+  KvState audited(4, true);
+  KvState second(2);
+  for (const auto& step : first.steps()) second.restore(step);
+  submit_request(second, request_of({"FLUSHALL"}));
+  RestoreProgress progress;
+  for (const auto& step : audited.steps()) progress = second.restore(step);
+  ASSERT_NE(progress.error(), "");
+  second.set("key", "again");
+  KvState third(3);
+  for (const auto& step : second.steps()) third.restore(step);
+  EXPECT_EQ(third.get("key"), "again");
+}
+
+TEST(SecondRestore, TheStoreKeepsTheLaterTime) {
+  for (const UnixMs in_snapshot : {1000U, 3000U}) {
+    kv::KvStore replaced({});
+    replaced.advance_time(2000);
+    kv::KvStore restored({});
+    restored.use_records(Records::in_memory());
+    restored.advance_time(in_snapshot);
+    restored.continue_after_restore(replaced.lasting_state());
+    EXPECT_EQ(restored.time(), std::max<UnixMs>(in_snapshot, 2000));
+  }
+}
+
 // Has no pages before its first update, and cannot load that state.
 class Register : public StateMachine {
  public:
@@ -173,6 +335,28 @@ TEST(RestoreOfOwnService, ItsFirstStateIsNotLoadedDuringARestore) {
   Execution restarted(std::make_unique<Register>(), pages, KvState::make_keys());
   EXPECT_TRUE(restarted.pages().load());
   EXPECT_TRUE(restarted.is_restoring());
+}
+
+TEST(RestoreOfOwnService, ItIsEmptyUntilAnUpdateReachesIt) {
+  KvState maker(1);  // It only encodes updates, each in a new session.
+  PageSet pages;
+  Execution own(std::make_unique<Register>(), pages, KvState::make_keys(kVersion7));
+  const auto order = [&](const wire::Update& update) {
+    own.execute(own.executed() + 1, wire::make_batch({maker.next_item(update)}));
+    maker.order(wire::Update());
+    return own.take_replies().at(0).result();
+  };
+  const auto is_empty = [&order] {
+    wire::Update question;
+    question.set_restores(true);
+    RestoreProgress progress;
+    return progress.ParseFromString(order(question)) && progress.is_empty();
+  };
+  order(raise_to_newest());
+  order(step_of_a_change());
+  EXPECT_TRUE(is_empty());
+  order({});
+  EXPECT_FALSE(is_empty());
 }
 
 }  // namespace

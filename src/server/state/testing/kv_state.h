@@ -18,20 +18,26 @@ namespace steward::state::testing {
 struct KvState {
   static constexpr BytesView kOperator = "the operator of the test cluster";
 
-  explicit KvState(std::uint8_t key, bool accounts = false)
-      : hash_key{key}, is_audited(accounts), execution(make_service(), pages, make_keys()) {}
+  explicit KvState(std::uint8_t key, bool accounts = false, Rules rules = Rules::newest())
+      : hash_key{key}, is_audited(accounts), execution(make_service(), pages, make_keys(rules)) {}
 
   Bytes order(BytesView payload, bool restores = false, BytesView client = kOperator) {
     wire::Update update;
+    update.set_payload(Bytes(payload));
+    update.set_restores(restores);
+    return order(update, client);
+  }
+  Bytes order(const wire::Update& update, BytesView client = kOperator) {
+    execution.execute(execution.executed() + 1, wire::make_batch({next_item(update, client)}));
+    return execution.take_replies().at(0).result();
+  }
+  Bytes next_item(wire::Update update, BytesView client = kOperator) const {
     update.set_client(Bytes(client));
     update.set_session(execution.executed() + 1);
     update.set_timestamp(1);
-    update.set_payload(Bytes(payload));
-    update.set_restores(restores);
     wire::SignedUpdate outer;
     outer.set_update(update.SerializeAsString());
-    execution.execute(execution.executed() + 1, wire::make_batch({outer.SerializeAsString()}));
-    return execution.take_replies().at(0).result();
+    return outer.SerializeAsString();
   }
   wire::RestoreProgress restore(const wire::RestoreStep& step) {
     wire::RestoreProgress progress;
@@ -76,10 +82,10 @@ struct KvState {
     if (!is_audited) return store;
     return std::make_unique<audit::AuditedService>(std::move(store), audit::AuditOptions{});
   }
-  static std::shared_ptr<const crypto::KeyDirectory> make_keys() {
+  static std::shared_ptr<const crypto::KeyDirectory> make_keys(Rules rules = Rules::newest()) {
     auto keys = std::make_shared<crypto::KeyDirectory>();
     keys->operators = {Bytes(kOperator)};
-    keys->rules = kNewestRules;
+    keys->rules = rules.number();
     return keys;
   }
 
