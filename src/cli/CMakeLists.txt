@@ -16,6 +16,7 @@ add_library(steward_verbs OBJECT
   reconfigure/key_backups.cc reconfigure/open_changes.cc reconfigure/show.cc
   snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
+  snapshot/size_counter.cc snapshot/snapshot_info.cc
   status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
   status/recovery_status.cc status/status.cc status/stored.cc
   status/slowness.cc cluster/ready.cc

@@ -7,11 +7,14 @@
 #include <cerrno>
 #include <charconv>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <system_error>
 
+#include "crypto/key_file_io.h"
 #include "process/output.h"
+#include "storage/files.h"
 
 namespace steward::cli {
 namespace {
@@ -34,6 +37,7 @@ std::optional<int> descriptor_named(std::string_view path) {
 
 Result<OutFile> stream_of(int descriptor, const std::string& path) {
   if (descriptor < 0) return process::cannot_write(path, errno);
+  make_private_if_new(descriptor);
   if (std::FILE* file = ::fdopen(descriptor, "w")) return OutFile(file, &std::fclose);
   const int error = errno;
   ::close(descriptor);
@@ -64,14 +68,88 @@ Result<OutFile> open_out(const std::string& path, IsOwnOutput is_own) {
   std::error_code ignored;
   const auto kind = std::filesystem::status(path, ignored);
   const int use = is_fifo(kind) || is_character_file(kind) ? O_WRONLY : O_RDWR;
-  auto file = stream_of(
-      ::open(path.c_str(), use | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC, 0666), path);
+  auto file = stream_of(::open(path.c_str(), use | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC,
+                               crypto::kSecretFileMode),
+                        path);
   if (!file) return file;
   if (Status free = empty_if_own(::fileno(file->get()), path, is_own); !free) return free.error();
   return file;
 }
 
+Status check_replaceable(const std::string& path, IsOwnOutput is_own) {
+  if (path == "-" || descriptor_named(path)) {
+    return bad_input("--out needs a file: omit it to write to standard output");
+  }
+  if (Status plain = check_no_link(path); !plain) return plain;
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return {};
+  if (std::filesystem::is_regular_file(path, ignored)) {
+    std::ifstream file(path, std::ios::binary);
+    Bytes start(1024, '\0');
+    file.read(start.data(), static_cast<std::streamsize>(start.size()));
+    start.resize(static_cast<std::size_t>(file.gcount()));
+    if (std::filesystem::is_empty(path, ignored) || is_own(start)) return {};
+  }
+  return bad_input(
+      path + " would be written over, and is not of this verb: remove it, or name another file");
+}
+
+std::string name_of_descriptor(int descriptor) {
+  return "/proc/self/fd/" + std::to_string(descriptor);
+}
+
+// A file without a name vanishes even if the process is killed. Returns -1 where it is not possible
+// to make one and name it later.
+int open_unnamed(const std::string& folder) {
+  if (::access("/proc/self/fd", X_OK) != 0) return -1;
+  return ::open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, crypto::kSecretFileMode);
+}
+
+Status write_durably(std::FILE* file, const std::string& path,
+                     const std::function<Status(std::FILE*)>& write) try {
+  if (Status written = write(file); !written) return written;
+  if (std::fflush(file) == 0 && std::ferror(file) == 0 && ::fsync(::fileno(file)) == 0) return {};
+  return process::cannot_write(path, errno);
+} catch (const std::system_error& failure) {
+  return process::cannot_write(path, failure.code().value());
+}
+
 }  // namespace
+
+Status write_whole_file(const std::string& path, IsOwnOutput is_own,
+                        const std::function<Status(std::FILE*)>& write) {
+  if (Status free = check_replaceable(path, is_own); !free) return free;
+  const std::string folder = std::filesystem::path(path).replace_filename(".");
+  const std::string partial = path + ".partial-" + to_hex(crypto::SecretBytes::random(4).view());
+  const int unnamed = open_unnamed(folder);
+  const auto file =
+      stream_of(unnamed >= 0 ? unnamed
+                             : ::open(partial.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                      crypto::kSecretFileMode),
+                path);
+  if (!file) return file.error();
+  Status status = write_durably(file->get(), path, write);
+  if (status && unnamed >= 0 &&
+      ::linkat(AT_FDCWD, name_of_descriptor(unnamed).c_str(), AT_FDCWD, partial.c_str(),
+               AT_SYMLINK_FOLLOW) != 0) {
+    return process::cannot_write(path, errno);
+  }
+  if (status && std::rename(partial.c_str(), path.c_str()) != 0) {
+    status = process::cannot_write(path, errno);
+  }
+  if (status) return storage::sync_directory(folder);
+  (void)::unlink(partial.c_str());
+  return status;
+}
+
+// Some file systems have no modes, which is no reason to fail.
+void make_private_if_new(int descriptor) {
+  struct stat info {};
+  if (::fstat(descriptor, &info) == 0 && S_ISREG(info.st_mode) && info.st_size == 0 &&
+      info.st_uid == ::geteuid()) {
+    (void)::fchmod(descriptor, crypto::kSecretFileMode);
+  }
+}
 
 Status write_file(const std::string& path, IsOwnOutput is_own,
                   const std::function<void(std::FILE*)>& write) {

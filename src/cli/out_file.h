@@ -1,5 +1,6 @@
 // Where --out leads. No verb writes through a symbolic link, or over what it did not make. Links
-// among the folders above are followed.
+// among the folders above are followed. New files may hold clients' data, so only their owner can
+// read them.
 #pragma once
 
 #include <cstdio>
@@ -20,6 +21,14 @@ using IsOwnOutput = bool (*)(BytesView start);
 Status write_file(const std::string& path, IsOwnOutput is_own,
                   const std::function<void(std::FILE*)>& write);
 Status write_file(const std::string& path, IsOwnOutput is_own, BytesView content);
+
+// Puts a file of mode 0600 at `path` at once, and durably, if `write` succeeds. Otherwise it leaves
+// nothing behind. It replaces only a regular file that is empty or the verb's own.
+Status write_whole_file(const std::string& path, IsOwnOutput is_own,
+                        const std::function<Status(std::FILE*)>& write);
+
+// Gives mode 0600 to an empty regular file of this user, such as one that the shell has just made.
+void make_private_if_new(int descriptor);
 
 // Whether what is written there mixes with what is printed.
 bool is_standard_output(const std::string& path);

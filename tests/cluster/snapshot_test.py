@@ -122,7 +122,9 @@ class Restoring(SnapshotCase):
         finally:
             for bank in banks:
                 bank.close()
-        self.assertIn("is intact", self.steward(cluster, "backup", "--verify", self.snapshot))
+        verified = self.steward(cluster, "backup", "--verify", self.snapshot)
+        self.assertIn("is intact", verified)
+        self.assertIn(f" {len(ACCOUNTS) + len(LARGE) + 1} keys", verified)
         return before
 
     def check_bank(self, cluster, transfers):
@@ -179,6 +181,7 @@ class Restoring(SnapshotCase):
                                                        "restore", self.snapshot, code=3))
 
         new = self.cluster("paxos", "pbft", 1, accountability)
+        self.steward(new, "maxmemory", "1GiB")
         self.interrupt_restore(new)
         new.kill_servers(new.live_servers())
         for server in range(4):
@@ -200,10 +203,90 @@ class Restoring(SnapshotCase):
 
         old = self.cluster("paxos", "single", 1, program=[counter, "server"])
         add(old, 40)
-        self.steward(old, "backup", "--snapshot", self.snapshot)
+        self.assertNotIn("keys", self.steward(old, "backup", "--snapshot", self.snapshot))
         new = self.cluster("paxos", "paxos", 1, program=[counter, "server"])
+        self.steward(new, "cluster", "set", "timeouts.fair=30s")
         self.steward(new, "restore", self.snapshot)
         self.assertEqual(add(new, 2), "42\n")
+
+
+class EmptyStore(SnapshotCase):
+    def filled_cluster(self, values):
+        cluster = self.cluster("paxos", "single", 1)
+        with self.redis(cluster) as redis:
+            redis.pipeline([("SET", key, value) for key, value in values.items()])
+        return cluster
+
+    def test_a_cluster_that_was_used(self):
+        old = self.filled_cluster({"key": "value"})
+        began = time.time()
+        said = [self.steward(old, "backup", "--snapshot", self.snapshot),
+                self.steward(old, "backup", "--verify", self.snapshot)]
+        info = json.loads((self.snapshot / "info.json").read_text())
+        self.assertTrue(int(began) <= info["taken_at_ms"] / 1000 <= time.time())
+
+        new = self.filled_cluster({"own": "write"})
+        for command in "maxmemory", "maxmemory 1GiB", "scripts --allow all", "backup":
+            self.steward(new, *command.split())
+        self.steward(new, "cluster", "set", "timeouts.fair=30s")
+        self.assertIn("holds 1 key", self.steward(new, "restore", self.snapshot, code=3))
+        with self.redis(new) as redis:
+            redis.command("DEL", "own")
+            said.append(self.steward(new, "restore", self.snapshot))
+            self.assertEqual(redis.command("APPEND", "key", "!"), 6)
+        self.assertIn("before: maxmemory 1073741824, scripts all", said[-1])
+        for text in said:
+            self.assertIn(f"{(self.snapshot / 'state').stat().st_size} bytes, 1 key ", text)
+            self.assertIn(info["taken_at"], text)
+        self.assertIn("1 key ", self.steward(new, "backup", "--snapshot", self.directory / "next"))
+
+    def test_its_own_cluster_unless_that_has_lost_its_sessions(self):
+        cluster = self.filled_cluster({"key": "value"})
+        self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        with self.redis(cluster) as redis:
+            for _ in range(2):
+                redis.command("FLUSHALL")
+                self.steward(cluster, "restore", self.snapshot)
+                self.assertEqual(redis.command("APPEND", "key", "!"), 6)
+        cluster.kill_server(0, 0)
+        cluster.wipe_server(0, 0)
+        cluster.start_server(0, 0)
+        self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        (self.snapshot / "info.json").unlink()
+        self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.assertIn("Taken: unknown", self.steward(cluster, "backup", "--verify", self.snapshot))
+
+    def test_an_unfinished_restore_outlasts_a_change_and_can_be_cancelled(self):
+        self.steward(self.filled_cluster(LARGE), "backup", "--snapshot", self.snapshot)
+        new = self.cluster("paxos", "single", 1)
+        self.interrupt_restore(new)
+        self.steward(new, "client", "disable", "user")
+        self.assertIn("a restore is under way", json.dumps(new.health()[1]))
+        self.steward(new, "restore", "--cancel")
+        with self.redis(new) as redis:
+            self.assertEqual(redis.command("DEL", "large:0"), 0)
+            self.steward(new, "restore", self.snapshot)
+            self.assertEqual(redis.command("DEL", *LARGE), len(LARGE))
+
+    def test_backups_are_private_and_whole(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        cluster = self.filled_cluster({"key": "value"})
+        folder = self.directory / "backups"
+        folder.mkdir()
+        with open(folder / "redirected", "wb") as out:
+            subprocess.run(self.command(cluster, "backup"), stdout=out, stderr=subprocess.PIPE,
+                           check=True, timeout=300)
+        for _ in range(2):
+            self.steward(cluster, "backup", "--out", folder / "named")
+        self.steward(cluster, "backup", "--out", folder / "named", "--data", folder / "no", code=3)
+        self.assertEqual(sorted(os.listdir(folder)), ["named", "redirected"])
+        for path in folder.iterdir():
+            self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+            self.assertEqual(path.read_bytes(), b"*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\n")
+        (folder / "notes").write_text("mine")
+        (folder / "link").symlink_to("named")
+        for name, reason in ("notes", "written over"), ("link", "symbolic link"):
+            self.assertIn(reason, self.steward(cluster, "backup", "--out", folder / name, code=3))
 
 
 class Refusing(SnapshotCase):
@@ -217,7 +300,7 @@ class Refusing(SnapshotCase):
         self.small_snapshot(cluster)
         cluster.stop()
         new = self.cluster("paxos", "single", 1)
-        self.assertEqual(len(list(self.snapshot.iterdir())), 4)
+        self.assertEqual(len(list(self.snapshot.iterdir())), 5)
         for path in self.snapshot.iterdir():
             content = path.read_bytes()
             places = [0, len(content) - 1, *random.Random(1).sample(range(len(content)), 8)]
@@ -250,7 +333,8 @@ class Refusing(SnapshotCase):
         self.small_snapshot(cluster)
         self.assertIn("is there already",
                       self.steward(cluster, "backup", "--snapshot", self.snapshot, code=3))
-        self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.assertIn("holds 200 keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.assertIn("tar", self.steward(cluster, "backup", "--snapshot", "-", code=3))
         used = self.cluster("paxos", "single", 1)
         with self.redis(used) as redis:
             redis.command("SET", "own", "write")

@@ -16,6 +16,7 @@
 #include "cli/cluster/stopped_cluster.h"
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "cli/out_file.h"
 #include "cli/snapshot/certificate.h"
 #include "cli/snapshot/snapshot.h"
 #include "gateway/resp.h"
@@ -43,8 +44,8 @@ class Backup {
  public:
   using Source = std::function<Result<Bytes>(const Bytes& payload, bool ordered)>;
 
-  Backup(Source source, bool accountability)
-      : source_(std::move(source)), accountability_(accountability) {}
+  Backup(Source source, bool accountability, std::FILE* out)
+      : source_(std::move(source)), accountability_(accountability), out_(out) {}
 
   // If it is ordered with all updates, what was acknowledged before is in what is read after it.
   Result<std::int64_t> count_keys(bool ordered) {
@@ -55,7 +56,7 @@ class Backup {
     return response->values(0).integer();
   }
 
-  // How many keys were written to standard output.
+  // How many keys were written.
   Result<std::uint64_t> copy() {
     Bytes cursor = "0";
     do {
@@ -68,7 +69,7 @@ class Backup {
       cursor = parts.values(0).bulk();
       if (Status status = copy(parts.values(1).array()); !status) return status.error();
     } while (cursor != "0");
-    process::flush_answer();
+    if (out_ == stdout) process::flush_answer();
     return copied_;
   }
 
@@ -128,18 +129,20 @@ class Backup {
     }
     Bytes text;
     gateway::write_value(command, gateway::Protocol::kResp2, text);
-    fmt::print("{}", text);
+    fmt::print(out_, "{}", text);
     ++copied_;
   }
 
   const Source source_;
   const bool accountability_;
+  std::FILE* const out_;
   std::uint64_t copied_ = 0;
 };
 
 struct BackupFlags {
   SiteClientOptions client;
   std::string data;
+  std::string out;
   std::string snapshot;
   std::string verify;
   bool never_stale = false;
@@ -181,9 +184,9 @@ Sighting look_at_servers(const ClusterConfig& config, const OperatorOptions& con
 // Copies a running cluster, through another site than the one that was named if it has to.
 class ClusterBackup {
  public:
-  // Both outlive it.
-  ClusterBackup(const ClusterConfig& config, const BackupFlags& flags)
-      : config_(config), flags_(flags), named_(flags.client.site) {}
+  // All three outlive it.
+  ClusterBackup(const ClusterConfig& config, const BackupFlags& flags, std::FILE* out)
+      : config_(config), flags_(flags), named_(flags.client.site), out_(out) {}
 
   Result<std::uint64_t> run() {
     const auto keys = begin(named_, /*ordered=*/true);
@@ -269,14 +272,16 @@ class ClusterBackup {
   const ClusterConfig& config_;
   const BackupFlags& flags_;
   const SiteId named_;
+  std::FILE* const out_;
   std::unique_ptr<SiteClient> client_;
   Backup backup_{[this](const Bytes& payload, bool ordered) {
                    return ordered ? client_->submit(payload) : client_->query(payload);
                  },
-                 config_.accountability.enabled};
+                 config_.accountability.enabled, out_};
 };
 
-Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const BackupFlags& flags) {
+Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const BackupFlags& flags,
+                                        std::FILE* out) {
   const auto server = StoppedServer::open(config, flags.client.connection.keys, flags.data);
   if (!server) return server.error();
   process::remark(
@@ -286,7 +291,7 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
   const auto ask = [&server](const Bytes& payload, bool /*ordered*/) {
     return server->query(payload);
   };
-  Backup backup(ask, config.accountability.enabled);
+  Backup backup(ask, config.accountability.enabled, out);
   return copy_all(backup, backup.count_keys(false));
 }
 
@@ -296,24 +301,38 @@ Status run_on_snapshot(const BackupFlags& flags) {
   return take_snapshot(client_of(flags), flags.snapshot, flags.never_stale);
 }
 
-int run(const BackupFlags& flags) {
-  if (!flags.snapshot.empty() || !flags.verify.empty()) {
-    const Status done = run_on_snapshot(flags);
-    return done ? process::kExitOk : process::report(done.error());
-  }
-  if (isatty(STDOUT_FILENO) != 0) {
-    return process::report(
-        bad_input("the backup goes to standard output: add '> FILE', or --snapshot DIRECTORY"));
+bool begins_backup(BytesView start) {
+  return start.starts_with("*3\r\n$3\r\nSET\r\n") || start.starts_with("*5\r\n$3\r\nSET\r\n");
+}
+
+Status write_commands(const BackupFlags& flags) {
+  if (flags.out.empty() && isatty(STDOUT_FILENO) != 0) {
+    return bad_input(
+        "the backup goes to standard output: add --out FILE, '> FILE', or --snapshot DIRECTORY");
   }
   const OperatorOptions& connection = flags.client.connection;
   const auto config =
       flags.data.empty() ? current_config(connection) : load_cluster_config(connection.cluster);
-  if (!config) return process::report(config.error());
-  const auto copied =
-      flags.data.empty() ? ClusterBackup(*config, flags).run() : back_up_directory(*config, flags);
-  if (!copied) return process::report(copied.error());
-  process::remark("{} keys are copied\n", *copied);
-  return process::kExitOk;
+  if (!config) return config.error();
+  std::uint64_t keys = 0;
+  const auto write = [&](std::FILE* out) -> Status {
+    const auto copied = flags.data.empty() ? ClusterBackup(*config, flags, out).run()
+                                           : back_up_directory(*config, flags, out);
+    if (copied) keys = *copied;
+    if (!copied && out != stdout) process::remark("{} is not written\n", flags.out);
+    return copied ? Status() : copied.error();
+  };
+  if (flags.out.empty()) make_private_if_new(STDOUT_FILENO);
+  Status written =
+      flags.out.empty() ? write(stdout) : write_whole_file(flags.out, begins_backup, write);
+  if (written) process::remark("{} keys are copied\n", keys);
+  return written;
+}
+
+int run(const BackupFlags& flags) {
+  const bool is_on_snapshot = !flags.snapshot.empty() || !flags.verify.empty();
+  const Status done = is_on_snapshot ? run_on_snapshot(flags) : write_commands(flags);
+  return done ? process::kExitOk : process::report(done.error());
 }
 
 }  // namespace
@@ -326,8 +345,9 @@ void add_backup(process::Verb app, int& exit_code) {
       "  steward backup --snapshot DIR   saves the state at one position, for any\n"
       "                                  service, with the servers' signatures\n"
       "  steward backup --verify DIR     checks that offline\n"
-      "  steward backup > FILE           writes all keys and values as Redis commands\n"
-      "`steward restore` puts a snapshot into a new cluster. The Redis commands go into\n"
+      "  steward backup --out FILE       writes all keys and values as Redis commands;\n"
+      "                                  without --out, to standard output\n"
+      "`steward restore` puts a snapshot into an empty store. The Redis commands go into\n"
       "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`, but\n"
       "are not of one moment if clients write meanwhile.\n"
       "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
@@ -353,12 +373,19 @@ void add_backup(process::Verb app, int& exit_code) {
       verb.add_option("--snapshot", flags->snapshot, "Directory to create for a snapshot")
           .not_empty()
           .excludes(data);
+  const process::Option out =
+      verb.add_option("--out", flags->out,
+                      "File for the Redis commands, which only you can read. It appears, or\n"
+                      "replaces an earlier backup, only if the backup succeeds")
+          .not_empty()
+          .excludes(snapshot);
   verb.add_option("--verify", flags->verify,
                   "Check the snapshot in this directory against the cluster file, its chain\n"
                   "file and the public keys. It needs no server and no secret key")
       .not_empty()
       .excludes(data)
       .excludes(snapshot)
+      .excludes(out)
       .excludes(never_stale);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

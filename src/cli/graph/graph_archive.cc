@@ -1,4 +1,5 @@
 #include <fmt/core.h>
+#include <sys/stat.h>
 
 #include <chrono>
 #include <cstdio>
@@ -71,6 +72,7 @@ Status copy_new(const GraphArchiveFlags& flags, LiveGraph& live, ArchivedGraph& 
 
 int run(const GraphArchiveFlags& flags) {
   if (flags.follow) process::outlive_signals();
+  ::umask(077);  // The archive holds clients' data, and its folder may exist with a looser mode.
   if (Status plain = check_no_link(flags.folder); !plain) return process::report(plain.error());
   const auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());

@@ -1,5 +1,5 @@
-// `steward restore`: sends a snapshot to a new cluster
-// (docs/protocols/storage.md#snapshots-for-backups).
+// `steward restore`: sends a snapshot to a cluster whose store is empty
+// (docs/protocols/storage.md#restoring).
 #include "server/state/backup/restore.h"
 
 #include <fmt/format.h>
@@ -25,29 +25,51 @@ constexpr std::size_t kRestoreStepBytes = 512 << 10;
 struct RestoreFlags {
   SiteClientOptions client;
   std::string snapshot;
+  bool cancel = false;
 };
+
+Result<RestoreProgress> order_restore_step(SiteClient& client, const wire::RestoreStep& step) {
+  const auto result = client.restore(step.SerializeAsString());
+  if (!result) {
+    return Error{result.error().code,
+                 presentable(result.error().message) + "; run the same command again to continue"};
+  }
+  RestoreProgress progress;
+  if (!progress.ParseFromString(*result) || progress.mark() != state::kRestoreMark) {
+    return bad_input(
+        "this cluster's version is too old for a restore: run `steward rules --raise`");
+  }
+  if (progress.error().empty()) return progress;
+  return bad_input("the cluster refuses the snapshot: " + presentable(progress.error()));
+}
+
+// Older cluster versions do not say whether the store is empty.
+bool judges_emptiness(const RestoreProgress& progress) {
+  return progress.is_empty() || !progress.obstacle().empty();
+}
+
+Error own_snapshot_refused() {
+  return bad_input(
+      "--keys are those of the cluster that the snapshot was taken of, but it has no record of "
+      "this "
+      "snapshot, so it might execute old updates again. This restore needs a new cluster with new "
+      "keys: see 'Restore a snapshot' in docs/recovery.md");
+}
 
 // Sends the steps of one snapshot, from the first that the cluster lacks.
 class StepSender {
  public:
   StepSender(SiteClient& client, Bytes id) : client_(client), id_(std::move(id)) {}
 
-  // Asks how far the cluster is.
-  Status begin() {
-    if (Status asked = order({}); !asked) return asked;
-    if (progress_.phase() == RestoreProgress::USED) {
-      return bad_input(
-          "this cluster has already executed updates, and a snapshot can only be restored into a "
-          "new one: see 'Restore a snapshot' in docs/recovery.md");
-    }
-    if (progress_.phase() == RestoreProgress::DONE && progress_.id() != id_) {
-      return bad_input("this cluster was already restored from another snapshot: create a new one");
-    }
-    if (progress_.is_used()) {
-      return bad_input(
-          "this cluster was restored from this snapshot earlier, and has executed updates since: "
-          "to go back to the snapshot, create a new cluster");
-    }
+  // Asks how far the cluster is. Unless `history` is empty, the cluster must have recorded it.
+  Status begin(const Bytes& history) {
+    wire::RestoreStep question;
+    question.set_history(history);
+    if (Status asked = order(question); !asked) return asked;
+    if (progress_.history() != history) return own_snapshot_refused();
+    const bool is_restored = is_done() && progress_.id() == id_ && !progress_.is_used();
+    const bool is_new = !judges_emptiness(progress_) && !is_done() && !has_ended();
+    if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
@@ -56,36 +78,60 @@ class StepSender {
   Status send(const std::deque<wire::RestoreStep>& steps) {
     for (const wire::RestoreStep& step : steps) {
       if (step.number() < next()) continue;
-      if (Status sent = order(step.SerializeAsString()); !sent) return sent;
-      if (progress_.phase() == RestoreProgress::USED) {
-        return bad_input(
+      if (Status sent = order(step); !sent) return sent;
+      if (has_ended()) {
+        return bad_input(fmt::format(
             "a client's update has ended the restore, and the cluster has none of the snapshot: "
-            "create a new cluster, and start its gateways after the restore");
+            "stop its gateways, {}, and run the command again",
+            judges_emptiness(progress_) ? "empty its store" : "create a new cluster"));
       }
-      if (progress_.id() != id_)
-        return bad_input("another restore has taken the place of this one");
+      if (progress_.id() != id_) {
+        return bad_input(
+            "this restore was cancelled, or a write or another restore has ended it: see the "
+            "servers' logs, and run the command again");
+      }
     }
     return {};
   }
 
   bool is_done() const { return progress_.phase() == RestoreProgress::DONE; }
 
+  void tell_settings() const {
+    if (progress_.replaced_settings() == progress_.restored_settings()) return;
+    process::remark(
+        "warning: the snapshot's settings have replaced the cluster's. To change them, use "
+        "`steward maxmemory` and `steward scripts`.\n  before: {}\n  now:    {}\n",
+        presentable(progress_.replaced_settings()), presentable(progress_.restored_settings()));
+  }
+
  private:
   std::uint64_t next() const { return progress_.next(); }
+  bool has_ended() const { return progress_.phase() == RestoreProgress::USED; }
 
-  Status order(Bytes step) {
-    const auto result = client_.restore(std::move(step));
-    if (!result) {
-      return Error{result.error().code, presentable(result.error().message) +
-                                            "; run the same command again to continue"};
+  Error refusal() const {
+    const char* past = "has already executed updates";
+    if (is_done()) {
+      past = progress_.id() == id_
+                 ? "was restored from this snapshot earlier, and has executed updates since"
+                 : "was already restored from another snapshot";
     }
-    if (!progress_.ParseFromString(*result) || progress_.mark() != state::kRestoreMark) {
-      return bad_input(
-          "this cluster's version is too old for a restore: create a new cluster "
-          "without --rules");
+    if (!judges_emptiness(progress_)) {
+      return bad_input(fmt::format(
+          "this cluster {}, and its version restores only into a new one: create a new cluster, or "
+          "run `steward rules --raise` if its store is empty",
+          past));
     }
-    if (progress_.error().empty()) return {};
-    return bad_input("the cluster refuses the snapshot: " + presentable(progress_.error()));
+    return bad_input(fmt::format(
+        "this cluster {}, and is not empty: {}. A restore overwrites nothing, so empty the cluster "
+        "or create a new one: see 'Restore a snapshot' in docs/recovery.md",
+        past, presentable(progress_.obstacle())));
+  }
+
+  Status order(const wire::RestoreStep& step) {
+    auto progress = order_restore_step(client_, step);
+    if (!progress) return progress.error();
+    progress_ = *std::move(progress);
+    return {};
   }
 
   SiteClient& client_;
@@ -101,25 +147,56 @@ Status check_accountability(const Snapshot& snapshot, const ClusterConfig& confi
       snapshot.directory));
 }
 
-// The snapshot has no sessions, so updates that were signed for the old cluster could run again.
-Status check_new_keys(const Snapshot& snapshot, const crypto::KeyDirectory& keys) {
-  if (keys.cluster_id() != snapshot.keys.cluster_id()) return {};
-  return bad_input(
-      "--keys are those of the cluster that the snapshot was taken of, and a restore needs a new "
-      "cluster with new keys: see `steward restore --help`");
+// Only its sessions keep the snapshot's own cluster from executing old updates again. Returns the
+// digest that shows that it still has them, or an empty one for any other cluster.
+Result<Bytes> needed_history(const Snapshot& snapshot, const crypto::KeyDirectory& keys) {
+  if (keys.cluster_id() != snapshot.keys.cluster_id()) return Bytes();
+  if (!snapshot.info || snapshot.info->history.empty()) return own_snapshot_refused();
+  return snapshot.info->history;
 }
 
-Status send_snapshot(const Snapshot& snapshot, SiteClient& client) {
+Status send_snapshot(const Snapshot& snapshot, const Bytes& history, SiteClient& client) {
   const kv::HashKey hash_key = process::hash_key(snapshot.keys);
   state::RestoreSteps steps(snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()),
                             kRestoreStepBytes);
   StepSender sender(client, steps.id());
-  if (Status begun = sender.begin(); !begun || sender.is_done()) return begun;
-  const auto send = [&] { return sender.send(steps.take()); };
-  if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
-  steps.finish();
-  if (Status sent = send(); !sent || sender.is_done()) return sent;
-  return Error{ErrorCode::kUnknown, "the restore is not complete; run the same command again"};
+  if (Status begun = sender.begin(history); !begun) return begun;
+  if (!sender.is_done()) {
+    const auto send = [&] { return sender.send(steps.take()); };
+    if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
+    steps.finish();
+    if (Status sent = send(); !sent) return sent;
+  }
+  if (!sender.is_done()) {
+    return Error{ErrorCode::kUnknown, "the restore is not complete; run the same command again"};
+  }
+  sender.tell_settings();
+  return {};
+}
+
+Result<std::unique_ptr<SiteClient>> open_restorer(connect::ClusterBackendOptions own,
+                                                  Duration deadline) {
+  own.deadline = deadline;
+  own.config.cross_site_answers |= needs_several_sites(own.config);
+  return SiteClient::open(std::move(own));
+}
+
+Status cancel_restore(const SiteClientOptions& options) {
+  if (Status allowed = check_operator(options.connection); !allowed) return allowed;
+  auto own = backend_of(options);
+  if (!own) return own.error();
+  const auto client = open_restorer(*std::move(own), options.deadline);
+  if (!client) return client.error();
+  wire::RestoreStep step;
+  step.set_cancels(true);
+  const auto progress = order_restore_step(**client, step);
+  if (!progress) return progress.error();
+  if (progress->phase() == RestoreProgress::UNDER_WAY) {
+    return bad_input(
+        "this cluster's version cannot cancel a restore: finish it, or create a new cluster");
+  }
+  fmt::print("No restore is under way now.\n");
+  return {};
 }
 
 Status restore(const RestoreFlags& flags) {
@@ -131,17 +208,17 @@ Status restore(const RestoreFlags& flags) {
   if (Status fits = check_accountability(*snapshot, *config); !fits) return fits;
   auto own = backend_of(flags.client);
   if (!own) return own.error();
-  if (Status fresh = check_new_keys(*snapshot, *own->directory); !fresh) return fresh;
-  if (Status whole = snapshot->read("checking"); !whole) return whole;
+  const auto history = needed_history(*snapshot, *own->directory);
+  if (!history) return history.error();
+  const auto size = snapshot->check_state();
+  if (!size) return size.error();
   warn_if_stale(snapshot->may_be_stale);
-  process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n",
+  process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n{}",
                   snapshot->certificate.sequence, snapshot->config.name,
-                  snapshot->keys.cluster_id().hex());
-  own->deadline = flags.client.deadline;
-  own->config.cross_site_answers |= needs_several_sites(*config);
-  const auto client = SiteClient::open(*std::move(own));
+                  snapshot->keys.cluster_id().hex(), describe_snapshot(*size, snapshot->info));
+  const auto client = open_restorer(*std::move(own), flags.client.deadline);
   if (!client) return client.error();
-  if (Status sent = send_snapshot(*snapshot, **client); !sent) return sent;
+  if (Status sent = send_snapshot(*snapshot, *history, **client); !sent) return sent;
   fmt::print("Cluster '{}' is restored from {}. You can start its gateways now.\n", config->name,
              flags.snapshot);
   return {};
@@ -153,20 +230,31 @@ void add_restore(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<RestoreFlags>();
   const process::Verb verb = app.add_subcommand(
       "restore",
-      "Restore a snapshot (steward backup --snapshot) into a new cluster.\n"
-      "The new cluster may have other sites, sizes and protocols. It needs new keys, the\n"
-      "same service and the same settings of [accountability].\n"
-      "  1. Create the cluster (steward init), and start its servers but no gateway.\n"
-      "  2. Run this command with the new cluster's --cluster and --keys.\n"
-      "  3. Start the gateways.\n"
-      "It checks the snapshot first, and refuses a cluster that has executed an update.\n"
-      "The data appears all at once at the end. If the command is interrupted, run it\n"
-      "again, and it continues. To be sure who has made a snapshot, check it with\n"
-      "`steward backup --verify` against your own copy of the old cluster's files.");
-  verb.add_option("snapshot", flags->snapshot, "Directory of the snapshot").required().not_empty();
+      "Restore a snapshot (steward backup --snapshot) into an empty store.\n"
+      "The cluster may have other sites, sizes and protocols, but needs the same service\n"
+      "and the same settings of [accountability]. It may be the snapshot's own cluster,\n"
+      "for example after a mistaken FLUSHALL, unless that has lost its data directories.\n"
+      "  1. Stop the clients that write.\n"
+      "  2. Run this command with the --cluster and --keys of the target.\n"
+      "  3. Check `steward maxmemory` and `steward scripts`, which the snapshot replaces.\n"
+      "It checks the snapshot first, and refuses a cluster that holds keys, or whose\n"
+      "Accountability Graph records writes. Clients wait, and the data appears all at once\n"
+      "at the end. If the command is interrupted, run it again, and it continues. To be\n"
+      "sure who has made a snapshot, check it with `steward backup --verify` against your\n"
+      "own copy of the old cluster's files.");
+  const process::Option snapshot =
+      verb.add_option("snapshot", flags->snapshot, "Directory of the snapshot").not_empty();
+  verb.add_flag("--cancel", flags->cancel,
+                "Discard an unfinished restore, so that clients no longer wait for it")
+      .excludes(snapshot);
   add_site_client_options(verb, flags->client);
   verb.callback([flags, &exit_code] {
-    const Status done = restore(*flags);
+    if (!flags->cancel && flags->snapshot.empty()) {
+      process::remark("snapshot is required: name its directory, or give --cancel\n");
+      exit_code = process::kExitBadArguments;
+      return;
+    }
+    const Status done = flags->cancel ? cancel_restore(flags->client) : restore(*flags);
     exit_code = done ? process::kExitOk : process::report(done.error());
   });
 }

@@ -3,9 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include "cli/snapshot/progress.h"
+#include "cli/snapshot/size_counter.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
 #include "crypto/key_files.h"
@@ -14,6 +16,7 @@
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "server/state/backup/restore.h"
 
 namespace steward::cli {
 namespace {
@@ -65,19 +68,38 @@ Result<SnapshotCertificate> certify_present(const ClusterConfig& config, Snapsho
                "nothing: try another --site"};
 }
 
-// Returns the size of the state.
-Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotServers& servers,
-                               EarlierPieces& earlier, SnapshotWriter& writer) {
+// The step is ordered after the certified state, so the digest vouches for all updates in it.
+// Returns an empty one if the cluster records none.
+Bytes note_history(SiteClient& client) {
+  wire::RestoreStep step;
+  step.set_notes_history(true);
+  const auto result = client.restore(step.SerializeAsString());
+  wire::RestoreProgress progress;
+  if (!result) {
+    process::remark(
+        "warning: the cluster has not recorded this snapshot, so only a cluster with new keys can "
+        "restore it\n");
+  }
+  const bool is_noted =
+      result && progress.ParseFromString(*result) && progress.mark() == state::kRestoreMark;
+  return is_noted ? progress.history() : Bytes();
+}
+
+UnixMs operators_time() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<UnixMs>(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+Status download(const SnapshotCertificate& certificate, SnapshotServers& servers,
+                EarlierPieces& earlier, SnapshotWriter& writer, SizeCounter& counter) {
   Status status;
-  std::uint64_t bytes = 0;
   const auto write = [&](BytesView piece) {
     if (status) status = writer.add(piece);
-    bytes += piece.size();
   };
   const auto check = [&status](PageKey key, BytesView content) {
     if (status) status = check_restorable(key, content);
   };
-  state::SnapshotWalk walk(certificate.digest, {write, check});
+  state::SnapshotWalk walk(certificate.digest, counter.before({write, check}));
   WalkProgress progress("copying");
   while (!walk.is_complete()) {
     const Status given =
@@ -86,7 +108,7 @@ Result<std::uint64_t> download(const SnapshotCertificate& certificate, SnapshotS
     if (!status) return status.error();
     progress.show(walk);
   }
-  return bytes;
+  return {};
 }
 
 std::string signers_of(const epochs::Epoch& epoch, const SnapshotCertificate& certificate) {
@@ -138,21 +160,25 @@ class SnapshotCopy {
     if (!certificate) return certificate.error();
     manifest_ = {backend.directory->cluster_id(), *certificate, {}, {}, !ordered};
     process::remark("copying the state at sequence {}\n", certificate->sequence);
-    const auto bytes = download(*certificate, **servers, earlier_, writer_);
-    if (!bytes) return bytes.error();
-    bytes_ = *bytes;
-    return {};
+    info_.taken_at = operators_time();
+    info_.history = ordered ? note_history(**client) : Bytes();
+    const epochs::Epoch& first = *own_.chain.epochs().front();
+    SizeCounter counter(first.config, *first.keys);
+    Status copied = download(*certificate, **servers, earlier_, writer_, counter);
+    info_.size = counter.size();
+    return copied;
   }
 
   Status finish(const std::string& directory) {
-    if (Status done = writer_.finish(own_.chain, options_.connection.keys, manifest_); !done) {
+    if (Status done = writer_.finish(own_.chain, options_.connection.keys, manifest_, info_);
+        !done) {
       return done;
     }
     warn_if_stale(manifest_.may_be_stale);
     fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
                directory, own_.config().name, manifest_.certificate.sequence,
-               static_cast<double>(bytes_) / 1e6,
-               signers_of(own_.chain.current(), manifest_.certificate));
+               static_cast<double>(info_.size.bytes) / 1e6, signers_of(own_.chain.current(), manifest_.certificate));
+    fmt::print("{}", describe_snapshot(info_.size, info_));
     return {};
   }
 
@@ -162,13 +188,18 @@ class SnapshotCopy {
   SnapshotWriter& writer_;
   EarlierPieces earlier_;
   SnapshotManifest manifest_;  // of the last attempt that got a certificate
-  std::uint64_t bytes_ = 0;
+  SnapshotInfo info_;          // likewise
 };
 
 }  // namespace
 
 Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
                      bool never_stale) {
+  if (directory == "-") {
+    return bad_input(
+        "a snapshot is a directory, and cannot go to standard output: name a new directory, and "
+        "pack it with tar, or omit --snapshot for a stream of Redis commands");
+  }
   const auto own = own_client(options.connection);
   if (!own) return own.error();
   if (Status allowed = check_operator(options.connection); !allowed) return allowed;
@@ -190,7 +221,8 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
   if (!snapshot) return snapshot.error();
   const auto signed_in = snapshot->check_against(*known);
   if (!signed_in) return signed_in.error();
-  if (Status whole = snapshot->read("checking"); !whole) return whole;
+  const auto size = snapshot->check_state();
+  if (!size) return size.error();
   warn_if_stale(snapshot->may_be_stale);
   const epochs::Epoch& epoch = **signed_in;
   const epochs::Epoch& newest = known->current();
@@ -204,9 +236,9 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
       "The cluster's id is {}.\n"
       "It was signed in epoch {}, and the newest epoch in your chain file is {}.\n",
-      directory, config->name, snapshot->certificate.sequence,
-      signers_of(epoch, snapshot->certificate), snapshot->keys.cluster_id().hex(), epoch.number,
-      newest.number);
+      directory, config->name, snapshot->certificate.sequence, signers_of(epoch, snapshot->certificate),
+      snapshot->keys.cluster_id().hex(), epoch.number, newest.number);
+  fmt::print("{}", describe_snapshot(*size, snapshot->info));
   return {};
 }
 

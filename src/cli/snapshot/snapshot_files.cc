@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cli/snapshot/progress.h"
+#include "cli/snapshot/size_counter.h"
 #include "common/features.h"
 #include "crypto/key_file_io.h"
 #include "process/chain_file.h"
@@ -24,6 +25,7 @@ namespace {
 
 constexpr const char* kStateFile = "/state";
 constexpr const char* kManifestFile = "/manifest.json";
+constexpr const char* kInfoFile = "/info.json";
 constexpr const char* kClusterFile = "/cluster.toml";
 
 Error damaged_snapshot(const std::string& directory, const std::string& what) {
@@ -52,6 +54,15 @@ Result<SnapshotManifest> read_manifest(const std::string& directory) {
                           fmt::format("manifest.json is not in the format {}", kSnapshotFormat));
 }
 
+Result<std::optional<SnapshotInfo>> read_snapshot_info(const std::string& directory,
+                                                       const crypto::Digest& state) {
+  const auto text = crypto::read_public_file(directory + kInfoFile);
+  if (!text && text.error().code == ErrorCode::kNotFound) return std::optional<SnapshotInfo>();
+  if (!text) return unreadable_file(directory, text.error());
+  if (auto info = parse_snapshot_info(text->view(), state)) return info;
+  return damaged_snapshot(directory, "info.json does not match its checksum");
+}
+
 Status check_copy(const std::string& directory, const std::string& path,
                   const crypto::Digest& digest) {
   const auto content = crypto::read_public_file(path);
@@ -77,7 +88,7 @@ Status check_restorable(PageKey key, BytesView content) {
   const bool is_restoring = key == state::kRestorePage && restore.ParseFromString(Bytes(content)) &&
                             restore.phase() == wire::RestoreProgress::UNDER_WAY;
   if (is_restoring)
-    return bad_input("the cluster is being restored: finish `steward restore` first");
+    return bad_input("the cluster is being restored: finish or cancel `steward restore` first");
   return {};
 }
 
@@ -141,7 +152,7 @@ Status SnapshotWriter::begin_again(const crypto::Digest& digest, EarlierPieces& 
 }
 
 Status SnapshotWriter::finish(const epochs::Chain& chain, const std::string& keys,
-                              SnapshotManifest manifest) {
+                              SnapshotManifest manifest, const SnapshotInfo& info) {
   if (std::fflush(state_) != 0 || ::fsync(fileno(state_)) != 0) {
     return process::cannot_write(directory_ + kStateFile, errno);
   }
@@ -153,6 +164,7 @@ Status SnapshotWriter::finish(const epochs::Chain& chain, const std::string& key
   const std::vector<std::pair<std::string, Bytes>> files = {
       {directory_ + kClusterFile, cluster_file},
       {crypto::cluster_keys_path(directory_), Bytes(public_keys->view())},
+      {directory_ + kInfoFile, to_text(info, manifest.certificate.digest)},
       {directory_ + kManifestFile, to_text(manifest)}};
   for (const auto& [path, content] : files) {
     Status written = crypto::write_new_file(path, content, crypto::kSecretFileMode);
@@ -186,7 +198,17 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
   const auto certified = snapshot.check_against(
       {snapshot.config, std::make_shared<crypto::KeyDirectory>(snapshot.keys)});
   if (!certified) return certified.error();
+  auto info = read_snapshot_info(directory, snapshot.certificate.digest);
+  if (!info) return info.error();
+  snapshot.info = *std::move(info);
   return snapshot;
+}
+
+Result<SnapshotSize> Snapshot::check_state() const {
+  SizeCounter counter(config, keys);
+  if (Status whole = read("checking", counter.before({})); !whole) return whole.error();
+  if (!info || info->size == counter.size()) return counter.size();
+  return damaged_snapshot(directory, "the size in info.json is not that of the state");
 }
 
 Result<epochs::EpochPtr> Snapshot::check_against(const epochs::Chain& known) const {

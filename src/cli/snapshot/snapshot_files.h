@@ -9,6 +9,7 @@
 
 #include "cli/snapshot/earlier_pieces.h"
 #include "cli/snapshot/manifest.h"
+#include "cli/snapshot/snapshot_info.h"
 #include "protocol/epochs/chain.h"
 #include "server/state/backup/snapshot_walk.h"
 
@@ -30,7 +31,8 @@ class SnapshotWriter {
   // Hands the pieces so far, which are of the state with this digest, over to `earlier`.
   Status begin_again(const crypto::Digest& digest, EarlierPieces& earlier);
   // The snapshot is durable when it returns. `keys` is the directory that has cluster.pub.
-  Status finish(const epochs::Chain& chain, const std::string& keys, SnapshotManifest manifest);
+  Status finish(const epochs::Chain& chain, const std::string& keys, SnapshotManifest manifest,
+                const SnapshotInfo& info);
 
  private:
   SnapshotWriter(std::string target, std::string directory)
@@ -49,12 +51,15 @@ struct Snapshot {
   ClusterConfig config;  // of the first epoch of the cluster that it was taken of
   crypto::KeyDirectory keys;
   bool may_be_stale = false;
+  std::optional<SnapshotInfo> info = {};  // Release 0.3 wrote none.
 
   // Checks all but the state against the snapshot's own copies of the cluster file and keys.
   static Result<Snapshot> open(const std::string& directory);
   // Checks the same against a chain that the caller trusts, which may be shorter or longer than
   // the snapshot's. Returns the epoch in which it was signed.
   Result<epochs::EpochPtr> check_against(const epochs::Chain& known) const;
+  // Reads and checks the state, and compares its size with `info`.
+  Result<SnapshotSize> check_state() const;
   // Reads and checks the state, and shows its progress. `after_piece` may end that with an error.
   Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
               const std::function<Status()>& after_piece = {}) const;

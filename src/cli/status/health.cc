@@ -405,7 +405,7 @@ std::vector<std::string> find_restore(const ClusterConfig& config, const Statuse
   if (!include_correct(config, restoring)) return {};
   return {
       "a restore is under way, and clients wait for it: if `steward restore` has stopped, run it "
-      "again"};
+      "again, or with --cancel"};
 }
 
 }  // namespace

@@ -19,7 +19,6 @@ namespace {
 using Bits = std::uint64_t;
 static_assert(limits::kMaxServersPerSite <= 64 && limits::kMaxSites <= 64);
 
-constexpr std::size_t kMaxNamed = 4;
 
 Bits bit(std::size_t place) { return Bits{1} << place; }
 
