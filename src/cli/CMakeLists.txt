@@ -1,33 +1,29 @@
 add_library(steward_verbs OBJECT
-  client/operator_client.cc client/presentable.cc client/site_client.cc client/witnesses.cc
-  cluster/backup.cc cluster/cut.cc cluster/gateway.cc cluster/gone.cc install/host_archive.cc
-  client/store_order.cc cluster/gateway_monitor.cc cluster/scripts.cc
-  cluster/init.cc cluster/maxmemory.cc cluster/new_cluster.cc cluster/rules.cc cluster/server.cc
-  cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc graph/archived_graph.cc
-  graph/advisory_columns.cc graph/graph_doubts.cc
-  graph/curve.cc graph/exported_updates.cc graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc
-  graph/graph_bad.cc graph/graph_export.cc graph/graph_impact.cc graph/graph_import.cc
-  graph/graph_input.cc graph/graph_live.cc graph/graph_names.cc graph/graph_picture.cc
-  graph/graph_progress.cc graph/graph_risk.cc graph/graph_why.cc graph/graph_wrote.cc
-  graph/live_graph.cc graph/memory_limit.cc graph/time_of_day.cc keys/keygen.cc keys/keys.cc
-  keys/keys_new.cc keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc
-  keys/keys_verify.cc main.cc out_file.cc reconfigure/change.cc reconfigure/change_run.cc
-  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/new_keys.cc
-  reconfigure/key_backups.cc reconfigure/open_changes.cc reconfigure/show.cc
-  snapshot/certificate.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
-  snapshot/snapshot.cc snapshot/snapshot_files.cc snapshot/snapshot_servers.cc
-  snapshot/size_counter.cc snapshot/snapshot_info.cc
-  status/health.cc status/key_shares.cc status/reach.cc status/record_status.cc
-  status/recovery_status.cc status/status.cc status/stored.cc
-  status/slowness.cc cluster/ready.cc
-  status/clock_status.cc
-  status/stuck_status.cc
-  reconfigure/stranded_clients.cc
-  client/renumbered_status.cc status/epoch_status.cc status/server_lists.cc status/status_table.cc
-  status/catch_up_status.cc status/readmission_status.cc reconfigure/site_return.cc
-  install/directory.cc install/install.cc install/machine.cc install/metrics_plan.cc install/party.cc
-  install/tar.cc install/targets.cc install/uninstall.cc reconfigure/change_archives.cc
-  cluster/stopped_cluster.cc snapshot/earlier_pieces.cc)
+  client/operator_client.cc client/presentable.cc client/renumbered_status.cc client/site_client.cc
+  client/store_order.cc client/witnesses.cc cluster/backup.cc cluster/cut.cc cluster/gateway.cc
+  cluster/gateway_monitor.cc cluster/gone.cc cluster/init.cc cluster/maxmemory.cc
+  cluster/new_cluster.cc cluster/ready.cc cluster/rules.cc cluster/scripts.cc cluster/server.cc
+  cluster/stopped_cluster.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
+  graph/advisory_columns.cc graph/archived_graph.cc graph/curve.cc graph/exported_updates.cc
+  graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc graph/graph_bad.cc graph/graph_doubts.cc
+  graph/graph_export.cc graph/graph_impact.cc graph/graph_import.cc graph/graph_input.cc
+  graph/graph_live.cc graph/graph_names.cc graph/graph_picture.cc graph/graph_progress.cc
+  graph/graph_risk.cc graph/graph_why.cc graph/graph_wrote.cc graph/live_graph.cc
+  graph/memory_limit.cc graph/time_of_day.cc install/directory.cc install/host_archive.cc
+  install/install.cc install/machine.cc install/metrics_plan.cc install/party.cc install/tar.cc
+  install/targets.cc install/uninstall.cc keys/keygen.cc keys/keys.cc keys/keys_new.cc
+  keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc keys/keys_verify.cc main.cc
+  out_file.cc reconfigure/change.cc reconfigure/change_archives.cc reconfigure/change_run.cc
+  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_backups.cc
+  reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
+  reconfigure/site_return.cc reconfigure/stranded_clients.cc snapshot/certificate.cc
+  snapshot/earlier_pieces.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
+  snapshot/size_counter.cc snapshot/snapshot.cc snapshot/snapshot_files.cc
+  snapshot/snapshot_info.cc snapshot/snapshot_servers.cc status/catch_up_status.cc
+  status/clock_status.cc status/epoch_status.cc status/health.cc status/key_shares.cc
+  status/reach.cc status/readmission_status.cc status/record_status.cc status/recovery_status.cc
+  status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
+  status/stored.cc status/stuck_status.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

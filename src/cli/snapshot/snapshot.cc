@@ -177,7 +177,8 @@ class SnapshotCopy {
     warn_if_stale(manifest_.may_be_stale);
     fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
                directory, own_.config().name, manifest_.certificate.sequence,
-               static_cast<double>(info_.size.bytes) / 1e6, signers_of(own_.chain.current(), manifest_.certificate));
+               static_cast<double>(info_.size.bytes) / 1e6,
+               signers_of(own_.chain.current(), manifest_.certificate));
     fmt::print("{}", describe_snapshot(info_.size, info_));
     return {};
   }
@@ -236,8 +237,9 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
       "The cluster's id is {}.\n"
       "It was signed in epoch {}, and the newest epoch in your chain file is {}.\n",
-      directory, config->name, snapshot->certificate.sequence, signers_of(epoch, snapshot->certificate),
-      snapshot->keys.cluster_id().hex(), epoch.number, newest.number);
+      directory, config->name, snapshot->certificate.sequence,
+      signers_of(epoch, snapshot->certificate), snapshot->keys.cluster_id().hex(), epoch.number,
+      newest.number);
   fmt::print("{}", describe_snapshot(*size, snapshot->info));
   return {};
 }

@@ -19,7 +19,6 @@ namespace {
 using Bits = std::uint64_t;
 static_assert(limits::kMaxServersPerSite <= 64 && limits::kMaxSites <= 64);
 
-
 Bits bit(std::size_t place) { return Bits{1} << place; }
 
 // The largest part of `members` in which all are linked, without more than `spare` of them. Whoever
