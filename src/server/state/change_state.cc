@@ -45,6 +45,11 @@ bool has_later_fields(const wire::ChangeStep& step, Rules rules) {
          (step.finish().has_absent() && !rules.has(Feature::kAbsenceAtFinish));
 }
 
+// Otherwise any one operator can withdraw a change, and so nothing is gained by restraining it.
+bool has_own_proposals(const crypto::KeyDirectory& keys, Rules rules) {
+  return keys.operators_needed > 1 && rules.has(Feature::kOwnProposals);
+}
+
 bool has_signed(const wire::SignedChange& change, const Bytes& key) {
   return std::ranges::count(change.signatures(), key, &wire::KeySignature::key) > 0;
 }
@@ -95,7 +100,7 @@ ChangeState::Outcome ChangeState::execute(BytesView encoded, const Bytes& sender
   }
   outcome.result.set_epoch_id(keys_->epoch_id);
   *outcome.result.mutable_page() = page_;
-  outcome.marks = may_mark(sender);
+  outcome.marks = !has_own_proposals(*keys_, rules) || may_mark(sender);
   return outcome;
 }
 
@@ -143,16 +148,16 @@ Result<std::string> ChangeState::propose(const wire::ChangeStep& step, const Byt
       !keys_->signatures->verify(by.key(), statement, by.signature())) {
     return bad_input("no operator has signed the change");
   }
+  // Anybody who has seen a signature could otherwise present it again after its withdrawal.
+  if (has_own_proposals(*keys_, rules) && by.key() != sender) {
+    return bad_input("an operator can only send its own signature");
+  }
   if (is_pending) {
     if (has_signed(page_.pending(), by.key())) return std::string();
     *page_.mutable_pending()->add_signatures() = by;
     return "approve " + name_of_change(encoded);
   }
-  if (keys_->operators_needed > 1 && rules.has(Feature::kOwnProposals)) {
-    // Anybody who has seen a signature could otherwise present it again after its withdrawal.
-    if (by.key() != sender) return bad_input("an operator can only send its own signature");
-    return support(step, *change);
-  }
+  if (has_own_proposals(*keys_, rules)) return support(step, *change);
   decide(*change, signed_change);
   return change->has_next() ? "propose " + name_of_change(encoded) : "withdraw the pending change";
 }

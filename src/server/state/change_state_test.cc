@@ -183,6 +183,16 @@ TEST_F(ChangeStateTest, ASignatureThatWasTakenBackDoesNotReturn) {
   EXPECT_TRUE(propose(change(1)) && state_.page().has_pending());
 }
 
+TEST_F(ChangeStateTest, ASignatureThatWasTakenBackDoesNotJoinTheApprovedChange) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)));
+  const wire::ChangeStep copy = last_step_;
+  ASSERT_TRUE(propose(withdrawal(1)));
+  ASSERT_TRUE(propose(change(1), "thief") && propose(change(1), "second"));
+  EXPECT_FALSE(take(copy, "thief"));
+  EXPECT_EQ(state_.page().pending().signatures_size(), 2);
+}
+
 TEST_F(ChangeStateTest, ProposalsAreBounded) {
   keys_.operators_needed = 2;
   std::size_t taken = 0;
