@@ -1,8 +1,9 @@
 """Neither a stolen operator key nor a crash can hold a change up."""
 
+import subprocess
 import unittest
 
-from changing_cluster import ChangingCluster
+from changing_cluster import ChangingCluster, new_address
 from cluster_case import ClusterCase
 
 
@@ -26,6 +27,8 @@ class SeveralOperators(ClusterCase):
         self.assertEqual(as_thief("cluster set", "operators_needed=1"), "pending")
         name = cluster.ask("client disable", "thief")["change"]
         self.assertCountEqual(approvals(), [["thief"], ["operator"]])
+        self.assertIn("signed by thief",
+                      cluster.ask("cluster resume", client="second", code=3)["error"])
         self.assertEqual(as_thief("cluster withdraw"), "withdrawn")
         self.assertEqual(as_thief("cluster withdraw"), "pending")
         self.assertEqual(as_thief("cluster set", "operators_needed=1"), "pending")
@@ -54,6 +57,33 @@ class SeveralOperators(ClusterCase):
         self.assertEqual((done["state"], done["absent"]), ("in force", ["0.1"]))
         cluster.start_server(0, 1)
         cluster.wait_settled(5)
+
+
+class OneOperator(ClusterCase):
+    cluster_type = ChangingCluster
+    local = "pbft"
+    sites = 1
+
+    def test_a_number_that_the_change_gives_to_another_server_is_refused(self):
+        cluster = self.cluster
+        cluster.ask("cluster replace-server", "--site=0", "--server=2", "--address", new_address(),
+                    "--out", "unused", "--no-wait")
+        self.addCleanup(cluster.ask, "cluster withdraw")
+        refused = cluster.ask("cluster resume", "--absent", "0.2", "--dry-run", code=3)
+        self.assertIn("give a name", refused["error"])
+
+    def test_an_operator_completes_its_own_revocation(self):
+        cluster = self.cluster
+        cluster.change("client add", "leaving", "--operator")
+        epoch = cluster.ask("client disable", "leaving", "--no-wait")["epoch"]
+        command = cluster.command("cluster resume", "--timeout=30", "--approve",
+                                  cluster.ask("cluster show")["pending"]["change"], client="leaving")
+        # Its last step is one in the new epoch, where its key is refused.
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+            try:
+                cluster.wait_settled(epoch)
+            finally:
+                process.kill()
 
 
 if __name__ == "__main__":

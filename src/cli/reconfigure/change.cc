@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "cli/client/presentable.h"
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/key_backups.h"
@@ -152,18 +153,32 @@ Error with_remedy(Error invalid) {
   return invalid;
 }
 
-// The members that --absent names. A server that joins with `next` has only its permanent name.
+std::optional<Bytes> key_of_server(const epochs::Epoch& epoch, const std::string& name) {
+  for (const epochs::Member& member : epoch.members()) {
+    if (member.name() == name || to_string(member.id) == name) return member.key;
+  }
+  return std::nullopt;
+}
+
+// The members that --absent names. `steward status` shows the current numbers, and a change that
+// waits shows those of `next`.
 Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Chain& chain,
                                      const epochs::Epoch& next) {
   std::set<Bytes> keys;
-  const std::vector<epochs::Member> members = chain.current().members();
   for (const std::string& name : flags.absent) {
-    const auto member =
-        std::ranges::find_if(members, [&](const auto& one) { return to_string(one.id) == name; });
-    const auto known = member == members.end() ? next.member_named(name) : *member;
-    const auto found = known ? *known : process::member_named(chain, name, "--absent");
-    if (!found) return found.error();
-    keys.insert(found->key);
+    const auto before = key_of_server(chain.current(), name);
+    const auto after = key_of_server(next, name);
+    if (!before && !after) {
+      const auto member = process::member_named(chain, name, "--absent");
+      if (!member) return member.error();
+      keys.insert(member->key);
+      continue;
+    }
+    if (before && after && before != after) {
+      return bad_input("--absent " + name +
+                       ": the change gives that number to another server, so give a name");
+    }
+    keys.insert(before ? *before : *after);
   }
   return keys;
 }
@@ -339,11 +354,15 @@ Status check_approval(const ChangeFlags& flags, const ChangeRun& run,
   const std::string name = change_name(proposal.signed_change);
   const bool is_own = has_signed(proposal.signed_change, run.own().signer->public_key());
   if (flags.approved == name || (is_own && flags.approved.empty())) return {};
-  return bad_input(fmt::format("{}: to approve the one above, give --approve {}",
+  std::vector<std::string> signers;
+  for (const wire::KeySignature& one : proposal.signed_change.signatures()) {
+    signers.push_back(run.chain().current().keys->with_names(to_hex(one.key())));
+  }
+  return bad_input(fmt::format("{}: to approve the one above, signed by {}, give --approve {}",
                                flags.approved.empty()
                                    ? "another operator has proposed this change"
                                    : "another change is pending than the one that you named",
-                               name));
+                               fmt::join(signers, " and "), name));
 }
 
 // The proposals of other operators are no obstacle, or a stolen key could prevent every change.
@@ -409,7 +428,8 @@ int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
     process::remark("note: several changes are proposed, and `steward cluster show` lists them\n");
   }
   auto proposal = run.chain().read(*change);
-  if (!proposal) return report.fail(proposal.error());
+  // The error may quote what another operator has written.
+  if (!proposal) return report.fail(bad_input(presentable(proposal.error().message)));
   if (Status safe = epochs::check_safety(run.chain(), *proposal); !safe)
     return report.fail(safe.error());
   proposal = with_named_absent(flags, run, *proposal);

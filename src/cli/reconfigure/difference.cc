@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "common/text.h"
 #include "config/address.h"
 #include "crypto/ed25519_multi.h"
 #include "crypto/plain_site_key.h"
@@ -148,6 +149,8 @@ std::vector<std::string> differences(const epochs::Epoch& before, const epochs::
   compare_members(before, after, lines);
   compare_settings(before, after, lines);
   compare_clients(before, after, lines);
+  // One operator alone may have written `after`, and could otherwise forge the lines around these.
+  for (std::string& line : lines) line = only_characters(line);
   return lines;
 }
 
