@@ -35,6 +35,8 @@ class SeveralOperators(ClusterCase):
         self.assertIn("pending", cluster.ask("client add", "other", code=3)["error"])
 
         cluster.ask("cluster resume", "--approve", name, "--no-wait", client="second")
+        self.assertEqual(cluster.ask("cluster withdraw")["state"], "pending")
+        cluster.ask("cluster resume", "--no-wait")  # This takes the request back.
         self.assertEqual(as_thief("cluster withdraw"), "pending")
         self.assertEqual(approvals(), [["operator", "second"]])
 

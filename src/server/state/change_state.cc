@@ -68,6 +68,20 @@ void retract(const Bytes& key, Proposals& proposals) {
   if (unsupported != proposals.end()) proposals.erase(unsupported);
 }
 
+// An operator that approves the pending change no longer asks for its withdrawal or replacement. A
+// late copy of an earlier approval names another turn. The result says whether the page has
+// changed.
+bool return_to_pending(const Bytes& key, std::uint64_t turn, wire::ChangePage& page) {
+  const auto is_own = [&key](const wire::SignedChange& one) { return has_signed(one, key); };
+  auto& turns = *page.mutable_turns();
+  const auto last = std::ranges::find(turns, key, &wire::OperatorTurn::key);
+  if (last == turns.end() || last->turn() != turn) return false;
+  if (std::ranges::none_of(page.proposals(), is_own)) return false;
+  retract(key, *page.mutable_proposals());
+  last->set_turn(turn + 1);
+  return true;
+}
+
 std::size_t bytes_of(const Proposals& proposals) {
   std::size_t bytes = 0;
   for (const wire::SignedChange& proposal : proposals) bytes += proposal.change().size();
@@ -153,8 +167,10 @@ Result<std::string> ChangeState::propose(const wire::ChangeStep& step, const Byt
     return bad_input("an operator can only send its own signature");
   }
   if (is_pending) {
-    if (has_signed(page_.pending(), by.key())) return std::string();
-    *page_.mutable_pending()->add_signatures() = by;
+    const bool has_returned = return_to_pending(by.key(), step.turn(), page_);
+    const bool is_new = !has_signed(page_.pending(), by.key());
+    if (is_new) *page_.mutable_pending()->add_signatures() = by;
+    if (!is_new && !has_returned) return std::string();
     return "approve " + name_of_change(encoded);
   }
   if (has_own_proposals(*keys_, rules)) return support(step, *change);

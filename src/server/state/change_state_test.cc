@@ -166,6 +166,17 @@ TEST_F(ChangeStateTest, AnApprovedChangeIsWithdrawnByAsManyOperators) {
   EXPECT_FALSE(status().change_is_pending());
 }
 
+TEST_F(ChangeStateTest, ApprovingAgainTakesBackARequestToWithdraw) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)) && propose(change(1), "second") && propose(change(1)));
+  const wire::ChangeStep late = last_step_;
+  ASSERT_TRUE(propose(withdrawal(2)) && take(late));
+  EXPECT_EQ(state_.page().proposals_size(), 1);
+  ASSERT_TRUE(propose(change(1)));
+  ASSERT_TRUE(propose(withdrawal(2), "thief"));
+  EXPECT_TRUE(finish(change(1)));
+}
+
 TEST_F(ChangeStateTest, ASignatureThatWasTakenBackDoesNotReturn) {
   keys_.operators_needed = 2;
   ASSERT_TRUE(propose(change(1)));
