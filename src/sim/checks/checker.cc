@@ -34,7 +34,7 @@ Checker::Checker(Checker& first, std::shared_ptr<const crypto::KeyDirectory> key
 
 Checker& Checker::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys,
                               wire::Domain domain) {
-  reference_->begin_epoch(keys->epoch_id);
+  reference_->begin_epoch(keys);
   return *later_.emplace_back(new Checker(*this, std::move(keys), std::move(domain)));
 }
 

@@ -41,10 +41,11 @@ void Reference::set_rules(Rules rules) {
   }
 }
 
-void Reference::begin_epoch(Bytes id) {
-  epoch_id_ = std::move(id);
+void Reference::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys) {
+  keys_ = std::move(keys);
+  epoch_id_ = keys_->epoch_id;
   change_serial_ = 0;
-  is_change_pending_ = false;
+  pending_.clear();
   supported_.clear();
   turns_.clear();
 }
@@ -155,7 +156,7 @@ bool Reference::has_enough_operators(const Bytes& sender, const wire::ChangeStep
   supported_[sender] = change;
   const auto same = static_cast<std::size_t>(
       std::ranges::count_if(supported_, [&](const auto& one) { return one.second == change; }));
-  if (withdraws && !is_change_pending_ && same == supported_.size()) supported_.clear();
+  if (withdraws && pending_.empty() && same == supported_.size()) supported_.clear();
   return same >= keys_->operators_needed;
 }
 
@@ -165,14 +166,19 @@ void Reference::take_change_step(const wire::Update& update) {
   const bool is_next = step.ParseFromString(update.payload()) &&
                        change.ParseFromString(step.propose().change()) &&
                        change.epoch_id() == epoch_id_ && change.serial() == change_serial_ + 1;
-  if (!is_next || !has_enough_operators(update.client(), step, !change.has_next())) return;
+  const Bytes& sender = update.client();
+  const bool returns = !pending_.empty() && step.propose().change() == pending_ &&
+                       step.propose().signatures(0).key() == sender &&
+                       step.turn() == turns_[sender];
+  if (returns) turns_[sender] += supported_.erase(sender);
+  if (!is_next || !has_enough_operators(sender, step, !change.has_next())) return;
   supported_.clear();
   ++change_serial_;
-  is_change_pending_ = change.has_next();
+  pending_ = change.has_next() ? step.propose().change() : Bytes();
 }
 
 Bytes Reference::raise(const wire::Update& update) {
-  const bool is_refused = is_change_pending_ || update.payload() != epoch_id_;
+  const bool is_refused = !pending_.empty() || update.payload() != epoch_id_;
   if (rules_.has(Feature::kReconfiguration) && is_refused) return {};
   if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) {
     probe<"cluster version grows">();

@@ -24,7 +24,7 @@ class Reference {
   Reference(std::shared_ptr<const crypto::KeyDirectory> keys, std::unique_ptr<StateMachine> service,
             std::size_t most_sessions);
 
-  void begin_epoch(Bytes id);
+  void begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
@@ -67,7 +67,7 @@ class Reference {
   Bytes raise(const wire::Update& update);
   void set_rules(Rules rules);
 
-  const std::shared_ptr<const crypto::KeyDirectory> keys_;
+  std::shared_ptr<const crypto::KeyDirectory> keys_;  // of the newest epoch
   std::unique_ptr<StateMachine> service_;
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
@@ -80,7 +80,7 @@ class Reference {
   bool is_new_ = true;  // The cluster has executed only the steps of an unfinished restore.
   Bytes epoch_id_;
   std::uint64_t change_serial_ = 0;
-  bool is_change_pending_ = false;
+  Bytes pending_;                         // the encoded change, or empty
   std::map<Bytes, Bytes> supported_;      // the change that each operator has signed last
   std::map<Bytes, std::uint64_t> turns_;  // by operator
 };
