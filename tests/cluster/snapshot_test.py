@@ -1,5 +1,6 @@
 """A snapshot is of one moment, cannot be changed unnoticed, and starts a cluster of another shape."""
 
+import hashlib
 import json
 import os
 import random
@@ -217,6 +218,17 @@ class EmptyStore(SnapshotCase):
             redis.pipeline([("SET", key, value) for key, value in values.items()])
         return cluster
 
+    def copy_history(self, other: Path) -> None:
+        """Forges an info.json that has the history digest of another snapshot."""
+        info = json.loads((self.snapshot / "info.json").read_text())
+        info["history"] = json.loads((other / "info.json").read_text())["history"]
+        del info["checksum"]
+        state = bytes.fromhex(json.loads((self.snapshot / "manifest.json").read_text())["digest"])
+        parts = state, json.dumps(info, separators=(",", ":")).encode()
+        framed = b"".join(len(part).to_bytes(4, "big") + part for part in parts)
+        info["checksum"] = hashlib.sha256(framed).hexdigest()
+        (self.snapshot / "info.json").write_text(json.dumps(info, indent=2) + "\n")
+
     def test_a_cluster_that_was_used(self):
         old = self.filled_cluster({"key": "value"})
         began = time.time()
@@ -252,9 +264,20 @@ class EmptyStore(SnapshotCase):
         cluster.wipe_server(0, 0)
         cluster.start_server(0, 0)
         self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.steward(cluster, "backup", "--snapshot", self.directory / "later")
+        self.copy_history(self.directory / "later")
+        self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
         (self.snapshot / "info.json").unlink()
         self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
         self.assertIn("Taken: unknown", self.steward(cluster, "backup", "--verify", self.snapshot))
+
+    def test_not_while_several_operators_are_required(self):
+        cluster = self.filled_cluster({})
+        self.steward(cluster, "client", "add", "second", "--operator", "--out",
+                     self.directory / "new")
+        self.steward(cluster, "cluster", "set", "operators_needed=2")
+        self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        self.assertIn("operators_needed=1", self.steward(cluster, "restore", self.snapshot, code=3))
 
     def test_an_unfinished_restore_outlasts_a_change_and_can_be_cancelled(self):
         self.steward(self.filled_cluster(LARGE), "backup", "--snapshot", self.snapshot)

@@ -51,8 +51,8 @@ bool judges_emptiness(const RestoreProgress& progress) {
 Error own_snapshot_refused() {
   return bad_input(
       "--keys are those of the cluster that the snapshot was taken of, but it has no record of "
-      "this "
-      "snapshot, so it might execute old updates again. This restore needs a new cluster with new "
+      "this snapshot, so it might execute old updates again. This restore needs a new cluster with "
+      "new "
       "keys: see 'Restore a snapshot' in docs/recovery.md");
 }
 
@@ -148,11 +148,11 @@ Status check_accountability(const Snapshot& snapshot, const ClusterConfig& confi
 }
 
 // Only its sessions keep the snapshot's own cluster from executing old updates again. Returns the
-// digest that shows that it still has them, or an empty one for any other cluster.
+// record that shows that it still has them, or an empty one for any other cluster.
 Result<Bytes> needed_history(const Snapshot& snapshot, const crypto::KeyDirectory& keys) {
   if (keys.cluster_id() != snapshot.keys.cluster_id()) return Bytes();
   if (!snapshot.info || snapshot.info->history.empty()) return own_snapshot_refused();
-  return snapshot.info->history;
+  return snapshot.info->history + snapshot.certificate.digest.str();
 }
 
 Status send_snapshot(const Snapshot& snapshot, const Bytes& history, SiteClient& client) {
@@ -241,7 +241,7 @@ void add_restore(process::Verb app, int& exit_code) {
       "Accountability Graph records writes. Clients wait, and the data appears all at once\n"
       "at the end. If the command is interrupted, run it again, and it continues. To be\n"
       "sure who has made a snapshot, check it with `steward backup --verify` against your\n"
-      "own copy of the old cluster's files.");
+      "own copy of the old cluster's files. A restore needs operators_needed=1.");
   const process::Option snapshot =
       verb.add_option("snapshot", flags->snapshot, "Directory of the snapshot").not_empty();
   verb.add_flag("--cancel", flags->cancel,

@@ -68,11 +68,11 @@ Result<SnapshotCertificate> certify_present(const ClusterConfig& config, Snapsho
                "nothing: try another --site"};
 }
 
-// The step is ordered after the certified state, so the digest vouches for all updates in it.
-// Returns an empty one if the cluster records none.
-Bytes note_history(SiteClient& client) {
+// Returns what the cluster has recorded, which may be nothing.
+Bytes order_note(SiteClient& client, const Bytes& history) {
   wire::RestoreStep step;
   step.set_notes_history(true);
+  step.set_history(history);
   const auto result = client.restore(step.SerializeAsString());
   wire::RestoreProgress progress;
   if (!result) {
@@ -83,6 +83,13 @@ Bytes note_history(SiteClient& client) {
   const bool is_noted =
       result && progress.ParseFromString(*result) && progress.mark() == state::kRestoreMark;
   return is_noted ? progress.history() : Bytes();
+}
+
+// The steps are ordered after the certified state, so the digest vouches for all updates in it.
+// Returns an empty one if the cluster records none.
+Bytes note_history(SiteClient& client, const crypto::Digest& state) {
+  const Bytes history = order_note(client, {});
+  return history.empty() || order_note(client, history + state.str()).empty() ? Bytes() : history;
 }
 
 UnixMs operators_time() {
@@ -161,7 +168,7 @@ class SnapshotCopy {
     manifest_ = {backend.directory->cluster_id(), *certificate, {}, {}, !ordered};
     process::remark("copying the state at sequence {}\n", certificate->sequence);
     info_.taken_at = operators_time();
-    info_.history = ordered ? note_history(**client) : Bytes();
+    info_.history = ordered ? note_history(**client, certificate->digest) : Bytes();
     const epochs::Epoch& first = *own_.chain.epochs().front();
     SizeCounter counter(first.config, *first.keys);
     Status copied = download(*certificate, **servers, earlier_, writer_, counter);

@@ -17,7 +17,7 @@ Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
       progress_(keys_.get(), initial),
       sessions_(progress_, table),
       clock_(std::move(clocks)),
-      restore_(*service_, pages),
+      restore_(*service_, pages, keys_ == nullptr ? 1 : keys_->operators_needed),
       runner_(*service_, pages, keys_.get(), progress_, admin_log_),
       pages_(pages, *service_, progress_, sessions_, clock_, admin_log_, restore_) {
   pages_.set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));

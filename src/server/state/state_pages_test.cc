@@ -28,7 +28,7 @@ struct PagedNotebook {
   Sessions sessions{progress, {}};
   AgreedClock clock;
   OrderTrace admin_log;
-  Restore restore{service, set};
+  Restore restore{service, set, 1};
   StatePages pages{set, service, progress, sessions, clock, admin_log, restore};
 };
 

@@ -111,6 +111,7 @@ bool Reference::admit(Sequence sequence, const wire::Update& update) {
 
 bool Reference::takes_restore() const {
   if (!rules_.has(Feature::kRestoreIntoEmptyStore)) return is_new_;
+  if (keys_->operators_needed > 1) return false;
   const auto* account = dynamic_cast<const NaiveAccount*>(service_.get());
   return service_->size() == 0 && (account == nullptr || !account->has_writes());
 }

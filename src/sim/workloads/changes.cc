@@ -132,9 +132,10 @@ DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
 DrawnChange draw_change(const World& world, Random& random) {
   const bool has_bad_client = !world.client_pool().bad_clients().empty();
   // Each site has one operator, and two of them must be left when a site is lost.
+  // A cluster that requires two refuses restores.
   if (world.config().sites.size() >= 3 && world.chain().current().keys->operators_needed == 1 &&
       world.checker().rules().has(Feature::kOwnProposals) &&
-      random.below(has_bad_client ? 2 : 8) == 0) {
+      random.below(has_bad_client ? 2 : 8) == 0 && !world.client_pool().is_restoring()) {
     return require_two_operators(world);
   }
   if (has_bad_client && random.below(2) == 0) return restrict_bad_client(world, random);

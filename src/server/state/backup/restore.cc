@@ -42,7 +42,14 @@ Bytes Restore::execute(BytesView step, std::uint64_t updates, Rules rules) {
   const Failure failure = is_sound ? follow(parsed, updates, rules) : kMalformedStep;
   if (restores() != restores_before) state_.set_updates(updates);
   pass(updates);
-  const Bytes history = is_sound && parsed.notes_history() ? note_history() : parsed.history();
+  Bytes history = parsed.history();
+  if (is_sound && parsed.notes_history()) {
+    if (history.empty()) {
+      history = note_history();
+    } else {
+      name_snapshot(history);
+    }
+  }
 
   Progress result = report(failure);
   if (std::ranges::count(state_.histories(), history) > 0) result.set_history(history);
@@ -81,6 +88,11 @@ Restore::Failure Restore::follow(const wire::RestoreStep& step, std::uint64_t up
     enter(Progress::NEW);
     order_ = "the restore is cancelled";
   }
+  // Nobody validates the state, so a stolen key could load one that stops the servers.
+  if (operators_needed_ > 1 && !step.id().empty()) {
+    return "it requires several operators, and so lets no single one load a state. Run `steward "
+           "cluster set operators_needed=1` first, and raise that number again afterwards";
+  }
   if (why_not_empty(updates)) return {};
   // A store that has been emptied can take the same snapshot again.
   const bool was_emptied = state_.phase() == Progress::DONE && updates != state_.updates();
@@ -117,6 +129,17 @@ Bytes Restore::note_history() {
   state_.add_histories(crypto::sha256(encode_groups(table)).str());
   has_changed_ = true;
   return *histories.rbegin();
+}
+
+// `history` is a digest of the client table, followed by that of a snapshot. The operator has
+// signed both together, so the record of one snapshot cannot vouch for another.
+void Restore::name_snapshot(const Bytes& history) {
+  constexpr std::size_t kDigestBytes = sizeof(crypto::Digest);
+  auto& histories = *state_.mutable_histories();
+  const auto noted = std::ranges::find(histories, history.substr(0, kDigestBytes));
+  if (history.size() != 2 * kDigestBytes || noted == histories.end()) return;
+  *noted = history;
+  has_changed_ = true;
 }
 
 void Restore::pass(std::uint64_t updates) {

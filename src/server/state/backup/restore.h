@@ -24,9 +24,12 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
 
 class Restore {
  public:
-  // Both outlive it.
-  Restore(StateMachine& service, PageSet& pages)
-      : service_(service), restorable_(dynamic_cast<Restorable*>(&service)), pages_(pages) {}
+  // `service` and `pages` outlive it. `operators_needed` is that of the epoch.
+  Restore(StateMachine& service, PageSet& pages, std::uint32_t operators_needed)
+      : service_(service),
+        restorable_(dynamic_cast<Restorable*>(&service)),
+        pages_(pages),
+        operators_needed_(operators_needed) {}
 
   // `updates` always counts the clients' updates that have been executed, steps included.
 
@@ -68,6 +71,7 @@ class Restore {
     return state_.earlier_restores() + (state_.phase() == wire::RestoreProgress::DONE ? 1 : 0);
   }
   Bytes note_history();
+  void name_snapshot(const Bytes& history);
   Failure take(const wire::RestoreStep& step, Rules rules);
   bool make_trees();
   bool put(const wire::RestoreRecord& record);
@@ -80,6 +84,7 @@ class Restore {
   StateMachine& service_;
   Restorable* const restorable_;  // This is the service, if it can say that it is empty.
   PageSet& pages_;
+  const std::uint32_t operators_needed_;
   wire::RestoreProgress state_;
   std::optional<Bytes> order_;
   bool has_changed_ = false;

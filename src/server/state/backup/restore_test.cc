@@ -3,8 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/state/page_keys.h"
 #include "server/state/testing/kv_state.h"
 #include "service/kv/watch.h"
+#include "storage/records/tree.h"
 
 namespace steward::state {
 namespace {
@@ -272,16 +274,72 @@ TEST_P(RestoreTest, NoVersionFromBeforeItIsValidOrGivenAgain) {
 TEST_P(RestoreTest, OnlyTheSameSessionsGiveTheSameHistory) {
   wire::RestoreStep note;
   note.set_notes_history(true);
+  const Bytes table = old_.restore(note).history();
+  ASSERT_NE(table, "");
   wire::RestoreStep question;
-  question.set_history(old_.restore(note).history());
-  ASSERT_NE(question.history(), "");
+  question.set_history(table + old_.execution.digest().str());
+  EXPECT_EQ(old_.restore(question).history(), "");
+  wire::RestoreStep naming = question;
+  naming.set_notes_history(true);
+  EXPECT_EQ(old_.restore(naming).history(), question.history());
   old_.set("later", "write");
   old_.restore(note);
   EXPECT_EQ(old_.restore(question).history(), question.history());
 
   KvState wiped(1, GetParam());
-  wiped.restore(note);  // A Byzantine server can replay this step.
+  wiped.restore(note);  // A Byzantine server can replay these steps.
+  wiped.restore(naming);
   EXPECT_EQ(wiped.restore(question).history(), "");
+}
+
+// Its only key has a deadline of one byte, which stops every server that reads it.
+wire::RestoreStep crafted_state() {
+  constexpr PageKey kTreeOfDeadlines = 1;
+  const RecordKey key = kv::Keyspace(kv::HashKey{}).place_of("key");
+  PageSet pages;
+  Records deadlines{records::Tree(pages.forest())};
+  deadlines.put(key, "x");
+  wire::RestoreStep step;
+  step.set_id("crafted");
+  wire::RestoreRecord& record = *step.add_records();
+  record.set_tree(kTreeOfDeadlines);
+  record.set_position(key.position);
+  record.set_name(Bytes(key.name));
+  record.set_value("x");
+  const Bytes summary = deadlines.tree().write().summary();
+  step.mutable_end()->set_digest(fold_page({}, kRecordsPages + kTreeOfDeadlines, summary).str());
+  return step;
+}
+
+TEST(SeveralOperators, OneCannotLoadAStateOrKeepARestoreUnderWay) {
+  KvState earlier(0);
+  wire::RestoreStep first;
+  first.set_id("begun in the epoch before");
+  earlier.restore(first);
+
+  auto keys = std::make_shared<crypto::KeyDirectory>(*KvState::make_keys());
+  keys->operators_needed = 2;
+  PageSet pages(earlier.pages.forest());
+  Execution execution(earlier.make_service(), pages, keys);
+  pages.replace(earlier.execution.pages().shared());
+  ASSERT_TRUE(execution.pages().load(nullptr));
+  ASSERT_TRUE(execution.is_restoring());
+  const auto order = [&](const Bytes& payload, bool restores) {
+    wire::Update update;
+    update.set_payload(payload);
+    update.set_restores(restores);
+    execution.execute(execution.executed() + 1, wire::make_batch({earlier.next_item(update)}));
+    earlier.order(wire::Update());  // The next item then has a new session.
+    return execution.take_replies().at(0).result();
+  };
+  for (const wire::RestoreStep& step : {first, crafted_state()}) {
+    RestoreProgress progress;
+    progress.ParseFromString(order(step.SerializeAsString(), true));
+    EXPECT_THAT(progress.error(), ::testing::HasSubstr("operators_needed=1"));
+    EXPECT_FALSE(execution.is_restoring());
+  }
+  order(earlier.request({"SET", "key", "value"}, true), false);
+  EXPECT_EQ(execution.service().records(), 1U);
 }
 
 TEST(SecondRestore, AFailedOneLeavesTheAdoptedHashKey) {
