@@ -112,6 +112,38 @@ class Unpacking(MachinesCase):
         self.assertIn("cannot read", self.install(self.root, "cluster", code=3))
         self.assertEqual(len(files_in(self.root)), 2)
 
+    def test_it_notices_damage_inside_a_file(self) -> None:
+        whole = (self.directory / self.ARCHIVE).read_bytes()
+        with tarfile.open(self.directory / self.ARCHIVE) as good:
+            places = [one.offset_data + one.size - 8 for one in good if "server-0-1/keys/" in one.name]
+        self.assertEqual(len(places), 3)
+        for place in places:
+            other = b"1" if whole[place] == ord("0") else b"0"
+            (self.directory / "bad.tar").write_bytes(whole[:place] + other + whole[place + 1:])
+            self.assertIn("is damaged", self.install(self.root, "bad.tar", code=3))
+        self.assertEqual(len(files_in(self.root)), 2)
+
+    def test_it_says_when_it_keeps_a_key_that_it_cannot_read(self) -> None:
+        self.install(self.root, self.ARCHIVE)
+        (self.home / "keys/server.key").write_text("")
+        self.assertIn("keep the archive", self.install(self.root, self.ARCHIVE))
+
+    def test_a_metrics_host_cannot_add_to_an_env_file(self) -> None:
+        for host in "a --frozen", "$(true)", 'a"\nHOST="b', "--frozen":
+            self.assertIn("not a host name", self.steward(
+                "init", self.site, "--out=other", "--metrics", f"--metrics-host={'s' * 56}={host}", code=3))
+
+    def test_a_folder_may_have_the_name_of_an_env_file(self) -> None:
+        sites = [f"--site={name}=" + ",".join(f"127.0.0.1:{one}" for one in free_ports(4))
+                 for name in ("a", "a.env", "b")]
+        self.steward("init", *sites, "--out=other")
+        for gone, kept in ("a", "a.env"), ("a.env", "a"):
+            self.install(self.root, "other/gateway-a.tar", "other/gateway-a.env.tar")
+            self.uninstall(self.root, f"--gateway=gateway-{gone}", "--force")
+            self.assertEqual(os.listdir(self.home.parent), [f"gateway-{kept}"])
+            self.assertEqual(sorted(os.listdir(self.root / "etc/steward")),
+                             ["cluster.toml", f"gateway-{kept}.env"])
+
     def test_it_follows_no_link_in_a_folder_of_the_service(self) -> None:
         self.install(self.root, self.ARCHIVE)
         elsewhere = self.machine("elsewhere")
@@ -291,11 +323,32 @@ class SiteWithShares(RunningCase):
         self.assertEqual(enabled_on(root), ["server-0-3", new])
         self.assertNotEqual(new, "server-0-1")
         self.assertIn("may be pending", self.uninstall(root, "--server", new[len("server-"):], code=3))
+        self.refuse_older_archives(root, new, archives["127.0.0.2"])
         self.stop("server-0-1")
         self.complete(archives)
         self.assertEqual(f"server-{self.name_at('127.0.0.2')}", new)
         self.uninstall(root, "--server", name)
         self.assertIn("it was removed", self.install(root, "cluster/host-127.0.0.2.tar", code=3))
+
+    def refuse_older_archives(self, root: Path, new: str, archive: str) -> None:
+        self.assertIn("out of date", self.install(root, "cluster/host-127.0.0.2.tar", code=3))
+        self.assertEqual(enabled_on(root), ["server-0-3", new])
+        withdrawn = self.directory / "withdrawn"
+        shutil.copytree(root, withdrawn, symlinks=True)
+        (withdrawn / WANTED / f"steward-{new.replace('-', '@', 1)}.service").unlink()
+        self.install(withdrawn, "cluster/host-127.0.0.2.tar")
+        self.assertIn("out of date", self.install(withdrawn, archive, code=3))
+        self.assertEqual(enabled_on(withdrawn), ["server-0-1", "server-0-3"])
+
+    def refuse_the_archive_of_a_moved_server(self) -> None:
+        self.steward("cluster", "move-server", *self.operator, "--server", self.name_at("127.0.0.4"),
+                     "--address", f"127.0.0.3:{self.port}")
+        root = self.hosts["127.0.0.4"]
+        shutil.copy(self.settings / "cluster.chain", root / "etc/steward")
+        self.install(root, "cluster/host-127.0.0.4.tar")
+        (root / WANTED / "steward-server@0-3.service").unlink()
+        self.assertIn("has moved", self.install(root, "cluster/host-127.0.0.4.tar", code=3))
+        self.assertEqual(enabled_on(root), [])
 
     def replace_a_server_with_tar(self, older_chain: bytes) -> None:
         self.stop("server-0-0")
@@ -325,6 +378,7 @@ class SiteWithShares(RunningCase):
             lengths.append(chain.stat().st_size)
         self.assertLess(lengths[0], lengths[1])
         self.assertEqual(lengths[1], lengths[2])
+        self.refuse_the_archive_of_a_moved_server()
 
 
 if __name__ == "__main__":

@@ -159,6 +159,35 @@ class Installation {
     return found == installed_.end() ? nullptr : &*found;
   }
 
+  // Two servers with one key count as a Byzantine server.
+  Status check_has_not_moved(const Party& party, const std::string& name) const {
+    const auto now = chain_.current().member_named(name);
+    const auto listed = archive_.chain.current().member_named(name);
+    const auto then = listed ? listed->address : config::parse_endpoint(party.variable("ADDRESS"));
+    if (!now || !then || now->address.host == then->host || machine_.is_enabled(party)) return {};
+    return bad_input(fmt::format(
+        "{} has moved to {} since {} was written, and must not run twice: copy its folder to move "
+        "it again, or replace it",
+        name, config::address_text(now->address), archive_.source));
+  }
+
+  // Only a server that is new, both to the cluster and to this machine, replaces another. The
+  // machine may not know yet how the other's change has ended.
+  Status check_may_take_address(const Party& party, const std::string& name) const {
+    if (!chain_.current().member_named(name) && !machine_.was_disabled(party)) return {};
+    for (const Party& other : others_at_address_of(party)) {
+      const std::string its_name = permanent_name(chain_, other);
+      const bool has_left =
+          last_known_member(chain_, its_name) && !chain_.current().member_named(its_name);
+      if (has_left || !machine_.is_enabled(other)) continue;
+      return bad_input(fmt::format(
+          "{0} now has the address of {1}, so {2} may be out of date. If `steward cluster show` "
+          "says that {1} is to run, first run `systemctl disable --now {3}`",
+          its_name, name, archive_.source, other.unit()));
+    }
+    return {};
+  }
+
   // Returns the party with the folder that it has on this machine, or why it does not belong here.
   Result<Party> place(Party party) const {
     if (!party.is_member()) return party;
@@ -174,7 +203,12 @@ class Installation {
       party.instance = present->instance;
       party.environment.clear();
     }
-    if (present != nullptr || !party.environment.empty()) return party;
+    if (!party.environment.empty()) {
+      Status fresh = check_has_not_moved(party, name);
+      if (fresh) fresh = check_may_take_address(party, name);
+      return fresh ? Result<Party>(std::move(party)) : fresh.error();
+    }
+    if (present != nullptr) return party;
     return bad_input(fmt::format(
         "{} has only new files for the key folder of {}, which is not installed on this machine",
         archive_.source, name));
@@ -191,6 +225,12 @@ class Installation {
           "{} has another key than {}, and keys are never overwritten: if the installed key is no "
           "longer needed, remove that folder first",
           machine_.path(party.key_folder()), archive_.source));
+    }
+    if (given && !own && folder && folder->has(party.is_member() ? "server.key" : "client.key")) {
+      fmt::print(
+          "The key in {} is encrypted or damaged, and stays. It may differ from that of {}, so "
+          "keep the archive until `steward keys verify` accepts the folder.\n",
+          machine_.path(party.key_folder()), archive_.source);
     }
     if (given || !party.is_member() || (folder && folder->has("server.key"))) return {};
     return bad_input(fmt::format(
@@ -269,12 +309,20 @@ class Installation {
     return member ? config::address_text(member->address) : party.variable("ADDRESS");
   }
 
+  std::vector<Party> others_at_address_of(const Party& party) const {
+    const std::string address = address_of(party, name_in_archive(party));
+    std::vector<Party> others;
+    for (const Party& other : installed_) {
+      if (!other.is_member() || other.folder() == party.folder() || address.empty()) continue;
+      if (address_of(other, permanent_name(chain_, other)) == address) others.push_back(other);
+    }
+    return others;
+  }
+
   Status retire_predecessors(const Party& party) const {
     const std::string address = address_of(party, name_in_archive(party));
-    for (const Party& old : installed_) {
-      if (!old.is_member() || old.folder() == party.folder() || address.empty()) continue;
+    for (const Party& old : others_at_address_of(party)) {
       const std::string name = permanent_name(chain_, old);
-      if (address_of(old, name) != address) continue;
       if (Status retired = retire(old, name, address); !retired) return retired;
       const std::string options = old.variable("OPTIONS");
       if (options.size() > 2 && options != party.variable("OPTIONS")) {

@@ -136,6 +136,16 @@ Status Machine::erase(const std::string& directory, const std::string& name) con
 
 Status Machine::disable(const Party& party) const { return erase(kWantedDirectory, party.unit()); }
 
+bool Machine::is_enabled(const Party& party) const {
+  const auto wanted = open(kWantedDirectory);
+  return wanted && wanted->has(party.unit());
+}
+
+bool Machine::was_disabled(const Party& member) const {
+  const auto drop_ins = open(fmt::format("{}/{}.d", kUnitsDirectory, member.unit()));
+  return drop_ins && drop_ins->has(kNameDropIn) && !is_enabled(member);
+}
+
 Status Machine::remove_unit(const Party& party) const {
   if (Status disabled = disable(party); !disabled) return disabled;
   const std::string drop_ins = fmt::format("{}/{}.d", kUnitsDirectory, party.unit());

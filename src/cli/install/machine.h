@@ -31,6 +31,9 @@ class Machine {
   bool runs_systemd() const;
   Status enable(const Party& party, const std::string& permanent_name) const;
   Status disable(const Party& party) const;
+  bool is_enabled(const Party& party) const;
+  // Whether a member's unit was once enabled from an archive, and is not enabled now.
+  bool was_disabled(const Party& member) const;
   // Disables the unit, and removes the drop-in with its name.
   Status remove_unit(const Party& party) const;
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 #include "cli/install/directory.h"
 #include "config/address.h"
 #include "crypto/key_file_io.h"
+#include "crypto/key_files.h"
 #include "process/monitor/server_report.h"
 
 namespace steward::cli {
@@ -136,6 +138,17 @@ std::vector<process::Option> add_metrics_options(process::Verb verb, MetricsFlag
                           "the gateways whose hosts you name")};
 }
 
+// The host becomes part of an env file, which systemd splits into options and a shell may read.
+Status check_metrics_host(const std::string& host) {
+  const auto is_plain = [](char c) { return c == ':' || crypto::is_key_name(std::string(1, c)); };
+  auto reason = config::why_too_long(host);
+  if (!reason) reason = config::why_malformed(host);
+  if (!reason && (host.starts_with('-') || !std::ranges::all_of(host, is_plain))) {
+    reason = fmt::format("'{}' is not a host name or address", host);
+  }
+  return reason ? bad_input("--metrics-host: " + *reason) : Status();
+}
+
 Status apply_metrics_flags(const MetricsFlags& flags, const ClusterConfig& config,
                            MetricsPlan& plan, std::uint32_t first_gateway_port) {
   if (flags.port_offset) plan.port_offset = *flags.port_offset;
@@ -146,9 +159,7 @@ Status apply_metrics_flags(const MetricsFlags& flags, const ClusterConfig& confi
       return bad_input("--metrics-host " + text + ": write SITE=HOST, with the name of a site");
     }
     const std::string host = text.substr(equals + 1);
-    if (const auto reason = config::why_malformed(host)) {
-      return bad_input("--metrics-host: " + *reason);
-    }
+    if (Status plain = check_metrics_host(host); !plain) return plain;
     const std::string& name = config.sites[*site].name;
     plan.gateways["gateway-" + name] = {name,
                                         {host, gateway_port_of(config, *site, first_gateway_port)}};

@@ -50,6 +50,7 @@ struct MetricsFlags {
   std::vector<std::string> gateway_hosts;  // SITE=HOST
 };
 std::vector<process::Option> add_metrics_options(process::Verb verb, MetricsFlags& flags);
+Status check_metrics_host(const std::string& host);
 Status apply_metrics_flags(const MetricsFlags& flags, const ClusterConfig& config,
                            MetricsPlan& plan, std::uint32_t first_gateway_port = 6379);
 

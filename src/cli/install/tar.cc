@@ -7,6 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "cli/client/presentable.h"
+#include "crypto/sha256.h"
+
 namespace steward::cli {
 namespace {
 
@@ -44,6 +47,8 @@ constexpr TarField kTarMagic{257, 8};
 constexpr TarField kTarUser{265, 32};
 constexpr TarField kTarGroup{297, 32};
 constexpr TarField kTarPrefix{345, 155};
+// Tar has no checksum of contents, so ours is in the header's padding, which other programs ignore.
+constexpr TarField kTarDigest{500, 12};
 constexpr std::size_t kTarTypeOffset = 156;
 constexpr char kTarLongName = 'L';  // The content is the path of the next member.
 
@@ -56,6 +61,10 @@ std::size_t tar_checksum(Bytes header) {
   std::size_t sum = 0;
   for (const char byte : header) sum += static_cast<unsigned char>(byte);
   return sum;
+}
+
+std::string tar_digest(BytesView content) {
+  return crypto::sha256(content).hex().substr(0, kTarDigest.size);
 }
 
 void append_tar_entry(Bytes& archive, const TarMember& member, char type) {
@@ -72,6 +81,7 @@ void append_tar_entry(Bytes& archive, const TarMember& member, char type) {
   kTarMagic.put(header, "ustar  ");
   kTarUser.put(header, member.owner);
   kTarGroup.put(header, member.owner);
+  if (!is_link) kTarDigest.put(header, tar_digest(member.content));
   kTarChecksum.put(header, tar_checksum(header));
   archive += header;
   if (!is_link) archive += member.content;
@@ -113,6 +123,10 @@ Result<std::vector<TarMember>> decode_tar(BytesView archive) {
     if (in_whole_blocks(*size) > archive.size()) break;
     const BytesView content = archive.substr(0, *size);
     archive.remove_prefix(in_whole_blocks(*size));
+    const BytesView digest = kTarDigest.text_in(header);
+    if (!digest.empty() && digest != tar_digest(content)) {
+      return bad_input("its member " + presentable(path_in_tar_header(header)) + " is damaged");
+    }
     if (header[kTarTypeOffset] == kTarLongName) {
       long_name = content.substr(0, content.find('\0'));
       continue;

@@ -138,10 +138,12 @@ Status stop_and_remove_unit(const Machine& machine, const Party& party) {
 using Leftovers = std::vector<std::pair<Directory, std::vector<std::string>>>;
 
 Leftovers files_of(const Machine& machine, const std::vector<Party>& parties, bool with_shared) {
-  const auto is_wanted = [&](const std::string& name) {
+  // The folder of one party may have the name of another's env file.
+  const auto is_wanted = [&](const Directory& directory, const std::string& name) {
+    const bool is_env_file = name.ends_with(".env") && !directory.child(name);
     return (with_shared && is_shared_setting(name)) ||
-           std::ranges::any_of(parties, [&name](const Party& party) {
-             return name == party.folder() || name == party.folder() + ".env";
+           std::ranges::any_of(parties, [&](const Party& party) {
+             return name == party.folder() + (is_env_file ? ".env" : "");
            });
   };
   Leftovers leftovers;
@@ -149,7 +151,7 @@ Leftovers files_of(const Machine& machine, const std::vector<Party>& parties, bo
     const auto directory = machine.open(relative);
     if (!directory) continue;
     std::vector<std::string> names = directory->names();
-    std::erase_if(names, std::not_fn(is_wanted));
+    std::erase_if(names, [&](const std::string& name) { return !is_wanted(*directory, name); });
     if (!names.empty()) leftovers.emplace_back(*directory, std::move(names));
   }
   return leftovers;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/install/metrics_plan.h"
 #include "cli/reconfigure/change_run.h"
 #include "config/address.h"
 #include "process/options.h"
@@ -107,8 +108,7 @@ Status describe_gateway(const EditFlags& flags, const ClusterConfig& config, New
     return bad_input("--port and --metrics-host are for gateways: name its site with --site");
   }
   if (!flags.metrics_host.empty()) {
-    const auto reason = config::why_malformed(flags.metrics_host);
-    if (reason) return bad_input("--metrics-host: " + *reason);
+    if (Status plain = check_metrics_host(flags.metrics_host); !plain) return plain;
   }
   if (site) keys.set_gateway({config.sites[*site].name, flags.gateway_port, flags.metrics_host});
   return {};
