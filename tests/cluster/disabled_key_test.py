@@ -46,7 +46,7 @@ class Relay(socketserver.ThreadingTCPServer):
 class DisabledCase(ClusterCase):
     cluster_type = ChangingCluster
     sites = 1
-    clients = ("running", "cut-off", "late", "library")
+    clients = ("running", "cut-off", "late", "library", "watching")
 
     def own_file(self, name: str, port: int = 0) -> Path:
         """A copy of the cluster file, beside which there is no chain file yet."""
@@ -122,6 +122,19 @@ class Connected(DisabledCase):
         self.expect_refusals(redis, "running")
         self.assertIn("'running' has been disabled", file.with_suffix(".log").read_text())
         wait_for("/ready says why", lambda: "has been disabled" in str(fetch(http, "/ready")))
+
+    def test_a_running_dashboard_blames_no_server(self) -> None:
+        (port,) = free_ports(1)
+        command = self.command("dashboard", "watching", self.own_file("watching"))
+        dashboard = self.enterContext(subprocess.Popen(
+            [*command, f"--port={port}"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+            preexec_fn=die_with_parent))
+        self.addCleanup(dashboard.kill)
+        self.assertIn("The dashboard of", dashboard.stdout.readline())
+        self.disable("watching")
+        wait_for("the page says why", lambda: "has been disabled" in str(fetch(port, "/state.json")))
+        self.assertNotIn("does not answer", str(fetch(port, "/state.json")))
+        self.assertIn("'watching' has been disabled", dashboard.stderr.readline())
 
     def test_a_start_with_an_old_chain_fails(self) -> None:
         self.disable("late")

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -19,9 +20,12 @@
 #include "cli/dashboard/state_json.h"
 #include "cli/reconfigure/difference.h"
 #include "client/connect/server_poll.h"
+#include "net/client_channel.h"
 #include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
+#include "process/output.h"
+#include "protocol/epochs/disabled_clients.h"
 
 namespace steward::cli::dashboard {
 namespace {
@@ -158,6 +162,15 @@ std::string record_first_poll(const Flags& flags, const process::OwnClient& own,
   return recorder.record(poll_statuses(watch, start + timeout, timeout), start);
 }
 
+// A faulty server cannot make the page ask for the chain in every poll by refusing its key.
+bool may_be_disabled(const epochs::Epoch& epoch, const Poll& poll) {
+  std::set<ServerId> refusing;
+  for (const auto& [id, failure] : poll.failures) {
+    if (net::is_refusal(failure)) refusing.insert(id);
+  }
+  return !refusing.empty() && (poll.statuses.empty() || include_correct(epoch.config, refusing));
+}
+
 void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Recorder& recorder,
                   Page& page, const std::stop_token& stop) {
   for (auto next = Clock::now() + kPollInterval; !stop.stop_requested();) {
@@ -165,7 +178,15 @@ void keep_polling(const Flags& flags, process::OwnClient own, Watch watch, Recor
     const auto asked_at = Clock::now();
     next = asked_at + kPollInterval;
     const Poll poll = poll_statuses(watch, next, flags.client.connection.timeout);
-    if (claims_later_epoch(own.chain.current(), poll.statuses)) process::follow_cluster(own);
+    if (claims_later_epoch(own.chain.current(), poll.statuses) ||
+        may_be_disabled(watch.epoch(), poll)) {
+      process::follow_cluster(own);
+    }
+    const Status usable = epochs::check_not_disabled(own.chain.current(), own.signer->public_key());
+    if (!usable) {
+      process::remark("steward: {}\n", usable.error().message);
+      return page.publish(stopped_json(usable.error().message));
+    }
     if (own.chain.current().number != watch.epoch().number) {
       if (auto newer = watch_members(own)) {
         watch = std::move(*newer);

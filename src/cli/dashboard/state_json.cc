@@ -133,6 +133,10 @@ Json accountability_json(const std::optional<TaintReport>& report) {
 
 }  // namespace
 
+std::string stopped_json(const std::string& reason) {
+  return Json{{"stopped", reason}}.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 std::string state_json(const State& state) {
   const ClusterView& view = state.view;
   Json out = {{"unix_ms", state.unix_ms},

@@ -34,4 +34,7 @@ struct State {
 
 std::string state_json(const State& state);
 
+// Takes the place of the state when the cluster can no longer be watched.
+std::string stopped_json(const std::string& reason);
+
 }  // namespace steward::cli::dashboard

@@ -38,7 +38,7 @@ function render() {
   }
 }
 
-/** @returns {Promise<State | null>} null if the program does not answer */
+/** @returns {Promise<State | {stopped: string} | null>} null if the program does not answer */
 async function fetchState() {
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(), TIMEOUT_MS);
@@ -52,6 +52,14 @@ async function fetchState() {
   }
 }
 
+/** @param {string} reason why the program no longer watches the cluster */
+function showStop(reason) {
+  shown = null;
+  byId("main").hidden = true;
+  document.title = "Stopped – Steward";
+  fill("stopped", `The dashboard has stopped, because ${reason}.`);
+}
+
 /** Runs for as long as the page is open. */
 async function refresh() {
   const state = await fetchState();
@@ -59,6 +67,11 @@ async function refresh() {
   byId("stale").hidden = state !== null;
   document.body.classList.toggle("stale", state === null);
   if (!state) document.title = "Out of date – Steward";
+  byId("stopped").hidden = !(state && "stopped" in state);
+  if (state && "stopped" in state) {
+    showStop(state.stopped);
+    return;
+  }
   if (!state || paused) return;
   shown = state;
   render();
