@@ -58,7 +58,7 @@ class WronglyDeclaredGone(WaitCase):
         with self.assertRaisesRegex(ClusterError, "site chennai answers, so it is not gone"):
             self.gone("--site", "2")
         self.assertIn("no longer wait for site amsterdam", self.gone("--site", "0"))
-        self.assertIn("statement of operator: site 0 is gone", self.cluster.log(BOSTON, 0))
+        self.assertIn("statement of operator: site amsterdam is gone", self.cluster.log(BOSTON, 0))
         with self.redis(BOSTON) as redis:
             for number in range(25):
                 redis.command("SET", "other", str(number))

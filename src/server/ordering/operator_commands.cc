@@ -27,9 +27,12 @@ bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoc
     return false;
   }
   probe<"operator declares a peer gone">();
+  const std::string site = request.site() < epoch.cluster.sites.size()
+                               ? epoch.cluster.sites[request.site()].name
+                               : std::to_string(request.site());
   const std::string peer = is_near ? "server " + wire::server_label(epoch.cluster, *epoch.keys,
                                                                     box.in_site(request.server()))
-                                   : "site " + std::to_string(request.site());
+                                   : "site " + site;
   box.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
                                 " is gone");
   ordering.declare_gone(request);

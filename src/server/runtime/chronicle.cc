@@ -91,11 +91,15 @@ std::string Chronicle::wait(const wire::StatusReply& status) {
          "status` names them";
 }
 
-std::string Chronicle::fork(const wire::StatusReply& status) {
+std::string Chronicle::fork(const wire::StatusReply& status) const {
   if (!status.has_fork()) return kNoFork;
+  std::vector<std::string> names;
+  for (const SiteId site : status.fork().sites()) {
+    if (site < config_.sites.size()) names.push_back(config_.sites[site].name);
+  }
   return fmt::format(
       "other sites ({}) hold another state at the same checkpoint: see docs/recovery.md",
-      fmt::join(status.fork().sites(), ", "));
+      fmt::join(names, ", "));
 }
 
 std::string Chronicle::backlog(const wire::StatusReply& status) {

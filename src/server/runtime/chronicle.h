@@ -47,7 +47,7 @@ class Chronicle {
   static std::string backlog(const wire::StatusReply& status);
   static std::string damage(const wire::StatusReply& status);
   static std::string wait(const wire::StatusReply& status);
-  static std::string fork(const wire::StatusReply& status);
+  std::string fork(const wire::StatusReply& status) const;
   std::string quarantine(const wire::StatusReply& status) const;
   std::string local_leader(const wire::StatusReply& status) const;
   std::string leader_site(const wire::StatusReply& status) const;

@@ -44,6 +44,15 @@ TEST(Chronicle, TellsOfEachChangeOnce) {
   EXPECT_EQ(chronicle.look(status), Lines{"site there leads the sites (wide view 1)"});
 }
 
+TEST(Chronicle, NamesTheSitesOfAFork) {
+  const ClusterConfig config = cluster();
+  Chronicle chronicle(config, kWithoutKeys);
+  wire::StatusReply status;
+  status.mutable_fork()->add_sites(1);
+  EXPECT_EQ(chronicle.look(status).back(),
+            "other sites (there) hold another state at the same checkpoint: see docs/recovery.md");
+}
+
 TEST(Chronicle, SaysWhatAServerLacksAndWhenItHasIt) {
   const ClusterConfig config = cluster();
   Chronicle chronicle(config, kWithoutKeys);
