@@ -129,8 +129,7 @@ Result<ServerIndex> server_named(const SiteConfig& site, const std::string& addr
     if (endpoint ? endpoint->host == host && endpoint->port == port : address == host) {
       found.push_back(server);
     }
-    const bool is_v6 = host.find(':') != std::string::npos;
-    addresses.push_back((is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port));
+    addresses.push_back(config::address_text(site.member(server)));
   }
   if (found.size() == 1) return found.front();
   return bad_input(fmt::format("--server {}: site {} has {} there; give a number or one of {}",

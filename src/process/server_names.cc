@@ -123,6 +123,20 @@ std::optional<std::string> warning_about_number(const epochs::Chain& chain,
   return std::nullopt;
 }
 
+std::optional<std::string> warning_about_site_number(const epochs::Chain& chain,
+                                                     const std::string& typed) {
+  const auto number = whole_number(typed);
+  const std::vector<SiteConfig>& sites = chain.current().config.sites;
+  if (!number || *number >= sites.size()) return std::nullopt;
+  for (const epochs::EpochPtr& epoch : std::views::reverse(chain.epochs())) {
+    const std::vector<SiteConfig>& earlier = epoch->config.sites;
+    if (*number >= earlier.size() || earlier[*number].name == sites[*number].name) continue;
+    return fmt::format("--site {} now means {}, but in epoch {} it meant {}; prefer --site NAME",
+                       typed, sites[*number].name, epoch->number, earlier[*number].name);
+  }
+  return std::nullopt;
+}
+
 std::string labels_of(const epochs::Epoch& epoch, const std::set<ServerId>& servers) {
   std::string text;
   for (const ServerId id : servers) {

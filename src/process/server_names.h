@@ -25,6 +25,10 @@ std::optional<std::string> warning_about_number(const epochs::Chain& chain,
                                                 const TypedServer& typed,
                                                 const epochs::Member& member);
 
+// The same for a --site that is a number of the current epoch.
+std::optional<std::string> warning_about_site_number(const epochs::Chain& chain,
+                                                     const std::string& typed);
+
 // The labels of these servers of `epoch`, with commas between them.
 std::string labels_of(const epochs::Epoch& epoch, const std::set<ServerId>& servers);
 

@@ -180,5 +180,23 @@ class ShiftedNumbers(ClusterCase):
         self.cluster.wait_settled(epoch + 1)
 
 
+class ShiftedSites(ClusterCase):
+    cluster_type = ChangingCluster
+    local = "single"
+    sites = 4
+
+    def complaints(self, verb: str, site: str) -> str:
+        command = self.cluster.command(*verb.split(","), "--site", site)
+        return subprocess.run(command, text=True, capture_output=True, timeout=PATIENCE_S).stderr
+
+    def test_a_number_that_has_meant_another_site_gets_a_warning(self) -> None:
+        self.assertNotIn("it meant", self.cluster.change("cluster remove-site", "--site=1"))
+        for verb in "cluster remove-site,--dry-run", "cluster replace-site,--dry-run", "gone":
+            self.assertIn("--site 1 now means chennai, but in epoch 0 it meant boston",
+                          self.complaints(verb, "1"))
+            for site in "0", "chennai":
+                self.assertNotIn("it meant", self.complaints(verb, site))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -129,7 +129,11 @@ Status find_gone(GoneFlags& flags, const epochs::Chain& chain) {
   }
   const ClusterConfig& config = chain.current().config;
   if (Status site = process::check_site(config, flags.site); !site) return site;
-  if (flags.server == kWholeSite) return {};
+  if (flags.server == kWholeSite) {
+    const auto warning = process::warning_about_site_number(chain, flags.typed.site);
+    if (warning) process::remark("warning: {}\n", *warning);
+    return {};
+  }
   const std::size_t servers = config.sites[flags.site].members();
   if (flags.server >= servers) {
     return bad_input(fmt::format("there is no server {}: site {} has servers 0 to {}", flags.server,
@@ -179,6 +183,7 @@ void add_gone(process::Verb app, int& exit_code) {
       exit_code = process::kExitBadArguments;
       return;
     }
+    flags->typed.site = site.typed();
     exit_code = declare_gone(*flags);
   });
 }

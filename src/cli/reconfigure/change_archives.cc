@@ -182,7 +182,8 @@ std::vector<std::string> conclude_change(const process::OwnClient& own, std::uin
                       config::address_text(old.address), old.address.host, old.name()));
     } else if (plan && plan->http_of(old.address) != plan->http_of(next.member(*id).address)) {
       instructions.push_back(fmt::format("Put --http {} into the OPTIONS of {}, and restart it.",
-                                         plan->http_of(next.member(*id).address), old.name()));
+                                         plan->http_of(next.member(*id).address),
+                                         next.member(*id).label()));
     }
   }
   if (loaded && !plan) return instructions;

@@ -32,9 +32,14 @@ EditVerb add_change(process::Verb parent, const char* name, const char* help,
 EditVerb add_edit(process::Verb parent, const char* name, const char* help, EditFunction edit,
                   int& exit_code) {
   const auto run = [edit](const EditFlags& flags) {
-    return make_change(flags.change, [&](epochs::Draft& draft, NewKeys& keys) {
+    const auto prepare = [&](const ChangeRun& cluster) {
+      warn_about_site(flags, cluster);
+      return Status();
+    };
+    const auto apply = [&](epochs::Draft& draft, NewKeys& keys) {
       return edit == nullptr ? Status() : edit(flags, draft, keys);
-    });
+    };
+    return make_change(flags.change, apply, {.prepare = prepare});
   };
   return add_change(parent, name, help, run, exit_code);
 }

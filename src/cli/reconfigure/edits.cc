@@ -124,6 +124,11 @@ Result<SiteId> site_in(const ClusterConfig& config, const std::string& text) {
   return site;
 }
 
+void warn_about_site(const EditFlags& flags, const ChangeRun& run) {
+  const auto warning = process::warning_about_site_number(run.chain(), flags.site);
+  if (warning) process::remark("warning: {}\n", *warning);
+}
+
 // The edit looks the server up again, because the command may learn of a newer epoch meanwhile.
 int change_server(const EditFlags& flags, ServerEdit edit) {
   const ChangeRun* cluster = nullptr;

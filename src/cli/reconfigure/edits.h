@@ -31,6 +31,8 @@ struct EditFlags {
 
 // `text` is the site's name or number.
 Result<SiteId> site_in(const ClusterConfig& config, const std::string& text);
+// Warns if --site is a number that has meant another site.
+void warn_about_site(const EditFlags& flags, const ChangeRun& run);
 
 using ServerEdit = Status (*)(const EditFlags& flags, ServerId server, epochs::Draft& draft,
                               NewKeys& keys);

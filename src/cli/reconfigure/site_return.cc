@@ -50,6 +50,7 @@ Status SiteReturn::find_site_of(const ChangeRun& run) {
   const ClusterConfig& config = run.chain().current().config;
   const auto site = site_in(config, flags_.site);
   if (!site) return site.error();
+  warn_about_site(flags_, run);
   site_ = *site;
   name_ = config.sites[site_].name;
   return {};
