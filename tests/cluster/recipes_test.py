@@ -11,6 +11,7 @@ from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, ClusterCase
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "changing.md"
+EXAMPLE_SERVER = "east-3fa9c1d2"
 
 
 def commands_by_heading():
@@ -27,7 +28,10 @@ class Recipes(ClusterCase):
         self.addresses = collections.defaultdict(new_address)
 
     def run_line(self, line, client="operator"):
-        """The page's addresses become free ports of this machine."""
+        """The page's addresses become free ports, and its server the last one of the first site."""
+        if EXAMPLE_SERVER in line:
+            servers = self.cluster.ask("cluster show")["sites"][0]["servers"]
+            line = line.replace(EXAMPLE_SERVER, servers[-1]["name"])
         line = re.sub(r"\d+\.\d+\.\d+\.\d+:\d+", lambda found: self.addresses[found[0]], line)
         _, group, verb, *arguments = shlex.split(line.replace("east", "amsterdam"), comments=True)
         return self.cluster.follow(self.cluster.command(f"{group} {verb}", *arguments, client=client))
