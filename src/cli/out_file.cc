@@ -37,7 +37,6 @@ std::optional<int> descriptor_named(std::string_view path) {
 
 Result<OutFile> stream_of(int descriptor, const std::string& path) {
   if (descriptor < 0) return process::cannot_write(path, errno);
-  make_private_if_new(descriptor);
   if (std::FILE* file = ::fdopen(descriptor, "w")) return OutFile(file, &std::fclose);
   const int error = errno;
   ::close(descriptor);
@@ -68,9 +67,8 @@ Result<OutFile> open_out(const std::string& path, IsOwnOutput is_own) {
   std::error_code ignored;
   const auto kind = std::filesystem::status(path, ignored);
   const int use = is_fifo(kind) || is_character_file(kind) ? O_WRONLY : O_RDWR;
-  auto file = stream_of(::open(path.c_str(), use | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC,
-                               crypto::kSecretFileMode),
-                        path);
+  auto file = stream_of(
+      ::open(path.c_str(), use | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC, 0666), path);
   if (!file) return file;
   if (Status free = empty_if_own(::fileno(file->get()), path, is_own); !free) return free.error();
   return file;

@@ -1,6 +1,5 @@
 // Where --out leads. No verb writes through a symbolic link, or over what it did not make. Links
-// among the folders above are followed. New files may hold clients' data, so only their owner can
-// read them.
+// among the folders above are followed.
 #pragma once
 
 #include <cstdio>

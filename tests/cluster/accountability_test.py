@@ -70,8 +70,6 @@ class Accountability(ClusterCase):
         # The offline verbs ask what was exported.
         folder = str(self.cluster.directory / "graph")
         self.graph("export", "--format", "folder", "--out", folder)
-        self.assertEqual({path.stat().st_mode & 0o777
-                          for path in (self.cluster.directory / "graph").iterdir()}, {0o600})
         self.assertIn("SET plan", self.offline("blast", folder, "SET sighting"))
 
 

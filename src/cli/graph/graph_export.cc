@@ -177,7 +177,6 @@ int run(const GraphExportFlags& flags) {
   const auto verdicts = Verdicts::of(*catalogue, *marks);
   if (!verdicts) return process::report(verdicts.error());
   if (flags.out.empty()) {
-    make_private_if_new(::fileno(stdout));
     Exporter(*catalogue, *verdicts, stdout).write(flags.format);
     return process::kExitOk;
   }
