@@ -428,7 +428,7 @@ void add_install(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<InstallFlags>();
   const process::Verb verb = app.add_subcommand(
       "install",
-      "Install archives on this machine, and start their servers and gateways.\n"
+      "Install archives on this machine, and start what they contain.\n"
       "Run it as root, with archives of `steward init` or of a change. It overwrites no\n"
       "key and no options, so you can repeat it. If a new server takes the address of\n"
       "one on this machine, the old unit is stopped and disabled. Examples:\n"

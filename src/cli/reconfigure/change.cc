@@ -303,6 +303,10 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, const epochs::Propos
     return report.end("pending", "The change is pending. `steward cluster resume` completes it.");
   }
   process::remark("the change is pending; after an interruption, run `steward cluster resume`\n");
+  if (!proposal->next->keys->is_operator(run.own().signer->public_key())) {
+    process::remark(
+        "note: this change revokes your key, so another operator may have to do that\n");
+  }
   std::optional<ChangeRun::Clock::time_point> deadline;
   if (flags.timeout_s > 0)
     deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
