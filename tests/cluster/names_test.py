@@ -97,7 +97,7 @@ class ShiftedNumbers(ClusterCase):
     def test_commands_take_a_name_and_show_it_with_the_address(self) -> None:
         server, label = self.servers[2], self.servers[2].label(1)
         address = new_address()
-        self.assertIn(f"~ server {label} becomes 0.1 at {address}",
+        self.assertIn(f"~ server {label} becomes server 0.1 at {address}",
                       self.said("cluster move-server", "--dry-run", "--server", server.name,
                                 "--address", address))
         self.assertIn(f"- server {label}",
@@ -112,7 +112,7 @@ class ShiftedNumbers(ClusterCase):
         self.assertIn(f"+ server {self.servers[3].label(3)}", self.addition)
         for said in self.removal, self.said("cluster history"):
             self.assertIn(f"- server {self.servers[1].label(1)}", said)
-            self.assertIn(f"~ server {server.label(2)} becomes 0.1 at", said)
+            self.assertIn(f"~ server {server.label(2)} becomes server 0.1 at", said)
         self.assertRegex(self.said("backup", "--snapshot=snapshot"),
                          r"certified by servers? amsterdam-\w{8} \(0\.\d at 127")
         verify = [self.cluster.steward, "keys", "verify", "--cluster", self.cluster.file]

@@ -100,7 +100,8 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
   const std::string during = before == after ? before : "only what both of these tolerate";
   json_.update({{"epoch", next.number},
                 {"change", change_name(proposal.signed_change)},
-                {"difference", lines},
+                {"difference", differences(now, next, Naming::kNumbers)},
+                {"named_difference", lines},
                 {"absent", absent},
                 {"absent_names", absent_names},
                 {"tolerates", {{"before", before}, {"during", during}, {"after", after}}}});

@@ -89,25 +89,30 @@ void compare_sites(const epochs::Epoch& before, const epochs::Epoch& after, Line
   }
 }
 
-std::string member_text(const epochs::Member& member) {
-  return fmt::format("{} {}, key {}", role_name(member.role), member.label(),
-                     short_key(member.key));
+std::string number_and_address(const epochs::Member& member) {
+  return to_string(member.id) + " at " + config::address_text(member.address);
 }
 
-void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Lines& lines) {
+void compare_members(const epochs::Epoch& before, const epochs::Epoch& after, Naming naming,
+                     Lines& lines) {
+  const auto label = [naming](const epochs::Member& member) {
+    return naming == Naming::kNames ? member.label() : number_and_address(member);
+  };
+  const auto add = [&](char sign, const epochs::Member& member) {
+    lines.push_back(fmt::format("{} {} {}, key {}", sign, role_name(member.role), label(member),
+                                short_key(member.key)));
+  };
   for (const epochs::Member& member : before.members()) {
-    if (!after.has_member(member.key)) lines.push_back("- " + member_text(member));
+    if (!after.has_member(member.key)) add('-', member);
   }
   for (const epochs::Member& member : after.members()) {
     const auto id = before.keys->find_server(member.key);
     if (!id) {
-      lines.push_back("+ " + member_text(member));
-      continue;
+      add('+', member);
+    } else if (number_and_address(before.member(*id)) != number_and_address(member)) {
+      lines.push_back(fmt::format("~ server {} becomes server {}", label(before.member(*id)),
+                                  number_and_address(member)));
     }
-    const std::string was = config::address_text(before.member(*id).address);
-    if (*id == member.id && was == config::address_text(member.address)) continue;
-    lines.push_back(fmt::format("~ server {} becomes {} at {}", before.member(*id).label(),
-                                to_string(member.id), config::address_text(member.address)));
   }
 }
 
@@ -143,10 +148,11 @@ const char* role_name(epochs::Role role) {
   return role == epochs::Role::kExecutor ? "executor" : "server";
 }
 
-std::vector<std::string> differences(const epochs::Epoch& before, const epochs::Epoch& after) {
+std::vector<std::string> differences(const epochs::Epoch& before, const epochs::Epoch& after,
+                                     Naming naming) {
   Lines lines;
   compare_sites(before, after, lines);
-  compare_members(before, after, lines);
+  compare_members(before, after, naming, lines);
   compare_settings(before, after, lines);
   compare_clients(before, after, lines);
   // One operator alone may have written `after`, and could otherwise forge the lines around these.

@@ -104,7 +104,8 @@ nlohmann::json change_json(const epochs::Chain& chain, const epochs::Proposal& p
                                               : "`steward cluster resume` by another operator");
   }
   return {{"change", name},
-          {"difference", differences(chain.current(), *proposal.next)},
+          {"difference", differences(chain.current(), *proposal.next, Naming::kNumbers)},
+          {"named_difference", differences(chain.current(), *proposal.next)},
           {"approved_by", signers_of(proposal.signed_change, chain.current())},
           {"waits_for", waiting}};
 }
@@ -153,7 +154,7 @@ void print_cluster(const epochs::Chain& chain, const Survey& survey, const nlohm
   }
   fmt::print("Further faults tolerated: {}\n", shown["tolerates"].get<std::string>());
   for (const nlohmann::json& change : shown["open_changes"]) {
-    print_lines("A change is pending:", change["difference"]);
+    print_lines("A change is pending:", change["named_difference"]);
     print_lines(
         fmt::format("Its name is {}, and it is approved by:", change["change"].get<std::string>()),
         change["approved_by"]);
@@ -208,13 +209,14 @@ int show_history(const OperatorOptions& options, bool as_json) {
                        {"epoch_id", id_of(chain, epoch)},
                        {"after_sequence", epoch.initial_state().position()},
                        {"approved_by", signers},
-                       {"difference", differences(before, epoch)}});
+                       {"difference", differences(before, epoch, Naming::kNumbers)},
+                       {"named_difference", differences(before, epoch)}});
     if (as_json) continue;
     print_lines(fmt::format("Epoch {} began after sequence {}, approved by {}:", number,
                             epoch.initial_state().position(), fmt::join(signers, ", ")),
-                history.back()["difference"].empty()
+                history.back()["named_difference"].empty()
                     ? nlohmann::json::array({"a readmission, with the same configuration"})
-                    : history.back()["difference"]);
+                    : history.back()["named_difference"]);
   }
   if (as_json) fmt::print("{}\n", nlohmann::json({{"epochs", history}}).dump(2));
   return process::kExitOk;
