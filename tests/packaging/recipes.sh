@@ -12,7 +12,7 @@ recipe() {
   awk -v heading="## $2" -v wanted="$3" '
     /^## / { inside = $0 == heading }
     inside && /^    / { if (!code) block++; if (block == wanted) print substr($0, 5) }
-    { code = /^    / }' "/usr/share/doc/steward/docs/$1.md" | sed 's/amsterdam/home/g; s/east/home/; s/10.0.1.9/127.0.0.9/' |
+    { code = /^    / }' "/usr/share/doc/steward/docs/$1.md" | sed 's/amsterdam/home/g; s/east/home/; s/10.0.1.9/127.0.0.9/g' |
     grep .
 }
 
