@@ -45,6 +45,13 @@ std::optional<std::string> folder_of_entry(const Directory& directory, std::stri
   return party_of_folder(name) ? std::optional(name) : std::nullopt;
 }
 
+void read_keys(const Directory& folder, Party& party) {
+  for (const char* file : {"cluster.pub", "cluster.chain", "server.key", "client.key"}) {
+    auto content = folder.read(file, epochs::kMaxChainBytes);
+    if (content) party.keys[file] = std::move(*content);
+  }
+}
+
 }  // namespace
 
 Machine::Machine(std::string root) : root_(std::move(root)) {
@@ -95,10 +102,7 @@ Result<std::vector<Party>> Machine::parties() const {
     party.environment = setting(folder + ".env").value_or("");
     const auto keys = key_folder(party);
     if (!keys && keys.error().code == ErrorCode::kPermission) return keys.error();
-    for (const char* file : {"cluster.pub", "cluster.chain", "server.key", "client.key"}) {
-      auto content = keys ? keys->read(file, epochs::kMaxChainBytes) : std::nullopt;
-      if (content) party.keys[file] = std::move(*content);
-    }
+    if (keys) read_keys(*keys, party);
   }
   return parties;
 }

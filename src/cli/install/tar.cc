@@ -94,6 +94,20 @@ std::string path_in_tar_header(BytesView header) {
                      kTarName.text_in(header));
 }
 
+// `long_name` is empty unless the entry before has given the path.
+Result<TarMember> tar_member_of(BytesView header, const std::string& long_name, BytesView content) {
+  TarMember member{long_name.empty() ? path_in_tar_header(header) : long_name,
+                   static_cast<TarMember::Type>(header[kTarTypeOffset]), Bytes(content)};
+  if (member.type == TarMember::Type::kSymbolicLink) {
+    member.content = kTarTarget.text_in(header);
+  } else if (member.type == TarMember::Type::kDirectory) {
+    if (member.path.ends_with('/')) member.path.pop_back();
+  } else if (member.type != TarMember::Type::kFile) {
+    return bad_input("it has a member that is no file, directory or symbolic link");
+  }
+  return member;
+}
+
 }  // namespace
 
 Bytes encode_tar(const std::vector<TarMember>& members) {
@@ -131,16 +145,9 @@ Result<std::vector<TarMember>> decode_tar(BytesView archive) {
       long_name = content.substr(0, content.find('\0'));
       continue;
     }
-    TarMember member{long_name.empty() ? path_in_tar_header(header) : std::exchange(long_name, {}),
-                     static_cast<TarMember::Type>(header[kTarTypeOffset]), Bytes(content)};
-    if (member.type == TarMember::Type::kSymbolicLink) {
-      member.content = kTarTarget.text_in(header);
-    } else if (member.type == TarMember::Type::kDirectory) {
-      if (member.path.ends_with('/')) member.path.pop_back();
-    } else if (member.type != TarMember::Type::kFile) {
-      return bad_input("it has a member that is no file, directory or symbolic link");
-    }
-    members.push_back(std::move(member));
+    auto member = tar_member_of(header, std::exchange(long_name, {}), content);
+    if (!member) return member.error();
+    members.push_back(std::move(*member));
   }
   return bad_input("it is incomplete, or not a tar file");
 }

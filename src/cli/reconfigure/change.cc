@@ -186,8 +186,10 @@ Result<std::set<Bytes>> named_absent(const ChangeFlags& flags, const epochs::Cha
 
 // The members of the current epoch that are silent, or that --absent names.
 Result<std::set<Bytes>> members_away(const ChangeFlags& flags, const ChangeRun& run) {
-  auto away = named_absent(flags, run.chain(), run.chain().current());
-  if (away) away->insert(run.silent().begin(), run.silent().end());
+  const auto named = named_absent(flags, run.chain(), run.chain().current());
+  if (!named) return named.error();
+  std::set<Bytes> away = run.silent();
+  away.insert(named->begin(), named->end());
   return away;
 }
 

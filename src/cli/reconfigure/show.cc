@@ -46,6 +46,25 @@ struct Survey {
 };
 
 // The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
+std::vector<epochs::Proposal> changes_shown(const epochs::Chain& chain,
+                                            const std::map<Bytes, wire::EpochReply>& replies) {
+  const epochs::Epoch& now = chain.current();
+  std::vector<epochs::Proposal> changes;
+  std::map<Bytes, std::set<Bytes>> showing;
+  for (const auto& [key, reply] : replies) {
+    for (const wire::SignedChange& change : open_changes(reply.page())) {
+      auto proposal = chain.read(change);
+      if (!proposal) continue;
+      std::set<Bytes>& same = showing[change.change()];
+      const bool is_known = now.includes_correct(same);
+      same.insert(key);
+      if (!is_known && now.includes_correct(same)) changes.push_back(std::move(*proposal));
+    }
+  }
+  std::ranges::stable_partition(changes, &epochs::Proposal::is_approved);
+  return changes;
+}
+
 Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
   const epochs::Epoch& now = chain.current();
   wire::ClientMessage question;
@@ -64,24 +83,17 @@ Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
   }
   wire::EpochRequest request = chain.request();
   request.set_wants_page(true);
-  std::map<Bytes, std::set<Bytes>> showing;
+  const auto replies = poll.ask(raised, request, kPatienceWhileShowing);
   std::map<Sequence, std::set<Bytes>> offering;
-  for (const auto& [key, reply] : poll.ask(raised, request, kPatienceWhileShowing)) {
+  for (const auto& [key, reply] : replies) {
     for (const wire::SharedState& offer : reply.offers()) {
       offering[offer.position()].insert(key);
       if (offer.position() > survey.mark && now.includes_correct(offering[offer.position()])) {
         survey.mark = offer.position();
       }
     }
-    for (const wire::SignedChange& change : open_changes(reply.page())) {
-      std::set<Bytes>& same = showing[change.change()];
-      const bool is_known = now.includes_correct(same);
-      same.insert(key);
-      if (is_known || !now.includes_correct(same)) continue;
-      if (auto proposal = chain.read(change)) survey.changes.push_back(std::move(*proposal));
-    }
   }
-  std::ranges::stable_partition(survey.changes, &epochs::Proposal::is_approved);
+  survey.changes = changes_shown(chain, replies);
   return survey;
 }
 
