@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <set>
 #include <sstream>
 
@@ -154,8 +155,8 @@ std::string permanent_name(const epochs::Chain& chain, const Party& party) {
 
 std::optional<epochs::Member> last_known_member(const epochs::Chain& chain,
                                                 const std::string& name) {
-  for (auto epoch = chain.epochs().rbegin(); epoch != chain.epochs().rend(); ++epoch) {
-    if (auto member = (*epoch)->member_named(name)) return member;
+  for (const epochs::EpochPtr& epoch : std::views::reverse(chain.epochs())) {
+    if (auto member = epoch->member_named(name)) return member;
   }
   return std::nullopt;
 }
