@@ -107,8 +107,8 @@ class PaceCase(HttpCase, LoadedCase):
         for role, server in ends.items():
             member = self.cluster.member(*server)
             series = (f'steward_pace_replacements_total{{held_role="{role}",'
-                      f'peer="{name_of(server)}",peer_address="{member["address"]}",'
-                      f'peer_name="{member["name"]}",peer_site="{self.cluster.sites[server[0]]}"}}')
+                      f'peer="{name_of(server)}",peer_site="{self.cluster.sites[server[0]]}",'
+                      f'peer_name="{member["name"]}",peer_address="{member["address"]}"}}')
             wait_for(f"{series} has risen",
                      lambda: any(self.value(name_of(voter), series) for voter in voters))
 
