@@ -68,17 +68,14 @@ void retract(const Bytes& key, Proposals& proposals) {
   if (unsupported != proposals.end()) proposals.erase(unsupported);
 }
 
-// An operator that approves the pending change no longer asks for its withdrawal or replacement. A
-// late copy of an earlier approval names another turn. The result says whether the page has
-// changed.
-bool return_to_pending(const Bytes& key, std::uint64_t turn, wire::ChangePage& page) {
-  const auto is_own = [&key](const wire::SignedChange& one) { return has_signed(one, key); };
+// It ends the operator's turn, and returns false without an effect if `turn` is another one.
+bool take_turn(const Bytes& key, std::uint64_t turn, wire::ChangePage& page) {
   auto& turns = *page.mutable_turns();
   const auto last = std::ranges::find(turns, key, &wire::OperatorTurn::key);
-  if (last == turns.end() || last->turn() != turn) return false;
-  if (std::ranges::none_of(page.proposals(), is_own)) return false;
-  retract(key, *page.mutable_proposals());
-  last->set_turn(turn + 1);
+  if (turn != (last == turns.end() ? 0 : last->turn())) return false;
+  wire::OperatorTurn& next = last == turns.end() ? *turns.Add() : *last;
+  next.set_key(key);
+  next.set_turn(turn + 1);
   return true;
 }
 
@@ -167,7 +164,11 @@ Result<std::string> ChangeState::propose(const wire::ChangeStep& step, const Byt
     return bad_input("an operator can only send its own signature");
   }
   if (is_pending) {
-    const bool has_returned = return_to_pending(by.key(), step.turn(), page_);
+    // The approval takes back this operator's request for a withdrawal or a replacement, even one
+    // that is still on its way.
+    const bool has_returned =
+        has_own_proposals(*keys_, rules) && take_turn(by.key(), step.turn(), page_);
+    if (has_returned) retract(by.key(), *page_.mutable_proposals());
     const bool is_new = !has_signed(page_.pending(), by.key());
     if (is_new) *page_.mutable_pending()->add_signatures() = by;
     if (!is_new && !has_returned) return std::string();
@@ -186,11 +187,6 @@ Result<std::string> ChangeState::support(const wire::ChangeStep& step, const wir
   Proposals proposals = page_.proposals();
   auto same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
   if (same != proposals.end() && has_signed(*same, by.key())) return std::string();
-  auto& turns = *page_.mutable_turns();
-  const auto last = std::ranges::find(turns, by.key(), &wire::OperatorTurn::key);
-  const std::uint64_t turn = last == turns.end() ? 0 : last->turn();
-  if (step.turn() != turn) return bad_input("this operator has taken another step meanwhile");
-
   retract(by.key(), proposals);
   same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
   const bool is_new = same == proposals.end();
@@ -200,9 +196,9 @@ Result<std::string> ChangeState::support(const wire::ChangeStep& step, const wir
   if (bytes_of(proposals) > limits::kMaxProposedBytes) {
     return bad_input("too many proposals wait for approval: withdraw them");
   }
-  wire::OperatorTurn& next = last == turns.end() ? *turns.Add() : *last;
-  next.set_key(by.key());
-  next.set_turn(turn + 1);
+  if (!take_turn(by.key(), step.turn(), page_)) {
+    return bad_input("this operator has taken another step meanwhile");
+  }
 
   if (std::cmp_greater_equal(proposal.signatures_size(), keys_->operators_needed)) {
     probe<"several operators agree on a change or a withdrawal">();

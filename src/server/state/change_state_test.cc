@@ -177,6 +177,19 @@ TEST_F(ChangeStateTest, ApprovingAgainTakesBackARequestToWithdraw) {
   EXPECT_TRUE(finish(change(1)));
 }
 
+TEST_F(ChangeStateTest, ApprovingAgainVoidsARequestToWithdrawThatIsOnItsWay) {
+  keys_.operators_needed = 2;
+  ASSERT_TRUE(propose(change(1)) && propose(change(1), "second"));
+  const ChangeState before = state_;
+  ASSERT_TRUE(propose(withdrawal(2)));
+  const wire::ChangeStep held = last_step_;
+  state_ = before;
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_FALSE(take(held));
+  ASSERT_TRUE(propose(withdrawal(2), "thief"));
+  EXPECT_TRUE(finish(change(1)));
+}
+
 TEST_F(ChangeStateTest, ASignatureThatWasTakenBackDoesNotReturn) {
   keys_.operators_needed = 2;
   ASSERT_TRUE(propose(change(1)));

@@ -171,7 +171,10 @@ void Reference::take_change_step(const wire::Update& update) {
   const bool returns = !pending_.empty() && step.propose().change() == pending_ &&
                        step.propose().signatures(0).key() == sender &&
                        step.turn() == turns_[sender];
-  if (returns) turns_[sender] += supported_.erase(sender);
+  if (returns) {
+    ++turns_[sender];
+    supported_.erase(sender);
+  }
   if (!is_next || !has_enough_operators(sender, step, !change.has_next())) return;
   supported_.clear();
   ++change_serial_;
