@@ -471,8 +471,8 @@ int withdraw(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
                     "withdraw`. Your request is recorded.",
                     run.chain().current().keys->operators_needed));
   }
-  return report.end("withdrawn",
-                    "The change is withdrawn. Stop any server that was started for it.");
+  return report.end(
+      "withdrawn", "The change is withdrawn. Stop and disable any server that was started for it.");
 }
 
 Status check_epoch(const ChangeFlags& flags, const epochs::Chain& chain) {

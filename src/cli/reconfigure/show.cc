@@ -53,12 +53,11 @@ std::vector<epochs::Proposal> changes_shown(const epochs::Chain& chain,
   std::map<Bytes, std::set<Bytes>> showing;
   for (const auto& [key, reply] : replies) {
     for (const wire::SignedChange& change : open_changes(reply.page())) {
-      auto proposal = chain.read(change);
-      if (!proposal) continue;
       std::set<Bytes>& same = showing[change.change()];
       const bool is_known = now.includes_correct(same);
       same.insert(key);
-      if (!is_known && now.includes_correct(same)) changes.push_back(std::move(*proposal));
+      if (is_known || !now.includes_correct(same)) continue;
+      if (auto proposal = chain.read(change)) changes.push_back(std::move(*proposal));
     }
   }
   std::ranges::stable_partition(changes, &epochs::Proposal::is_approved);
