@@ -79,6 +79,17 @@ bool take_turn(const Bytes& key, std::uint64_t turn, wire::ChangePage& page) {
   return true;
 }
 
+// With turns, the approval takes back this operator's request for a withdrawal or a replacement,
+// even one that is still on its way. The result says whether the page has changed.
+bool approve_pending(const wire::ChangeStep& step, bool has_turns, wire::ChangePage& page) {
+  const wire::KeySignature& by = step.propose().signatures(0);
+  const bool has_returned = has_turns && take_turn(by.key(), step.turn(), page);
+  if (has_returned) retract(by.key(), *page.mutable_proposals());
+  const bool is_new = !has_signed(page.pending(), by.key());
+  if (is_new) *page.mutable_pending()->add_signatures() = by;
+  return is_new || has_returned;
+}
+
 std::size_t bytes_of(const Proposals& proposals) {
   std::size_t bytes = 0;
   for (const wire::SignedChange& proposal : proposals) bytes += proposal.change().size();
@@ -164,15 +175,8 @@ Result<std::string> ChangeState::propose(const wire::ChangeStep& step, const Byt
     return bad_input("an operator can only send its own signature");
   }
   if (is_pending) {
-    // The approval takes back this operator's request for a withdrawal or a replacement, even one
-    // that is still on its way.
-    const bool has_returned =
-        has_own_proposals(*keys_, rules) && take_turn(by.key(), step.turn(), page_);
-    if (has_returned) retract(by.key(), *page_.mutable_proposals());
-    const bool is_new = !has_signed(page_.pending(), by.key());
-    if (is_new) *page_.mutable_pending()->add_signatures() = by;
-    if (!is_new && !has_returned) return std::string();
-    return "approve " + name_of_change(encoded);
+    const bool has_changed = approve_pending(step, has_own_proposals(*keys_, rules), page_);
+    return has_changed ? "approve " + name_of_change(encoded) : std::string();
   }
   if (has_own_proposals(*keys_, rules)) return support(step, *change);
   decide(*change, signed_change);
