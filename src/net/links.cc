@@ -1,12 +1,10 @@
 #include "net/links.h"
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <map>
 #include <mutex>
 #include <random>
-#include <thread>
 
 #include "common/log.h"
 #include "net/address_watch.h"
@@ -24,6 +22,9 @@ namespace {
 // Frames to clients that the net thread has not looked at yet. Only a net thread that is stuck
 // lets this many gather.
 constexpr std::size_t kMaxUnsortedClientBytes = 64 << 20;
+
+// After this time a poll returns, so that its thread can turn to what has arrived.
+constexpr Duration kLongestPoll = 500us;
 
 // A server that is told that it runs twice says so again after so long.
 constexpr std::chrono::minutes kTwinPause{10};
@@ -74,14 +75,10 @@ class Links::Impl final : private Listener::Owner {
         clients_(options_, callbacks_),
         asker_(context_, {options_.seed, true, callbacks_.on_answer}) {}
 
-  // The objects below use the context and call back without asking who is still there; so the
-  // thread ends before any of them does.
-  ~Impl() {
-    context_.stop();
-    if (thread_.joinable()) thread_.join();
-  }
-
   Status start();
+  bool poll(bool may_wait);
+  bool has_output() const { return has_output_; }
+  void stop_polling() { context_.stop(); }
   void send(ServerId to, FramePtr frame);
   void to_client(ClientConnectionId client, FramePtr frame);
   void ask(Bytes server, ServerConfig address, Bytes frame);
@@ -125,9 +122,8 @@ class Links::Impl final : private Listener::Owner {
 
   std::mutex mutex_;  // guards what follows
   std::vector<Outgoing> outgoing_;
+  std::atomic<bool> has_output_ = false;  // It may be read without the mutex.
   std::size_t client_bytes_ = 0;
-
-  std::thread thread_;
 };
 
 Status Links::Impl::start() {
@@ -139,11 +135,17 @@ Status Links::Impl::start() {
   listener_->start();
   for (const auto& [id, peer] : peers_) peer->start();
   call_peers();
-  thread_ = std::thread([this] {
-    const auto work = asio::make_work_guard(context_);
-    context_.run();
-  });
   return {};
+}
+
+// The timer of call_peers() is always pending, so the context never runs out of work.
+bool Links::Impl::poll(bool may_wait) {
+  if (may_wait) context_.run_one();
+  const auto end = std::chrono::steady_clock::now() + kLongestPoll;
+  while (context_.poll_one() > 0) {
+    if (std::chrono::steady_clock::now() >= end) return true;
+  }
+  return false;
 }
 
 bool Links::Impl::is_listed(BytesView key) const {
@@ -266,7 +268,7 @@ void Links::Impl::enqueue(Outgoing outgoing) {
       client_bytes_ += outgoing.frame->size();
     }
     outgoing_.push_back(std::move(outgoing));
-    if (outgoing_.size() > 1) return;
+    if (has_output_.exchange(true)) return;
   }
   asio::post(context_, [this] { drain(); });
 }
@@ -276,6 +278,7 @@ void Links::Impl::drain() {
   {
     const std::lock_guard lock(mutex_);
     batch.swap(outgoing_);
+    has_output_ = false;
     client_bytes_ = 0;
   }
   for (Outgoing& outgoing : batch) {
@@ -352,6 +355,10 @@ Result<std::unique_ptr<Links>> Links::start(LinksOptions options, LinksCallbacks
   if (auto started = impl->start(); !started) return started.error();
   return std::unique_ptr<Links>(new Links(std::move(impl)));
 }
+
+bool Links::poll(bool may_wait) { return impl_->poll(may_wait); }
+bool Links::has_output() const { return impl_->has_output(); }
+void Links::stop_polling() { impl_->stop_polling(); }
 
 void Links::send(ServerId to, std::shared_ptr<const Bytes> frame) {
   impl_->send(to, std::move(frame));

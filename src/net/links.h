@@ -1,5 +1,5 @@
 // All connections of one server: to and from the other servers, and from gateways and operators,
-// on one port. Owns a thread, the "net thread".
+// on one port. It has no thread of its own: the "net thread" is whichever polls it at the moment.
 //
 // Every server dials every other and sends only on the connection that it dialled; it receives on
 // those that others dialled. An executor is linked only with its own site. Frames to one server
@@ -29,6 +29,7 @@
 #include "crypto/key_directory.h"
 #include "net/key_renewal.h"
 #include "net/link_word.h"
+#include "net/pollable.h"
 #include "steward/cluster_config.h"
 
 namespace steward::net {
@@ -116,16 +117,20 @@ struct LinksStats {
 // Whether this machine could listen there now. The port 0 stands for any.
 Status can_listen(const std::string& host, std::uint16_t port);
 
-class Links {
+class Links final : public Pollable {
  public:
   // Listens and starts dialling. kBadInput when the seed is not that of the directory's key for
   // `self`; kIo when the port is taken.
   static Result<std::unique_ptr<Links>> start(LinksOptions options, LinksCallbacks callbacks);
 
-  // Ends the net thread, drops what is queued. No callback afterwards. Not from the net thread.
+  // It drops what is queued. No thread may poll any more.
   ~Links();
   Links(const Links&) = delete;
   Links& operator=(const Links&) = delete;
+
+  bool poll(bool may_wait) override;
+  bool has_output() const override;
+  void stop_polling() override;
 
   // Any thread; never blocks. `to` is another server of the cluster. The frame may be shared with
   // other calls, and has at most limits::kMaxFrameBytes (a larger one is dropped and counted).

@@ -20,6 +20,18 @@
 
 namespace steward::net {
 
+class PollingThread {
+ public:
+  explicit PollingThread(Pollable& network)
+      : thread_([&network](const std::stop_token& stop) {
+          const std::stop_callback on_stop(stop, [&network] { network.stop_polling(); });
+          while (!stop.stop_requested()) network.poll(true);
+        }) {}
+
+ private:
+  std::jthread thread_;
+};
+
 inline bool eventually(const std::function<bool()>& condition) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (!condition()) {
@@ -134,7 +146,9 @@ class TestServer {
     };
     auto started = Links::start(options, std::move(callbacks));
     EXPECT_TRUE(started.ok()) << (started.ok() ? "" : started.error().message);
-    if (started.ok()) links_ = std::move(started).value();
+    if (!started.ok()) return;
+    links_ = std::move(started).value();
+    poller_.emplace(*links_);
   }
 
   Links& links() { return *links_; }
@@ -183,7 +197,8 @@ class TestServer {
   std::set<Bytes> client_keys_;
   std::set<ClientConnectionId> clients_;
   int clients_closed_ = 0;
-  std::unique_ptr<Links> links_;  // last: its thread uses the above
+  std::unique_ptr<Links> links_;
+  std::optional<PollingThread> poller_;  // last: it uses the above
 };
 
 }  // namespace steward::net

@@ -142,6 +142,7 @@ TEST(RefusedLink, IsReportedToTheServerThatDialled) {
   callbacks.on_refused = [&is_refused](ServerId by) { is_refused = by == ServerId{0, 0}; };
   const auto links = Links::start(now.options({0, 1}), callbacks);
   ASSERT_TRUE(links);
+  const PollingThread poller(**links);
   EXPECT_TRUE(eventually([&is_refused] { return is_refused.load(); }));
   EXPECT_TRUE(server.client_keys().empty());
 }

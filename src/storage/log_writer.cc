@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace steward::storage {
 namespace {
@@ -30,8 +31,8 @@ void merge(WriteBatch& into, WriteBatch next) {
   into.span = next.span;
 }
 
-LogWriter::LogWriter(Store& store, std::size_t max_queued_bytes)
-    : store_(store), max_queued_bytes_(max_queued_bytes), thread_([this] { run(); }) {}
+LogWriter::LogWriter(Store& store, Post post, std::size_t max_queued_bytes)
+    : store_(store), post_(std::move(post)), max_queued_bytes_(max_queued_bytes) {}
 
 LogWriter::~LogWriter() { stop(); }
 
@@ -50,8 +51,9 @@ void LogWriter::enqueue(WriteBatch batch, bool sync, Done done) {
   }
   queue_.push_back({std::move(batch), sync, std::move(done), bytes});
   queued_bytes_ += bytes;
+  if (queue_.size() > 1) return;
   lock.unlock();
-  work_.notify_one();
+  post_([this] { write_queued(); });
 }
 
 void LogWriter::stop() {
@@ -59,30 +61,25 @@ void LogWriter::stop() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  work_.notify_one();
   room_.notify_all();
-  if (thread_.joinable()) thread_.join();
+  write_queued();
 }
 
-void LogWriter::run() {
+void LogWriter::write_queued() {
+  const std::lock_guard writing(writing_mutex_);
+  std::deque<Entry> group;
   {
     const std::lock_guard lock(mutex_);
+    if (queue_.empty()) return;
+    group.swap(queue_);
+    queued_bytes_ = 0;
     writer_ = std::this_thread::get_id();
   }
-  Status status;
-  while (true) {
-    std::deque<Entry> group;
-    {
-      std::unique_lock lock(mutex_);
-      work_.wait(lock, [&] { return stopping_ || !queue_.empty(); });
-      if (queue_.empty()) return;
-      group.swap(queue_);
-      queued_bytes_ = 0;
-    }
-    room_.notify_all();
-    if (status.ok()) status = write_group(group);
-    for (Entry& entry : group) entry.done(status);
-  }
+  room_.notify_all();
+  if (status_.ok()) status_ = write_group(group);
+  for (Entry& entry : group) entry.done(status_);
+  const std::lock_guard lock(mutex_);
+  writer_ = {};
 }
 
 Status LogWriter::write_group(std::deque<Entry>& group) {

@@ -70,13 +70,30 @@ class FakeStore final : public Store {
   bool failing_ = false;
 };
 
+// It runs each of its tasks on a new thread.
+class ThreadedWriter : public LogWriter {
+ public:
+  explicit ThreadedWriter(Store& store, std::size_t max_queued_bytes = 1 << 20)
+      : LogWriter(store, std::bind_front(&ThreadedWriter::spawn, this), max_queued_bytes) {}
+  ~ThreadedWriter() { stop(); }
+
+ private:
+  void spawn(std::function<void()> task) {
+    const std::lock_guard lock(threads_mutex_);
+    threads_.emplace_back(std::move(task));
+  }
+
+  std::mutex threads_mutex_;
+  std::vector<std::jthread> threads_;
+};
+
 WriteBatch put(const Bytes& key, const Bytes& value) { return {{{key, value}}, {}}; }
 
 TEST(LogWriter, WhatWaitsIsWrittenTogetherWithOneSync) {
   FakeStore store;
   store.hold(true);
   std::vector<int> order;
-  LogWriter writer(store);
+  ThreadedWriter writer(store);
   const auto done = [&order](int number) {
     return [&order, number](const Status& status) {
       EXPECT_TRUE(status.ok());
@@ -97,7 +114,7 @@ TEST(LogWriter, WhatWaitsIsWrittenTogetherWithOneSync) {
 
 TEST(LogWriter, AnEmptyBatchWithSyncIsABarrier) {
   FakeStore store;
-  LogWriter writer(store);
+  ThreadedWriter writer(store);
   std::promise<bool> ok;
   writer.enqueue({}, true, [&](const Status& status) { ok.set_value(status.ok()); });
   EXPECT_TRUE(ok.get_future().get());
@@ -125,7 +142,7 @@ TEST(LogWriter, MergingKeepsTheOrderOfErasuresAndPuts) {
 TEST(LogWriter, AfterAnErrorEverybodyHearsOfIt) {
   FakeStore store;
   store.fail();
-  LogWriter writer(store);
+  ThreadedWriter writer(store);
   std::vector<std::string> heard;
   for (int i = 0; i < 3; ++i) {
     std::promise<void> called;
@@ -142,7 +159,7 @@ TEST(LogWriter, AfterAnErrorEverybodyHearsOfIt) {
 TEST(LogWriter, AFullQueueHoldsTheCallerUntilThereIsRoom) {
   FakeStore store;
   store.hold(true);
-  LogWriter writer(store, 1000);
+  ThreadedWriter writer(store, 1000);
   const auto ignore = [](const Status&) {};
   writer.enqueue(put("a", Bytes(5000, 'x')), false, ignore);  // alone, whatever its size
   store.wait_for_writes(1);
@@ -162,7 +179,7 @@ TEST(LogWriter, AFullQueueHoldsTheCallerUntilThereIsRoom) {
 
 TEST(LogWriter, ACallbackMayQueueMoreEvenWhenFull) {
   FakeStore store;
-  LogWriter writer(store, 10);
+  ThreadedWriter writer(store, 10);
   std::promise<void> last;
   writer.enqueue(put("a", Bytes(100, 'x')), false, [&](const Status&) {
     writer.enqueue(put("b", Bytes(100, 'x')), false, [](const Status&) {});
@@ -175,7 +192,7 @@ TEST(LogWriter, ACallbackMayQueueMoreEvenWhenFull) {
 
 TEST(LogWriter, StoppingWritesWhatIsQueuedAndRefusesMore) {
   FakeStore store;
-  LogWriter writer(store);
+  ThreadedWriter writer(store);
   int done = 0;
   for (int i = 0; i < 1000; ++i) {
     writer.enqueue(put(std::to_string(i), "v"), i % 7 == 0,

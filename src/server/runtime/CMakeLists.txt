@@ -1,6 +1,6 @@
 steward_library(runtime
   SOURCES agreed_settings.cc chronicle.cc inbox.cc latency.cc protocol_loop.cc server_host.cc
-    passages.cc standstill.cc store_claim.cc worker_pool.cc operator_requests.cc telemetry.cc
+    passages.cc standstill.cc store_claim.cc thread_team.cc operator_requests.cc telemetry.cc
     counter_totals.cc
     recovery_clock.cc old_clients.cc
     stuck_watch.cc
@@ -9,5 +9,5 @@ target_compile_definitions(steward_runtime PRIVATE STEWARD_VERSION="${PROJECT_VE
 steward_test(runtime SOURCES chronicle_test.cc inbox_test.cc standstill_test.cc
   passages_test.cc store_claim_test.cc operator_requests_test.cc telemetry_test.cc
   recovery_clock_test.cc old_clients_test.cc
-  stuck_watch_test.cc
+  stuck_watch_test.cc thread_team_test.cc
   DEPS steward_runtime HEADERS wire JOINED)

@@ -6,7 +6,7 @@
 namespace steward::runtime {
 namespace {
 
-// After this time the protocol thread looks at its other work again.
+// After this time the thread looks at its other work again.
 constexpr Duration kLongestTurn = 500us;
 
 }  // namespace
@@ -57,7 +57,7 @@ void Inbox::wake(Stage stage) {
   const Admission::Backlog backlog = admission_.backlog(stage, steady_time());
   const bool verifies = stage == Stage::kVerify;
   std::size_t& serving = serving_.at(static_cast<std::size_t>(stage));
-  const std::size_t threads = verifies ? pool_.threads() : 1;
+  const std::size_t threads = verifies ? pool_.width() : 1;
   for (std::size_t left = backlog.ready; left > 0 && serving < threads; --left, ++serving) {
     const auto task = [this, stage] { serve(stage); };
     verifies ? pool_.post(task) : loop_.post(task);

@@ -7,7 +7,7 @@
 
 #include "server/replica/admission.h"
 #include "server/runtime/protocol_loop.h"
-#include "server/runtime/worker_pool.h"
+#include "server/runtime/thread_team.h"
 
 namespace steward::runtime {
 
@@ -20,7 +20,7 @@ class Inbox {
 
   // `pool` verifies and `loop` steps. The owner stops both before it destroys the inbox, and
   // destroys their tasks first too. It calls `resume` when the loop fires `timer`.
-  Inbox(const Admission::Limits& limits, WorkerPool& pool, ProtocolLoop& loop,
+  Inbox(const Admission::Limits& limits, ThreadTeam::Queue& pool, ProtocolLoop& loop,
         ProtocolLoop::TimerId timer)
       : pool_(pool), loop_(loop), timer_(timer), admission_(limits) {}
 
@@ -37,7 +37,7 @@ class Inbox {
   void wake(Stage stage);  // with the mutex held
   void serve(Stage stage);
 
-  WorkerPool& pool_;
+  ThreadTeam::Queue& pool_;
   ProtocolLoop& loop_;
   const ProtocolLoop::TimerId timer_;
   std::mutex mutex_;                      // guards what follows

@@ -4,6 +4,8 @@
 
 #include <future>
 
+#include "server/runtime/testing/fake_network.h"
+
 namespace steward::runtime {
 namespace {
 
@@ -12,12 +14,9 @@ class InboxTest : public testing::Test {
  protected:
   void open(Duration lease) {
     inbox_.emplace(replica::Admission::Limits{.open_updates = 1, .lease = lease}, pool_, loop_, 0);
-    loop_.start();
+    team_.start(network_);
   }
-  void TearDown() override {
-    pool_.stop();
-    loop_.stop();
-  }
+  void TearDown() override { team_.stop(); }
 
   // Passes a frame through both stages.
   std::future<void> receive(const Bytes& client) {
@@ -29,8 +28,10 @@ class InboxTest : public testing::Test {
   }
 
   std::optional<Inbox> inbox_;
-  WorkerPool pool_{2};
-  ProtocolLoop loop_{[this](ProtocolLoop::TimerId) { inbox_->resume(); }};
+  FakeNetwork network_;
+  ThreadTeam team_;
+  ThreadTeam::Queue pool_{team_, 2};
+  ProtocolLoop loop_{team_, [this](ProtocolLoop::TimerId) { inbox_->resume(); }};
 };
 
 TEST_F(InboxTest, AnAnswerWakesTheUpdatesThatWait) {

@@ -70,18 +70,20 @@ ServerHost::ServerHost(ServerHostOptions options)
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
-      loop_([this](step::TimerId timer) {
-        if (timer == kThrottleTimer) return throttle();
-        if (timer == kServersTimer) return from_servers_.resume();
-        if (timer == kClientsTimer) return from_clients_.resume();
-        if (timer == kWriteTimer) return write(false, {});
-        if (timer == kPublishTimer) return publish();
-        step(replica::TimerFired{timer, wall_clock()});
-      }),
-      verifying_(options_.verify_threads),
-      verifying_clients_(options_.verify_threads),
-      signing_(options_.signing_threads),
-      writer_(*options_.store),
+      loop_(team_,
+            [this](step::TimerId timer) {
+              if (timer == kThrottleTimer) return throttle();
+              if (timer == kServersTimer) return from_servers_.resume();
+              if (timer == kClientsTimer) return from_clients_.resume();
+              if (timer == kWriteTimer) return write(false, {});
+              if (timer == kPublishTimer) return publish();
+              step(replica::TimerFired{timer, wall_clock()});
+            }),
+      verifying_(team_, options_.verify_threads),
+      verifying_clients_(team_, options_.verify_threads),
+      signing_(team_, options_.signing_threads),
+      writing_(team_, 1),
+      writer_(*options_.store, std::bind_front(&ThreadTeam::Queue::post, &writing_)),
       watch_([this] { return loop_.running_task(); },
              std::bind_front(&ServerHost::on_stuck, this)) {}
 
@@ -113,13 +115,12 @@ Status ServerHost::open() {
   keep_older_programs_out(before_replay.rules());
   watch_.remember(before_replay);
   if (Status opened = open_links(); !opened) return opened;
-  open_ = true;
   loop_.post([this] {
     perform(server_->start());
     follow_start();
     if (options_.publish) publish();
   });
-  loop_.start();
+  team_.start(*links_);
   watch_.start();
   return {};
 }
@@ -178,6 +179,7 @@ ServerHost::~ServerHost() {
   writer_.stop();
   verifying_.stop();
   verifying_clients_.stop();
+  team_.stop();
   links_.reset();
 }
 
@@ -221,7 +223,6 @@ void ServerHost::save_finished_steps() {
 // --- in
 
 void ServerHost::on_server_frame(ServerId from, Bytes frame) {
-  if (!open_) return;
   Bytes source = "server";
   append_u32(source, from.site);
   append_u32(source, from.server);
@@ -253,7 +254,6 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                  Bytes frame) {
   old_clients_.on_frame(connection, frame);
-  if (!open_) return;
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
   const auto lane = replica::Admission::lane_of(key, frame);

@@ -1,10 +1,10 @@
 // The real world around one replica::Server: sockets, disk, clock and threads.
 //
-// Threads: the net thread (in net::Links) moves frames; a verifying pool decodes and checks what
-// servers say, another one clients' updates, whoever brings them; a signing pool does threshold
-// cryptography; the log writer commits to disk in groups; the protocol thread runs the server
-// itself. To wake a thread costs a good part of what a signature does: so reads, and votes while
-// few wait, are checked by the protocol thread, and a promise is signed by the log writer.
+// One team of threads (thread_team.h) polls the links and serves five queues. The protocol loop
+// runs the server itself. One queue checks what servers say, and another the clients' updates,
+// whoever brings them. One does threshold cryptography, and one commits to disk in groups and then
+// signs and sends the promises. The loop itself checks reads, and votes while few wait, because it
+// knows which votes are redundant.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@
 #include "server/runtime/protocol_loop.h"
 #include "server/runtime/stuck_watch.h"
 #include "server/runtime/telemetry.h"
-#include "server/runtime/worker_pool.h"
+#include "server/runtime/thread_team.h"
 #include "server/verify/verifier.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -161,18 +161,18 @@ class ServerHost {
   Inbox from_clients_;
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
-  std::atomic<bool> open_ = false;  // frames that come before links_ is there are dropped
 
   mutable std::mutex mutex_;                                        // guards what follows
   std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
   std::map<net::ClientConnectionId, Bytes> client_keys_;
 
-  // Destroyed, and so stopped, from the last to the first. Others call into links_ until it goes.
   std::unique_ptr<net::Links> links_;
+  ThreadTeam team_;
   ProtocolLoop loop_;
-  WorkerPool verifying_;
-  WorkerPool verifying_clients_;
-  WorkerPool signing_;
+  ThreadTeam::Queue verifying_;
+  ThreadTeam::Queue verifying_clients_;
+  ThreadTeam::Queue signing_;
+  ThreadTeam::Queue writing_;
   storage::LogWriter writer_;
   StuckWatch watch_;
 };

@@ -2,10 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <future>
 #include <vector>
-
-#include "server/runtime/protocol_loop.h"
 
 namespace steward::runtime {
 namespace {
@@ -56,27 +53,6 @@ TEST_F(StuckWatchTest, TheEndOfTheStepCountsAtOnceAndIsToldOnce) {
   EXPECT_FALSE(watch_.is_stuck());
   pass(60s);
   EXPECT_EQ(told_, (std::vector{StuckWatch::kStuckAfter, Duration(0)}));
-}
-
-TEST(ProtocolLoopTest, ShowsItsRunningTaskAndEndsAfterIt) {
-  std::promise<void> begun;
-  std::promise<void> released;
-  bool has_run_next = false;
-  ProtocolLoop loop([](ProtocolLoop::TimerId) {});
-  loop.post([&] {
-    begun.set_value();
-    released.get_future().wait();
-  });
-  loop.post([&] { has_run_next = true; });
-  EXPECT_FALSE(loop.running_task());
-  loop.start();
-  begun.get_future().wait();
-  EXPECT_TRUE(loop.running_task());
-  EXPECT_FALSE(loop.stop_within(1ms));
-  released.set_value();
-  EXPECT_TRUE(loop.stop_within(90s));
-  EXPECT_FALSE(loop.running_task());
-  EXPECT_FALSE(has_run_next);
 }
 
 }  // namespace
