@@ -43,11 +43,18 @@ def entries(section: str) -> dict[str, str]:
     return {head: " ".join(text.split()) for head, text in found.items()}
 
 
+def help_of(program: Path, *words: str) -> str:
+    return subprocess.check_output([str(program), *words, "--help"], encoding="utf-8")
+
+
 def read_verbs(program: Path, words: list[str]) -> Iterator[Verb]:
-    said = subprocess.check_output([str(program), *words[1:], "--help"], encoding="utf-8")
-    about, rest = said.split("\nUsage: ")
+    about, rest = help_of(program, *words[1:]).split("\nUsage: ")
     options, _, listed = rest.partition("\nSubcommands")
-    verbs = dict(re.findall(r"^  (\S+)\s+(.*(?:\n {30}.*)*)", listed, re.MULTILINE))
+    if len(words) == 1:  # The program's own help has two columns, and only a few words for each entry.
+        verbs = {word: help_of(program, word).splitlines()[0]
+                 for word in re.findall(r"  ([a-z]+)  ", listed)}
+    else:
+        verbs = dict(re.findall(r"^  (\S+)\s+(.*(?:\n {30}.*)*)", listed, re.MULTILINE))
     yield Verb(words, about, rest.splitlines()[0], entries(options) or PROGRAM_OPTIONS, verbs)
     for word in verbs:
         yield from read_verbs(program, [*words, word])

@@ -1,4 +1,6 @@
 #include <cstdio>
+#include <map>
+#include <string>
 #include <system_error>
 
 #include "cli/commands.h"
@@ -14,6 +16,34 @@ namespace {
 
 constexpr const char* kDescription =
     "Steward is a replicated key-value store that survives compromised servers.";
+
+std::map<std::string, std::string> labels() {
+  return {
+      {"init", "Create a cluster's archives"},
+      {"install", "Install and start archives"},
+      {"uninstall", "Remove it from this machine"},
+      {"keygen", "Generate all keys"},
+      {"keys", "Inspect and renew keys"},
+      {"server", "Run one server"},
+      {"gateway", "Serve Redis clients"},
+      {"status", "Show the cluster's health"},
+      {"ready", "Check this host's processes"},
+      {"dashboard", "Serve a live web page"},
+      {"cluster", "Change servers or settings"},
+      {"client", "Add or disable client keys"},
+      {"gone", "Give up on a site or server"},
+      {"cut", "Simulate a partition"},
+      {"rules", "Raise the cluster version"},
+      {"maxmemory", "Limit the size of the data"},
+      {"scripts", "Choose allowed Lua scripts"},
+      {"backup", "Save the cluster's data"},
+      {"restore", "Restore a snapshot"},
+      {"verify", "Check a data directory"},
+      {"sim", "Simulate a cluster"},
+      {"measure", "Simulate its performance"},
+      {"graph", "Trace a compromise"},
+  };
+}
 
 }  // namespace
 
@@ -51,7 +81,7 @@ int main(int argc, char** argv) {
     steward::cli::add_graph(program, exit_code);
   };
   try {
-    const steward::process::Program program{"steward", kDescription, add_verbs};
+    const steward::process::Program program{"steward", kDescription, add_verbs, labels()};
     if (const int refused = steward::process::run(program, argc, argv)) exit_code = refused;
   } catch (const std::system_error& failure) {  // of fmt::print
     if (std::ferror(stdout) == 0) throw;

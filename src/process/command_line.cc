@@ -40,22 +40,33 @@ std::string read_fraction(std::string& text) {
   return decimal ? "" : "'" + text + "' is no decimal number";
 }
 
-// The help of a program with many subcommands. It gives only the first line of each description, so
-// that it fits on one screen.
-std::string summarize(const CLI::App* app, const std::string& name, CLI::AppFormatMode /*mode*/) {
-  const std::vector<const CLI::App*> verbs = app->get_subcommands({});
+// The help of a program with many subcommands. It lists them in two columns, so that it fits on one
+// screen.
+std::string summarize(const Program& program, const CLI::App& app) {
+  constexpr std::size_t kColumnWidth = 40;
+  const std::vector<const CLI::App*> verbs = app.get_subcommands({});
   std::size_t width = 0;
   for (const CLI::App* verb : verbs) width = std::max(width, verb->get_name().size());
-  std::string text =
-      app->get_description() + "\nUsage: " + name + " [--version] SUBCOMMAND [--help] [OPTIONS]\n";
+  std::string text = program.description + "\nUsage: " + program.name +
+                     " [--version] SUBCOMMAND [--help] [OPTIONS]";
   std::string group;
+  std::size_t in_group = 0;
   for (const CLI::App* verb : verbs) {
-    if (std::exchange(group, verb->get_group()) != verb->get_group()) text += group + ":\n";
-    const std::string description = verb->get_description();
-    text += "  " + verb->get_name() + std::string(width + 2 - verb->get_name().size(), ' ') +
-            description.substr(0, description.find('\n')) + "\n";
+    if (std::exchange(group, verb->get_group()) != verb->get_group()) {
+      text += "\n" + group + ":";
+      in_group = 0;
+    }
+    if (in_group++ % 2 == 0) {
+      text += "\n";
+    } else {
+      text.resize(std::max(text.size(), text.rfind('\n') + 1 + kColumnWidth), ' ');
+    }
+    text += "  " + verb->get_name();
+    if (const auto label = program.labels.find(verb->get_name()); label != program.labels.end()) {
+      text += std::string(width + 2 - verb->get_name().size(), ' ') + label->second;
+    }
   }
-  return text;
+  return text + "\n";
 }
 
 }  // namespace
@@ -169,7 +180,11 @@ int run(const Program& program, int argc, const char* const* argv) {
   program.add_verbs(Verb(app));
   if (!app.get_subcommands({}).empty()) app.require_subcommand(1);
   // The subcommands have been added by now, and so keep the full format.
-  if (app.get_subcommands({}).size() > 1) app.formatter_fn(summarize);
+  if (app.get_subcommands({}).size() > 1) {
+    app.formatter_fn([&program](const CLI::App* top, const std::string&, CLI::AppFormatMode) {
+      return summarize(program, *top);
+    });
+  }
   read_numbers_as_decimal(app);
   try {
     app.parse(argc, argv);

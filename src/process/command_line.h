@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -81,6 +82,8 @@ struct Program {
   std::string name;
   std::string description;
   std::function<void(Verb)> add_verbs;
+  // What the program's help says of each subcommand, by its name, in at most 27 characters.
+  std::map<std::string, std::string> labels = {};
 };
 
 // Does what the arguments ask for: a verb's callback, or help. Returns 0, or says why it cannot and

@@ -177,14 +177,16 @@ class Files(Checks, unittest.TestCase):
         lines = run("--help").stdout.splitlines()
         headings = [line for line in lines if line.startswith("Subcommands ")]
         self.assertEqual(len(headings), 5)
-        self.assertLessEqual(len(lines), 32)
+        self.assertLessEqual(len(lines), 24)
         self.assertEqual([line for line in lines if len(line) > 80], [])
-        summaries = dict(line.split(maxsplit=1) for line in lines[2:] if line not in headings)
-        self.assertIn("status", summaries)
-        for name, summary in summaries.items():
-            self.assertTrue(summary.endswith("."), name)
-            first, *rest = run(name, "--help").stdout.splitlines()
-            self.assertEqual(first, summary)
+        entries = [column for line in lines[2:] if line not in headings
+                   for column in (line[:40], line[40:]) if column]
+        self.assertIn("status", [entry.split()[0] for entry in entries])
+        for entry in entries:
+            self.assertRegex(entry, r"^  [a-z]+  +[A-Z]")
+            first, *rest = run(entry.split()[0], "--help").stdout.splitlines()
+            self.assertTrue(first.endswith("."), entry)
+            self.assertLessEqual(len(first), 80, entry)
             self.assertIn("Options:", rest)
         self.assertIn("Subcommands:", run("cluster", "--help").stdout.splitlines())
 
