@@ -1,4 +1,4 @@
-# Micro-benchmarks, run by tools/bench and by no test, and the studies of the Accountability Graph.
+# The benchmarks of tools/bench, and the studies of the Accountability Graph.
 find_package(benchmark REQUIRED)
 add_executable(crypto_bench crypto_bench.cc)
 target_link_libraries(crypto_bench PRIVATE steward_options steward_crypto benchmark::benchmark)
@@ -30,3 +30,8 @@ add_executable(peer_load peers/etcd.cc peers/load.cc peers/redis.cc)
 target_include_directories(peer_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(peer_load PRIVATE steward_options steward_common fmt::fmt PkgConfig::nghttp2
   protobuf::libprotobuf-lite)
+
+# `tools/bench cost` loads it into servers and gateways.
+add_library(call_counter MODULE peers/call_counter.cc)
+set_target_properties(call_counter PROPERTIES PREFIX "" SUFFIX "")
+target_link_libraries(call_counter PRIVATE steward_options ${CMAKE_DL_LIBS})

@@ -32,7 +32,7 @@ struct Plan {
   int connections;
   int depth;  // requests that each sends at once
   double seconds;
-  double rate;  // requests a second; 0: as they are answered, and each key at least once
+  double rate;  // requests a second; 0: as they are answered
 };
 
 class Load {
@@ -67,7 +67,7 @@ class Load {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun_).count();
   }
   double next_due() const { return plan_.rate == 0 ? now() : asked_ / plan_.rate; }
-  bool goes_on() const { return next_due() < plan_.seconds || (plan_.rate == 0 && asked_ < kKeys); }
+  bool goes_on() const { return next_due() < plan_.seconds || asked_ == 0; }
 
   void connect() {
     const int socket = ::socket(AF_INET, SOCK_STREAM, 0);

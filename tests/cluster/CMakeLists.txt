@@ -85,6 +85,7 @@ cluster_test(trusted_faults ci ALONE)
 cluster_test(wide_pbft ci ALONE)
 
 cluster_test(alerts soak)
+cluster_test(bench soak ALONE)
 cluster_test(calm soak ALONE)
 set_tests_properties(cluster.calm PROPERTIES TIMEOUT 900)
 cluster_test(clients soak ALONE)

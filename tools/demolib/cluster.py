@@ -129,6 +129,7 @@ class Cluster:
         self.file = self.directory / "cluster.toml"
         self.keys = self.directory / "keys"
         self.logs = self.directory / "logs"
+        self.environment = None  # of servers and gateways, if it differs from this process's
         self.gateway_ports = []
         self.server_ports = {}
         self._processes = {}
@@ -194,12 +195,16 @@ class Cluster:
 
     def start(self, programs=None):
         """`programs`: what to start in place of `steward server`, for some servers."""
-        for site, site_name in enumerate(self.sites):
-            for server in range(self.servers_at(site)):
-                self.start_server(site, server, (programs or {}).get((site, server), ()))
-            name = f"gateway-{site_name}"
-            self._spawn(name, "gateway", "--keys", str(self.folder(f"client-{name}")), "--site",
-                        str(site), "--client", name)
+        for site in range(len(self.sites)):
+            self.start_site(site, programs)
+
+    def start_site(self, site, programs=None):
+        """Starts its servers and its gateway."""
+        for server in range(self.servers_at(site)):
+            self.start_server(site, server, (programs or {}).get((site, server), ()))
+        name = f"gateway-{self.sites[site]}"
+        self._spawn(name, "gateway", "--keys", str(self.folder(f"client-{name}")), "--site",
+                    str(site), "--client", name)
 
     def start_server(self, site, server, program=(), keys=None, more=()):
         """Also again, on the same data. `keys`: of another ceremony. `more`: arguments."""
@@ -368,6 +373,10 @@ class Cluster:
     def pid(self, site: int, server: int) -> int:
         return self._processes[f"server-{site}.{server}"].pid
 
+    def pids(self) -> list[int]:
+        """Of all running processes, gateways included."""
+        return [process.pid for process in self._processes.values() if process.poll() is None]
+
     def server_cpu_seconds(self, site: int, server: int) -> float:
         return cpu_seconds_of(self.pid(site, server))
 
@@ -406,7 +415,7 @@ class Cluster:
             command[:2] = program
         with open(self.logs / f"{name}.log", "ab") as log:
             self._processes[name] = subprocess.Popen(
-                [*command, *arguments], stdin=subprocess.DEVNULL, stdout=log,
+                [*command, *arguments], stdin=subprocess.DEVNULL, stdout=log, env=self.environment,
                 stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=die_with_parent)
 
     def _run(self, verb, *arguments, timeout_s, accept=(0,)):

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import NamedTuple
@@ -21,12 +21,19 @@ HOST = "127.0.0.1"
 PATIENCE_S = 60
 ROUNDS = 3  # the stores take turns, so that a slow minute of the machine does not fall on one
 HEAD = ["load", "store", "a second", "servers' time for 1,000", "memory", "50 %", "99 %", "99.9 %"]
+CSV_HEAD = ["Load, connections", "Store", "Requests/s", "CPU time per 1000 requests", "Memory", "Median",
+            "99th percentile", "99.9th percentile"]
+KEYS = 1000  # as in bench/peers/load.cc
 
 
 class Load(NamedTuple):
     kind: str
     connections: int
     depth: int = 1
+
+    def name(self) -> str:
+        pipelines = f", pipelines of {self.depth}" if self.depth > 1 else ""
+        return f"{self.kind}, {self.connections}{pipelines}"
 
 
 LOADS = [*(Load(kind, count) for kind in ("writes", "reads") for count in (1, 64, 256)),
@@ -45,6 +52,10 @@ class Run(NamedTuple):
     cpu_s: float  # for 1,000
     memory_mib: float
     waits_ms: list[float]
+    requests: int
+
+
+Comparison = dict[str, Run]  # by the name of the store
 
 
 def wait_for_port(name: str, ports: list[int], serves: Callable[[int], bool]) -> int:
@@ -82,16 +93,30 @@ def spawn(stack: ExitStack, directory: str, *command: str) -> int:
     return process.pid
 
 
+def has_etcd(notes: list[str]) -> bool:
+    if shutil.which("etcd") is None:
+        notes.append("etcd is missing, because it is not installed: run tools/setup --peers.")
+        return False
+    return True
+
+
+def spawn_etcd(stack: ExitStack, directory: str, clients: list[int], inner: list[int],
+               outer: list[int], *options: str) -> list[int]:
+    """Each member listens for the others on its `inner` port, which they reach through its `outer` one."""
+    url = f"http://{HOST}:"
+    members = ",".join(f"m{i}={url}{port}" for i, port in enumerate(outer))
+    return [spawn(stack, directory, "etcd", f"--name=m{i}", f"--initial-cluster={members}",
+                  f"--listen-client-urls={url}{port}", f"--advertise-client-urls={url}{port}",
+                  f"--listen-peer-urls={url}{inner[i]}",
+                  f"--initial-advertise-peer-urls={url}{outer[i]}", *options)
+            for i, port in enumerate(clients)]
+
+
 def start_etcd(stack: ExitStack, directory: str) -> Store:
     """Clients speak to its leader, which is fastest."""
-    ports = free_ports(6)
-    urls = [f"http://{HOST}:{port}" for port in ports]
-    members = ",".join(f"m{i}={urls[3 + i]}" for i in range(3))
-    pids = [spawn(stack, directory, "etcd", f"--name=m{i}", f"--initial-cluster={members}",
-                  f"--listen-client-urls={urls[i]}", f"--advertise-client-urls={urls[i]}",
-                  f"--listen-peer-urls={urls[3 + i]}",
-                  f"--initial-advertise-peer-urls={urls[3 + i]}") for i in range(3)]
-    return Store("etcd", "etcd", wait_for_port("etcd", ports[:3], leads_etcd), pids)
+    clients, members = free_ports(3), free_ports(3)
+    pids = spawn_etcd(stack, directory, clients, members, members)
+    return Store("etcd", "etcd", wait_for_port("etcd", clients, leads_etcd), pids)
 
 
 def start_redis(stack: ExitStack, directory: str) -> Store:
@@ -102,7 +127,10 @@ def start_redis(stack: ExitStack, directory: str) -> Store:
 
 
 def start_steward(stack: ExitStack, directory: str, program: Path) -> Store:
-    cluster = Cluster(program, directory, "paxos", "pbft", sites=1, shaped=False)
+    return start_site(stack, Cluster(program, directory, "paxos", "pbft", sites=1, shaped=False))
+
+
+def start_site(stack: ExitStack, cluster: Cluster) -> Store:
     stack.callback(cluster.stop)
     cluster.write_file()
     cluster.make_keys()
@@ -115,39 +143,61 @@ def resident_kib(pid: int) -> int:
     return int(re.findall(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[0])
 
 
-def run(driver: Path, store: Store, load: Load, seconds: float, rate: float = 0) -> Run:
+def run(driver: Path, store: Store, load: Load, seconds: float, rate: float = 0,
+        under: Sequence[str] = ()) -> Run:
+    """`under` is a command that runs the load generator."""
     before = sum(map(cpu_seconds_of, store.servers))
     command = [str(word) for word in (driver, store.protocol, store.port, *load, seconds, rate)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
+    done = subprocess.run([*under, *command], capture_output=True, text=True, check=False)
+    if done.returncode != 0 or not done.stdout:
         raise ClusterError(f"{store.name} failed at {load.kind}: {done.stderr.strip()}")
     count, took_s, *waits_ms = map(float, done.stdout.split())
     return Run(count / took_s, (sum(map(cpu_seconds_of, store.servers)) - before) / count * 1000,
-               sum(map(resident_kib, store.servers)) / 1024, waits_ms)
+               sum(map(resident_kib, store.servers)) / 1024, waits_ms, int(count))
 
 
-def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> list[list[str]]:
-    """Ratios are against the first store. Waits are at half of the rate of the slowest."""
-    name = f"{load.kind}, {load.connections}" + (f" × {load.depth}" if load.depth > 1 else "")
-    print(f"bench: {name}", file=sys.stderr)
+def fill(driver: Path, store: Store) -> None:
+    """Writes each key once."""
+    run(driver, store, Load("writes", 64), seconds=1, rate=KEYS)
+
+
+def median_runs(driver: Path, stores: list[Store], load: Load, seconds: float) -> list[Run]:
+    """For each store, the run with the median rate."""
     rounds = [[run(driver, store, load, seconds) for store in stores] for _ in range(ROUNDS)]
-    medians: list[Run] = [sorted(runs)[ROUNDS // 2] for runs in zip(*rounds)]
-    base = medians[0]
-    rows = []
-    for store, one in zip(stores, medians):
-        paced = run(driver, store, load, seconds, min(medians).rate / 2)
-        rows.append([name if one is base else "", store.name,
-                     f"{one.rate:,.0f} ({one.rate / base.rate:.2f}×)",
-                     f"{one.cpu_s:.3f} s ({one.cpu_s / base.cpu_s:.2f}×)",
-                     f"{one.memory_mib:.0f} MiB ({one.memory_mib / base.memory_mib:.2f}×)",
-                     *(f"{wait:.1f} ms" for wait in paced.waits_ms)])
-    return rows
+    return [sorted(runs)[ROUNDS // 2] for runs in zip(*rounds)]
 
 
-def measure(steward: Path, driver: Path, seconds: float) -> list[list[str]]:
-    """The rows under HEAD."""
+def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> Comparison:
+    """Waits are at half of the rate of the slowest."""
+    print(f"bench: {load.name()}", file=sys.stderr)
+    medians = median_runs(driver, stores, load, seconds)
+    pace = min(medians).rate / 2
+    return {store.name: one._replace(waits_ms=run(driver, store, load, seconds, pace).waits_ms)
+            for store, one in zip(stores, medians)}
+
+
+def measure(steward: Path, driver: Path, seconds: float) -> dict[Load, Comparison]:
     with tempfile.TemporaryDirectory(prefix="steward-peers-") as directory, ExitStack() as stack:
         stores = [start_etcd(stack, directory), start_steward(stack, directory, steward),
                   start_redis(stack, directory)]
-        rows = [row for load in LOADS for row in compare(driver, stores, load, seconds)]
-    return rows
+        for store in stores:
+            fill(driver, store)
+        results = {load: compare(driver, stores, load, seconds) for load in LOADS}
+    return results
+
+
+def rows(results: dict[Load, Comparison]) -> list[list[str]]:
+    """The rows under HEAD, with ratios against etcd."""
+    return [[load.name() if name == "etcd" else "", name,
+             f"{one.rate:,.0f} ({one.rate / runs['etcd'].rate:.2f}×)",
+             f"{one.cpu_s:.3f} s ({one.cpu_s / runs['etcd'].cpu_s:.2f}×)",
+             f"{one.memory_mib:.0f} MiB ({one.memory_mib / runs['etcd'].memory_mib:.2f}×)",
+             *(f"{wait:.1f} ms" for wait in one.waits_ms)]
+            for load, runs in results.items() for name, one in runs.items()]
+
+
+def csv_rows(results: dict[Load, Comparison]) -> list[list[str]]:
+    """The rows under CSV_HEAD."""
+    return [[load.name(), name, f"{one.rate:.0f}", f"{one.cpu_s:.3f} s", f"{one.memory_mib:.0f} MiB",
+             *(f"{wait:.1f} ms" for wait in one.waits_ms)]
+            for load, runs in results.items() for name, one in runs.items()]
