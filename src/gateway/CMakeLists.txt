@@ -1,5 +1,5 @@
 steward_library(gateway
-  SOURCES access.cc buffers.cc client.cc connection.cc users.cc describe.cc exposure.cc
+  SOURCES access.cc buffers.cc client.cc connection.cc users.cc describe.cc event_loop.cc exposure.cc
     foreign.cc gateway.cc keys_in_pieces.cc load.cc local_commands.cc open_files.cc passwords.cc resp.cc
     measure.cc packer.cc revocation.cc scheduler.cc stream.cc tls.cc watched_keys.cc replies.cc
     colliding_arguments.cc
@@ -7,7 +7,7 @@ steward_library(gateway
     Boost::headers HEADERS net JOINED)
 target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VERSION}")
 steward_test(gateway
-  SOURCES access_test.cc buffers_test.cc connection_test.cc users_test.cc exposure_test.cc foreign_test.cc
+  SOURCES access_test.cc buffers_test.cc connection_test.cc users_test.cc event_loop_test.cc exposure_test.cc foreign_test.cc
     connection_time_test.cc
     open_files_test.cc packer_test.cc passwords_test.cc resp_test.cc scheduler_test.cc
     colliding_arguments_test.cc

@@ -1,3 +1,4 @@
+#include "gateway/event_loop.h"
 #include "gateway/gateway.h"
 
 #include <fmt/ranges.h>
@@ -115,7 +116,7 @@ int run(const GatewayFlags& flags) {
     (*gateway)->stop(kStopPatience, [&] { context.stop(); });
   });
   process::say_ready();
-  context.run();
+  gateway::run_event_loop(context);
   gateway->reset();
   if (has_failed_to_start) return process::report((*backend)->key_status().error());
   log::info("stopped");
