@@ -1,9 +1,10 @@
 #include "storage/testing/faulty_file_system.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
+#include <sstream>
 #include <utility>
 
 namespace steward::storage {
@@ -14,32 +15,16 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
+constexpr std::size_t kSectorBytes = 512;
+
 std::string content(const std::string& name) {
-  std::ifstream in(name, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+  std::ostringstream bytes;
+  bytes << std::ifstream(name, std::ios::binary).rdbuf();
+  return bytes.str();
 }
 
 void set_content(const std::string& name, const std::string& bytes) {
   std::ofstream(name, std::ios::binary | std::ios::trunc) << bytes;
-}
-
-std::string tear(std::string now, const std::string& synced, const std::vector<bool>& written,
-                 const std::function<std::uint64_t(std::uint64_t)>& draw) {
-  constexpr std::size_t kSectorBytes = 512;
-  // From all sectors down to one in 32, so that long runs of them survive as well.
-  const std::uint64_t torn_one_in = 1U << draw(6);
-  const std::size_t end = std::min(now.size(), written.size());
-  for (std::size_t sector = 0; sector < end; sector += kSectorBytes) {
-    if (draw(torn_one_in) != 0) continue;
-    const bool zero = draw(2) == 0;
-    for (std::size_t at = sector; at < std::min(sector + kSectorBytes, end); ++at) {
-      if (written[at]) now[at] = zero || at >= synced.size() ? '\0' : synced[at];
-    }
-  }
-  if (now.size() > synced.size() && draw(2) == 0) {
-    now.resize(synced.size() + draw(now.size() - synced.size() + 1));
-  }
-  return now;
 }
 
 class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
@@ -51,7 +36,7 @@ class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   IODebugContext* debug) override {
     if (auto status = system_.operate(true); !status.ok()) return status;
-    system_.will_write(name_, std::exchange(size_, size_ + data.size()), data.size());
+    system_.will_append(name_, std::exchange(size_, size_ + data.size()), data.ToStringView());
     return FSWritableFileOwnerWrapper::Append(data, options, debug);
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
@@ -72,6 +57,14 @@ class FaultyWritable final : public rocksdb::FSWritableFileOwnerWrapper {
                      IODebugContext* /*debug*/) override {
     return IOStatus::OK();
   }
+  IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
+    if (auto status = system_.operate(false); !status.ok()) return status;
+    system_.will_truncate(name_);
+    return FSWritableFileOwnerWrapper::Truncate(size, options, debug);
+  }
+  // RocksDB would truncate a file with preallocated blocks on closing it, even without power.
+  void PrepareWrite(size_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
+                    IODebugContext* /*debug*/) override {}
   bool IsSyncThreadSafe() const override { return true; }
 
  private:
@@ -89,7 +82,7 @@ class FaultyRandom final : public rocksdb::FSRandomRWFileOwnerWrapper {
   IOStatus Write(uint64_t offset, const rocksdb::Slice& data, const IOOptions& options,
                  IODebugContext* debug) override {
     if (auto status = system_.operate(true); !status.ok()) return status;
-    system_.will_write(name_, offset, data.size());
+    system_.will_write(name_, offset, data.ToStringView());
     return FSRandomRWFileOwnerWrapper::Write(offset, data, options, debug);
   }
   IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
@@ -149,14 +142,41 @@ IOStatus FaultyFileSystem::operate(bool writes) {
   return IOStatus::OK();
 }
 
-void FaultyFileSystem::will_write(const std::string& name, std::uint64_t offset,
-                                  std::size_t bytes) {
+std::uint64_t FaultyFileSystem::appends_in_place() const {
   const std::lock_guard lock(mutex_);
+  return appends_in_place_;
+}
+
+FaultyFileSystem::File& FaultyFileSystem::changed(const std::string& name) {
   const auto [file, first] = files_.try_emplace(name);
-  if (first) file->second.synced = content(name);
-  std::vector<bool>& written = file->second.written;
-  written.resize(std::max<std::size_t>(written.size(), offset + bytes));
-  std::fill_n(written.begin() + static_cast<std::ptrdiff_t>(offset), bytes, true);
+  if (first) {
+    file->second.synced = content(name);
+    file->second.longest = file->second.synced.size();
+  }
+  return file->second;
+}
+
+void FaultyFileSystem::will_write(const std::string& name, std::uint64_t offset, BytesView bytes) {
+  const std::lock_guard lock(mutex_);
+  File& file = changed(name);
+  file.longest = std::max(file.longest, offset + bytes.size());
+  while (!bytes.empty()) {
+    const BytesView piece = bytes.substr(0, kSectorBytes - offset % kSectorBytes);
+    file.sectors[offset / kSectorBytes].push_back({offset, std::string(piece)});
+    offset += piece.size();
+    bytes.remove_prefix(piece.size());
+  }
+}
+
+void FaultyFileSystem::will_append(const std::string& name, std::uint64_t offset, BytesView bytes) {
+  will_write(name, offset, bytes);
+  const std::lock_guard lock(mutex_);
+  if (offset < changed(name).synced.size()) ++appends_in_place_;
+}
+
+void FaultyFileSystem::will_truncate(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  changed(name);
 }
 
 void FaultyFileSystem::synced(const std::string& name) {
@@ -230,11 +250,42 @@ IOStatus FaultyFileSystem::DeleteFile(const std::string& name, const IOOptions& 
   return FileSystemWrapper::DeleteFile(name, options, debug);
 }
 
+std::string FaultyFileSystem::tear(std::string now, const File& file,
+                                   const std::function<std::uint64_t(std::uint64_t)>& draw) {
+  const std::size_t shortest = std::min(now.size(), file.synced.size());
+  const std::array<std::size_t, 4> lengths = {now.size(), now.size(), file.longest,
+                                              shortest + draw(file.longest - shortest + 1)};
+  now += file.synced.substr(shortest);
+  now.resize(std::max(now.size(), file.longest));
+  std::string old = file.synced;
+  old.resize(now.size());
+  // From all sectors down to one in 32, so that long runs of them survive as well.
+  const std::uint64_t torn_one_in = 1U << draw(6);
+  for (const auto& [sector, pieces] : file.sectors) {
+    if (draw(torn_one_in) != 0) continue;
+    const bool zero = draw(3) == 0;
+    std::size_t written = 0;
+    for (const auto& [offset, bytes] : pieces) {
+      const std::size_t size = bytes.size();
+      now.replace(offset, size, zero ? std::string(size, '\0') : old.substr(offset, size));
+      written += size;
+    }
+    std::size_t arrived = zero || draw(2) == 0 ? 0 : draw(written);
+    for (const auto& [offset, bytes] : pieces) {
+      const std::size_t size = std::min(arrived, bytes.size());
+      now.replace(offset, size, bytes, 0, size);
+      arrived -= size;
+    }
+  }
+  now.resize(lengths.at(draw(lengths.size())));
+  return now;
+}
+
 void FaultyFileSystem::lose_unsynced(const std::function<std::uint64_t(std::uint64_t)>& draw) {
   const std::lock_guard lock(mutex_);
   for (const auto& [name, file] : files_) {
     if (!fs::exists(name)) continue;
-    set_content(name, tear(content(name), file.synced, file.written, draw));
+    set_content(name, tear(content(name), file, draw));
   }
   files_.clear();
   for (std::uint64_t left = draw(names_.size() + 1); left > 0; --left) {

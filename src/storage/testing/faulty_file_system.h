@@ -1,6 +1,6 @@
 // A file system that fails, or loses power, at the Nth thing that is done to it: writes, syncs,
-// creations, renamings, removals. After a loss of power only what was synced is sure to be there:
-// of files the bytes, of directories the names.
+// truncations, creations, renamings, removals. After a loss of power only what was synced is sure
+// to be there: of files the bytes, of directories the names.
 //
 // Thread-safe. For tests.
 #pragma once
@@ -34,10 +34,13 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
 
   void break_at(std::uint64_t operation, Fault fault);
   std::uint64_t operations() const;
+  // The number of appends that have overwritten synced bytes.
+  std::uint64_t appends_in_place() const;
 
-  // What a loss of power does to what was not synced. In each sector the unsynced bytes are old,
-  // new or zero, a file that grew has any length in between, and the names that were changed last
-  // may be as they were before. Any new file may be missing. `draw(n)` gives a number below n.
+  // What a loss of power does to what was not synced. In each sector the unsynced bytes are zero,
+  // or the writes to it have stopped at any byte. A file has any length between the shortest and
+  // the longest that it has had, and the names that were changed last may be as they were before.
+  // Any new file may be missing. `draw(n)` gives a number below n.
   void lose_unsynced(const std::function<std::uint64_t(std::uint64_t)>& draw);
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
@@ -57,15 +60,23 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
 
   // For the files of this file system.
   rocksdb::IOStatus operate(bool writes);
-  void will_write(const std::string& name, std::uint64_t offset, std::size_t bytes);
+  void will_write(const std::string& name, std::uint64_t offset, BytesView bytes);
+  void will_append(const std::string& name, std::uint64_t offset, BytesView bytes);
+  void will_truncate(const std::string& name);
   void synced(const std::string& name);
   void synced_names();
 
  private:
-  // A file that was written since its last sync.
+  // The part of a write that falls into one sector.
+  struct Piece {
+    std::uint64_t offset = 0;
+    std::string bytes;
+  };
+  // A file that was changed since its last sync.
   struct File {
-    std::string synced;         // its content then
-    std::vector<bool> written;  // by offset
+    std::string synced;  // its content then
+    std::uint64_t longest = 0;
+    std::map<std::uint64_t, std::vector<Piece>> sectors;  // each in the order of writing
   };
   // A name that was changed, and how to change it back.
   struct Renaming {
@@ -76,9 +87,13 @@ class FaultyFileSystem final : public rocksdb::FileSystemWrapper {
   };
 
   void note(Renaming renaming);
+  File& changed(const std::string& name);  // the caller holds the mutex
+  static std::string tear(std::string now, const File& file,
+                          const std::function<std::uint64_t(std::uint64_t)>& draw);
 
   mutable std::mutex mutex_;
   std::uint64_t operations_ = 0;
+  std::uint64_t appends_in_place_ = 0;
   std::uint64_t break_at_ = 0;
   Fault fault_ = Fault::kNone;
   std::map<std::string, File> files_;
