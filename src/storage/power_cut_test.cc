@@ -18,7 +18,15 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
  protected:
   using Content = std::map<Bytes, Bytes>;
   static constexpr std::uint64_t kFile = 4 << 10;
-  static constexpr int kWritesOfLife = 12;
+
+  // Each number n stands for one write in n.
+  struct Load {
+    int writes_of_life = 12;
+    std::uint64_t large = 6;
+    std::uint64_t synced = 3;
+    std::uint64_t with_tape = 2;
+    std::size_t write_buffer_bytes = RocksStore::Options().write_buffer_bytes;
+  };
 
   PowerCut() {
     const std::filesystem::path memory = "/dev/shm";
@@ -47,9 +55,9 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
   // Some values fill more than one block of the log.
   WriteBatch next_batch(const std::shared_ptr<Tape>& tape, TapeSpan& span) {
     WriteBatch batch;
-    const std::size_t size = below(6) == 0 ? 40'000 : below(1500);
+    const std::size_t size = below(load_.large) == 0 ? 40'000 : below(1500);
     batch.puts.emplace_back(std::to_string(below(8)), Bytes(size, static_cast<char>(below(256))));
-    if (below(2) == 0) return batch;
+    if (below(load_.with_tape) != load_.with_tape - 1) return batch;
     const std::uint64_t saved = span.end;
     tape->append(bytes_of({saved, span.end += 1 + below(4 * kFile)}));
     span.first += below(span.end - span.first);
@@ -74,7 +82,9 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
 
   // Opens the store, checks it and writes to it. False: the power has failed.
   bool live(rocksdb::Env* env, int writes) {
-    const auto store = RocksStore::open(path(), {.env = env, .tape_file_bytes = kFile});
+    const auto store = RocksStore::open(
+        path(),
+        {.env = env, .tape_file_bytes = kFile, .write_buffer_bytes = load_.write_buffer_bytes});
     if (!store) {
       EXPECT_TRUE(env != nullptr && store.error().code == ErrorCode::kIo) << store.error().message;
       return false;
@@ -90,7 +100,7 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
       const WriteBatch batch = next_batch(tape, span);
       contents_.push_back(contents_.back());
       for (const auto& [key, value] : batch.puts) contents_.back()[key] = value.value_or("");
-      const bool sync = below(3) == 0;
+      const bool sync = below(load_.synced) == 0;
       if (!(*store)->write(batch, sync)) return false;
       if (sync) durable_ = contents_.size() - 1;
       if (below(4) == 0) tape->trim();
@@ -103,31 +113,48 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
     const auto system = std::make_shared<FaultyFileSystem>();
     const auto env = rocksdb::NewCompositeEnv(system);
     system->break_at(operation, FaultyFileSystem::Fault::kPowerOff);
-    if (live(env.get(), kWritesOfLife)) live(env.get(), kWritesOfLife);
+    if (live(env.get(), load_.writes_of_life)) live(env.get(), load_.writes_of_life);
     system->lose_unsynced([&tearing](std::uint64_t end) { return split_mix(tearing) % end; });
+    appends_in_place_ += system->appends_in_place();
     return system->operations() > operation;
   }
 
+  void cut_everywhere() {
+    std::uint64_t tearing = GetParam();
+    std::uint64_t operation = 0;
+    for (bool cut = true; cut && !HasFailure(); ++operation) {
+      SCOPED_TRACE("power cut at operation " + std::to_string(operation));
+      std::filesystem::remove_all(path());
+      random_ = GetParam();
+      contents_ = {{}};
+      durable_ = 0;
+      cut = cut_at(operation, tearing);
+      cut_at(split_mix(tearing) % 60, tearing);
+      live(nullptr, 0);
+    }
+    EXPECT_GT(operation, 150U);
+  }
+
+  Load load_;
+  std::uint64_t appends_in_place_ = 0;
   std::string root_;
   std::uint64_t random_ = 0;
   std::vector<Content> contents_;  // at the start of this life, and after each write
   std::size_t durable_ = 0;        // the last that was reported so
 };
 
-TEST_P(PowerCut, AtEveryWriteAndSyncLosesNothingThatWasDurable) {
-  std::uint64_t tearing = GetParam();
-  std::uint64_t operation = 0;
-  for (bool cut = true; cut && !HasFailure(); ++operation) {
-    SCOPED_TRACE("power cut at operation " + std::to_string(operation));
-    std::filesystem::remove_all(path());
-    random_ = GetParam();
-    contents_ = {{}};
-    durable_ = 0;
-    cut = cut_at(operation, tearing);
-    cut_at(split_mix(tearing) % 60, tearing);
-    live(nullptr, 0);
-  }
-  EXPECT_GT(operation, 150U);
+TEST_P(PowerCut, AtEveryWriteAndSyncLosesNothingThatWasDurable) { cut_everywhere(); }
+
+// Most records overwrite zeros here, and logs are replaced while they end in zeros. RocksDB then
+// flushes on another thread, so the order of operations varies between runs.
+TEST_P(PowerCut, WhileRecordsOverwriteZerosLosesNothingThatWasDurable) {
+  load_ = {.writes_of_life = 30,
+           .large = 15,
+           .synced = 2,
+           .with_tape = 30,
+           .write_buffer_bytes = 64 << 10};
+  cut_everywhere();
+  EXPECT_GT(appends_in_place_, 1000U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, PowerCut, ::testing::Range<std::uint64_t>(1, 5));

@@ -79,7 +79,8 @@ Status create_directory(const std::string& path) {
   return sync_directory(directory->parent_path());
 }
 
-rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
+rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
+                              std::size_t write_buffer_bytes) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(8 << 20);
   table.cache_index_and_filter_blocks = true;
@@ -87,7 +88,7 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path) {
   rocksdb::Options options;
   options.env = env;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  options.write_buffer_size = 8 << 20;
+  options.write_buffer_size = write_buffer_bytes;
   options.max_write_buffer_number = 2;
   // Each flush spans all keys, so the first level is rewritten whole: pages that rest sink below
   // it.
@@ -208,12 +209,14 @@ struct RocksStore::Impl {
         env(options.env != nullptr ? options.env : rocksdb::Env::Default()),
         db_env(with_torn_logs(*env, path)),
         tape_file_bytes(options.tape_file_bytes),
+        write_buffer_bytes(options.write_buffer_bytes),
         lock(std::move(held)) {}
 
   std::string path;
   rocksdb::Env* env;
   std::unique_ptr<rocksdb::Env> db_env;
   std::uint64_t tape_file_bytes;
+  std::size_t write_buffer_bytes;
   Fd lock;
   std::unique_ptr<rocksdb::DB> db;  // closed before the lock is given back
   bool read_only = false;
@@ -331,7 +334,7 @@ Status RocksStore::Impl::create() {
 }
 
 Status RocksStore::Impl::open_database(bool create) {
-  rocksdb::Options options = make_options(db_env.get(), path);
+  rocksdb::Options options = make_options(db_env.get(), path, write_buffer_bytes);
   options.create_if_missing = create;
   rocksdb::DB* opened = nullptr;
   const auto status = rocksdb::DB::Open(options, path, &opened);
@@ -343,7 +346,7 @@ Status RocksStore::Impl::open_database(bool create) {
 // Reads everything, and changes nothing. It leaves the database open for reading.
 Status RocksStore::Impl::check(const StoreMarker::Content& marked) {
   rocksdb::DB* opened = nullptr;
-  rocksdb::Options options = make_options(db_env.get(), path);
+  rocksdb::Options options = make_options(db_env.get(), path, write_buffer_bytes);
   if (read_only) options.info_log = std::make_shared<Silence>();
   const auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened);
   if (!status.ok()) return to_open_error(status, path);

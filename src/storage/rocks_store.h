@@ -27,6 +27,8 @@ class RocksStore final : public Store {
     // For tests that break the disk. `env` outlives the store and its tapes.
     rocksdb::Env* env = nullptr;
     std::uint64_t tape_file_bytes = FileTape::kFileBytes;
+    // RocksDB begins a new log whenever it has buffered this much.
+    std::size_t write_buffer_bytes = 8 << 20;
   };
 
   // Opens, or creates with mode 0700, the directory `path`. An empty directory becomes a new store.

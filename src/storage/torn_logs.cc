@@ -9,6 +9,7 @@
 
 #include "storage/content_sum.h"
 #include "storage/files.h"
+#include "storage/padded_log.h"
 
 namespace steward::storage {
 namespace {
@@ -153,6 +154,10 @@ class TornLogs final : public rocksdb::FileSystemWrapper {
     IOStatus status = is_write_ahead_log(path) ? sync_older_logs() : IOStatus::OK();
     if (status.ok()) status = target()->NewWritableFile(path, options, file, debug);
     if (status.ok()) give_to_owner_of(directory_, path);
+    if (!status.ok() || !is_write_ahead_log(path)) return status;
+    std::unique_ptr<rocksdb::FSRandomRWFile> same_file;
+    status = target()->NewRandomRWFile(path, options, &same_file, debug);
+    if (status.ok()) *file = std::make_unique<PaddedLog>(std::move(*file), std::move(same_file));
     return status;
   }
 

@@ -4,6 +4,7 @@
 // intact. RocksDB refuses such a file, or skips the zeros and applies what follows them. This file
 // system shows RocksDB each log only up to such a tear, and changes no file. The store
 // then decides from its own counts whether anything that was synced is missing (rocks_store.h).
+// The zeros that it writes ahead of a new log's end (padded_log.h) read like a tear.
 #pragma once
 
 #include <rocksdb/env.h>

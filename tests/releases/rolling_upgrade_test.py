@@ -280,6 +280,30 @@ class Steward(RollingUpgrade, unittest.TestCase):
     wide = "steward"
 
 
+class GoingBack(unittest.TestCase):
+    def test_the_release_opens_the_data_of_killed_servers(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
+        cluster = ReleaseCluster(OLD.steward, directory, "paxos", "pbft", 1, shaped=False)
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys()
+        cluster.start_servers(NEW.steward)
+        cluster.wait_connected()
+        cluster.start_gateways()
+        with connect(cluster.gateway_ports[0]) as redis:
+            for _ in range(200):
+                redis.command("INCR", "count")
+        cluster.kill_servers(cluster.live_servers())
+        logs = [log for server in range(4) for log in cluster.data(0, server).glob("*.log")]
+        self.assertTrue(any(log.read_bytes().endswith(bytes(512)) for log in logs),
+                        "no log ends in the zeros that today's servers write ahead")
+        cluster.start_servers(OLD.steward)
+        cluster.wait_connected()
+        cluster.wait_equal()
+        with connect(cluster.gateway_ports[0]) as redis:
+            self.assertEqual(redis.command("INCR", "count"), 201)
+
+
 @unittest.skipIf(RELEASE == "0e40f3d", "release 0.2 follows no change of the configuration")
 class OldClientsFollowChanges(unittest.TestCase):
     """One site, whose clients are of the release. In the end too few of the first servers are left
