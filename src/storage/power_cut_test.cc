@@ -146,7 +146,8 @@ class PowerCut : public ::testing::TestWithParam<std::uint64_t> {
 TEST_P(PowerCut, AtEveryWriteAndSyncLosesNothingThatWasDurable) { cut_everywhere(); }
 
 // Most records overwrite zeros here, and logs are replaced while they end in zeros. RocksDB then
-// flushes on another thread, so the order of operations varies between runs.
+// flushes on another thread, so the order of operations varies between runs. It sleeps for a second
+// after each flush that fails, so some seeds take minutes.
 TEST_P(PowerCut, WhileRecordsOverwriteZerosLosesNothingThatWasDurable) {
   load_ = {.writes_of_life = 30,
            .large = 15,
