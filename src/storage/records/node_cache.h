@@ -1,5 +1,5 @@
 // Holds nodes that were read and checked, up to a number of bytes. A node is identified by its
-// whole address and digest; a hash of the two only chooses the four slots in which it may stand.
+// whole address and digest; a hash of the two only chooses the slots in which it may stand.
 // Eviction uses the clock algorithm, which spares what was used since the hand last passed. Not
 // thread-safe.
 #pragma once
@@ -20,25 +20,27 @@ class NodeCache {
   // be pushed out, and those that are have many chances.
   bool admits() { return bytes() < capacity_ - capacity_ / 8 || ++offered_ % 17 == 0; }
 
-  std::size_t bytes() const { return bytes_ + slots_.size() * sizeof(Slot); }
+  std::size_t bytes() const { return bytes_ + slots_.size() * (sizeof(Slot) + sizeof(Tag)); }
 
  private:
-  // One cache line, so that a hit reads no other memory.
+  // A tag has 15 bits of the hash, and a bit for a recent use. It is 0 for an empty slot. The tags
+  // fit into the processor's cache, so that a search reads only the slot that it finds.
+  using Tag = std::uint16_t;
   struct alignas(64) Slot {
     std::uint64_t address = 0;
     crypto::Digest digest;
-    std::shared_ptr<Node> node;  // null in an empty slot
-    std::uint32_t bytes = 0;
-    bool used = false;
+    std::shared_ptr<Node> node;
+    const void* body = nullptr;  // the node's links or data, to be fetched together with it
   };
 
-  Slot& slot_of(std::uint64_t address, const crypto::Digest& digest, std::size_t way);
-  Slot* slot_holding(const Link& link);
-  void place(Slot entry);
-  std::shared_ptr<Node> empty(Slot& slot);
+  std::size_t first_slot(std::uint64_t hash) const;
+  std::optional<std::size_t> slot_holding(const Link& link) const;
+  void place(Slot entry, bool is_used);
+  std::shared_ptr<Node> empty(std::size_t slot);
 
   const std::size_t capacity_;
-  std::vector<Slot> slots_ = std::vector<Slot>(64);  // a power of two
+  std::vector<Slot> slots_ = std::vector<Slot>(32);  // a power of two
+  std::vector<Tag> tags_ = std::vector<Tag>(slots_.size());
   std::size_t hand_ = 0;
   std::size_t offered_ = 0;
   std::size_t nodes_ = 0;
