@@ -12,6 +12,9 @@ using Use = Forest::Use;
 // this depth, which many changes share.
 constexpr std::size_t kSpillBytes = 256 << 10;
 constexpr unsigned kSpillDepth = 7;
+// A node that was not in the cache will hardly change again soon. It brings the spill forward, so
+// that it is written while the processor still has it cached.
+constexpr std::size_t kUncachedWeight = 8;
 
 bool belongs_in_a_leaf(const Node& leaf) {
   return weight(leaf) <= kMaxLeafWeight || LeafCursor(leaf).at_last();
@@ -104,8 +107,9 @@ bool Tree::set_tag(RecordKey key, std::uint64_t tag) {
 
 Node& Tree::open(Link& link, Range range) {
   if (link.empty()) link = link_to({});
-  if (!link.unwritten) unwritten_ += link.size;
+  const std::size_t opened = link.unwritten ? 0 : link.size;
   Node& node = forest_->unwrite(link, range);
+  unwritten_ += link.hot ? opened : kUncachedWeight * opened;
   link.digested = false;
   link.hot = link.hot || forest_->cache_.admits();
   return node;
