@@ -95,6 +95,7 @@ std::vector<PairedFeature> paired_features() {
       {"long outage", drew_mechanism("a long outage")},
       {"bit rot", reached_probe("bits flip in a server's records")},
       {"damaged initial state", reached_probe("initial state is damaged on all its holders")},
+      {"reading ahead", reached_probe("leaf of a request read ahead")},
       {"lost disk", reached_probe("server loses its disk")},
       {"declared restore of a disk", reached_probe("restore of a disk is declared")},
       {"lost chain file", reached_probe("machine loses its chain file")},

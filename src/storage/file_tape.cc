@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,6 +26,16 @@ constexpr std::uint64_t kWriteBehind = 1 << 20;
 constexpr std::uint64_t kMostFilesBehind = 4;
 constexpr std::size_t kMostRestoredAtOnce = 4;
 
+// A solid-state disk serves about this many reads at once in the time of one.
+constexpr std::size_t kRequestReaders = 16;
+constexpr std::size_t kSweepReaders = 8;
+constexpr std::size_t kMostRequestJobs = 8192;
+constexpr std::size_t kMostSweepJobs = 1024;
+// Reading ahead doubles the work of a read, and a wait for the disk costs about a hundred reads.
+constexpr int kMissWeight = 128;
+constexpr int kColdFrom = 4 * kMissWeight;
+constexpr int kColdest = 256 * kMissWeight;
+
 // The disk or the file system reports that this sector is bad.
 bool is_bad_sector(int error) { return error == EIO || error == EBADMSG || error == EUCLEAN; }
 
@@ -35,7 +46,9 @@ FileTape::FileTape(Options options, TapeSpan span)
       end_(span.end),
       on_its_way_(span.end / kWriteBehind * kWriteBehind),
       synced_(span.end),
-      first_(span.first) {}
+      first_(span.first),
+      request_readers_(kRequestReaders, kMostRequestJobs),
+      sweep_readers_(kSweepReaders, kMostSweepJobs) {}
 
 std::string FileTape::path_of(std::uint64_t number) const {
   return options_.directory + "/" + std::to_string(number) + kSuffix;
@@ -80,14 +93,23 @@ Result<std::shared_ptr<const Fd>> FileTape::reader(std::uint64_t number) {
   return readers_[number] = std::make_shared<const Fd>(std::move(fd));
 }
 
+// A file system that cannot say what it has cached counts as cold. Threads may overwrite each
+// other's counts, which only blurs the estimate.
+ssize_t FileTape::read_part(const Fd& fd, std::uint64_t address, std::span<char> into) {
+  const iovec part{into.data(), std::min(into.size(), rest_of_file(address))};
+  const auto offset = static_cast<off_t>(offset_of(address));
+  const ssize_t cached = ::preadv2(fd.get(), &part, 1, offset, RWF_NOWAIT);
+  const int coldness = coldness_.load(std::memory_order_relaxed) + (cached > 0 ? -1 : kMissWeight);
+  coldness_.store(std::clamp(coldness, 0, kColdest), std::memory_order_relaxed);
+  return cached > 0 ? cached : ::pread(fd.get(), part.iov_base, part.iov_len, offset);
+}
+
 Status FileTape::read(std::uint64_t address, Bytes& into) {
   for (std::size_t filled = 0; filled < into.size();) {
     const std::uint64_t at = address + filled;
     const auto fd = reader(file_of(at));
     if (!fd) return fd.error();
-    const ssize_t done = ::pread((*fd)->get(), into.data() + filled,
-                                 std::min(into.size() - filled, rest_of_file(at)),
-                                 static_cast<off_t>(offset_of(at)));
+    const ssize_t done = read_part(**fd, at, std::span(into).subspan(filled));
     if (done < 0 && errno == EINTR) continue;
     if (done < 0 && !is_bad_sector(errno)) {
       return system_error("cannot read the records in " + options_.directory, errno);
@@ -98,6 +120,13 @@ Status FileTape::read(std::uint64_t address, Bytes& into) {
     filled += static_cast<std::size_t>(done);
   }
   return {};
+}
+
+bool FileTape::is_cold() const { return coldness_.load(std::memory_order_relaxed) >= kColdFrom; }
+
+void FileTape::post(Purpose purpose, Job job) {
+  ReaderPool& pool = purpose == Purpose::kRequest ? request_readers_ : sweep_readers_;
+  pool.post([this, job = std::move(job)] { job(*this); });
 }
 
 // --- writing

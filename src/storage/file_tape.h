@@ -5,20 +5,24 @@
 
 #include <rocksdb/env.h>
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "storage/background_reads.h"
 #include "storage/files.h"
+#include "storage/reader_pool.h"
 #include "storage/tape.h"
 
 namespace steward::storage {
 
-class FileTape final : public Tape {
+class FileTape final : public Tape, public BackgroundReads {
  public:
   static constexpr std::uint64_t kFileBytes = 32 << 20;
   static constexpr const char* kSuffix = ".records";
@@ -36,12 +40,15 @@ class FileTape final : public Tape {
   void remove_files_beyond_end();
 
   void append(BytesView bytes) override;
-  Status read(std::uint64_t address, Bytes& into) override;
+  Status read(std::uint64_t address, Bytes& into) override;  // on any thread
   void release(TapeSpan gap) override;
   bool trim() override;
   std::size_t restore_deleted() override;
   Status sync(TapeSpan span) override;
   void drop_before(std::uint64_t first) override;
+
+  bool is_cold() const override;
+  void post(Purpose purpose, Job job) override;
 
  private:
   using Writer = std::shared_ptr<rocksdb::RandomRWFile>;
@@ -56,6 +63,7 @@ class FileTape final : public Tape {
   std::string path_of(std::uint64_t number) const;
 
   Result<std::shared_ptr<const Fd>> reader(std::uint64_t number);
+  ssize_t read_part(const Fd& fd, std::uint64_t address, std::span<char> into);
   rocksdb::Status create_file(std::uint64_t number, BytesView content) const;
   Status begin_file();
   Status write(BytesView bytes);
@@ -85,6 +93,12 @@ class FileTape final : public Tape {
   std::map<std::uint64_t, std::shared_ptr<const Fd>> readers_;  // of some files in use
   std::map<std::uint64_t, Writer> unsynced_;
   std::optional<Error> failed_;
+
+  // It rises with each read that waits for the disk, and falls with the others.
+  std::atomic<int> coldness_ = 0;
+  // They come last, so that their jobs end before anything else is destroyed.
+  ReaderPool request_readers_;
+  ReaderPool sweep_readers_;
 };
 
 }  // namespace steward::storage

@@ -4,13 +4,15 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
+#include "storage/background_reads.h"
 #include "storage/store.h"
 
 namespace steward::storage {
 
-class MemoryTape final : public Tape {
+class MemoryTape final : public Tape, public BackgroundReads {
  public:
   // As Store::open_tape.
   static Result<std::shared_ptr<Tape>> open(const Store& store, TapeSpan span) {
@@ -20,6 +22,7 @@ class MemoryTape final : public Tape {
     for (const auto& [key, piece] : *pieces) tape->bytes_ += piece;
     if (tape->bytes_.size() < span.end - span.first) return lost();
     tape->first_ = span.end - tape->bytes_.size();
+    tape->cold_end_ = span.end;
     return std::shared_ptr<Tape>(std::move(tape));
   }
 
@@ -37,8 +40,12 @@ class MemoryTape final : public Tape {
     tape.drop_before(first);
   }
 
-  void append(BytesView bytes) override { bytes_ += bytes; }
+  void append(BytesView bytes) override {
+    bytes_ += bytes;
+    run_jobs();
+  }
   Status read(std::uint64_t address, Bytes& into) override {
+    if (observer_) observer_(address);
     const std::uint64_t offset = address - first_;
     if (offset > bytes_.size() || bytes_.copy(into.data(), into.size(), offset) < into.size())
       return lost();
@@ -54,6 +61,18 @@ class MemoryTape final : public Tape {
     bytes_.erase(0, first - std::exchange(first_, first));
   }
 
+  // It is cold while it holds bytes from before it was opened, as after the start of a machine.
+  // Jobs wait for the next append, so that they meet bytes that were dropped or damaged meanwhile.
+  bool is_cold() const override { return first_ < cold_end_; }
+  void post(Purpose /*purpose*/, Job job) override {
+    if (jobs_.size() < kMostJobs) jobs_.push_back(std::move(job));
+  }
+  void run_jobs() {
+    for (const Job& job : std::exchange(jobs_, {})) job(*this);
+  }
+  // `observer` is told the address of each read.
+  void observe(std::function<void(std::uint64_t)> observer) { observer_ = std::move(observer); }
+
   // Flips a bit in `pairs`, and in the tape that is open on them, if there is one.
   template <class Pairs>
   static void flip_bit(std::uint64_t address, unsigned bit, Pairs& pairs, MemoryTape* open) {
@@ -65,6 +84,7 @@ class MemoryTape final : public Tape {
 
  private:
   static constexpr BytesView kPrefix = "T";
+  static constexpr std::size_t kMostJobs = 256;
 
   char& byte_at(std::uint64_t address) { return bytes_.at(address - first_); }
 
@@ -77,7 +97,10 @@ class MemoryTape final : public Tape {
 
   std::uint64_t first_ = 0;
   std::uint64_t released_ = 0;  // the end of the last gap, which was wiped
+  std::uint64_t cold_end_ = 0;
   Bytes bytes_;
+  std::vector<Job> jobs_;
+  std::function<void(std::uint64_t)> observer_;
 };
 
 }  // namespace steward::storage

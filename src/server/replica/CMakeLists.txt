@@ -6,10 +6,10 @@ steward_library(admission
   DEPS steward_ordering steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
-    server.cc
+    coming_updates.cc server.cc
   DEPS steward_admission steward_delivery steward_state HEADERS wire JOINED)
 steward_test(replica
   SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc
-    heavy_keys_test.cc server_test.cc
+    coming_updates_test.cc heavy_keys_test.cc server_test.cc
     epoch/quarantine_test.cc
   DEPS steward_replica HEADERS wire JOINED)

@@ -3,17 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "protocol/site/testing/sites.h"
+#include "server/replica/testing/verifier.h"
 #include "wire/limits.h"
 
-namespace steward {
-
-struct TestVerifier {
-  static wire::Verified<verify::ClientInbound> pass(verify::CheckedUpdate update) {
-    return {std::move(update), wire::Voucher{}};
-  }
-};
-
-namespace replica {
+namespace steward::replica {
 namespace {
 
 // The light key has executed two updates in session kSession, each in a millisecond.
@@ -106,5 +99,4 @@ TEST_F(HeavyKeysTest, AKeyIsNotLiableForItsOwnLightUpdates) {
 }
 
 }  // namespace
-}  // namespace replica
-}  // namespace steward
+}  // namespace steward::replica

@@ -12,6 +12,7 @@
 #include "server/ordering/ordering.h"
 #include "server/ordering/updates.h"
 #include "server/replica/clock_reporter.h"
+#include "server/replica/coming_updates.h"
 #include "server/replica/epoch/handover.h"
 #include "server/replica/epoch/joining_server.h"
 #include "server/replica/epoch/outsider.h"
@@ -323,6 +324,7 @@ void WiredServer::on_server_message(const FromServer& input) {
     if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
     if (body.has_digest_answer()) return forks_.on_answer(from, body.digest_answer());
   }
+  prefetch_coming_updates(*input.message, execution_.prefetcher());
   ordering_->receive(from, *input.message);
 }
 
@@ -361,6 +363,7 @@ void WiredServer::on_update(step::ConnectionId connection, const verify::Checked
   if (!update.restores && execution_.holds_back(update.encoded)) {
     return box_.count(state::counters::kHeldBackByRestore);
   }
+  execution_.prefetcher().expect(update.encoded);
   answers_.asked(key, ordering_->submit(update));
 }
 

@@ -27,6 +27,7 @@ void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   STEWARD_CHECK(has_state());
   progress_.advance(sequence);
   if (has_ended()) return probe<"batch ordered after the end of its epoch">();
+  runner_.prefetcher().before_batch(*batch);
   runner_.begin_batch();
   for (const Bytes& item : batch->items) execute_update(item);
   runner_.finish_batch();

@@ -59,6 +59,7 @@ class Execution : public site::Application, public step::OrderState {
   const Sessions& sessions() const { return sessions_; }
   const AgreedClock& clock() const { return clock_; }
   const ServiceRunner& service() const { return runner_; }
+  Prefetcher& prefetcher() { return runner_.prefetcher(); }
   OrderTrace& admin_log() { return admin_log_; }
   StatePages& pages() { return pages_; }
   const StatePages& pages() const { return pages_; }

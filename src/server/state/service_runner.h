@@ -10,6 +10,7 @@
 #include "server/state/execution_progress.h"
 #include "server/state/order_trace.h"
 #include "server/state/page_set.h"
+#include "server/state/prefetcher.h"
 #include "service/timed.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
@@ -23,6 +24,7 @@ class ServiceRunner {
                 ExecutionProgress& progress, OrderTrace& admin_log)
       : service_(service),
         timed_(dynamic_cast<Timed*>(&service)),
+        prefetcher_(dynamic_cast<ReadsAhead*>(&service), *pages.forest()),
         pages_(pages),
         keys_(keys),
         progress_(progress),
@@ -38,6 +40,8 @@ class ServiceRunner {
 
   // `client` is the reader's public key. `is_batch` says that the payload is a client-side batch.
   Bytes read(BytesView client, BytesView payload, bool is_batch = false) const;
+
+  Prefetcher& prefetcher() { return prefetcher_; }
 
   // It says whether the service can have read-only clients.
   bool serves_readers() const;
@@ -56,6 +60,7 @@ class ServiceRunner {
 
   StateMachine& service_;
   Timed* const timed_;  // This is the service, if it can have deadlines.
+  Prefetcher prefetcher_;
   const PageSet& pages_;
   const crypto::KeyDirectory* const keys_;
   ExecutionProgress& progress_;

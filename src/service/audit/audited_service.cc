@@ -133,6 +133,15 @@ Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_se
   return encode(response);
 }
 
+void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
+  auto* service = dynamic_cast<ReadsAhead*>(live_.service.get());
+  Request request;
+  Response ignored;
+  if (service != nullptr && parse(payload, request, ignored)) {
+    service->predict_reads(request.service(), visit);
+  }
+}
+
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
   ExecutionTrace trace(live_, request.service(), *account_, true);
   const Touched& touched = trace.touched();

@@ -17,6 +17,7 @@
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
 #include "service/hash_keyed.h"
+#include "service/reads_ahead.h"
 #include "service/restorable.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
@@ -33,6 +34,7 @@ class AuditedService final : public StateMachine,
                              public BatchBudget,
                              public HashKeyed,
                              public ReadOnlyClients,
+                             public ReadsAhead,
                              public Restorable,
                              public Timed {
  public:
@@ -47,6 +49,7 @@ class AuditedService final : public StateMachine,
   Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override { return query_from({}, payload); }
   Bytes query_from(BytesView client, BytesView payload) const override;
+  void predict_reads(BytesView payload, const Visit& visit) override;
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;

@@ -254,6 +254,10 @@ std::vector<Records*> Keyspace::records_of_state() {
   return {&trees_->values, &deadlines.attributes(), &deadlines.index(), &trees_->versions};
 }
 
+std::vector<Records*> Keyspace::records_by_key() {
+  return {&trees_->values, &trees_->deadlines.attributes(), &trees_->versions};
+}
+
 PageChanges Keyspace::collect() {
   PageChanges changes = buckets_.collect();
   if (std::exchange(limit_changed_, false)) {

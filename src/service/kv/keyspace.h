@@ -114,6 +114,7 @@ class Keyspace {
   void use_records(const Records& empty) { trees_ = {empty, Deadlines(empty), empty}; }
   bool uses_records() const { return trees_.has_value(); }
   std::vector<Records*> records_of_state();  // The values come first.
+  std::vector<Records*> records_by_key();    // those that hold a key at place_of()
   void move_to_records(std::uint64_t bytes);
   std::uint64_t unmoved_bytes() const { return buckets_.encoded_bytes(); }
   PageChanges collect();

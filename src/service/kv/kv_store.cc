@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "service/kv/command_table.h"
 #include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "wire/limits.h"
@@ -157,6 +158,21 @@ Bytes KvStore::query(BytesView payload) const {
     cost_ = run_query(map_, request, rules_, response);
     if (request.wants_memory()) tell_memory(map_, response);
   });
+}
+
+void KvStore::predict_reads(BytesView payload, const Visit& visit) {
+  Request request;
+  if (!map_.uses_records() || payload.size() > limits::kMaxUpdateBytes ||
+      !request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
+    return;
+  }
+  const std::vector<Records*> trees = map_.records_by_key();
+  for (const Command& command : request.commands()) {
+    if (check_call(command, rules_)) continue;
+    for_each_key(*find_command(command.args(0)), command, [&](const Bytes& key) {
+      for (Records* tree : trees) visit(*tree, map_.place_of(key).position);
+    });
+  }
 }
 
 // --- deadlines

@@ -14,6 +14,7 @@
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
 #include "service/kv/sender_times.h"
+#include "service/reads_ahead.h"
 #include "service/restorable.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
@@ -32,6 +33,7 @@ class KvStore final : public TraceableService,
                       public BatchBudget,
                       public HashKeyed,
                       public ReadOnlyClients,
+                      public ReadsAhead,
                       public Restorable,
                       public Timed {
  public:
@@ -44,6 +46,7 @@ class KvStore final : public TraceableService,
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query(BytesView payload) const override;
+  void predict_reads(BytesView payload, const Visit& visit) override;
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;

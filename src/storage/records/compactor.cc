@@ -112,18 +112,26 @@ void finish_branches(Forest& forest, const std::vector<Link*>& branches, std::in
 
 }  // namespace
 
-bool Compactor::move(Forest& forest, const std::vector<Link*>& roots, std::int64_t& budget) {
+bool Compactor::move(Forest& forest, const std::vector<Link*>& roots, Young young,
+                     std::int64_t& budget) {
+  young_ = young;
+  skipped_ = 0;
   const bool finished = move(forest, {{}, roots, {}}, budget);
   if (finished) cursor_ = 0;
   forest.flush();
   return finished;
 }
 
-// Moves everything from the cursor on, however young: by the next pass it would be the oldest.
 // False means that the budget is used up. The path to the cursor then stays in memory.
 bool Compactor::move(Forest& forest, Stop stop, std::int64_t& budget) {
   const Range range = stop.range;
   if (range.last() < cursor_) return true;
+  const auto is_young = [this](const Link* link) { return link->oldest >= young_.horizon; };
+  if (std::erase_if(stop.links, is_young) > 0 && stop.links.empty() && range.first >= cursor_) {
+    const auto share = static_cast<std::int64_t>(young_.price >> range.depth >> range.depth);
+    skipped_ += share;
+    budget -= share;
+  }
   const Versions versions(forest, stop.links, range);
   for (Link* leaf : versions.leaves) {
     if (versions.branches.empty() || !leaf->unwritten->links.empty()) {

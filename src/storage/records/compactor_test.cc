@@ -40,6 +40,23 @@ TEST(Compaction, BoundsTheLogWithoutAnyCheckpoint) {
   EXPECT_EQ(holder.tree.get(spread(7)), "7" + Bytes(kValueBytes, 'v'));
 }
 
+// A pass that moved every node would copy a byte for each that is written.
+TEST(Compaction, LeavesYoungNodesAlone) {
+  constexpr std::uint64_t kRecords = 10'000;
+  Holder holder(1 << 20, 4 << 20);
+  holder.fill(kRecords);
+  Forest::Figures before;
+  for (std::uint64_t i = 1; i <= 4 * kRecords; ++i) {
+    holder.tree.put(spread(mix(i) % kRecords), Bytes(200, 'w'));
+    holder.forest->compact();
+    if (i % 250 == 0) holder.checkpoint();
+    if (i == kRecords) before = holder.forest->figures();
+    ASSERT_LT(holder.forest->figures().on_tape, 7 * holder.tree.stored_bytes() / 2);
+  }
+  const Forest::Figures after = holder.forest->figures();
+  EXPECT_LT(after.compacted - before.compacted, (after.written - before.written) * 2 / 3);
+}
+
 // The tape in memory wipes what is released, and the store keeps the last span.
 TEST(Compaction, ReleasesOnlyWhatNeitherTheStoreNorARootNeeds) {
   Holder holder(0);

@@ -45,7 +45,12 @@ void fill_hole(Forest& forest, Root& root, Range range, const Link& sound) {
 }  // namespace
 
 bool Scrub::step(Forest& forest, const Root& root, std::int64_t budget) {
-  return visit(forest, root.link, {}, budget);
+  if (visit(forest, root.link, {}, budget)) return true;
+  if (!forest.is_cold()) return false;
+  while (const auto slice = lookahead_.next(from_, root.stored_bytes(), kAnyAddress)) {
+    if (slice->first >= from_) forest.read_ahead(root.link, {}, *slice);
+  }
+  return false;
 }
 
 // False means that the budget is used up.

@@ -28,6 +28,7 @@ class Scrub {
   std::uint64_t from_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t holes_ = 0;
+  Lookahead lookahead_;
 };
 
 struct Hole {

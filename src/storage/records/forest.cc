@@ -90,33 +90,52 @@ std::uint64_t Forest::live_bytes() const {
   return live;
 }
 
-// A byte is moved for each that is written, so a pass takes as much tape again as there are
-// records, and nothing is older than a pass. Most snapshots are gone before they matter. If they do
-// hold too much of the tape, they are moved too, and twice as fast.
+// A byte is moved for each that is written, and a young node is left alone, because it may well be
+// overwritten before it is old. Most snapshots are gone before they matter. If the tape grows too
+// long all the same, every node of every snapshot is moved, and twice as fast.
 void Forest::compact() {
   const std::uint64_t written = written_ - std::exchange(written_at_compaction_, written_);
   const std::uint64_t waste = written + std::exchange(erased_, 0);
   const std::uint64_t live = live_bytes();
   const bool held = end_ - needed_.first > 2 * live + live / 2 + slack_bytes_;
+  const std::uint64_t age = live + live / 4 + std::min(live / 4, slack_bytes_ / 2) + 2 * kGrain;
+  const std::uint64_t horizon = end_ - std::min(end_, age);
   const bool old = std::ranges::any_of(trees_, [&](const auto& entry) {
     const Root& root = entry.second->root_;
-    return root.records > 0 && end_ - root.link.oldest > live + live / 4 + 2 * kGrain;
+    return root.records > 0 && root.link.oldest < horizon;
   });
-  if (held || old) {
+  pause_ = held ? 0 : std::min(pause_, live);
+  const std::uint64_t paused = std::min(pause_, waste);
+  pause_ -= paused;
+  if (held || (old && pause_ == 0)) {
     const std::uint64_t pace = held ? 2 : 1;
-    const auto more = static_cast<std::int64_t>(pace * waste);
+    const auto more = static_cast<std::int64_t>(pace * (waste - paused));
     owed_ = std::min(owed_, static_cast<std::int64_t>(2 * live)) + more;
     const auto most = static_cast<std::int64_t>(pace * written + kCatchUpBytes);
     // It moves some in advance, because the tree of a fetch does not live until it owes so much.
     const std::int64_t allowed = std::clamp(owed_, kLeastMoved, most);
-    std::int64_t left = allowed;
     const Scope scope = held || in_full_pass_ ? Scope::kAll : Scope::kTrees;
-    if (owed_ > 0 && compactor_.move(*this, root_links(scope), left)) in_full_pass_ = false;
-    owed_ -= allowed - left;
+    if (std::int64_t left = allowed; owed_ > 0) {
+      if (move_nodes(scope, {horizon, live / 2}, left)) in_full_pass_ = false;
+      owed_ -= allowed - left - compactor_.skipped();
+      pause_ = static_cast<std::uint64_t>(compactor_.skipped());
+    }
   }
   if (end_ - needed_.end < slack_bytes_ / kStepPart) return;
   write_roots();
   tape_->release({saved_.end, needed_.first});
+}
+
+// It returns true at the end of a pass. A pass over all roots skips nothing.
+bool Forest::move_nodes(Scope scope, Compactor::Young young, std::int64_t& budget) {
+  if (scope == Scope::kAll) young = {};
+  const bool finished = compactor_.move(*this, root_links(scope), young, budget);
+  if (!is_cold()) return finished;
+  // Snapshots share most of their nodes with the trees.
+  while (const auto slice = lookahead_.next(compactor_.cursor(), live_bytes(), young.horizon)) {
+    for (const Link* link : root_links(Scope::kTrees)) read_ahead(*link, {}, *slice);
+  }
+  return finished;
 }
 
 // The pass begins at a new grain, so that no older byte stays within the span.
@@ -131,7 +150,7 @@ void Forest::begin_full_pass() {
 
 bool Forest::continue_full_pass(std::uint64_t bytes) {
   auto budget = static_cast<std::int64_t>(bytes);
-  in_full_pass_ = in_full_pass_ && !compactor_.move(*this, root_links(Scope::kAll), budget);
+  in_full_pass_ = in_full_pass_ && !move_nodes(Scope::kAll, {}, budget);
   if (!in_full_pass_ || end_ - needed_.end >= slack_bytes_ / kStepPart) write_roots();
   return !in_full_pass_;
 }
@@ -231,6 +250,21 @@ void Forest::write(Link& link) {
 void Forest::flush() {
   if (!out_.empty()) tape_->append(out_);
   out_.clear();
+}
+
+// A job gets a copy of a written link, and so shares no memory with the forest.
+void Forest::read_ahead(const Link& link, Range range, const Wanted& wanted) {
+  if (!wanted.includes(link, range)) return;
+  const auto node = link.unwritten || wanted.is_sweep ? link.unwritten : cache_.find(link);
+  if (!node) {
+    using Purpose = storage::BackgroundReads::Purpose;
+    return background_->post(
+        wanted.is_sweep ? Purpose::kSweep : Purpose::kRequest,
+        [link, range, wanted](storage::Tape& tape) { read_wanted(tape, link, range, wanted); });
+  }
+  for (unsigned i = 0; node->is_branch() && i < kFanout; ++i) {
+    read_ahead(node->links[i], range.child(i), wanted);
+  }
 }
 
 }  // namespace steward::records

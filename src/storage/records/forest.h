@@ -10,8 +10,10 @@
 #include <memory>
 #include <set>
 
+#include "storage/background_reads.h"
 #include "storage/records/compactor.h"
 #include "storage/records/node_cache.h"
+#include "storage/records/read_ahead.h"
 #include "storage/store.h"
 
 namespace steward::records {
@@ -77,7 +79,7 @@ class Forest {
   std::vector<Root*> roots(Scope scope);
 
   // --- disk space; not while a tree is being read or changed
-  // Moves about as much as was written since the last call, if enough of the tape is waste.
+  // Moves old nodes, in proportion to what was written since the last call.
   void compact();
   bool has_written() const { return written_ != written_at_compaction_; }  // since that call
   // One pass over all roots, `bytes` at a time, after which the tape holds no waste. True: done.
@@ -117,17 +119,24 @@ class Forest {
   void write(Link& link);  // and all below it; on the tape after flush()
   void flush();
 
+  // --- reading ahead, which changes no result and never throws
+  bool is_cold() const { return background_ != nullptr && background_->is_cold(); }
+  // Has the wanted nodes from `link` downwards read in the background. Call it only while cold.
+  void read_ahead(const Link& link, Range range, const Wanted& wanted);
+
  private:
   friend class Tree;
 
   std::shared_ptr<Node> read_tape(const Link& link, Range range);
   std::vector<Link*> root_links(Scope scope);
+  bool move_nodes(Scope scope, Compactor::Young young, std::int64_t& budget);
   void write_roots();
   bool load_roots(BytesView encoded);
 
   const std::uint64_t slack_bytes_;
   std::shared_ptr<storage::Tape> tape_;
-  std::uint64_t end_ = 0;  // with what is in `out_`
+  storage::BackgroundReads* background_ = nullptr;  // This is the tape, if it offers them.
+  std::uint64_t end_ = 0;                           // with what is in `out_`
   storage::TapeSpan saved_;
   std::uint64_t dropped_ = 0;  // all before it, by a save that is synced
   storage::TapeSpan needed_;   // when the roots were last written
@@ -147,7 +156,9 @@ class Forest {
   std::uint64_t written_at_compaction_ = 0;
   std::uint64_t erased_ = 0;  // since then
   std::int64_t owed_ = 0;     // bytes to be moved
+  std::uint64_t pause_ = 0;   // bytes to be written first, for what compaction has skipped
   Compactor compactor_;
+  Lookahead lookahead_;
   bool in_full_pass_ = false;  // compact() shares its cursor, and must skip no snapshot then
 
   std::set<Range> suspects_;

@@ -78,6 +78,7 @@ Status Forest::open(const storage::Store& store) {
   auto tape = store.open_tape(saved_);
   if (!tape) return tape.error();
   tape_ = std::move(*tape);
+  background_ = dynamic_cast<storage::BackgroundReads*>(tape_.get());
   return {};
 }
 

@@ -31,6 +31,10 @@ class Tree {
   std::uint64_t size() const { return root_.records; }
   std::uint64_t bytes() const { return root_.bytes; }
   std::uint64_t stored_bytes() const { return root_.stored_bytes(); }
+  // As in Forest, for the path to this position.
+  void read_ahead(std::uint64_t position) const {
+    forest_->read_ahead(root_.link, {}, {position, position});
+  }
 
   // --- as a whole
   const Root& write();  // all of it is on the tape then
