@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 
@@ -55,11 +56,17 @@ void UpdateForwarder::forward(const verify::CheckedUpdate& update, Leaders leade
     }
   }
   gathered_.push_back(update.encoded);
-  if (!gather_timer_.is_running()) flush(leaders);
+  ++in_period_;
+  // In a cluster of one site, a client can have its answer and ask again within one period.
+  const bool is_sparse =
+      epoch_.cluster.sites.size() == 1 && !was_busy_ && in_period_ <= kMostAtOnce;
+  if (is_sparse && gather_timer_.is_running()) probe<"update forwarded without gathering">();
+  if (is_sparse || !gather_timer_.is_running()) flush(leaders);
 }
 
 std::vector<Bytes> UpdateForwarder::on_gather_timer(Leaders leaders) {
   gather_timer_.on_fired();
+  was_busy_ = std::exchange(in_period_, 0) > kMostAtOnce;
   if (ServerId{leaders.site, leaders.local} == epoch_.self) return std::exchange(gathered_, {});
   flush(leaders);
   return {};

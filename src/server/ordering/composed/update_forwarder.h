@@ -31,12 +31,14 @@ class UpdateForwarder {
   // So many late updates make all sites expect work, and do not burden a slow cluster. Each client
   // can have one more, so that no client takes all of these places.
   static constexpr std::size_t kMaxLate = 64;
+  // A cluster of one site gathers updates only while more than these come in kGatherUpdatesFor.
+  static constexpr std::size_t kMostAtOnce = 4;
 
   // All references outlive this object.
   UpdateForwarder(const EpochConfig& epoch, const step::OrderState& order, const Transit& transit,
                   step::Outbox& box);
 
-  // Sends the first update at once, and gathers those that follow shortly after.
+  // Sends the first updates at once, and gathers those that follow shortly after.
   void forward(const verify::CheckedUpdate& update, Leaders leaders);
   // Returns the gathered updates if this server has become the leader meanwhile.
   [[nodiscard]] std::vector<Bytes> on_gather_timer(Leaders leaders);  // TimerClass::kForward
@@ -96,6 +98,8 @@ class UpdateForwarder {
   step::Outbox& box_;
   std::vector<Bytes> gathered_;
   step::Timer gather_timer_;
+  std::size_t in_period_ = 0;  // updates since that timer last fired
+  bool was_busy_ = false;      // The period before had more than kMostAtOnce.
   std::map<site::UpdateKey, Kept> kept_;
   std::size_t bytes_ = 0;
   std::map<Bytes, std::size_t> bytes_by_client_;

@@ -33,6 +33,35 @@ TEST_F(UpdateForwarderTest, SendsTheFirstAtOnceAndGathersTheNext) {
   EXPECT_EQ(body_of<wire::Forward>(take_sent(wire::KIND_FORWARD).at(0)).updates_size(), 2);
 }
 
+class ForwarderOfOneSite : public PartTest {
+ protected:
+  ForwarderOfOneSite()
+      : PartTest({0, 1}, site::testing::cluster(1, 4, LocalProtocol::kPbft, WideProtocol::kPaxos)) {
+  }
+
+  // Returns how many of these updates leave before the period ends.
+  std::size_t sent_at_once(std::size_t updates) {
+    for (std::size_t i = 0; i < updates; ++i) forwarder_.forward(update(++sessions_), {});
+    const std::size_t sent = take_sent(wire::KIND_FORWARD).size();
+    EXPECT_TRUE(forwarder_.on_gather_timer({}).empty());
+    EXPECT_EQ(take_sent(wire::KIND_FORWARD).size(), sent < updates ? 1U : 0U);
+    forwarder_.check_invariants();
+    return sent;
+  }
+
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
+  std::uint64_t sessions_ = 0;
+};
+
+TEST_F(ForwarderOfOneSite, GathersOnlyWhileManyUpdatesCome) {
+  constexpr std::size_t kFew = UpdateForwarder::kMostAtOnce;
+  EXPECT_EQ(sent_at_once(kFew), kFew);
+  EXPECT_EQ(sent_at_once(20), kFew);
+  EXPECT_EQ(sent_at_once(20), 0U);
+  EXPECT_EQ(sent_at_once(1), 0U);
+  EXPECT_EQ(sent_at_once(1), 1U);
+}
+
 TEST_F(UpdateForwarderTest, ReturnsWhatItHasGatheredToANewLeader) {
   forwarder_.forward(update(1), {1, 0});
   forwarder_.forward(update(2), {1, 0});
