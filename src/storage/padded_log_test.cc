@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "storage/rocks_store.h"
+#include "storage/store_marker.h"
 
 namespace steward::storage {
 namespace {
@@ -31,9 +32,9 @@ class PaddedLogTest : public ::testing::Test {
   std::string file() const { return root_ + "/log"; }
   std::uint64_t zeros() const { return std::filesystem::file_size(file()) - records_.size(); }
 
-  Bytes content() const {
+  static Bytes content(const std::string& path) {
     std::ostringstream bytes;
-    bytes << std::ifstream(file(), std::ios::binary).rdbuf();
+    bytes << std::ifstream(path, std::ios::binary).rdbuf();
     return bytes.str();
   }
 
@@ -77,7 +78,7 @@ TEST_F(PaddedLogTest, SmallSyncsRarelyGrowTheFileAndTheZerosAreBounded) {
     ASSERT_LE(zeros(), std::min<std::uint64_t>(records_.size() / 2, PaddedLog::kMostZeros));
   }
   EXPECT_LT(grown, 40);
-  EXPECT_TRUE(content() == records_ + Bytes(zeros(), '\0'));
+  EXPECT_TRUE(content(file()) == records_ + Bytes(zeros(), '\0'));
 }
 
 TEST_F(PaddedLogTest, LargeBatchesAreWrittenOnceThoughSmallVotesLieBetweenThem) {
@@ -94,7 +95,7 @@ TEST_F(PaddedLogTest, ClosingRemovesTheZeros) {
   for (int i = 0; i < 100; ++i) write(600);
   ASSERT_GT(zeros(), 0U);
   ASSERT_TRUE(log_->Close({}, nullptr).ok());
-  EXPECT_TRUE(content() == records_);
+  EXPECT_TRUE(content(file()) == records_);
 }
 
 // Releases 0.1 and 0.2 give RocksDB the whole log.
@@ -118,6 +119,30 @@ TEST_F(PaddedLogTest, ASyncedRecordThatIsZerosAgainIsMissed) {
   const auto store = RocksStore::open(killed);
   ASSERT_FALSE(store.ok());
   EXPECT_NE(store.error().message.find("newest writes are lost"), std::string::npos);
+}
+
+// After a power cut the marker may lag, and then only the record itself shows that it is damaged.
+TEST_F(PaddedLogTest, ZerosDoNotMakeADamagedHeaderLookTorn) {
+  const std::string killed = killed_store();
+  const Bytes padded = content(log_in(killed));
+  const std::size_t records = file_size(log_in(root_ + "/running"));
+  StoreMarker::Content marked;
+  const std::string marker = killed + "/" + StoreMarker::kName;
+  ASSERT_TRUE(StoreMarker::read(*rocksdb::Env::Default(), marker, marked).ok());
+  --marked.writes;
+  ASSERT_TRUE(StoreMarker::create(*rocksdb::Env::Default(), marker, marked).ok());
+  const auto opens = [&killed, log = log_in(killed)](BytesView bytes) {
+    std::ofstream(log, std::ios::binary) << bytes;
+    return RocksStore::open(killed, {.read_only = true}).ok();
+  };
+  ASSERT_TRUE(opens(padded));
+  // The note follows the headers of the fragment (7 bytes), of the batch (12) and its own (2).
+  const std::size_t header = padded.rfind("synced") - 21;
+  for (std::size_t bit = 0; bit < std::size_t{7} * 8; ++bit) {
+    Bytes damaged = padded;
+    damaged[header + bit / 8] = static_cast<char>(damaged[header + bit / 8] ^ (1 << bit % 8));
+    EXPECT_EQ(opens(damaged), opens(damaged.substr(0, records))) << "bit " << bit;
+  }
 }
 
 }  // namespace

@@ -45,10 +45,12 @@ std::uint32_t masked_checksum(BytesView bytes) {
   return (crc >> 15 | crc << 17) + 0xa282ead8U;
 }
 
-// A power cut ends a file early, or leaves zeros from some byte on to the end of a sector.
+// A power cut ends a file early, or leaves zeros from some byte on to the end of a sector. It
+// never makes a length greater, so the zeros ahead of the log do not excuse an impossible one.
 bool looks_torn(BytesView block, std::size_t fragment, std::size_t end) {
+  if (end > kLogBlockBytes) return false;
   const char type = block[fragment + kFragmentHeaderBytes - 1];
-  const bool plausible = type >= kWholeRecord && type <= kLastFragment && end <= kLogBlockBytes;
+  const bool plausible = type >= kWholeRecord && type <= kLastFragment;
   if (plausible && end > block.size()) return true;
   end = std::min(end, block.size());
   for (std::size_t at = fragment / kSectorBytes * kSectorBytes; at < end; at += kSectorBytes) {
