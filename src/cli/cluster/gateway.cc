@@ -1,4 +1,3 @@
-#include "gateway/event_loop.h"
 #include "gateway/gateway.h"
 
 #include <fmt/ranges.h>
@@ -17,6 +16,7 @@
 #include "client/cluster_options.h"
 #include "client/connect/cluster_backend.h"
 #include "common/log.h"
+#include "gateway/event_loop.h"
 #include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"
