@@ -11,10 +11,11 @@
 
 namespace steward::sim {
 
-// The defaults were measured on one core of the machine that the project was developed on.
+// The defaults were measured on one core of the machine that the project was developed on
+// (docs/performance.md#site-signatures).
 struct Costs {
-  Duration sign{45};  // a message of a server or client
-  Duration verify{120};
+  Duration sign{22};  // a message of a server or client
+  Duration verify{58};
   Duration message{5};  // parsing and dispatch
   Duration hash_per_kib{1};
   Duration execute{3};  // one update

@@ -25,7 +25,9 @@ class SharedCores {
 
 class Cpu {
  public:
-  enum class Lane { kProtocol, kVerify, kSigning };
+  // A real server signs and sends a message as soon as its step or sync has ended, so sending has a
+  // lane of its own, and waits neither for verifications nor for later steps.
+  enum class Lane { kProtocol, kVerify, kSigning, kSend };
 
   // `cores` outlives it; null if the server has a core of its own.
   explicit Cpu(EventQueue& events, SharedCores* cores = nullptr) : events_(events), cores_(cores) {}
@@ -63,7 +65,7 @@ class Cpu {
 
   EventQueue& events_;
   SharedCores* const cores_;
-  std::array<Queue, 3> lanes_;
+  std::array<Queue, 4> lanes_;
   std::uint32_t times_ = 1;
   bool paused_ = false;
   bool waits_for_core_ = false;

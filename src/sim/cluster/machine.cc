@@ -373,7 +373,7 @@ void Machine::transmit(step::Outgoing outgoing) {
                         hashing(env_.costs, frame->size()) +
                         env_.costs.send * std::ssize(outgoing.to);
   cpu_.run(
-      Cpu::Lane::kVerify, [cost] { return cost; },
+      Cpu::Lane::kSend, [cost] { return cost; },
       [this, frame, outgoing = std::move(outgoing)] { send_copies(outgoing, frame); });
 }
 
