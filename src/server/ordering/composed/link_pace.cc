@@ -70,6 +70,7 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
         site::blink::virtual_link(epoch_.site(), epoch_.cluster.sites[site], link.replaced);
     shared_.slow_holders.count(wire::ROLE_LINK, site, pair.forwarder, pair.peer);
   }
+  link.has_kept_forwarder = was_slow && replaced.forwarders == link.replaced.forwarders;
   link.replaced = replaced;
   link.schedule = LinkSchedule(epoch_.cluster, site);
   for (Witness& witness : link.witnesses) {
@@ -145,12 +146,19 @@ void LinkPace::vote(SiteId site, Outgoing& link) {
   const auto impatient = std::ranges::count_if(
       link.witnesses, [](const Witness& witness) { return witness.debt.is_impatient(); });
   if (std::cmp_less(impatient, epoch_.cluster.sites[site].quorums().complainants())) return;
+  // Between sites that only crash, a forwarder that votes keeps its role. If another peer has not
+  // helped, it therefore leaves the vote to the others.
+  const SiteConfig& there = epoch_.cluster.sites[site];
+  const bool is_benign = site::blink::benign(epoch_.site(), there);
+  const bool forwards = site::blink::virtual_link(epoch_.site(), there, link.replaced).forwarder ==
+                        epoch_.self.server;
+  if (is_benign && forwards && link.has_kept_forwarder && epoch_.site().faults > 0) return;
   const site::LmTimerId timer = site::kLinkTimer | site;
   const auto generation = votes_.generation_of(timer);
   if (!generation || std::exchange(link.voted_generation, *generation) == *generation) return;
   votes_.on_timer(timer);
-  // Between sites that only crash, a repeated vote says that the forwarder's is not to be awaited.
-  if (site::blink::benign(epoch_.site(), epoch_.cluster.sites[site])) votes_.on_timer(timer);
+  // There, a repeated vote says that the forwarder's is not to be awaited.
+  if (is_benign) votes_.on_timer(timer);
 }
 
 void LinkPace::add_status(wire::PaceStatus& status) const {

@@ -50,6 +50,7 @@ class LinkPace {
     std::vector<Witness> witnesses;
     site::blink::Replaced replaced = {};
     std::uint64_t voted_generation = 0;
+    bool has_kept_forwarder = false;  // The last pair was slow, and had the same forwarder.
   };
 
   void follow_pair(SiteId site, Outgoing& link);
