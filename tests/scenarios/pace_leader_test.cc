@@ -263,7 +263,7 @@ TEST_F(PaceOfLeaders, IsNotRelaxedByBurstsOfJunk) {
             out.push_back(parcel);
             if (scene.now < next_burst[parcel.to]) return;
             next_burst[parcel.to] = scene.now + 800ms;
-            out.push_back(junk_for(parcel.to, *world_));
+            out.insert(out.end(), 2, junk_for(parcel.to, *world_));
           });
   run(1600ms);
   EXPECT_GT((world_->machine({0, 1}).usage().busy - busy) / 1ms, 200) << "the junk has no effect";

@@ -249,7 +249,11 @@ TEST_F(PaceOfLeaderSite, ReplacesAPbftSiteThatDelaysEveryone) {
 
 // The leader site orders the victim's updates at once, so no other site can find it slow.
 TEST_F(PaceOfLeaderSite, CannotDelayASiteByKeepingItsProposalsFromIt) {
-  begin_in_four_sites(LocalProtocol::kSingle);
+  ClusterConfig config = test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft);
+  // The victim asks for batches once it lags by a window. With the default, that keeps its updates
+  // within the leader site's allowance.
+  config.ordering.wide_window = 64;
+  begin(config);
   world_->corruption().corrupt_site(0, std::make_unique<Rewriting>(pass_on));
   delay_messages([](ServerId from, ServerId to, const wire::Envelope& /*message*/) {
     return from.site == 0 && to.site == 2 ? 2s : 0s;
