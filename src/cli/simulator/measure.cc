@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::uint32_t kMostClientsOfSite = 2000;  // Servers accept 2,048 updates of one key.
 constexpr std::uint32_t kRsaBitsOfPapers = 1024;
+constexpr std::uint64_t kLeastDiskRate = 1'000'000;
 constexpr double kSaturated = 0.9;
 
 struct MeasureFlags {
@@ -29,6 +30,7 @@ struct MeasureFlags {
   std::string costs = "today";
   std::vector<std::string> cost;
   std::string sync;
+  std::string disk_rate;
   std::uint32_t cores = 0;
   std::string attack;
   double duration_s = 1;
@@ -70,6 +72,13 @@ Status set_costs(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOpt
   }
   for (const std::string& setting : flags.cost) {
     if (Status set = sim::set_cost(world.costs, setting); !set) return set;
+  }
+  if (!flags.disk_rate.empty()) {
+    const auto rate = config::parse_rate(flags.disk_rate);
+    if (!rate || *rate < kLeastDiskRate) {
+      return bad_input("--disk-rate takes a rate of at least 1Mbit/s, such as 16Gbit/s");
+    }
+    world.disk.bytes_per_s = *rate / 8;
   }
   if (flags.sync.empty()) return {};
   const auto sync = config::parse_duration(flags.sync);
@@ -233,6 +242,7 @@ void add_machine_options(process::Verb verb, MeasureFlags& flags) {
                   "share, combine, site_verify, message, send, execute and read")
       .delimiter(',');
   verb.add_option("--sync", flags.sync, "Time for a disk to sync (default: 300us)");
+  verb.add_option("--disk-rate", flags.disk_rate, "How fast a disk writes (default: 3.2Gbit/s)");
   verb.add_option("--cores", flags.cores,
                   "Let all servers share this many cores (default: one core each)")
       .between(1, 1024);
