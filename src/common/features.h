@@ -69,6 +69,7 @@ enum class Feature : std::uint8_t {
   kAbsenceAtFinish,
   kRestoreIntoEmptyStore,
   kLongHostNames,
+  kLargerProposals,
   kCount,
 };
 
@@ -178,6 +179,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kRestoreIntoEmptyStore, 8,
      "A snapshot can be restored whenever the store is empty, even after other updates."},
     {Feature::kLongHostNames, 8, "A change may name hosts of up to 253 characters."},
+    {Feature::kLargerProposals, 8,
+     "A leader site with many bytes outstanding makes larger proposals, and keeps a longer log."},
 }};
 
 // New clusters begin with these rules.

@@ -52,6 +52,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
  public:
   Impl(asio::io_context& context, const GatewayOptions& options, connect::Backend& backend)
       : common_(std::make_shared<Common>(context, backend)), refresh_(context), stop_(context) {
+    common_->scheduler.set_window_scale(options.window_scale);
     common_->shared.linearizable_reads = options.linearizable_reads;
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;

@@ -30,6 +30,7 @@ struct GatewayOptions {
   AccessFiles access;                      // who may use it
   bool may_be_open = true;                 // whether anybody may, from other machines
   std::size_t servers = 0;                 // to which the backend connects
+  std::size_t window_scale = 1;            // as wire::window_scale says of the cluster
 };
 
 class Gateway {

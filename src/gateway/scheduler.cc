@@ -52,7 +52,7 @@ bool Scheduler::fits(const Room& room, std::size_t bytes, std::size_t commands) 
   const bool crowded = flights_.size() >= kMaxRequests - (rooms_.size() - 1) * kOwnRequests;
   if (crowded && room.requests >= kOwnRequests) return false;
   if (!room.update && room.requests >= kMaxQueries) return false;
-  return room.bytes + bytes <= kMaxBytes && room.commands + commands <= kMaxCommands;
+  return room.bytes + bytes <= max_bytes_ && room.commands + commands <= kMaxCommands;
 }
 
 std::optional<Scheduler::Id> Scheduler::next(Duration now) {

@@ -29,6 +29,9 @@ class Scheduler {
   static constexpr std::size_t kMaxCommands = 32'768;
   static constexpr Duration kLongestPause = 4s;
 
+  // Servers hold so many times kMaxBytes (wire/windows.h).
+  void set_window_scale(std::size_t scale) { max_bytes_ = scale * kMaxBytes; }
+
   void add(Id id, bool update, const Load& load, Duration now);
   // Whose request leaves now. After any other call it is asked until there is none, with one time.
   std::optional<Id> next(Duration now);
@@ -99,6 +102,7 @@ class Scheduler {
   std::array<Throttle::Baseline, 2> baselines_;  // of light queries, of light updates
   Duration heavy_ended_ = kLongAgo;
   Throttle throttle_{kLongestPause};
+  std::size_t max_bytes_ = kMaxBytes;
 };
 
 }  // namespace steward::gateway

@@ -58,7 +58,8 @@ struct LinksOptions {
   ClusterConfig config;
   std::shared_ptr<const crypto::KeyDirectory> directory;
   Settings settings;  // in which others must not differ; empty: nobody is asked
-  std::size_t max_peer_queue_bytes = 16 << 20;    // waiting to leave, per server
+  // Waiting to leave, per server. The default is wire::link_buffer_bytes.
+  std::optional<std::size_t> max_peer_queue_bytes;
   std::size_t max_client_queue_bytes = 32 << 20;  // a client that lets more pile up is cut off
   std::size_t max_clients_bytes = 128 << 20;      // of all, with what has come of their frames
   std::size_t max_clients = 256;                  // connections

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "wire/bulk.h"
 #include "wire/server_label.h"
+#include "wire/windows.h"
 
 namespace steward::net {
 namespace {
@@ -34,7 +35,8 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
            const OnRefused& on_refused)
     : id_(id),
       name_("server " + wire::server_label(options.config, *options.directory, id)),
-      max_queue_bytes_(options.max_peer_queue_bytes),
+      max_queue_bytes_(
+          options.max_peer_queue_bytes.value_or(wire::link_buffer_bytes(options.config))),
       settings_(options.settings),
       hello_(make_hello(options.settings)),
       on_frame_(on_frame),

@@ -219,7 +219,7 @@ inline bool may_lose_disks(bool restores_snapshot) { return !restores_snapshot; 
 // first site never returns to a large state, because its failover would take most of the outage.
 inline constexpr Sequence kLongestLagOfVoter = 100;
 inline bool has_room_for_long_outage(bool has_large_state) { return !has_large_state; }
-inline bool admission_may_be_small(bool has_large_state) { return !has_large_state; }
+inline bool admission_may_be_small(bool has_bulk_writers) { return !has_bulk_writers; }
 inline constexpr SiteId kFirstSiteToReturn = 1;
 
 }  // namespace steward::sim::exemptions

@@ -87,6 +87,7 @@ std::vector<PairedFeature> paired_features() {
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},
+      {"fast links", drew_mechanism("fast links")},
       {"expired sessions", reached_probe("session expired")},
       {"bad client", [](const RunFacts& run) { return run.drawn.world.bad_clients > 0; }},
       {"Byzantine server", has_attacking_server},

@@ -35,7 +35,8 @@ std::size_t largest_update(const DrawnRun& drawn) {
 // Users overwrite their own keys, so only the history and the bulk writers make a state large.
 std::uint64_t state_bytes(const World& world, const DrawnRun& drawn) {
   if (drawn.config.accountability.enabled) {
-    return world.checker().updates_executed() * largest_update(drawn);
+    const std::uint64_t burst = BulkWriters::kBurstUpdates * BulkWriters::kBurstUpdateBytes;
+    return world.checker().updates_executed() * largest_update(drawn) + (drawn.burst ? burst : 0);
   }
   return drawn.bulk_pause ? BulkWriters::kKeys * BulkWriters::kValueBytes : 0;
 }
@@ -180,6 +181,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
                  : world.start_clients();
   BulkWriters bulk_writers(world);
   if (drawn.bulk_pause) bulk_writers.start(*drawn.bulk_pause);
+  if (drawn.burst) bulk_writers.burst_after(*drawn.burst);
   const auto stopped = [&] {
     return options.stop_at_violation && !world.checker().violations().empty();
   };

@@ -6,6 +6,7 @@
 #include "common/features.h"
 #include "crypto/sha256.h"
 #include "sim/exemptions.h"
+#include "sim/workloads/bulk_writers.h"
 
 namespace steward::sim {
 namespace {
@@ -125,6 +126,7 @@ class MechanismDraw {
     draw_epoch_recovery();
     draw_checkpoint_ambush();
     draw_large_state();
+    draw_fast_links();
     draw_admission();
     draw_renewal();
     draw_outages();
@@ -418,6 +420,18 @@ class MechanismDraw {
     add_outage(again, again + run_.extra_time / 2);
   }
 
+  // The rates give each scale of the windows from two on. Only a burst can fill such a window.
+  void draw_fast_links() {
+    ClusterConfig& config = run_.config;
+    if (config.sites.size() == 1 || run_.bulk_pause || !chosen("fast links", 6)) return;
+    config.topology.wide.rate_bits_per_s = std::uint64_t{250'000'000} * power_of_two(4);
+    config.ordering.link_queue_bytes = OrderingConfig().link_queue_bytes;
+    if (!chosen("a burst fills the window", 3)) return;
+    config.ordering.max_batch_bytes = OrderingConfig().max_batch_bytes;
+    run_.burst = some_moment();
+    run_.world.workload.other_requests = BulkWriters::kBurstUpdates;
+  }
+
   void draw_damage() {
     if (options_.faults.lost_disks && chosen("a declared restore of a disk", odds(4, 32))) {
       const ServerId server = some_server();
@@ -506,7 +520,7 @@ class MechanismDraw {
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
-    if (!exemptions::admission_may_be_small(run_.bulk_pause.has_value())) return;
+    if (!exemptions::admission_may_be_small(run_.bulk_pause || run_.burst)) return;
     if (!chosen("small limits of admission", 3)) return;
     const Workload& workload = run_.world.workload;
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;

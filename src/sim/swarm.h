@@ -31,6 +31,7 @@ struct DrawnRun {
   Duration extra_time{0};                   // under faults, for a long outage
   std::optional<Random> pace = {};          // The run ends with the phase of checks/pace_bound.h.
   std::optional<Duration> bulk_pause = {};  // It has the load of workloads/bulk_writers.h too.
+  std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

@@ -15,4 +15,5 @@ add_custom_command(
   VERBATIM)
 target_sources(steward_wire PRIVATE ${description}.cc)
 
-steward_test(wire SOURCES batch_test.cc schema_test.cc DEPS steward_wire HEADERS wire JOINED)
+steward_test(wire SOURCES batch_test.cc schema_test.cc windows_test.cc
+  DEPS steward_wire HEADERS wire JOINED)

@@ -196,6 +196,61 @@ TEST_F(BulkAlone, ALoneServerHoldsNothingBackForEverEither) {
   EXPECT_LE(write({0, 1, 1, 1}), config_.timeouts.fair);
 }
 
+// Three single servers, 1 Gbit/s and 50 ms apart, have a window of 16 MiB.
+class FastLinks : public testing::Test {
+ protected:
+  static constexpr std::size_t kUpdateBytes = 64 << 10;
+  static constexpr std::uint32_t kBurst = 400;
+
+  void begin(Rules rules, std::uint32_t wide_window) {
+    ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+    config.topology.wide.rate_bits_per_s = 1'000'000'000;
+    config.ordering.wide_window = wide_window;
+    WorldOptions options;
+    options.rules = rules.number();
+    options.workload.other_requests = kBurst;
+    world_ = *World::make(config, options);
+    world_->run_for(2s);
+  }
+
+  // Returns the time until all updates are answered.
+  Duration write_burst() {
+    kv::Request request;
+    kv::Command& command = *request.add_commands();
+    command.add_args("SET");
+    command.add_args("large");
+    command.add_args(Bytes(kUpdateBytes, 'x'));
+    const Duration start = world_->now();
+    for (std::uint32_t i = 0; i < kBurst; ++i) {
+      world_->clients(i % 3).submit(request.SerializeAsString(),
+                                    [this](const auto& result) { written_ += result ? 1U : 0U; });
+    }
+    while (written_ < kBurst && world_->now() - start < 20s) world_->run_for(10ms);
+    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
+    return world_->now() - start;
+  }
+
+  std::unique_ptr<World> world_;
+  std::uint32_t written_ = 0;
+};
+
+// With 4 MiB in flight, these 25 MiB need seven round trips, and the client's way in addition.
+TEST_F(FastLinks, CarryMoreThanTheBaseWindowInARoundTrip) {
+  begin(Rules::newest(), 16);
+  EXPECT_LE(write_burst() / 1ms, 700);
+}
+
+TEST_F(FastLinks, ProposalsKeepTheirSizeInVersion7) {
+  begin(Rules(7), 16);
+  EXPECT_GT(write_burst() / 1ms, 700);
+}
+
+// An update that the machine drops would be repeated only after `client_retry`.
+TEST_F(FastLinks, NoUpdateIsDroppedWhileItWaitsForAProposal) {
+  begin(Rules::newest(), 8);
+  EXPECT_LT(write_burst(), world_->config().timeouts.client_retry);
+}
+
 TEST_F(BulkAlone, TheLogIsBoundedInBytes) {
   ClusterConfig config = test_cluster(1, 1, LocalProtocol::kSingle);
   begin(config);

@@ -24,6 +24,7 @@
 #include "process/options.h"
 #include "process/supervisor.h"
 #include "steward/cluster_config.h"
+#include "wire/windows.h"
 
 namespace steward::cli {
 namespace {
@@ -94,6 +95,7 @@ int run(const GatewayFlags& flags) {
   if (!backend) return process::report(backend.error());
   gateway::GatewayOptions listen;
   listen.servers = client::servers_for(*config, found->id).size();
+  listen.window_scale = wire::window_scale(*config);
   listen.host = flags.host.empty() ? site.gateway_host : flags.host;
   listen.port = flags.port.value_or(site.gateway_port);
   listen.linearizable_reads = flags.linearizable;

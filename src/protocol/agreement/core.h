@@ -267,6 +267,8 @@ class Core {
   virtual Progress progress() const = 0;
   // Of the batches that were committed since the last sequence at which a checkpoint was due.
   virtual std::size_t bytes_since_checkpoint() const = 0;
+  // Of the proposals that this peer has made or accepted above the committed sequence.
+  virtual std::size_t bytes_in_flight() const = 0;
 
   // The batch that was committed at this sequence, or null if the core does not hold it.
   virtual wire::BatchPtr committed_batch(Sequence sequence) const = 0;

@@ -172,6 +172,15 @@ std::size_t LeaderCore::bytes_since_checkpoint() const {
   return bytes;
 }
 
+std::size_t LeaderCore::bytes_in_flight() const {
+  const auto& slots = log_.slots();
+  std::size_t bytes = 0;
+  for (auto slot = slots.upper_bound(log_.committed()); slot != slots.end(); ++slot) {
+    if (slot->second.proposal) bytes += slot->second.proposal->batch->encoded.size();
+  }
+  return bytes;
+}
+
 void LeaderCore::check_invariants() const {
   STEWARD_CHECK(options_.quorums.sound());
   log_.check_invariants();

@@ -8,7 +8,7 @@ bool UpdateWindow::take(const UpdateKey& key, std::size_t bytes) {
   std::size_t& own = own_[key.client];
   const bool fits_own = own + bytes <= kOwnBytes;
   // Full or not, for all sizes alike: were only the large refused, they would always come last.
-  const bool fits_shared = !closed_ && !brake_holds_ && shared_ < most_shared_;
+  const bool fits_shared = !closed_ && !brake_holds_ && shared_ < limit_;
   const bool room = !rests(key.client) && (fits_own || fits_shared);
   if (!room && now_ - held_since_.try_emplace(key, now_).first->second < patience_) return false;
   forget(key);
@@ -24,7 +24,7 @@ void UpdateWindow::count(const UpdateKey& key, std::size_t bytes) {
 }
 
 bool UpdateWindow::may_lack_room(const Bytes& client, std::size_t bytes) const {
-  if (!closed_ && !is_braked_ && shared_ < most_shared_ / 4 * 3) return false;
+  if (!closed_ && !is_braked_ && shared_ < limit_ / 4 * 3) return false;
   const auto own = own_.find(client);
   return (own == own_.end() ? 0 : own->second) + bytes > kOwnBytes / 2;
 }

@@ -7,6 +7,7 @@
 // No replicated state, and no promise. Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <set>
@@ -24,7 +25,7 @@ class UpdateWindow {
   static constexpr std::size_t kLookAhead = 32;
 
   UpdateWindow(std::size_t shared_bytes, Duration patience)
-      : most_shared_(shared_bytes), patience_(patience) {}
+      : most_shared_(shared_bytes), limit_(shared_bytes), patience_(patience) {}
 
   // May it be proposed now? Then it is under way until it is forgotten.
   bool take(const UpdateKey& key, std::size_t bytes);
@@ -45,6 +46,8 @@ class UpdateWindow {
   }
   bool rests(const Bytes& client) const { return resting_.contains(client); }
   bool may_rest(const Bytes& client) const { return rests(client) || liable_.contains(client); }
+  // Until the next call, the shared window is full at this size, unless it is smaller anyway.
+  void limit_to(std::size_t bytes) { limit_ = std::min(bytes, most_shared_); }
   void close_shared(bool closed) { closed_ = closed; }
   // While a brake is engaged, the leader closes the shared window at moments that followers do not
   // know exactly.
@@ -65,6 +68,7 @@ class UpdateWindow {
   };
 
   const std::size_t most_shared_;
+  std::size_t limit_;
   const Duration patience_;
   Duration now_{0};
   bool closed_ = false;

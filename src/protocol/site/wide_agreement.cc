@@ -9,6 +9,7 @@
 #include "common/probe.h"
 #include "protocol/site/counters.h"
 #include "protocol/site/leaf_header.h"
+#include "protocol/site/proposal_limits.h"
 #include "protocol/site/wide_proofs.h"
 #include "wire/bulk.h"
 #include "wire/limits.h"
@@ -24,8 +25,6 @@ constexpr std::size_t kMaxWideBodyBytes = limits::kMaxSiteDataBytes - (64 << 10)
 // One batch of events gives another site at most so many answers, even to a flood of statuses.
 constexpr std::uint32_t kMaxAnswers = 64;
 
-// Batches are kept until the next checkpoint, in memory and in each snapshot of the site.
-constexpr std::size_t kMaxWideLogBytes = 16 << 20;
 constexpr std::size_t kWidePageBytes = 64 << 10;
 
 // The timeout of wide-area views is divided by these to give the intervals of two timers.
@@ -307,17 +306,18 @@ void WideAgreement::add_pending(const UpdateKey& key, const Bytes& update, SiteI
 }
 
 void WideAgreement::propose_pending(LmOutputs& out) {
-  const std::size_t max_bytes =
-      std::min<std::size_t>(config_.ordering.max_batch_bytes, limits::kMaxWideBatchBytes);
+  const auto [max_bytes, max_log_bytes] = proposal_limits(
+      config_.ordering, application_.rules(), pending_.bytes() + core_->bytes_in_flight());
   const std::size_t max_items = updates_per_proposal(config_.ordering);
   while (!pending_.empty() && may_propose()) {
+    if (max_bytes > config_.ordering.max_batch_bytes) probe<"proposal may be larger">();
     std::vector<Bytes> items = application_.rules().has(Feature::kBoundedOvertaking)
                                    ? pending_.take_in_turns(max_items, max_bytes)
                                    : pending_.take(max_items, max_bytes);
     step(agreement::Propose{wire::make_batch(std::move(items))}, out);
   }
   while (application_.rules().has(Feature::kWideLogLimit) && may_propose() &&
-         core_->bytes_since_checkpoint() >= kMaxWideLogBytes) {
+         core_->bytes_since_checkpoint() >= max_log_bytes) {
     step(agreement::Propose{wire::make_batch({})}, out);
   }
 }

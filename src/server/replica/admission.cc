@@ -5,6 +5,7 @@
 #include "common/probe.h"
 #include "wire/client.pb.h"
 #include "wire/schema.h"
+#include "wire/windows.h"
 
 namespace steward::replica {
 namespace {
@@ -20,6 +21,9 @@ constexpr Duration kStillWriting = 250ms;
 Admission::Limits Admission::client_limits(const ClusterConfig& config, SiteId site) {
   Limits limits;
   limits.open_updates /= config.sites.at(site).servers.size();
+  const std::size_t window = wire::leader_window_bytes(config);
+  limits.source_bytes = std::max(limits.source_bytes, window);
+  limits.open_bytes = std::max(limits.open_bytes, window);
   limits.lease = config.timeouts.client_retry;
   return limits;
 }

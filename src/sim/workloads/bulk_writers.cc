@@ -26,19 +26,32 @@ void BulkWriters::write(SiteId site) {
   const auto again = [this, site] { write(site); };
   if (world_.client_pool().is_restoring()) return world_.after(kWaitForUsers, again);
   if (!world_.clients(site).are_asking()) return;
-  world_.clients(site).submit(next_payload(), [this, again](const Result<Bytes>& result) {
+  Bytes payload = next_payload(kUpdateBytes / kValueBytes, kValueBytes, kKeys);
+  world_.clients(site).submit(std::move(payload), [this, again](const Result<Bytes>& result) {
     world_.after(result ? pause_ : kWaitForUsers, again);
   });
 }
 
-Bytes BulkWriters::next_payload() {
+// It overwrites one key, so the state stays small.
+void BulkWriters::burst_after(Duration time) {
+  world_.after(time, [this] {
+    if (world_.client_pool().is_restoring()) return burst_after(kWaitForUsers);
+    for (std::uint32_t i = 0; i < kBurstUpdates; ++i) {
+      SiteClients& clients = world_.clients(static_cast<SiteId>(i % world_.config().sites.size()));
+      if (!clients.are_asking()) continue;
+      clients.submit(next_payload(1, kBurstUpdateBytes, 1), [](const Result<Bytes>&) {});
+    }
+  });
+}
+
+Bytes BulkWriters::next_payload(std::size_t values, std::size_t value_bytes, std::uint64_t keys) {
   kv::Request request;
-  for (std::size_t bytes = 0; bytes < kUpdateBytes; bytes += kValueBytes, ++written_) {
+  for (std::size_t i = 0; i < values; ++i, ++written_) {
     kv::Command& command = *request.add_commands();
     command.add_args("SET");
-    command.add_args("bulk" + std::to_string(written_ % kKeys));
+    command.add_args("bulk" + std::to_string(written_ % keys));
     Bytes value = std::to_string(written_);
-    value.resize(kValueBytes, '.');
+    value.resize(value_bytes, '.');
     command.add_args(std::move(value));
   }
   if (!world_.config().accountability.enabled) return request.SerializeAsString();

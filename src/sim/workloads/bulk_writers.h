@@ -14,17 +14,21 @@ class BulkWriters {
  public:
   static constexpr std::size_t kValueBytes = 1 << 10;
   static constexpr std::size_t kUpdateBytes = 64 * kValueBytes;
-  static constexpr std::uint64_t kKeys = 16 << 10;  // They are then overwritten in turn.
+  static constexpr std::uint64_t kKeys = 16 << 10;    // They are then overwritten in turn.
+  static constexpr std::uint32_t kBurstUpdates = 96;  // of all sites together
+  static constexpr std::size_t kBurstUpdateBytes = 128 << 10;
 
   // `world` must not run after this object is gone.
   explicit BulkWriters(World& world) : world_(world) {}
 
   // Each writer waits for `pause` between an answer and its next update.
   void start(Duration pause);
+  // Submits the burst at once. Workload::other_requests must leave room for it.
+  void burst_after(Duration time);
 
  private:
   void write(SiteId site);
-  Bytes next_payload();
+  Bytes next_payload(std::size_t values, std::size_t value_bytes, std::uint64_t keys);
 
   World& world_;
   Duration pause_{0};

@@ -36,6 +36,7 @@ struct Workload {
   // Each process stands beside the server of its number and sends it its updates. The processes
   // behave as if each had a key of its own.
   bool is_spread = false;
+  std::uint32_t other_requests = 0;  // A site may have so many outstanding besides its users'.
 };
 
 class SiteClients {

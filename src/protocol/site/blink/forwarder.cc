@@ -5,13 +5,14 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/windows.h"
 
 namespace steward::site::blink {
 namespace {
 
 constexpr std::size_t kInitialWindowBytes = 1 << 20;
 constexpr std::size_t kMinWindowBytes = 64 << 10;
-constexpr std::size_t kMaxWindowBytes = 8 << 20;
+constexpr std::size_t kBytesIfRateIsUnknown = 8 << 20;
 constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
 constexpr Duration kAckRepeat = 100ms;
 // After more failed virtual links in a row, the receiver is more likely to be slow or away.
@@ -22,7 +23,7 @@ constexpr std::uint64_t kUsualFailures = 2;
 // Acknowledgements may take half a second. More data would only wait in the network, and so would
 // its copies after a change of the pair, until that pair looked slow too.
 std::size_t bytes_that_fill(const LinkConfig& link) {
-  if (link.rate_bits_per_s == 0) return kMaxWindowBytes;
+  if (link.rate_bits_per_s == 0) return kBytesIfRateIsUnknown;
   const auto milliseconds = static_cast<std::uint64_t>((2 * link.latency + 500ms) / 1ms);
   return std::max<std::size_t>(link.rate_bits_per_s / 8000 * milliseconds, 2 * kMinWindowBytes);
 }
@@ -65,7 +66,7 @@ bool Forwarder::is_overdue(SiteId site) const {
 
 // A late acknowledgement does not widen the window while the forwarder repeats messages, because it
 // probably answers the first copies.
-void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {
+void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) const {
   if (link.acknowledged() <= state.acknowledged) return;
   const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
   // The rest may have been lost with the oldest messages, and must not wait longer for its repeat.
@@ -75,7 +76,7 @@ void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) {
   state.acknowledged = link.acknowledged();
   state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
   if (late && state.sent_up_to < state.repeats_up_to) return;
-  state.window_bytes = std::min(2 * state.window_bytes, kMaxWindowBytes);
+  state.window_bytes = std::min(2 * state.window_bytes, wire::link_window_bytes(config_));
 }
 
 void Forwarder::follow_queue(SiteId site, const Link& link, Outgoing& state) const {
@@ -241,7 +242,7 @@ wire::SiteData Forwarder::data_for(const OutMessage& message, const Bytes& signa
 
 void Forwarder::check_invariants() const {
   for (const auto& [site, state] : outgoing_) {
-    STEWARD_CHECK(state.window_bytes <= kMaxWindowBytes);
+    STEWARD_CHECK(state.window_bytes <= wire::link_window_bytes(config_));
     STEWARD_CHECK(!state.active || state.window_bytes >= kMinWindowBytes);
     STEWARD_CHECK(!state.timer || state.timer_at == state.acknowledged);
   }

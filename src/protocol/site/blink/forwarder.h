@@ -102,7 +102,7 @@ class Forwarder {
     BatchNumber ack_sent = 0;  // signing batch of the last acknowledgement sent
   };
 
-  static void follow_acknowledgements(const Link& link, Outgoing& state);
+  void follow_acknowledgements(const Link& link, Outgoing& state) const;
   void follow_queue(SiteId site, const Link& link, Outgoing& state) const;
   bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;
   void send_messages(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,

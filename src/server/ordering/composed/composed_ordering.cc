@@ -14,6 +14,7 @@
 #include "server/ordering/updates.h"
 #include "server/step/timer_owners.h"
 #include "wire/status_counters.h"
+#include "wire/windows.h"
 
 namespace steward::ordering {
 namespace {
@@ -354,6 +355,9 @@ void ComposedOrdering::finish_step() {
     router_.on_answered(key);
     window_.forget(key);
   }
+  // The machine drops updates if too many wait for a proposal, so the window opens beyond its base
+  // only by what has been proposed.
+  window_.limit_to(wire::kBaseWindowBytes + machine_.wide_agreement().core().bytes_in_flight());
   for (const site::LmOutputs& outputs : ordered) brake_.on_ordered(outputs.update_bytes);
   brake_.finish_step(is_needed_to_brake());
   propose();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/site/site_vote.h"
+#include "wire/windows.h"
 
 namespace steward::ordering {
 namespace {
@@ -34,7 +35,8 @@ site::EventQueue make_event_queue(const EpochConfig& epoch) {
   limits.batch_items = local_batch_items(config);
   limits.batch_bytes = config.ordering.max_batch_bytes;
   limits.link_entries = 2 * std::size_t{config.ordering.link_window};
-  limits.link_bytes = 16 << 20;
+  limits.client_bytes *= wire::window_scale(config);
+  limits.link_bytes = wire::link_buffer_bytes(config);
   limits.total_bytes += (config.sites.size() - 1) * limits.link_bytes;
   return site::EventQueue(limits, epoch.self.site);
 }

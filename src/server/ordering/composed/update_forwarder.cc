@@ -8,6 +8,7 @@
 #include "common/probe.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
+#include "wire/windows.h"
 
 namespace steward::ordering {
 namespace {
@@ -100,7 +101,8 @@ void UpdateForwarder::avoid_receiver_of(const Kept& one) {
 bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
   const std::size_t room = room_of(update);
   std::size_t& of_client = bytes_by_client_[update.client];
-  if (of_client + room > std::min(kMaxBytesOfClient, kMaxBytes - bytes_)) return false;
+  const std::size_t most = wire::window_scale(epoch_.cluster) * kMaxBytesOfClient;
+  if (of_client + room > std::min(most, kMaxBytes - bytes_)) return false;
   if (!kept_.emplace(key_of(update), Kept{update, shift_of(update.client), box_.now()}).second)
     return true;
   of_client += room;

@@ -27,7 +27,7 @@ class UpdateForwarder {
   };
   // A client may hold no more than it leaves free to the next one.
   static constexpr std::size_t kMaxBytes = 64 << 20;
-  static constexpr std::size_t kMaxBytesOfClient = 5 << 20;
+  static constexpr std::size_t kMaxBytesOfClient = 5 << 20;  // for each wire::window_scale
   // So many late updates make all sites expect work, and do not burden a slow cluster. Each client
   // can have one more, so that no client takes all of these places.
   static constexpr std::size_t kMaxLate = 64;

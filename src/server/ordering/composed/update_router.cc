@@ -6,6 +6,7 @@
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 #include "wire/limits.h"
+#include "wire/windows.h"
 
 namespace steward::ordering {
 
@@ -56,7 +57,8 @@ void UpdateRouter::accept(const verify::CheckedUpdate& update, ServerIndex leade
   // The window releases every update in the end, so it alone does not bound a client that waits
   // for no answers.
   if (update.encoded.size() > site::UpdateWindow::kOwnBytes &&
-      machine_.pending_updates().bytes_of(update.client) > wire::BulkTimes::kMostBytes) {
+      machine_.pending_updates().bytes_of(update.client) >
+          wire::window_scale(epoch_.cluster) * wire::kBaseWindowBytes) {
     return box_.count(counters::kClientWindowFull);
   }
   if (!queue_.add_update(key, update.encoded)) box_.count(counters::kUpdateNotQueued);

@@ -1,11 +1,14 @@
 #include "server/ordering/steward/update_pool.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
 #include "common/probe.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
+#include "wire/limits.h"
+#include "wire/windows.h"
 
 namespace steward::ordering {
 namespace {
@@ -15,10 +18,13 @@ namespace {
 constexpr std::size_t kAnnouncedBytes = 32 << 10;
 
 // The leader site gets the updates of all sites' clients, so each site has a full share.
-site::PendingUpdates::Limits pending_limits(std::size_t sites) {
-  constexpr site::PendingUpdates::Load kEach{16384, 16 << 20};
-  constexpr site::PendingUpdates::Load kClient{4096, 4 << 20};
-  return {{sites * kEach.updates, sites * kEach.bytes}, kEach, kEach, kClient};
+site::PendingUpdates::Limits pending_limits(const ClusterConfig& config) {
+  using Load = site::PendingUpdates::Load;
+  const Load client{4096, wire::window_scale(config) * wire::kBaseWindowBytes};
+  // A client gets no more than it leaves free.
+  const Load each{16384, std::max<std::size_t>(16 << 20, 2 * client.bytes)};
+  const std::size_t sites = config.sites.size();
+  return {{sites * each.updates, sites * each.bytes}, each, each, client};
 }
 
 }  // namespace
@@ -30,7 +36,7 @@ UpdatePool::UpdatePool(const EpochConfig& epoch, const step::OrderState& order,
       window_(window),
       transit_(transit),
       box_(box),
-      pending_(epoch.self.site, pending_limits(epoch.cluster.sites.size())),
+      pending_(epoch.self.site, pending_limits(epoch.cluster)),
       late_timer_(step::TimerClass::kLate, box),
       gather_timer_(step::TimerClass::kForward, box) {}
 
@@ -193,8 +199,11 @@ void UpdatePool::forget_settled() {
 
 std::vector<Bytes> UpdatePool::take_batch() {
   const OrderingConfig& ordering = epoch_.cluster.ordering;
-  std::vector<Bytes> items =
-      pending_.take(updates_per_proposal(ordering), ordering.max_batch_bytes, &window_);
+  // Only `wide_window` batches are in flight, so they grow with the window.
+  const std::size_t scaled = wire::window_scale(epoch_.cluster) * ordering.max_batch_bytes;
+  const std::size_t max_bytes =
+      std::max<std::size_t>(ordering.max_batch_bytes, std::min(scaled, limits::kMaxWideBatchBytes));
+  std::vector<Bytes> items = pending_.take(updates_per_proposal(ordering), max_bytes, &window_);
   for (const Bytes& item : items) {
     if (const auto key = site::update_key(item)) proposed_.emplace(*key, item);
   }
