@@ -100,7 +100,8 @@ def sites(quick: bool) -> Experiment:
 
 
 def fast_links(quick: bool) -> Experiment:
-    clients = {200: {10: 1500, 100: 2400, 1000: 2400}, 16384: {10: 30, 100: 240, 1000: 600}}
+    """A point with large updates at 1 Gbit/s needs up to 10 GB of memory."""
+    clients = {200: {10: 1500, 100: 2400, 1000: 2400}, 16384: {10: 30, 100: 240, 1000: 900}}
     rates = [10, 100] if quick else [10, 100, 1000]
     panels = []
     for payload, by_rate in clients.items():
