@@ -106,7 +106,8 @@ class PadWithOldEvents final : public Strategy {
 };
 
 // Returns a full message of updates that must each be verified, but whose timestamp is used up.
-Parcel junk_for(ServerId to, World& world) {
+// Servers verify an update only once, so two messages of one moment are the parts 0 and 1.
+Parcel junk_for(ServerId to, World& world, std::size_t part = 0) {
   const crypto::Signer& key = *world.keys().clients.front();
   const wire::Domain domain = world.corruption().seal_of(0).domain;
   wire::Update update;
@@ -115,7 +116,7 @@ Parcel junk_for(ServerId to, World& world) {
   update.set_timestamp(1);
   wire::Forward forward;
   for (std::size_t i = 0; i < limits::kMaxForwardUpdates; ++i) {
-    update.set_payload(std::to_string(world.now().count()) + "." + std::to_string(i));
+    update.set_payload(std::to_string(world.now().count()) + "." + std::to_string(2 * i + part));
     forward.add_updates(
         client::sign_update(domain, key, update.SerializeAsString()).SerializeAsString());
   }
@@ -263,7 +264,8 @@ TEST_F(PaceOfLeaders, IsNotRelaxedByBurstsOfJunk) {
             out.push_back(parcel);
             if (scene.now < next_burst[parcel.to]) return;
             next_burst[parcel.to] = scene.now + 800ms;
-            out.insert(out.end(), 2, junk_for(parcel.to, *world_));
+            for (const std::size_t part : {0U, 1U})
+              out.push_back(junk_for(parcel.to, *world_, part));
           });
   run(1600ms);
   EXPECT_GT((world_->machine({0, 1}).usage().busy - busy) / 1ms, 200) << "the junk has no effect";
