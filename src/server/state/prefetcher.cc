@@ -29,9 +29,12 @@ void Prefetcher::before_batch(const wire::Batch& batch) {
       std::min(kMostBytes, credit_.bytes + kCreditFactor * (kMostBytes - left.bytes))};
 }
 
-void Prefetcher::before_query(BytesView payload, bool is_batch) const {
+std::shared_ptr<const void> Prefetcher::before_query(BytesView payload, bool is_batch) const {
   Allowance left;
-  if (is_active() && left.covers(payload.size())) add_requests(payload, is_batch, left);
+  if (!is_active() || !left.covers(payload.size())) return nullptr;
+  std::shared_ptr<const void> query = std::make_shared<char>();
+  add_requests(payload, is_batch, left, records::Asker(query));
+  return query;
 }
 
 void Prefetcher::add_update_of_batch(BytesView signed_update, Allowance& left) {
@@ -51,12 +54,13 @@ void Prefetcher::add_update(BytesView signed_update, Allowance& left) const {
   }
 }
 
-void Prefetcher::add_requests(BytesView payload, bool is_batch, Allowance& left) const {
-  const ReadsAhead::Visit visit = [&left](Records& records, std::uint64_t position) {
+void Prefetcher::add_requests(BytesView payload, bool is_batch, Allowance& left,
+                              const records::Asker& asker) const {
+  const ReadsAhead::Visit visit = [&](Records& records, std::uint64_t position) {
     if (left.records == 0 || records.size() == 0) return;
     probe<"record of a request prefetched">();
     --left.records;
-    records.tree().read_ahead(position);
+    records.tree().read_ahead(position, asker);
   };
   if (!is_batch) return service_->predict_reads(payload, visit);
   for (const BytesView request : wire::parts_of(payload)) service_->predict_reads(request, visit);

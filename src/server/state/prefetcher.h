@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 
 #include "service/reads_ahead.h"
 #include "storage/records/forest.h"
@@ -30,7 +31,9 @@ class Prefetcher {
   void expect(BytesView signed_update);
 
   void before_batch(const wire::Batch& batch);
-  void before_query(BytesView payload, bool is_batch) const;  // `is_batch`: a client-side batch
+  // The reading ends when the result is released. A query may be refused or cut short, and its
+  // client is charged only for the time that it runs. `is_batch` means a client-side batch.
+  [[nodiscard]] std::shared_ptr<const void> before_query(BytesView payload, bool is_batch) const;
 
  private:
   struct Allowance {
@@ -43,7 +46,8 @@ class Prefetcher {
   bool is_active() const { return service_ != nullptr && forest_.is_cold(); }
   void add_update_of_batch(BytesView signed_update, Allowance& left);
   void add_update(BytesView signed_update, Allowance& left) const;
-  void add_requests(BytesView payload, bool is_batch, Allowance& left) const;
+  void add_requests(BytesView payload, bool is_batch, Allowance& left,
+                    const records::Asker& asker = {}) const;
 
   ReadsAhead* const service_;
   const records::Forest& forest_;

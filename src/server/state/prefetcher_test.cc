@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "server/state/testing/cold_forest.h"
 #include "server/state/testing/kv_state.h"
+#include "storage/memory_tape.h"
 #include "wire/pack.h"
 
 namespace steward::state {
@@ -81,6 +82,29 @@ TEST_P(PrefetcherTest, MalformedUpdatesSpendTheCreditToo) {
   expect(Bytes(Prefetcher::kMostBytes, 'x'));
   expect(update_with(state_.request({"DEL", "a"}, true)));
   EXPECT_EQ(take_prefetched(), 0U);
+}
+
+// A query that is refused at once would otherwise keep the disk busy at no cost to its client.
+TEST(ReadingAheadOfAQuery, EndsWithTheQuery) {
+  const auto forest = std::make_shared<records::Forest>(0);
+  testing::open_cold(*forest);
+  kv::KvStore store(kv::HashKey{1});
+  store.use_records(Records(records::Tree(forest)));
+  const Bytes request = testing::KvState(1).request({"SET", "key", "value"}, true);
+  store.apply(request);
+  storage::WriteBatch batch;
+  forest->save(batch);
+  const auto leaves_read = [&batch] {
+    take_probe_counts();
+    dynamic_cast<storage::MemoryTape&>(*batch.tape).run_jobs();
+    return take_probe_counts().at("leaf of a request read ahead");
+  };
+  const Prefetcher prefetcher(&store, *forest);
+  auto query = prefetcher.before_query(request, false);
+  EXPECT_EQ(leaves_read(), 1U);
+  query = prefetcher.before_query(request, false);
+  query = nullptr;
+  EXPECT_EQ(leaves_read(), 0U);
 }
 
 TEST(PredictedReads, NameThePlaceOfTheKey) {

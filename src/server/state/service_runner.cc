@@ -66,7 +66,7 @@ void ServiceRunner::finish_batch() {
 }
 
 Bytes ServiceRunner::read(BytesView client, BytesView payload, bool is_batch) const {
-  prefetcher_.before_query(payload, is_batch);
+  const auto reading_ahead = prefetcher_.before_query(payload, is_batch);
   const auto read_one = [&](BytesView request) { return service_.query_from(client, request); };
   return is_batch ? run_client_batch(payload, service_, read_one) : read_one(payload);
 }

@@ -15,6 +15,7 @@ constexpr std::uint64_t kSlicesAhead = 64;
 
 void read_within(storage::Tape& tape, const Link& link, Range range, const Wanted& wanted,
                  std::uint64_t& budget) {
+  if (wanted.asker.has_left()) return;
   const std::uint64_t cost = std::max<std::uint64_t>(link.size, kLeastNodeBytes);
   if (!wanted.includes(link, range) || cost > budget) return;
   budget -= cost;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "storage/records/node.h"
@@ -12,12 +13,27 @@ namespace steward::records {
 
 inline constexpr std::uint64_t kAnyAddress = 1ULL << 63;
 
+// Whoever wants nodes, and has left when `presence` is destroyed. The default never leaves.
+class Asker {
+ public:
+  Asker() = default;
+  explicit Asker(const std::shared_ptr<const void>& presence)
+      : can_leave_(true), presence_(presence) {}
+
+  bool has_left() const { return can_leave_ && presence_.expired(); }  // on any thread
+
+ private:
+  bool can_leave_ = false;
+  std::weak_ptr<const void> presence_;
+};
+
 // The nodes whose ranges hold any of these positions, and that lead to bytes before `horizon`.
 struct Wanted {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
   std::uint64_t horizon = kAnyAddress;
   bool is_sweep = false;  // A sweep also wants the chunks of leaves, and the nodes in the cache.
+  Asker asker = {};
 
   bool includes(const Link& link, Range range) const {
     return !link.empty() && link.oldest < horizon && range.first <= last && range.last() >= first;

@@ -32,8 +32,8 @@ class Tree {
   std::uint64_t bytes() const { return root_.bytes; }
   std::uint64_t stored_bytes() const { return root_.stored_bytes(); }
   // As in Forest, for the path to this position.
-  void read_ahead(std::uint64_t position) const {
-    forest_->read_ahead(root_.link, {}, {position, position});
+  void read_ahead(std::uint64_t position, const Asker& asker = {}) const {
+    forest_->read_ahead(root_.link, {}, {.first = position, .last = position, .asker = asker});
   }
 
   // --- as a whole
