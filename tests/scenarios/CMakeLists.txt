@@ -38,6 +38,7 @@ seed_test(ALeaderProposesARenewalMessageOnce paxos-pbft-3x4 1167568718 --byzanti
 seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)
 seed_test(ARestartedSiteOfVersion0SuppliesItsCheckpoint flat-paxos-3 2178866486)
 seed_test(AClientOfAByzantineSiteRepeatsLateAfterOutages flat-pbft-4 3204072412 --byzantine)
+seed_test(ASiteCatchesUpThoughCheckpointsOutrunItsWishes paxos-trusted-3x3 1050)
 seed_test(AShortStormOfSlowLinksEnds paxos-pbft-3x4 583452013)
 seed_test(AReplacedByzantineExecutorSendsToOtherSites paxos-trusted-3x3 4093815987 --byzantine
   --reconfigure)

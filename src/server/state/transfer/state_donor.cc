@@ -88,6 +88,9 @@ StateDonor::StateDonor(std::uint32_t faults, std::uint64_t rate_bytes_per_s, std
       wishes_(near, std::move(far), kIdle / kTick) {}
 
 void StateDonor::keep(Sequence sequence, Pages pages) {
+  if (const auto last = snapshots_.rbegin(); last != snapshots_.rend() && last->first < sequence) {
+    recent_.add(last->first, last->second, pages, now_);
+  }
   snapshots_[sequence] = std::move(pages);
   forget_old();
 }
@@ -110,12 +113,14 @@ void StateDonor::forget_all() {
   pins_.clear();
 }
 
-// The newest kKept, and of the older ones those retained, those that other sites want, and those
-// pinned for the longest time.
+// The newest kKept, and of the older ones those retained, those that other sites want or may
+// want next, and those pinned for the longest time.
 void StateDonor::forget_old() {
   if (snapshots_.size() <= kKept) return;
   const Sequence newest_old = std::prev(snapshots_.end(), kKept + 1)->first;
   std::set<Sequence> wanted = wishes_.wanted(now_);
+  if (wanted.empty()) recent_.stop();
+  recent_.trim(now_);
   std::vector<std::pair<std::int64_t, Sequence>> pinned;
   for (const auto& [server, pin] : pins_) {
     if (pin.sequence > newest_old || wanted.contains(pin.sequence)) continue;
@@ -133,7 +138,8 @@ void StateDonor::forget_old() {
     kept.insert(retained->first);
   }
   std::erase_if(snapshots_, [&](const auto& entry) {
-    return entry.first <= newest_old && !kept.contains(entry.first);
+    return entry.first <= newest_old && !kept.contains(entry.first) &&
+           !recent_.contains(entry.first);
   });
 }
 
@@ -156,9 +162,18 @@ void StateDonor::pin(ServerIndex server, Sequence sequence) {
   pin.idle = 0;
 }
 
+void StateDonor::on_wish(ServerIndex from, Sequence sequence) {
+  wishes_.note_wish(from, sequence, now_);
+  const bool is_discarded =
+      !snapshots_.contains(sequence) && snapshots_.upper_bound(sequence) != snapshots_.end();
+  if (!allows_for_late_wishes_ || !is_discarded || !wishes_.wanted(now_).contains(sequence)) return;
+  probe<"source keeps recent states after a late wish">();
+  recent_.start();
+}
+
 void StateDonor::on_request(ServerIndex from, const wire::StateRequest& request, Answers& answers) {
   if (request.wish()) {
-    wishes_.note_wish(from, request.sequence(), now_);
+    on_wish(from, request.sequence());
     return serve(answers);
   }
   wishes_.note(from);

@@ -24,6 +24,7 @@
 #include "common/time.h"
 #include "server/state/page_set.h"
 #include "server/state/transfer/partial_snapshot.h"
+#include "server/state/transfer/recent_states.h"
 #include "server/state/transfer/wishes.h"
 #include "storage/records/ranges.h"
 #include "wire/state.pb.h"
@@ -57,6 +58,8 @@ class StateDonor {
   // `partial` returns what this server has of a snapshot that it is fetching, or null.
   void share(std::function<PartialSnapshot*(Sequence)> partial) { partial_ = std::move(partial); }
   void set_time(Duration now) { now_ = now; }  // before each event
+  // After a site has wished for a discarded state, the recent ones stay while any site wants one.
+  void allow_for_late_wishes() { allows_for_late_wishes_ = true; }
 
   void keep(Sequence sequence, Pages pages);  // of a checkpoint newer than those before
   // A repair may ask for the sequence 0, and is given ranges of these records, whichever they are.
@@ -88,6 +91,7 @@ class StateDonor {
 
   const Pages* find(const wire::StateRequest& request) const;
   PartialSnapshot* find_partial(ServerIndex asker, Sequence sequence) const;
+  void on_wish(ServerIndex from, Sequence sequence);
   void pin(ServerIndex server, Sequence sequence);
   std::map<ServerIndex, wire::StateRequest>::iterator next_in_turn();
   void serve(Answers& answers);
@@ -99,6 +103,8 @@ class StateDonor {
   const std::size_t answer_bytes_;
   std::int64_t account_;
   Wishes wishes_;
+  bool allows_for_late_wishes_ = false;
+  RecentStates recent_;
   std::function<PartialSnapshot*(Sequence)> partial_;
   Duration now_{0};
   std::map<Sequence, Pages> snapshots_;

@@ -17,6 +17,8 @@ Transfer::Transfer(Options options, std::shared_ptr<records::Forest> forest, Rou
              std::move(forest), options.far_options),
       donor_(options.liars, options.rate_bytes_per_s, options.near, options.far) {
   donor_.share([this](Sequence sequence) { return fetch_.shared(sequence); });
+  // Under the Steward protocol, the store would have to hold all those after the stable checkpoint.
+  if (wide_) donor_.allow_for_late_wishes();
 }
 
 ServerIndex Transfer::index_of(ServerId server) const {
