@@ -206,10 +206,12 @@ void LeaderPace::look(const Position& now) {
   usual_.deadline = throttled_.deadline = std::nullopt;
   std::map<Bytes, Watched> before = std::exchange(watched_, {});
   bool needs_echo = false;
+  Duration oldest = Duration::max();
   for (const WaitingQueue& queue : queue_.waiting(0)) {
     const Bytes name = name_of(queue);
     Watched& watched = watched_[name] = before[name];
     const auto since = watch(queue, watched, now);
+    if (watched.was_held) oldest = std::min(oldest, queue.since);
     if (!since) continue;
     const bool is_large = bytes_of_head(queue) >= wire::kBulkBytes;
     const std::size_t expected = std::max(bytes_of_head(queue), shared_.transit.expected_bytes());
@@ -228,8 +230,9 @@ void LeaderPace::look(const Position& now) {
                             beats_.from_real(kBeatsForShares * beats_.length_with_signing()));
   }
   // A leader whose log is full owes empty batches, or it could hold updates back at its leisure.
-  if (shared_.flow.is_log_full()) {
-    needs_echo |= expect_by(usual_, std::max(ordered_at_, judged_since_), kAllowance);
+  // It owes none while nothing is held back, because its own file may allow a longer log.
+  if (shared_.flow.is_log_full() && oldest != Duration::max()) {
+    needs_echo |= expect_by(usual_, std::max({ordered_at_, judged_since_, oldest}), kAllowance);
   }
   unwatched_ = Duration(0);
   if (needs_echo) beats_.echo();

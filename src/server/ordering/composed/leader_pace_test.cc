@@ -175,6 +175,22 @@ TEST_F(LeaderPaceTest, DoesNotTimeAnUpdateForWhichTheWindowMayLackRoom) {
   EXPECT_GT(debt(), 0ms);
 }
 
+// The leader's file may give faster links, and so a longer log.
+TEST_F(LeaderPaceTest, AFullLogIsChargedOnlyWhileAnUpdateWaits) {
+  site::LmOutputs large;
+  large.updates = {key_of(update(1))};
+  large.update_bytes = {site::UpdateWindow::kOwnBytes};
+  const wire::BatchPtr batch = wire::make_batch({Bytes(1 << 20, 'x')});
+  for (Sequence n = 1; !shared_.flow.is_log_full(); ++n) shared_.flow.on_ordered(n, *batch);
+  order(large);
+  run(3s);
+  enqueue(update(2));
+  run(LeaderPace::kAllowance);
+  EXPECT_EQ(debt(), 0ms);
+  run(3s);
+  EXPECT_TRUE(complains_);
+}
+
 TEST_F(LeaderPaceTest, AHeavyClientMayBePausedButNotStopped) {
   shared_.window.rest({}, {keys_.client->public_key()});
   for (int i = 0; i < 4; ++i) {
