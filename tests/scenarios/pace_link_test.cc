@@ -104,6 +104,19 @@ TEST_F(PaceOfLinks, ReplacesASlowPeerBetweenPaxosSites) {
   expect_peer_replaced(test_cluster(3, 3, LocalProtocol::kPaxos));
 }
 
+// The forwarder was kept the last time, but now no quorum can vote without it.
+TEST_F(PaceOfLinks, ReplacesASecondSlowPeerWhileASenderIsDown) {
+  expect_peer_replaced(test_cluster(3, 3, LocalProtocol::kPaxos));
+  Random random(1);
+  world_->machine({1, 2}).crash(random);
+  const SlowEnds second{"", {}, {{0, 1}}};
+  delay_messages([second](ServerId from, ServerId to, const wire::Envelope& message) {
+    return message.kind() == wire::KIND_SITE_DATA && second.slow_down(from, to) ? 300ms : 0ms;
+  });
+  ASSERT_TRUE(uses(second));
+  EXPECT_TRUE(run_until([&] { return !uses(second); }, 30s));
+}
+
 TEST_F(PaceOfLinks, ReplacesASlowForwarderBetweenTrustedSites) {
   expect_forwarder_replaced(test_cluster(3, 3, LocalProtocol::kTrusted));
 }

@@ -71,6 +71,7 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
     shared_.slow_holders.count(wire::ROLE_LINK, site, pair.forwarder, pair.peer);
   }
   link.has_kept_forwarder = was_slow && replaced.forwarders == link.replaced.forwarders;
+  link.abstains_until.reset();
   link.replaced = replaced;
   link.schedule = LinkSchedule(epoch_.cluster, site);
   for (Witness& witness : link.witnesses) {
@@ -141,23 +142,32 @@ const Debt& LinkPace::confirmed_debt(SiteId site, const Outgoing& link) const {
   return *debts.at(epoch_.cluster.sites[site].quorums().complainants() - 1);
 }
 
+// Between sites that only crash, a forwarder that votes keeps its role. If another peer has not
+// helped, it therefore leaves the vote to the others. They may be too few for a quorum, so it waits
+// only until they have had the time to find the same debt.
+bool LinkPace::abstains(SiteId site, Outgoing& link) const {
+  const auto pair =
+      site::blink::virtual_link(epoch_.site(), epoch_.cluster.sites[site], link.replaced);
+  const bool forwards = pair.forwarder == epoch_.self.server;
+  if (!forwards || !link.has_kept_forwarder || epoch_.site().faults == 0) return false;
+  if (!link.abstains_until) {
+    link.abstains_until = box_.now() + confirmed_debt(site, link).budget() + kLongestCoveredTime;
+  }
+  return box_.now() < *link.abstains_until;
+}
+
 // Each acknowledgement may begin a new generation of the link's timer, which needs a new vote.
 void LinkPace::vote(SiteId site, Outgoing& link) {
   const auto impatient = std::ranges::count_if(
       link.witnesses, [](const Witness& witness) { return witness.debt.is_impatient(); });
   if (std::cmp_less(impatient, epoch_.cluster.sites[site].quorums().complainants())) return;
-  // Between sites that only crash, a forwarder that votes keeps its role. If another peer has not
-  // helped, it therefore leaves the vote to the others.
-  const SiteConfig& there = epoch_.cluster.sites[site];
-  const bool is_benign = site::blink::benign(epoch_.site(), there);
-  const bool forwards = site::blink::virtual_link(epoch_.site(), there, link.replaced).forwarder ==
-                        epoch_.self.server;
-  if (is_benign && forwards && link.has_kept_forwarder && epoch_.site().faults > 0) return;
+  const bool is_benign = site::blink::benign(epoch_.site(), epoch_.cluster.sites[site]);
+  if (is_benign && abstains(site, link)) return;
   const site::LmTimerId timer = site::kLinkTimer | site;
   const auto generation = votes_.generation_of(timer);
   if (!generation || std::exchange(link.voted_generation, *generation) == *generation) return;
   votes_.on_timer(timer);
-  // There, a repeated vote says that the forwarder's is not to be awaited.
+  // Between sites that only crash, a repeated vote says that the forwarder's is not to be awaited.
   if (is_benign) votes_.on_timer(timer);
 }
 

@@ -51,11 +51,13 @@ class LinkPace {
     site::blink::Replaced replaced = {};
     std::uint64_t voted_generation = 0;
     bool has_kept_forwarder = false;  // The last pair was slow, and had the same forwarder.
+    std::optional<Duration> abstains_until = {};
   };
 
   void follow_pair(SiteId site, Outgoing& link);
   void ask(SiteId site, Outgoing& link);
   void vote(SiteId site, Outgoing& link);
+  bool abstains(SiteId site, Outgoing& link) const;
   // Returns the debt that enough witnesses confirm.
   const Debt& confirmed_debt(SiteId site, const Outgoing& link) const;
   Duration period() const;
