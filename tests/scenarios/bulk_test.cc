@@ -200,15 +200,14 @@ TEST_F(BulkAlone, ALoneServerHoldsNothingBackForEverEither) {
 class FastLinks : public testing::Test {
  protected:
   static constexpr std::size_t kUpdateBytes = 64 << 10;
-  static constexpr std::uint32_t kBurst = 400;
 
-  void begin(Rules rules, std::uint32_t wide_window) {
-    ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+  void begin(Rules rules, std::uint32_t wide_window,
+             ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle)) {
     config.topology.wide.rate_bits_per_s = 1'000'000'000;
     config.ordering.wide_window = wide_window;
     WorldOptions options;
     options.rules = rules.number();
-    options.workload.other_requests = kBurst;
+    options.workload.other_requests = burst_;
     world_ = *World::make(config, options);
     world_->run_for(2s);
   }
@@ -221,16 +220,17 @@ class FastLinks : public testing::Test {
     command.add_args("large");
     command.add_args(Bytes(kUpdateBytes, 'x'));
     const Duration start = world_->now();
-    for (std::uint32_t i = 0; i < kBurst; ++i) {
+    for (std::uint32_t i = 0; i < burst_; ++i) {
       world_->clients(i % 3).submit(request.SerializeAsString(),
                                     [this](const auto& result) { written_ += result ? 1U : 0U; });
     }
-    while (written_ < kBurst && world_->now() - start < 20s) world_->run_for(10ms);
+    while (written_ < burst_ && world_->now() - start < 20s) world_->run_for(10ms);
     EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     return world_->now() - start;
   }
 
   std::unique_ptr<World> world_;
+  std::uint32_t burst_ = 400;
   std::uint32_t written_ = 0;
 };
 
@@ -249,6 +249,26 @@ TEST_F(FastLinks, ProposalsKeepTheirSizeInVersion7) {
 TEST_F(FastLinks, NoUpdateIsDroppedWhileItWaitsForAProposal) {
   begin(Rules::newest(), 8);
   EXPECT_LT(write_burst(), world_->config().timeouts.client_retry);
+}
+
+// The window of a new local leader is empty, although the machine still holds updates.
+TEST_F(FastLinks, NoUpdateIsDroppedAfterAChangeOfTheLocalLeader) {
+  ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+  config.sites[0] = test_cluster(3, 3, LocalProtocol::kPaxos).sites[0];
+  burst_ = 700;
+  begin(Rules::newest(), 16, config);
+  world_->after(200ms, [this] {
+    Random random(1);
+    world_->machine({0, 0}).crash(random);
+  });
+  RecordProperty("simulated_ms", std::to_string(write_burst() / 1ms));
+  EXPECT_EQ(written_, burst_);
+  const wire::StatusReply status = world_->machine({0, 1}).server().status();
+  EXPECT_EQ(status.local_view(), 1U);
+  for (const wire::Counter& counter : status.counters()) {
+    if (counter.name() != "machine.update: too many pending") continue;
+    EXPECT_EQ(counter.value(), 0U);
+  }
 }
 
 TEST_F(BulkAlone, TheLogIsBoundedInBytes) {

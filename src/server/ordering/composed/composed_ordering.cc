@@ -356,8 +356,10 @@ void ComposedOrdering::finish_step() {
     window_.forget(key);
   }
   // The machine drops updates if too many wait for a proposal, so the window opens beyond its base
-  // only by what has been proposed.
-  window_.limit_to(wire::kBaseWindowBytes + machine_.wide_agreement().core().bytes_in_flight());
+  // only by what has been proposed. A new leader's window has not counted what waits already.
+  const bool has_room = machine_.pending_updates().bytes() < wire::kBaseWindowBytes;
+  const std::size_t proposed = machine_.wide_agreement().core().bytes_in_flight();
+  window_.limit_to(wire::kBaseWindowBytes + (has_room ? proposed : 0));
   for (const site::LmOutputs& outputs : ordered) brake_.on_ordered(outputs.update_bytes);
   brake_.finish_step(is_needed_to_brake());
   propose();
