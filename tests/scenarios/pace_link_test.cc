@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <numeric>
 #include <ostream>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -229,6 +231,15 @@ class PaceOfLeaderSite : public PaceCase {
     EXPECT_EQ(replaced(), Holders{"site 0"});
   }
 
+  void withhold_proposals_from_site_2(const ClusterConfig& config) {
+    begin(config);
+    world_->corruption().corrupt_site(0, std::make_unique<Rewriting>(pass_on));
+    delay_messages([](ServerId from, ServerId to, const wire::Envelope& /*message*/) {
+      return from.site == 0 && to.site == 2 ? 2s : 0s;
+    });
+    run(8s);
+  }
+
   // The budget of the leader site is shortened, so that the run can last longer than one.
   void expect_no_site_deposed(const std::vector<ServerId>& faulty, Delay delay) {
     ClusterConfig config = test_cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft);
@@ -263,15 +274,8 @@ TEST_F(PaceOfLeaderSite, ReplacesAPbftSiteThatDelaysEveryone) {
 // The leader site orders the victim's updates at once, so no other site can find it slow.
 TEST_F(PaceOfLeaderSite, CannotDelayASiteByKeepingItsProposalsFromIt) {
   ClusterConfig config = test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft);
-  // The victim asks for batches once it lags by a window. With the default, that keeps its updates
-  // within the leader site's allowance.
-  config.ordering.wide_window = 64;
-  begin(config);
-  world_->corruption().corrupt_site(0, std::make_unique<Rewriting>(pass_on));
-  delay_messages([](ServerId from, ServerId to, const wire::Envelope& /*message*/) {
-    return from.site == 0 && to.site == 2 ? 2s : 0s;
-  });
-  run(8s);
+  config.ordering.wide_window = 64;  // The victim then lags beyond the leader site's allowance.
+  withhold_proposals_from_site_2(config);
   const auto answered = [this](SiteId site) {
     return world_->clients(site).update_latencies().size();
   };
@@ -280,6 +284,20 @@ TEST_F(PaceOfLeaderSite, CannotDelayASiteByKeepingItsProposalsFromIt) {
   run(4s);
   EXPECT_GE(4 * (answered(2) - victim), 3 * (answered(1) - other));
   EXPECT_EQ(status({1, 0}).wide_view(), 0U);
+}
+
+// The victim asks for batches once it lags by a window, and so may never suspect the leader site.
+TEST_F(PaceOfLeaderSite, GainsAtMostItsAllowanceByThatWithTheDefaultWindow) {
+  withhold_proposals_from_site_2(test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft));
+  run(4s);
+  const auto recent_mean = [this](SiteId site) {
+    constexpr int kRecent = 30;
+    const auto& all = world_->clients(site).update_latencies();
+    if (std::ssize(all) < kRecent) throw std::length_error("the site has had too few answers");
+    return std::accumulate(all.end() - kRecent, all.end(), Duration(0)) / kRecent;
+  };
+  const Duration allowance = 2 * longest_latency(config_) + 100ms;
+  EXPECT_LE((recent_mean(2) - recent_mean(1)) / 1ms, allowance / 1ms);
 }
 
 TEST_F(PaceOfLeaderSite, IsNotBlamedForSlowEntryServers) {
