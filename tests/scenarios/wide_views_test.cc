@@ -75,6 +75,17 @@ class WideViews : public testing::Test {
     EXPECT_GE(updates(), before + least) << when << "\n" << where_they_are();
   }
 
+  // If the site has fetched a state with the result of an update, the client learns that result
+  // from its next repeat, which may take 8 T0 (docs/protocols/clients.md#updates).
+  void expect_to_serve_again(SiteId site) {
+    const std::uint64_t waiting = answered(site);
+    const Duration end = world_->now() + 8 * config().timeouts.client_retry;
+    while (answered(site) == waiting && world_->now() < end) world_->run_for(50ms);
+    const std::uint64_t before = answered(site);
+    expect_progress(50, "site " + std::to_string(site) + " is back");
+    EXPECT_GT(answered(site), before + 5);
+  }
+
   // Something is read from the site while so much time passes.
   void expect_read(SiteId site, Duration within) {
     kv::Request request;
@@ -152,9 +163,7 @@ TEST_P(EachComposition, ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn) 
   world_->inject(CutSite{0, false});
   world_->run_for(10s);
   EXPECT_EQ(status(0).wide_view(), 1U) << where_they_are();
-  const std::uint64_t before = answered(0);
-  expect_progress(50, "site 0 is back");
-  EXPECT_GT(answered(0), before + 5);
+  expect_to_serve_again(0);
   finish();
 }
 
@@ -189,9 +198,7 @@ TEST_P(EachComposition, AFollowerThatIsCutOffChangesNothing) {
   for (SiteId site = 0; site < config().sites.size(); ++site) {
     EXPECT_EQ(status(site).wide_view(), 0U) << where_they_are();
   }
-  const std::uint64_t before = answered(2);
-  expect_progress(50, "site 2 is back");
-  EXPECT_GT(answered(2), before + 5);
+  expect_to_serve_again(2);
   finish();
 }
 
