@@ -416,7 +416,13 @@ TEST_F(TrustedCatchUp, SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk) {
   cut_power(three_from(3), 1s);
   EXPECT_EQ(status(kReturningServer).backlog().executed(), wanted + 2 * kInterval) << describe();
   cut_power(three_from(0));
-  ASSERT_TRUE(catches_up(60s));
+  ASSERT_TRUE(within(60s, [this] { return vote(members_of(kReturningSite)); }));
+  // After each of the two cuts of the nodes, the leader's link may pause before it repeats the
+  // oldest messages, and again before the rest (docs/protocols/clients.md#slow-servers). The load
+  // leaves a tenth of the link for the queue that has grown meanwhile.
+  const Duration longest_pause = 16 * world_->config().timeouts.retransmit;
+  const Duration idle = 2 * 2 * longest_pause;
+  ASSERT_TRUE(catches_up(9 * idle));
   EXPECT_EQ(counted(kReturningServer, "machine.wide state: behind what others keep"), 0U)
       << describe();
   expect_to_count();
