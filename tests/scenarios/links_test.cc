@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 
 #include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
@@ -70,16 +71,28 @@ class BadCarriers : public Links {
     for (SiteId site = 0; site < config_.sites.size(); ++site) bad_.push_back({site, site % 2});
   }
 
-  // Watches how often in a row each link is replaced, until all have found a good pair.
+  bool has_leader(SiteId site) {
+    return world_->machine({site, status({site, 2}).local_leader()}).running();
+  }
+
+  // Watches how often in a row each link is replaced, until all have found a good pair. A site
+  // without a leader acknowledges nothing, so a good pair that served it then may be replaced too.
   void expect_links_found() {
     std::map<SiteChecker::Way, std::uint64_t> replaced;
+    std::map<SiteChecker::Way, std::set<std::uint64_t>> excused;  // by the failures before them
     for (int step = 0; step < 120; ++step) {
       world_->run_for(50ms);
       for (SiteId site = 0; site < config_.sites.size(); ++site) {
         const wire::StatusReply standing = status({site, 2});
         for (const wire::LinkStatus& link : standing.links()) {
+          std::set<std::uint64_t>& pairs = excused[{site, link.site()}];
+          pairs.erase(pairs.upper_bound(link.failures()), pairs.end());
+          const std::size_t not_counted = pairs.size() - pairs.count(link.failures());
           std::uint64_t& most = replaced[{site, link.site()}];
-          most = std::max(most, link.failures());
+          most = std::max(most, link.failures() - not_counted);
+          const bool is_good =
+              link.forwarder() != bad_[site].server && link.peer() != bad_[link.site()].server;
+          if (is_good && !has_leader(link.site())) pairs.insert(link.failures());
         }
       }
     }
