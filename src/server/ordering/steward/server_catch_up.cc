@@ -115,6 +115,7 @@ void ServerCatchUp::begin_beyond_window(Sequence n, bool is_proposal) {
   floor_ = executed();
   most_behind_ = 2 * (n - executed() + epoch_.cluster.ordering.checkpoint_interval);
   await_part(executed(), executed() + 1, is_proposal ? box_.now() - grace() : box_.now());
+  has_new_gap_ = is_proposal;
 }
 
 // The core distributes what lies within its window, and the same rule applies beyond that.
@@ -173,7 +174,9 @@ void ServerCatchUp::on_tick() {
     next_showing_ = now + epoch_.cluster.timeouts.retransmit;
     executor_.send(hierarchy::SendWord{box_.others(), target_proof_});
   }
-  if (has_awaited_part()) await_more();
+  // The last answers to the cores may have shortened a new gap, but nothing will bring the rest.
+  const bool is_unasked = std::exchange(has_new_gap_, false) && followed() < proposed_;
+  if (has_awaited_part() && !is_unasked) await_more();
   if (followed() > executed()) ask(box_.others());  // Otherwise the core asks them the same.
   // A faulty source could delay the next request for ever, with batches that do not close the gap.
   if (now > std::max(source_since_, awaited_since_) + kTurnsOfSource * turn_time()) source_.reset();

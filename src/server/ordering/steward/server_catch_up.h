@@ -115,6 +115,7 @@ class ServerCatchUp {
   bool has_source_helped_ = false;      // since then
   std::map<ServerId, Answer> answers_;  // as far as they have arrived
 
+  bool has_new_gap_ = false;  // A Proposal has begun the backlog since the last tick.
   bool is_ticking_ = false;
   bool waits_for_disk_ = false;
 };

@@ -96,6 +96,16 @@ TEST_F(ServerCatchUpTest, ExecutesAPortionForEachSyncAndThenEnds) {
   executor_.check_invariants();
 }
 
+TEST_F(ServerCatchUpTest, AsksAtOnceForANewGapThatAnEarlierAnswerHasShortened) {
+  reach_checkpoint();
+  catch_up_.finish_step();
+  ASSERT_FALSE(shown().has_backlog());
+  hear_ordered(1000, 1000);
+  executor_.step(
+      hierarchy::Recalled{{proposal_by(0, 0, 2, batch_), accept_by(1, 0, 2, batch_)}, batch_});
+  EXPECT_EQ(tick_after(epoch_.cluster.timeouts.status_interval), std::vector<SiteId>{1});
+}
+
 TEST_F(ServerCatchUpTest, KeepsTheHistoryShortWithoutAStableCheckpoint) {
   const Sequence interval = epoch_.cluster.ordering.checkpoint_interval;
   const Sequence last = 8 * (interval + wide_window_);
