@@ -323,8 +323,14 @@ TEST_F(ChangeMeetsFault, ALeaderThatCensorsOnlyTheLastStepIsReplaced) {
   ASSERT_TRUE(gets_ready(replacing({0, 0})));
   ASSERT_EQ(status({0, 1}).local_view(), 0U);
   world_->corrupt({{0, 0}}, silent_leader());
-  ASSERT_TRUE(ends());
-  EXPECT_EQ(status({0, 1}).local_view(), 1U);
+  View last_view = 0;
+  const auto has_ended = [&] {
+    // A server that has ended the epoch is down until it opens the next one.
+    if (world_->machine({0, 1}).running()) last_view = status({0, 1}).local_view();
+    return reached("epoch ends");
+  };
+  ASSERT_TRUE(within(30s, has_ended, 100us));
+  EXPECT_EQ(last_view, 1U);
   EXPECT_TRUE(enters({0, 0}, 1));
 }
 
