@@ -19,9 +19,13 @@ Duration loop_time() {
 
 }  // namespace
 
-// The last wait may have included the time to wake up, hence the factor.
 Duration BusyPolling::poll_until(Duration now) const {
-  return last_wait_ < 2 * kLongest && now >= paused_until_ ? now + kLongest : now;
+  return short_waits_ == kShortWaits && now >= paused_until_ ? now + kLongest : now;
+}
+
+// The wait may have included the time to wake up, hence the factor.
+void BusyPolling::waited(Duration length) {
+  short_waits_ = length < 2 * kLongest ? std::min(short_waits_ + 1, kShortWaits) : 0;
 }
 
 void BusyPolling::yielded(Duration begun, Duration now) {

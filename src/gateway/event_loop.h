@@ -15,15 +15,17 @@ namespace steward::gateway {
 class BusyPolling {
  public:
   static constexpr Duration kLongest = 200us;
+  // Polling begins after so many short waits in a row. The answers to one write are fewer.
+  static constexpr int kShortWaits = 8;
 
   // It returns the time until which a wait that begins now should poll.
   Duration poll_until(Duration now) const;
   // The loop has offered its processor to others, and has got it back now.
   void yielded(Duration begun, Duration now);
-  void waited(Duration length) { last_wait_ = length; }
+  void waited(Duration length);
 
  private:
-  Duration last_wait_ = Duration::max();
+  int short_waits_ = 0;  // in a row, up to kShortWaits
   Duration paused_until_{0};
 };
 

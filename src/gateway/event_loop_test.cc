@@ -11,8 +11,10 @@ namespace {
 
 TEST(BusyPolling, PollsOnlyWhileEventsFollowEachOtherClosely) {
   BusyPolling polling;
-  EXPECT_EQ(polling.poll_until(1s), 1s);
-  polling.waited(100us);
+  for (int wait = 0; wait < BusyPolling::kShortWaits; ++wait) {
+    EXPECT_EQ(polling.poll_until(1s), 1s);
+    polling.waited(100us);
+  }
   EXPECT_EQ(polling.poll_until(1s), 1s + BusyPolling::kLongest);
   polling.waited(1ms);
   EXPECT_EQ(polling.poll_until(1s), 1s);
@@ -20,7 +22,7 @@ TEST(BusyPolling, PollsOnlyWhileEventsFollowEachOtherClosely) {
 
 TEST(BusyPolling, PausesWhenAnotherThreadKeepsTheProcessor) {
   BusyPolling polling;
-  polling.waited(100us);
+  for (int wait = 0; wait < BusyPolling::kShortWaits; ++wait) polling.waited(100us);
   polling.yielded(1s - 50us, 1s);
   EXPECT_GT(polling.poll_until(1s), 1s);
   polling.yielded(1s - 3ms, 1s);
