@@ -44,8 +44,8 @@ std::optional<Wanted> Lookahead::next(std::uint64_t cursor, std::uint64_t bytes,
   if ((next_ - cursor) / width > 2 * most_ahead) next_ = cursor;  // The pass has overtaken it.
   if ((next_ - cursor) / width >= most_ahead) return std::nullopt;
   // The horizon moves on while the pass approaches.
-  const Wanted slice{next_, next_ + std::min(width - 1, Range().last() - next_),
-                     horizon + 2 * most_ahead * kSliceBytes, true};
+  Wanted slice{next_, next_ + std::min(width - 1, Range().last() - next_),
+               horizon + 2 * most_ahead * kSliceBytes, true};
   next_ = slice.last + 1;
   return slice;
 }
