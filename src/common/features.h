@@ -70,6 +70,10 @@ enum class Feature : std::uint8_t {
   kRestoreIntoEmptyStore,
   kLongHostNames,
   kLargerProposals,
+  kAggregatedRounds,
+  kConvictedIgnored,
+  kRenewalInGlobalOrder,
+  kChangeableAccountability,
   kCount,
 };
 
@@ -181,6 +185,15 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kLongHostNames, 8, "A change may name hosts of up to 253 characters."},
     {Feature::kLargerProposals, 8,
      "A leader site with many bytes outstanding makes larger proposals, and keeps a longer log."},
+    {Feature::kAggregatedRounds, 8,
+     "Under the Steward protocol, the leader site agrees on several proposals in one round."},
+    {Feature::kConvictedIgnored, 8,
+     "A server drops the messages of a peer against which it holds proof, and suspects it in any "
+     "role."},
+    {Feature::kRenewalInGlobalOrder, 8,
+     "Under the Steward protocol, sites renew and recover their key shares in the global order."},
+    {Feature::kChangeableAccountability, 8,
+     "A change of the configuration may start or stop the Accountability Graph."},
 }};
 
 // New clusters begin with these rules.
