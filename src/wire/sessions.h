@@ -38,6 +38,18 @@ inline Update clock_report(BytesView server, std::uint64_t session, std::uint64_
   return report;
 }
 
+// A server's steps in key renewals have this session, which is not in the client table.
+inline constexpr std::uint64_t kRenewalSession = ~std::uint64_t{0};
+
+inline Update renewal_update(BytesView server, std::uint64_t timestamp, BytesView step) {
+  Update update;
+  update.set_client(Bytes(server));
+  update.set_session(kRenewalSession);
+  update.set_timestamp(timestamp);
+  update.set_renewal(Bytes(step));
+  return update;
+}
+
 // A probe asks where a server stands, and nothing of the service. To older programs it is a read.
 inline constexpr std::uint64_t kProbeIds = std::uint64_t{1} << 63;  // and above
 // This probe only asks for the server's epoch.

@@ -54,6 +54,7 @@ class ShareKeeper {
   bool needs_tick() const { return !unsettled_.empty(); }
 
   crypto::ShareEpoch epoch() const { return share_->epoch(); }
+  const crypto::SiteKeySharePtr& share() const { return share_; }
   bool signs() const { return keys_ && keys_->share; }
 
  private:

@@ -58,7 +58,7 @@ inline constexpr metrics::Counter kNotRenewable{{
     "A renewal was requested of a scheme that has none."}};
 inline constexpr metrics::Counter kNoRenewal{{
     "ordering_no_renewal", kMessages, "refresh order: not in this composition",
-    "A renewal was requested under the Steward protocol."}};
+    "A renewal was requested under the Steward protocol below cluster version 8."}};
 inline constexpr metrics::Counter kOldIncarnationVote{{
     "ordering_old_incarnation_vote", kMessages, "local protocol: of an earlier life",
     "A vote came from an earlier incarnation of its sender."}};

@@ -27,6 +27,8 @@ class Ordering {
     bool restored = false;          // an operator declares that the store is a backup
     // It is empty, is in no snapshot, and outlives the ordering. Only the Steward protocol uses it.
     site::BacklogStore* backlog = nullptr;
+    // It signs this server's steps in key renewals under the Steward protocol, and may be null.
+    std::shared_ptr<const crypto::Signer> signer = nullptr;
   };
   // The last stable checkpoints.
   struct Stable {

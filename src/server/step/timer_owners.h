@@ -69,7 +69,7 @@ enum class ComposedTimer {
 };
 
 // ordering::IntegratedOrdering handles these itself.
-enum class IntegratedTimer { kCore, kLate, kForward, kIdle, kIntroduce, kLeaderPace };
+enum class IntegratedTimer { kCore, kLate, kForward, kIdle, kIntroduce, kLeaderPace, kRefresh };
 
 // Returns the argument whose type is `Own`, if there is one.
 template <class Own, class First, class... Others>
@@ -98,7 +98,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kSigning: return among<Own>(SharedTimer::kSigning);
     case kForward: return among<Own>(ComposedTimer::kForward, IntegratedTimer::kForward);
     case kFetch: return among<Own>(ServerTimer::kFetch, NodeTimer::kFetch);
-    case kRefresh: return among<Own>(ComposedTimer::kRefresh);
+    case kRefresh: return among<Own>(ComposedTimer::kRefresh, IntegratedTimer::kRefresh);
     case kWatch: return among<Own>(ComposedTimer::kWatch);
     case kIntroduce: return among<Own>(ComposedTimer::kIntroduce, IntegratedTimer::kIntroduce);
     case kIdle: return among<Own>(ComposedTimer::kIdle, IntegratedTimer::kIdle);

@@ -30,6 +30,7 @@ struct CheckedUpdate {
   Bytes origin = {};
   bool restores = false;       // It is an operator's step of a restore.
   bool reports_clock = false;  // `client` is the key of a server.
+  bool renews = false;         // It is a server's step in a key renewal.
 };
 
 struct LocalAgreement {

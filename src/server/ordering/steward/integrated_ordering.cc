@@ -190,6 +190,8 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
       return follow_gate(gate_.on_timer());
     case Own::kLeaderPace:
       return pace_.on_timer(pace_position());
+    case Own::kRefresh:
+      return;
   }
 }
 
