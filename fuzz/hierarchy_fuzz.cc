@@ -31,10 +31,10 @@ void check_word(const SiteWord& word) {
 
 void check_message(const Message& message) {
   const proto::ServerMessage& body = message.body;
-  const bool batch = body.has_pre_prepare() || body.has_ordered() || body.has_payload();
+  const bool batch = body.has_ordered() || body.has_payload();
   STEWARD_CHECK(batch == (message.batch != nullptr));
   if (body.has_pre_prepare()) {
-    STEWARD_CHECK(message.batch->digest.view() == body.pre_prepare().digest());
+    STEWARD_CHECK(message.round.front()->digest.view() == body.pre_prepare().digest());
   }
   if (body.has_ordered()) {
     STEWARD_CHECK(message.sites.size() == kShape.sites.size() / 2 + 1);

@@ -89,6 +89,11 @@ constexpr std::size_t max_wide_certificate_bytes(std::size_t quorum, std::size_t
 // Of the reports of a quorum of servers of Steward, together.
 inline constexpr std::size_t kMaxReportsBytes = kMaxFrameBytes / 2;
 
+// An aggregated round of Steward has at most so many batches. Together they have at most so many
+// bytes, and no more than kMaxBatchItems updates.
+inline constexpr std::size_t kMaxRoundBatches = 64;
+inline constexpr std::size_t kMaxRoundBytes = 1 << 20;
+
 // What a server of Steward reports on one global window, all of it with certificates: of a quorum's
 // votes, or of the words of as many sites as order a batch.
 constexpr std::size_t max_report_bytes(std::size_t quorum, std::size_t sites, std::size_t window) {

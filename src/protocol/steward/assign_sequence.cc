@@ -53,9 +53,14 @@ std::optional<Sequence> AssignSequence::next_free() const {
   return n <= last ? std::optional(n) : std::nullopt;
 }
 
-bool AssignSequence::can_propose() const {
-  return context_.leads() && context_.is_representative() && context_.constrained() &&
-         next_free().has_value();
+std::size_t AssignSequence::room() const {
+  if (!context_.leads() || !context_.is_representative() || !context_.constrained()) return 0;
+  const auto first = next_free();
+  if (!first) return 0;
+  const Sequence last = limit();
+  Sequence end = *first;
+  while (end <= last && !voted(end)) ++end;
+  return end - *first;
 }
 
 bool AssignSequence::busy() const {
@@ -66,11 +71,11 @@ bool AssignSequence::busy() const {
       [this](const auto& entry) { return voted(entry.first) && !proposed(entry.first); });
 }
 
-void AssignSequence::propose(const wire::BatchPtr& batch) {
+void AssignSequence::propose(const std::vector<wire::BatchPtr>& batches) {
   follow_views();
-  const auto n = can_propose() ? next_free() : std::nullopt;
-  if (!n) return context_.reject(counters::kCannotPropose);
-  pre_prepare(*n, batch);
+  const auto first = batches.size() <= room() ? next_free() : std::nullopt;
+  if (!first) return context_.reject(counters::kCannotPropose);
+  for (std::size_t i = 0; i < batches.size(); ++i) pre_prepare(*first + i, batches[i]);
 }
 
 void AssignSequence::pre_prepare(Sequence n, const wire::BatchPtr& batch) {
@@ -133,9 +138,9 @@ void AssignSequence::on_pre_prepare(const Message& message) {
     round.header = message.header;
   }
   if (context_.options.self.server != context_.representative()) {
-    const crypto::Digest digest = message.batch->digest;
+    const crypto::Digest digest = message.round.front()->digest;
     if (!voted(n)) {
-      context_.history.keep_batch(n, message.batch, context_.out->appends);
+      context_.history.keep_batch(n, message.round.front(), context_.out->appends);
       context_.history.vote(n, {view_, digest}, context_.out->appends);
     }
     proto::ServerMessage prepare;

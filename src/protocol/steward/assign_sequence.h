@@ -26,10 +26,10 @@ class AssignSequence {
  public:
   explicit AssignSequence(Context& context) : context_(context) {}
 
-  bool can_propose() const;
+  std::size_t room() const;
   // Is there a sequence that this server has given out and its site has not signed yet?
   bool busy() const;
-  void propose(const wire::BatchPtr& batch);
+  void propose(const std::vector<wire::BatchPtr>& batches);
 
   void on_pre_prepare(const Message& message);
   void on_prepare(const Message& message);

@@ -41,7 +41,7 @@ class StewardCore : public Core {
   Status load(std::span<const agreement::Record> records, Sequence executed);
   void start(Actions& actions) override;
   void step(Event event, Actions& actions) override;
-  bool can_propose() const override { return assign_sequence_.can_propose(); }
+  std::size_t room() const override { return assign_sequence_.room(); }
   Progress progress() const override;
   const LastVotes& last_votes() const override { return last_votes_; }
   Position last_possible_vote() const override {
@@ -53,7 +53,7 @@ class StewardCore : public Core {
  private:
   void on(const Received& event);
   void on(const Heard& event) { hear(event.from, *event.word); }
-  void on(const Propose& event) { assign_sequence_.propose(event.batch); }
+  void on(const Propose& event) { assign_sequence_.propose(event.batches); }
   void on(const TimerFired& event);
   void on(const WorkExpected& event) { context_.work_expected = event.expected; }
   void on(const Progressed& event) {
@@ -246,7 +246,8 @@ bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
   const bool of_now = view == context_.views.now && context_.constrained();
   if (of_now || view < context_.views.now) return false;
   Early& early = early_[message->from.server];
-  const std::size_t bytes = message->batch ? message->batch->encoded.size() : 0;
+  std::size_t bytes = 0;
+  for (const wire::BatchPtr& batch : message->round) bytes += batch->encoded.size();
   if (early.messages.size() == kEarlyMessages || early.bytes + bytes > kEarlyBytes) {
     context_.reject(counters::kExcessEarlyMessages);
     return true;

@@ -49,6 +49,8 @@ struct Options {
   // May the leader's copy of this ordered batch still be travelling? Then no other is given.
   std::function<bool(const wire::Batch&, SiteId to)> is_on_its_way = [](const wire::Batch&,
                                                                         SiteId) { return false; };
+  // May a local round cover several sequence numbers? Once true, it stays true.
+  std::function<bool()> aggregates = [] { return false; };
 };
 
 struct Received {
@@ -59,9 +61,9 @@ struct Heard {
   ServerId from;
   wire::Verified<SiteWordPtr> word;
 };
-// The host offers a batch to order; only when can_propose().
+// The host offers batches to order, at most as many as room().
 struct Propose {
-  wire::BatchPtr batch;
+  std::vector<wire::BatchPtr> batches;
 };
 using TimerId = agreement::TimerId;
 struct TimerFired {
@@ -167,8 +169,8 @@ class Core {
   // First call, once; commits again what is ordered above what the host's state holds.
   virtual void start(Actions& actions) = 0;
   virtual void step(Event event, Actions& actions) = 0;
-  // Is this server the representative of the leader site, with room in its windows?
-  virtual bool can_propose() const = 0;
+  // How many batches the windows allow now. It is 0 unless this server represents the leader site.
+  virtual std::size_t room() const = 0;
   virtual Progress progress() const = 0;
   virtual const LastVotes& last_votes() const = 0;
   virtual Position last_possible_vote() const = 0;  // of this server

@@ -41,6 +41,9 @@ inline constexpr metrics::Counter kPrePrepareConflict{{
 inline constexpr metrics::Counter kPrePrepareOtherView{{
     "hierarchy_pre_prepare_other_view", kMessages, "pre-prepare: not of these views",
     "A Pre-Prepare did not fit the views, their representative or this site's role."}};
+inline constexpr metrics::Counter kPrePrepareAggregated{{
+    "hierarchy_pre_prepare_aggregated", kMessages, "pre-prepare: aggregated",
+    "A Pre-Prepare covered several sequence numbers before the cluster allowed that."}};
 inline constexpr metrics::Counter kPrepareOtherView{{
     "hierarchy_prepare_other_view", kMessages, "prepare: not of these views",
     "A Prepare did not fit the views, their representative or this site's role."}};

@@ -332,7 +332,11 @@ Status Decoder::batch(const Bytes& attachment, Message& message, bool check_item
       if (Status valid = signatures_.check_item(item); !valid) return valid;
     }
   }
-  message.batch = std::move(*batch);
+  if (body.has_pre_prepare()) {
+    message.round = {std::move(*batch)};
+  } else {
+    message.batch = std::move(*batch);
+  }
   return {};
 }
 

@@ -52,9 +52,10 @@ struct Message {
   ServerId from;
   proto::ServerMessage body;
   Bytes header;          // wire::SignedHeader, where it is signed
-  wire::BatchPtr batch;  // of PrePrepare, Ordered, Payload: matches the digest
+  wire::BatchPtr batch;  // of Ordered and Payload: matches the digest
   std::vector<ServerWord> servers;
   std::vector<SiteWordPtr> sites;
+  std::vector<wire::BatchPtr> round = {};  // all batches of a PrePrepare, which has no `batch`
 };
 
 using EvidenceKind = proto::EvidenceKind;

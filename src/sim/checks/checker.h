@@ -61,6 +61,9 @@ class Checker {
 
   void server_started(ServerId server);
   void server_sent(ServerId server, const step::Outgoing& outgoing);
+  // Any server, even a Byzantine one, sends this. A Prepare for an aggregated round names only a
+  // root, so the checker needs the PrePrepare to know the votes in it.
+  void learn_round(const step::Outgoing& outgoing);
   // This frame of the server has reached another one.
   void server_heard(ServerId server, const Bytes& frame);
   void server_refused(ServerId server, ServerId from, const std::string& why);
@@ -161,6 +164,8 @@ class Checker {
   std::map<std::tuple<Sequence, View, std::string>, Bytes> words_;  // digests that sites signed
   std::map<std::tuple<Sequence, View, Bytes>, std::set<SiteId>> voters_;  // for a batch there
   std::map<Sequence, std::pair<View, Bytes>> ordered_;                    // since which view
+  // The digests in aggregated rounds, by first sequence number and root.
+  std::map<std::pair<Sequence, Bytes>, std::vector<crypto::Digest>> rounds_;
   std::set<ServerId> distrusted_;
   std::multimap<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
   std::uint64_t updates_ = 0;

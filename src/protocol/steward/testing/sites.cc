@@ -154,8 +154,8 @@ void Sites::offer(ServerId server) {
   if (std::exchange(one.offered_in, view) != view) one.offered.clear();
   const std::vector<Bytes> items(waiting_.begin(), waiting_.end());
   for (const Bytes& item : items) {
-    if (!one.core->can_propose()) return;
-    if (one.offered.insert(item).second) step(server, Propose{wire::make_batch({item})});
+    if (one.core->room() == 0) return;
+    if (one.offered.insert(item).second) step(server, Propose{{wire::make_batch({item})}});
   }
 }
 
@@ -263,7 +263,7 @@ void Sites::drain(ServerId server, Actions actions) {
     const auto most = static_cast<std::uint64_t>(options_.max_sync.count());
     schedule(server, Duration(random_() % (most + 1)), [this, server] { sync(server); });
   }
-  if (one.core->can_propose() && !waiting_.empty()) {
+  if (one.core->room() > 0 && !waiting_.empty()) {
     schedule(server, 0ms, [this, server] { offer(server); });
   }
 }

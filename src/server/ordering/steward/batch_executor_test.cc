@@ -32,8 +32,8 @@ class BatchExecutorTest : public PartTest {
 };
 
 TEST_F(BatchExecutorTest, APrePrepareIsAPromiseToTheWholeSite) {
-  ASSERT_TRUE(executor_.core().can_propose());
-  executor_.step(hierarchy::Propose{wire::make_batch({update(1).encoded})});
+  ASSERT_GT(executor_.core().room(), 0U);
+  executor_.step(hierarchy::Propose{{wire::make_batch({update(1).encoded})}});
   executor_.check_invariants();
   const step::Outgoing proposal = take_sent(wire::KIND_HIERARCHY).at(0);
   EXPECT_TRUE(proposal.promise && proposal.sign && proposal.to_self && box_.output().sync);

@@ -333,7 +333,7 @@ EmptyBatches::Position IntegratedOrdering::position() const {
 
 void IntegratedOrdering::propose() {
   const hierarchy::Core& core = executor_.core();
-  while (pool_.has_pending() && core.can_propose()) {
+  while (pool_.has_pending() && core.room() > 0) {
     // While the site agrees on one batch, the next one waits until it is half full.
     if (progress().busy && !pool_.fills_half_a_batch()) return;
     const bool may_brake = state_.order.rules().has(Feature::kBacklog);
@@ -342,12 +342,12 @@ void IntegratedOrdering::propose() {
     if (items.empty()) break;
     wire::BatchPtr batch = wire::make_batch(std::move(items));
     brake_.on_proposed(batch->encoded.size());
-    executor_.step(hierarchy::Propose{std::move(batch)});
+    executor_.step(hierarchy::Propose{{std::move(batch)}});
   }
   if (!flow_.is_log_full() && (!empty_batches_.is_due() || pool_.has_proposed())) return;
-  while (core.can_propose()) {
+  while (core.room() > 0) {
     empty_batches_.on_proposed();
-    executor_.step(hierarchy::Propose{wire::make_batch({})});
+    executor_.step(hierarchy::Propose{{wire::make_batch({})}});
   }
 }
 
