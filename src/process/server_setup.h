@@ -28,6 +28,7 @@ struct ServerFlags {
   std::string scrub_interval = "24h";
   bool repair = false;
   bool restored = false;
+  bool hear_convicted = false;
   std::string listen;
   std::uint32_t damage_exit_code = kExitError;
   std::uint32_t removed_exit_code = kExitOk;

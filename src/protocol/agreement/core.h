@@ -106,6 +106,8 @@ struct LinkSkipped {
 // The host holds that the leader of this view does not serve all alike.
 struct SuspectLeader {
   View view = 0;
+  // The peer gives up even a view that it has not installed, once a quorum has left the last.
+  bool skips = false;
 };
 
 // From now on the host judges the leader's speed. The core no longer times single proposals, and

@@ -14,6 +14,9 @@ inline constexpr metrics::Counter kStaleStatement{{
 inline constexpr metrics::Counter kOtherComposition{{
     "ordering_other_composition", kMessages, "a message of another composition",
     "A message belongs to a protocol that this cluster does not run."}};
+inline constexpr metrics::Counter kFromConvicted{{
+    "ordering_from_convicted", kMessages, "a message of a convicted server",
+    "A message was dropped, because this server holds evidence against its sender."}};
 inline constexpr metrics::Counter kUpdateExecuted{{
     "ordering_update_executed", kUpdates, "update: executed before",
     "An update had already been executed, or its session had expired."}};

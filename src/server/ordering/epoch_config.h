@@ -19,6 +19,7 @@ struct EpochConfig {
   std::uint64_t nonce = 0;  // drawn for this incarnation
   // How much of `refresh_interval` has passed. The process keeps it from one epoch to the next.
   std::shared_ptr<Duration> since_renewal = std::make_shared<Duration>(0);
+  bool hears_convicted = false;  // An operator has told this server to ignore nobody.
 
   const SiteConfig& site() const { return cluster.sites[self.site]; }
   const crypto::SitePublicKeyPtr& site_key() const { return keys->sites[self.site].site; }

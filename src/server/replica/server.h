@@ -71,6 +71,7 @@ class Server {
     std::shared_ptr<const crypto::Signer> signer = {};  // of its identity key; null in a tool
     wire::SignedChange invitation = {};          // the pending change, for a server that it adds
     std::shared_ptr<ProcessMemory> memory = {};  // Null stands for that of a new process.
+    bool hears_convicted = false;  // An operator has told this server to ignore nobody.
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds
@@ -116,7 +117,8 @@ inline ordering::EpochConfig take_epoch(Server::Options& options) {
   if (!options.memory) options.memory = std::make_shared<ProcessMemory>();
   std::shared_ptr<Duration> since_renewal(options.memory, &options.memory->since_renewal);
   return {std::move(options.config), options.self,  std::move(options.keys),
-          std::move(domain),         options.nonce, std::move(since_renewal)};
+          std::move(domain),         options.nonce, std::move(since_renewal),
+          options.hears_convicted};
 }
 
 }  // namespace steward::replica

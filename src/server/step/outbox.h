@@ -2,6 +2,7 @@
 // they address the others of its site. Not thread-safe.
 #pragma once
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -79,6 +80,13 @@ class Outbox {
   void send_signed(wire::Kind kind, const Message& message, std::vector<ServerId> to);
   std::vector<ServerId> others() const;  // the other servers of the site
   ServerId in_site(ServerIndex server) const { return {self_.site, server}; }
+  // The server drops the messages of these convicted peers, so no part should wait for an answer
+  // from one. Only ordering::EvidenceKeeper sets them.
+  const std::set<ServerIndex>& ignored() const { return ignored_; }
+  bool ignores(ServerId server) const {
+    return server.site == self_.site && ignored_.contains(server.server);
+  }
+  void set_ignored(std::set<ServerIndex> servers) { ignored_ = std::move(servers); }
   void tell_status(ConnectionId connection, std::uint64_t id, wire::StatusReply status);
   void set_timer(TimerId timer, Duration after) { out_.timers.push_back({timer, after}); }
   void count(const metrics::Counter& counter) { counters_.increment(counter); }
@@ -89,6 +97,7 @@ class Outbox {
   Duration now_{0};
   Output out_;
   const std::size_t servers_;
+  std::set<ServerIndex> ignored_;
   metrics::Counters counters_;
 };
 

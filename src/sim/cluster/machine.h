@@ -25,6 +25,7 @@
 
 namespace steward::sim {
 
+class ConvictCheck;
 class Machine;
 
 // What all machines live in; outlives them.
@@ -116,6 +117,7 @@ class Machine {
   void restore() { replace_disk(backup_); }
   // Each new process says that the disk is a backup, until one crashes that has voted.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
+  void hear_convicted(bool on) { hears_convicted_ = on; }  // It is a flag of each new process.
   void damage(Random& random) { disk_.damage(random); }
   void lose_share() { share_file() = env_.keys.stray_share(site_key(), self_.server); }
   bool rot(Random& random);  // false: it has no records yet
@@ -224,6 +226,8 @@ class Machine {
   std::uint64_t runs_ = 0;
   Rules expected_rules_ = Rules::oldest();
   bool is_declared_restored_ = false;
+  bool hears_convicted_ = false;
+  std::shared_ptr<ConvictCheck> convict_check_;  // of this run, if the server is correct
   std::optional<replica::StartConditions> start_conditions_;  // for as long as its process lives
   bool has_rotted_ = false;
   std::shared_ptr<replica::ProcessMemory> memory_;

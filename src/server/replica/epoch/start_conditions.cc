@@ -33,6 +33,7 @@ Result<epochs::Chain> StartConditions::enter(storage::Store& store, epochs::Chai
 
 void StartConditions::apply_to(Server::Options& options) const {
   options.restored = is_restored_ && !has_started_;
+  options.hears_convicted = hears_convicted_;
   if (has_ended_wait_ && std::exchange(options.config.strict_recovery, false)) {
     probe<"running process skips the wait of strict recovery">();
   }

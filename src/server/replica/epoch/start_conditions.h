@@ -14,7 +14,8 @@ namespace steward::replica {
 
 class StartConditions {
  public:
-  explicit StartConditions(bool is_restored = false) : is_restored_(is_restored) {}
+  explicit StartConditions(bool is_restored = false, bool hears_convicted = false)
+      : is_restored_(is_restored), hears_convicted_(hears_convicted) {}
 
   // The host calls it before each run, in place of replica::enter_newest_epoch.
   Result<epochs::Chain> enter(storage::Store& store, epochs::Chain known, BytesView identity);
@@ -27,6 +28,7 @@ class StartConditions {
 
  private:
   bool is_restored_;
+  bool hears_convicted_;  // `--hear-convicted` holds for every run of the process.
   bool has_entered_ = false;
   bool has_started_ = false;
   bool is_strict_ = false;  // in this run
