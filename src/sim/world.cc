@@ -15,15 +15,16 @@ constexpr Duration kSettleStep{50'000};
 constexpr kv::HashKey kHashKey{};
 
 // Servers run these services.
-NewStateMachine state_machines(const ClusterConfig& config, const ClusterKeys& keys) {
-  if (!config.accountability.enabled) return [] { return std::make_unique<kv::KvStore>(kHashKey); };
-  const auto& operators = keys.directory->operators;
-  const audit::AuditOptions options{{operators.begin(), operators.end()},
-                                    config.accountability.history,
-                                    config.accountability.memory_bytes};
-  return [options] {
-    return std::make_unique<audit::AuditedService>(std::make_unique<kv::KvStore>(kHashKey),
-                                                   options);
+decltype(Environment::new_state_machine) state_machines(const NewStateMachine& own) {
+  return [own](const ClusterConfig& config, const crypto::KeyDirectory& keys,
+               std::uint32_t /*epoch*/) -> std::unique_ptr<StateMachine> {
+    if (own) return own();
+    auto store = std::make_unique<kv::KvStore>(kHashKey);
+    if (!config.accountability.enabled) return store;
+    return std::make_unique<audit::AuditedService>(
+        std::move(store), audit::AuditOptions{{keys.operators.begin(), keys.operators.end()},
+                                              config.accountability.history,
+                                              config.accountability.memory_bytes});
   };
 }
 
@@ -73,7 +74,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    trace_,
                    checker_,
                    ambushes_,
-                   options.service ? options.service : state_machines(config_, keys_),
+                   state_machines(options.service),
                    {},
                    [this](Machine& host, step::Then then) { supervisor_.on_end(host, then); },
                    [this](const epochs::Chain& chain) -> Checker& {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,9 @@ class Backend {
   virtual bool takes_packs() = 0;
   // Whether an update crosses the wide area, where many are under way at once.
   virtual bool is_wide() const = 0;
+  // Whether the cluster keeps the Accountability Graph, as far as is known by now. It is nullopt if
+  // the backend follows no configuration.
+  virtual std::optional<bool> keeps_graph() const { return std::nullopt; }
 
   // What INFO shows of it: names as in INFO (lower case, underscores) and values.
   virtual std::vector<std::pair<std::string, std::string>> facts() const = 0;

@@ -482,6 +482,10 @@ void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Ca
   impl_->query(std::move(payload), packed, min_sequence, std::move(done));
 }
 bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
+
+std::optional<bool> ClusterBackend::keeps_graph() const {
+  return impl_->options().config.accountability.enabled;
+}
 bool ClusterBackend::is_wide() const { return impl_->is_wide(); }
 void ClusterBackend::restore(Bytes step, Callback done) {
   impl_->restore(std::move(step), std::move(done));

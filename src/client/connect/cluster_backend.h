@@ -50,6 +50,7 @@ class ClusterBackend : public Backend {
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
   bool takes_packs() override;
   bool is_wide() const override;
+  std::optional<bool> keeps_graph() const override;
   void raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done);
   void restore(Bytes step, Callback done);
   void reconfigure(Bytes step, Callback done);

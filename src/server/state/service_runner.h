@@ -45,6 +45,8 @@ class ServiceRunner {
 
   // It says whether the service can have read-only clients.
   bool serves_readers() const;
+  // It says whether the service can start and stop the Accountability Graph.
+  bool changes_accountability() const;
   // It returns null unless the service has deadlines now.
   const Timed* deadlines() const {
     return timed_ != nullptr && timed_->has_deadlines() ? timed_ : nullptr;

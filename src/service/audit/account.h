@@ -38,6 +38,7 @@
 #include "service/audit/audit.pb.h"
 #include "service/audit/paged_log.h"
 #include "service/audit/paged_text.h"
+#include "service/changes_accountability.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {
@@ -121,6 +122,9 @@ class Account {
   bool has_named_users(BytesView key) const;
   Rules rules() const { return rules_; }
   std::uint64_t updates() const { return updates_; }
+  const GraphStart& start() const { return start_; }
+  // Whether this number is one of a graph that was stopped before this one was started.
+  bool is_of_earlier_graph(Node update) const { return update < start_.update; }
   Dependency dependency(Node update) const;
   std::vector<GraphMark> marks() const;
   AccountFigures figures() const;
@@ -183,6 +187,7 @@ class Account {
   std::map<Bytes, Client> numbers_;
   std::map<Bytes, std::size_t> names_;  // how many of them each key has
   std::uint64_t updates_ = 0;
+  GraphStart start_;
   crypto::Digest chain_;  // over all entries and orders
 
   // Of each node that is held.

@@ -11,8 +11,6 @@ namespace {
 
 // It follows the pages of the buckets, and is absent without a limit.
 constexpr PageKey kLimitPage = Keyspace::kBuckets;
-// The time and the number of versions. It is absent while both are 0.
-constexpr PageKey kCountersPage = kLimitPage + 1;
 
 PageKey bucket_at(std::uint64_t position) {
   return static_cast<PageKey>(position >> Keyspace::kBucketShift);

@@ -17,6 +17,8 @@ class Keyspace {
   static constexpr unsigned kBucketShift = 52;
 
   static constexpr PageKey kBuckets = PagedMap::kPages;
+  // It holds the time and the number of versions, and is absent while both are 0.
+  static constexpr PageKey kCountersPage = kBuckets + 1;
   static constexpr PageKey kPages = kBuckets + 2;  // Loading ignores later ones.
   static constexpr std::uint64_t kMaxWatched = 1 << 16;
 

@@ -28,15 +28,22 @@ inline constexpr int kMaxRequestCommands = 1 << 16;
 // The provenance log keeps the source of each script in place of its digest.
 inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1 << 20);
 
-class KvStore final : public TraceableService,
-                      public audit::NamesRecords,
-                      public BatchBudget,
-                      public HashKeyed,
-                      public ReadOnlyClients,
-                      public ReadsAhead,
-                      public Restorable,
-                      public Timed {
+class KvStore : public TraceableService,
+                public audit::NamesRecords,
+                public BatchBudget,
+                public HashKeyed,
+                public ReadOnlyClients,
+                public ReadsAhead,
+                public Restorable,
+                public Timed {
  public:
+  // The keys, values and deadlines are in the first so many collections of records_of_state(), and
+  // in these pages. The others hold what a replay of updates does without, such as the limit.
+  static constexpr std::size_t kRecordsOfData = 3;
+  static bool is_page_of_data(PageKey page) {
+    return page < Keyspace::kBuckets || page == Keyspace::kCountersPage;
+  }
+
   explicit KvStore(const HashKey& hash_key) : map_(hash_key) {}
 
   void set_rules(std::uint32_t rules) override { rules_ = Rules(rules); }

@@ -50,6 +50,9 @@ class Checker {
   Checker& begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain);
   Checker& of_epoch(std::uint32_t number) { return number == 0 ? *this : *later_.at(number - 1); }
 
+  void set_accountability(bool is_kept, std::uint32_t epoch) {
+    reference_->set_accountability(is_kept, epoch);
+  }
   void count_clocks_as(const ClusterConfig& config) { config_ = config; }  // that of its epoch
 
   // From now on a Byzantine server.

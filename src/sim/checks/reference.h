@@ -25,6 +25,8 @@ class Reference {
             std::size_t most_sessions);
 
   void begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys);
+  // The epoch with this number, which is about to begin, keeps the Accountability Graph or not.
+  void set_accountability(bool is_kept, std::uint32_t epoch);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or

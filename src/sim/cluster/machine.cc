@@ -112,7 +112,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
   options.memory = memory_;
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
-  options.state_machine = env_.new_state_machine();
+  options.state_machine = env_.new_state_machine(config(), *options.keys, seat_.epoch->number);
   // Records are read from the disk at every other server, and are looked after at a small scale.
   if (self_.server % 2 == 1) options.records.cache_bytes = 0;
   options.records.slack_bytes = kSlackBytes;

@@ -38,7 +38,9 @@ struct Environment {
   Trace& trace;
   Checker& checker;
   Ambushes& ambushes;
-  std::function<std::unique_ptr<StateMachine>()> new_state_machine;
+  std::function<std::unique_ptr<StateMachine>(const ClusterConfig&, const crypto::KeyDirectory&,
+                                              std::uint32_t epoch)>
+      new_state_machine;
   // What happens, for people; empty where nobody reads it.
   std::function<void(const std::string& who, const std::string& what)> tell;
   // This server has met damaged records or stored a new epoch, and has to be stopped. Unless it

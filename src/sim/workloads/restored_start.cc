@@ -72,11 +72,13 @@ RestoredStart::RestoredStart(const Environment& environment, SiteClients& client
                              bool may_be_ended, std::optional<Random> earlier_use, Hooks hooks)
     : env_(environment), clients_(clients), may_be_ended_(may_be_ended), hooks_(std::move(hooks)) {
   std::vector<wire::Update> history = old_history(env_.config);
+  const NewStateMachine new_service = [&env = env_] {
+    return env.new_state_machine(env.config, *env.keys.directory, 0);
+  };
   if (earlier_use) {
-    add_earlier_use(*earlier_use,
-                    steps_after(history, env_.new_state_machine(), kSmallStepBytes - 1));
+    add_earlier_use(*earlier_use, steps_after(history, new_service(), kSmallStepBytes - 1));
   }
-  for (const auto& step : steps_after(history, env_.new_state_machine(), kSmallStepBytes)) {
+  for (const auto& step : steps_after(history, new_service(), kSmallStepBytes)) {
     add_step(step);
   }
   if (earlier_use) {
@@ -87,9 +89,8 @@ RestoredStart::RestoredStart(const Environment& environment, SiteClients& client
     add_update(operators_command({"WATCH", "after"}));  // Its version must be a new one.
   }
   const NewStateMachine new_account = [] { return std::make_unique<NaiveAccount>(); };
-  env_.checker.expect_restore(std::move(history), env_.config.accountability.enabled
-                                                      ? new_account
-                                                      : env_.new_state_machine);
+  env_.checker.expect_restore(std::move(history),
+                              env_.config.accountability.enabled ? new_account : new_service);
 }
 
 // With accountability, no write may precede a restore.

@@ -105,6 +105,7 @@ class SiteClients {
     audit::Provenance provenance;
     bool reading = false;
     bool packed = false;
+    bool is_tracked = false;  // The payload is in the form for a cluster with accountability.
     bool waiting = false;
     Duration asked{0};
     Duration extra_delay{0};  // of its client when it asked

@@ -35,6 +35,7 @@ class EpochExchange {
 
   // This member's service cannot have read-only clients, so it gets ready for no such change.
   void refuse_readers() { refuses_readers_ = true; }
+  void refuse_accountability() { refuses_accountability_ = true; }
   void start();
   // Programs that do not know reconfiguration take its questions for an offence, so none is asked
   // before this call.
@@ -91,6 +92,7 @@ class EpochExchange {
   std::map<Bytes, wire::EndVote> votes_;
   Bytes witnessed_;  // the digest of the last change that this run has noted in its store
   bool refuses_readers_ = false;
+  bool refuses_accountability_ = false;
   bool is_asking_ = false;
   std::set<ServerId> asked_for_epoch_;      // since the last tick
   std::map<Bytes, std::uint32_t> offered_;  // since then, by member: the epoch that the links reach
