@@ -21,12 +21,13 @@ SiteKeyCosts rsa_costs(std::int64_t bits, std::int64_t shares) {
   return costs;
 }
 
+// The costs of signing are those of docs/experiments/signatures.csv.
 SiteKeyCosts bls_costs(std::int64_t shares) {
   SiteKeyCosts costs;
-  costs.share = Duration(200);
-  costs.check = Duration(700);
-  costs.combine = Duration(60 + 60 * shares);
-  costs.verify = Duration(700);
+  costs.share = Duration(230);
+  costs.check = Duration(1340);
+  costs.combine = Duration(300 + 60 * shares);
+  costs.verify = Duration(1280);
   costs.deal = Duration(400 * shares);
   costs.renew = Duration(1000 * shares);
   return costs;
