@@ -61,6 +61,22 @@ TEST(Measurement, NoticesAFullLink) {
   EXPECT_LT(found.updates_per_s, 125);
 }
 
+TEST(Measurement, RedundantCopiesDivideTheRateOfAFullLink) {
+  const auto with_copies = [](std::uint32_t copies) {
+    ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
+    config.topology.wide.rate_bits_per_s = 1'000'000;
+    MeasureOptions options = with_writers(30);
+    options.world.workload.payload_bytes = 1000;
+    options.world.testbed = make_testbed("pairs", 3, {50ms, 1'000'000, 0}).value();
+    options.world.testbed->copies = copies;
+    return measured(config, options);
+  };
+  const Measurement once = with_copies(1);
+  const Measurement twice = with_copies(2);
+  EXPECT_NEAR(twice.updates_per_s / once.updates_per_s, 0.5, 0.1);
+  EXPECT_GT(twice.per_update.wide_bytes, 1.5 * once.per_update.wide_bytes);
+}
+
 TEST(Measurement, ServersThatShareACoreAreSlower) {
   MeasureOptions options = with_writers(4);
   options.duration = 100ms;

@@ -27,6 +27,7 @@ struct MeasureFlags {
   std::uint32_t payload = 200;
   std::string testbed;
   std::uint32_t places = 0;
+  std::uint32_t copies = 1;
   std::string costs = "today";
   std::vector<std::string> cost;
   std::string sync;
@@ -39,8 +40,11 @@ struct MeasureFlags {
 };
 
 Status set_places(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOptions& world) {
-  if (flags.testbed.empty() && flags.places == 0) return {};
+  if (flags.testbed.empty() && flags.places == 0 && flags.copies == 1) return {};
   const auto sites = static_cast<std::uint32_t>(config.sites.size());
+  if (flags.copies > 1 && (sites == 1 || config.wide == WideProtocol::kSteward)) {
+    return bad_input("--copies needs several sites with wide = \"paxos\" or \"pbft\"");
+  }
   const std::size_t to_place = sites > 1 ? sites : config.sites.front().servers.size();
   if (flags.places > to_place) {
     return bad_input(fmt::format("--places: the cluster has only {} {} to place", to_place,
@@ -56,7 +60,9 @@ Status set_places(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOp
     testbed->spreads_servers = world.workload.is_spread = true;
     world.workload.processes = testbed->places;
   }
+  testbed->copies = flags.copies;
   config.topology.wide = testbed->worst_link();
+  config.topology.wide.rate_bits_per_s /= flags.copies;  // Servers derive their timeouts from it.
   config.topology.overrides.clear();
   world.testbed = std::move(*testbed);
   return {};
@@ -233,6 +239,11 @@ void add_machine_options(process::Verb verb, MeasureFlags& flags) {
                   "(default: one for each site). If there is one site, deal out its\n"
                   "servers and clients, which makes it a classic flat protocol")
       .between(1, 32);
+  verb.add_option("--copies", flags.copies,
+                  "Let a testbed's links carry each message of a site this often, to\n"
+                  "compare BLink's single copy with redundant sending")
+      .between(1, 256)
+      .show_default();
   verb.add_option("--costs", flags.costs,
                   "Use 'papers' for their processors, 1024-bit RSA and no disk")
       .one_of({"today", "papers"})

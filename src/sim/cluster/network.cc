@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "wire/bulk.h"
+#include "wire/envelope.pb.h"
 
 namespace steward::sim {
 namespace {
@@ -11,6 +12,11 @@ constexpr std::size_t kFramingBytes = 4;            // the length before each fr
 constexpr std::size_t kMaxBacklogBytes = 32 << 20;  // waiting on one link; more is dropped
 
 std::size_t frame_bytes(const Frame& frame) { return frame->size() + kFramingBytes; }
+
+bool is_site_data(const Frame& frame) {
+  wire::Envelope envelope;
+  return envelope.ParseFromString(*frame) && envelope.kind() == wire::KIND_SITE_DATA;
+}
 
 }  // namespace
 
@@ -228,6 +234,12 @@ void Network::send(ServerId from, ServerId to, const Frame& frame) {
   count(link, from, to, bytes);
   const bool spared = spares(from, to);
   const auto arrival = pass(link, from, to, bytes);
+  const bool is_repeated =
+      testbed_ && testbed_->copies > 1 && is_wide(from, to) && is_site_data(frame);
+  for (std::uint32_t copy = 1; is_repeated && copy < testbed_->copies; ++copy) {
+    count(link, from, to, bytes);
+    pass(link, from, to, bytes);
+  }
   if (!arrival || (!spared && random_.chance(faults_.loss_ppm))) {
     ++dropped_;
     return;

@@ -38,9 +38,10 @@ Testbed planetlab() {
   return testbed;
 }
 
-// The papers give only the link between the coasts. Three places are assumed to be in the east.
+// The papers give only the link between the coasts. The first two places are assumed to be in the
+// east, so a leader there needs that link for a majority.
 Testbed cairn() {
-  constexpr std::uint32_t kEastern = 3;
+  constexpr std::uint32_t kEastern = 2;
   Testbed testbed = symmetric(kPlacesOfPapers, {2ms, 100'000'000, 0}, false);
   const std::size_t westward = testbed.link_rates.size();
   testbed.link_rates.resize(westward + 2, 1'860'000);

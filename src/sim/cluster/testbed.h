@@ -25,6 +25,9 @@ struct Testbed {
   // The cluster has one site, and its servers are placed instead. A client process then stands
   // where the server of its number does.
   bool spreads_servers = false;
+  // A link carries each message of a logical machine this often, as protocols without BLink send
+  // it. The first copy arrives, and the others cost only their time on the link.
+  std::uint32_t copies = 1;
 
   // They are dealt out in turn, so 16 in 5 places stand 4+3+3+3+3.
   std::uint32_t place_of(ServerId id) const {

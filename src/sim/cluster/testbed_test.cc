@@ -39,7 +39,7 @@ TEST(Testbed, SitesInOnePlaceShareItsLinksAndHaveALocalNetwork) {
 }
 
 TEST(Testbed, TheCoastsOfCairnShareOneLink) {
-  EXPECT_EQ(arrivals_on("cairn", 5, {{0, 3}, {1, 4}, {0, 1}}),
+  EXPECT_EQ(arrivals_on("cairn", 5, {{0, 2}, {1, 4}, {0, 1}}),
             (Arrivals{2080us, 42301us, 46602us}));
 }
 
