@@ -43,6 +43,8 @@ class Paper(unittest.TestCase):
         for change, reason in (({"testbed": "cairn"}, "has five places"),
                                ({"places": 4}, "only 3 sites"),
                                ({"attack": "flood"}, "needs a pbft site"),
+                               ({"attack": "five-servers"}, "five servers or more"),
+                               ({"sites": 1, "copies": 2}, "needs several sites"),
                                ({"options": ("--cost=sing=1ms",)}, "no cost is called 'sing'")):
             with self.subTest(reason), self.assertRaisesRegex(BenchError, reason):
                 self.runner.run(replace(SMALL, **change))

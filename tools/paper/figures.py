@@ -29,6 +29,7 @@ RATE = Metric("requests per second", lambda one: one["updates_per_s"] + one["rea
 LATENCY = Metric("mean latency (ms)", mean_latency_ms)
 PROCESSOR = Metric("ms of the leader site for each update",
                    lambda one: one["per_update"]["processor_us"] / 1000)
+WIDE_BYTES = Metric("wide-area bytes for each update", lambda one: one["per_update"]["wide_bytes"])
 LINK_LIMIT = Metric(RATE.label, link_limit)
 
 

@@ -20,7 +20,8 @@ SETTINGS = ["wide", "local", "sites", "servers", "form", "costs", "testbed", "la
 def row_of(point: Point, figures: Figures) -> dict[str, object]:
     row: dict[str, object] = {name: getattr(point, name) for name in SETTINGS}
     executors = [f"executors = {point.executors}"] if point.executors else []
-    row["settings"] = "; ".join([*executors, *point.ordering, *point.timeouts, *point.options])
+    copies = [f"--copies={point.copies}"] if point.copies else []
+    row["settings"] = "; ".join([*executors, *copies, *point.ordering, *point.timeouts, *point.options])
     counted = figures["rounds"]["updates"] > 0
     numbers = {"requests_per_s": RATE.of(figures), "mean_latency_ms": LATENCY.of(figures),
                "link_limit_per_s": link_limit(figures), "link_load": figures["link_load"],
@@ -28,8 +29,9 @@ def row_of(point: Point, figures: Figures) -> dict[str, object]:
                **{f"{kind}_rounds": figures["rounds"][kind] if counted else float("nan")
                   for kind in ("wide", "local")}}
     row |= {"bottleneck": figures["bottleneck"], "view_changes": figures["view_changes"]}
-    return row | {name: "" if value != value else f"{float(f'{value:.4g}'):g}"
-                  for name, value in numbers.items()}
+    row |= {name: "" if value != value else f"{float(f'{value:.4g}'):g}"
+            for name, value in numbers.items()}
+    return row | {"commit": figures.get("commit", "")}
 
 
 def write_csv(experiment: Experiment, results: dict[Point, Figures], path: Path) -> None:

@@ -1,11 +1,12 @@
 """The experiments of the papers: five sites of sixteen servers. A quick run has only the papers'
 costs, and fewer points."""
 
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from paper.figures import LATENCY, RATE, Curve, Experiment, Mark, Metric, Panel
-from paper.points import Point
+from paper.figures import LATENCY, RATE, WIDE_BYTES, Curve, Experiment, Mark, Metric, Panel
+from paper.points import Figures, Point
 
 STEWARD = Point("steward", "pbft")
 # Classic PBFT is one site whose servers stand in five places. It repeats messages less eagerly than
@@ -13,6 +14,8 @@ STEWARD = Point("steward", "pbft")
 FLAT = Point("paxos", "pbft", sites=1, places=5,
              timeouts=('status_interval = "5s"', 'idle_status_interval = "5s"', 'view_change = "60s"',
                        'view_change_cap = "60s"', 'client_retry = "30s"', 'fair = "100s"'))
+# Classic Paxos stands in for two-phase commit. It has one server in each place, and two rounds.
+FLAT_PAXOS = replace(FLAT, local="paxos", servers=5)
 SINGLE_SITES = Point("pbft", "single", sites=16, servers=1, places=5, cross_site_answers=True)
 # Saturated unoptimised sites take seconds for an update, and would replace correct leaders.
 PATIENT = ('view_change = "20s"', 'link = "30s"', 'retransmit = "10s"', 'client_retry = "20s"',
@@ -40,7 +43,9 @@ def over_clients(systems: dict[str, Point], clients: list[int], **settings: Any)
 
 
 def headline(quick: bool) -> Experiment:
-    systems = {"Steward: 5 sites of 16 servers": STEWARD, "flat PBFT: 16 servers in 5 places": FLAT}
+    systems = {"Steward protocol: 5 sites of 16 servers": STEWARD,
+               "flat PBFT: 16 servers in 5 places": FLAT,
+               "Paxos over PBFT: 5 sites of 16 servers": Point("paxos", "pbft")}
     curves = over_clients(systems, [1, 30, 300] if quick else [1, 15, 30, 100, 300, 1000])
     curves.append(Curve("flat PBFT as 16 sites of one server", 3,
                         {n: replace(SINGLE_SITES, clients=n) for n in (1, 15, 30)}))
@@ -82,10 +87,10 @@ def read_mixes(quick: bool) -> Experiment:
     return Experiment("E2. Mixes of reads and writes, 10 clients", 2, panels)
 
 
-def on_testbed(title: str, testbed: str, marks: dict[Metric, list[Mark]], quick: bool) -> Experiment:
-    clients = [1, 6, 30] if quick else [1, 3, 6, 15, 30]
+def on_testbed(title: str, testbed: str, marks: dict[Metric, list[Mark]], systems: dict[str, Point],
+               clients: list[int], quick: bool) -> Experiment:
     panels = [Panel(COSTS[costs].capitalize(), "clients", metric,
-                    over_clients(RIVALS, clients, testbed=testbed, costs=costs),
+                    over_clients(systems, clients, testbed=testbed, costs=costs),
                     marks[metric] if costs == "papers" else [], "" if metric is RATE else "y")
               for costs in costs_of(quick) for metric in marks]
     return Experiment(title, 2, panels)
@@ -94,13 +99,18 @@ def on_testbed(title: str, testbed: str, marks: dict[Metric, list[Mark]], quick:
 def planetlab(quick: bool) -> Experiment:
     marks = {RATE: [Mark(0, 84, 27), Mark(1, 9, label=PEAK)],
              LATENCY: [Mark(0, 200, 1), Mark(0, 360, 30), Mark(1, 631, 1)]}
-    return on_testbed("E3. Five continents, as on PlanetLab", "planetlab", marks, quick)
+    return on_testbed("E3. Five continents, as on PlanetLab", "planetlab", marks, RIVALS,
+                      [1, 6, 30] if quick else [1, 3, 6, 15, 30], quick)
 
 
 def cairn(quick: bool) -> Experiment:
-    marks: dict[Metric, list[Mark]] = {RATE: [Mark(0, 51, label=PEAK), Mark(1, 2.7, label=PEAK)],
-                                       LATENCY: []}
-    return on_testbed("E4. Two coasts that share one link, as on CAIRN", "cairn", marks, quick)
+    """The papers' figure for two-phase commit has the colour of the protocol that stands in."""
+    systems = RIVALS | {"flat Paxos, unoptimised": replace(FLAT_PAXOS, form="unoptimised"),
+                        "flat Paxos, batched": FLAT_PAXOS}
+    peaks = [Mark(0, 51, label=PEAK), Mark(1, 2.7, label=PEAK), Mark(4, 76, label=PEAK)]
+    return on_testbed("E4. Two coasts that share one link, as on CAIRN", "cairn",
+                      {RATE: peaks, LATENCY: []}, systems,
+                      [1, 6, 30] if quick else [1, 6, 15, 30, 60], quick)
 
 
 def red_team(quick: bool) -> Experiment:
@@ -162,19 +172,63 @@ def counts(quick: bool) -> Experiment:
     loaded = [replace(system, clients=saturating_clients(system, system.form), duration_s=0.5)
               for system in systems]
 
-    def signatures(kind: str) -> Metric:
-        return Metric("for each update", lambda one: one["per_update"][kind])
+    # A server of a Paxos site signs for the site with its own key, and so combines nothing.
+    def shares(one: Figures) -> float:
+        return float(one["per_update"]["shares"] if one["per_update"]["combinations"] else 0)
+
+    def signatures(one: Figures) -> float:
+        return float(one["per_update"]["signatures"] + one["per_update"]["shares"]) - shares(one)
 
     tables: list[tuple[str, Metric, list[Point], list[int]]] = [
         ("Wide-area rounds", Metric("for each update", lambda one: one["rounds"]["wide"]), alone,
          [2, 2, 3, 2, 3]),
         ("Local rounds", Metric("for each update", lambda one: one["rounds"]["local"]), alone,
          [4, 6, 8, 11, 15]),
-        ("Shares, or a Paxos site's signatures", signatures("shares"), loaded, [1, 0, 0, 1, 2]),
-        ("Signatures of a server", signatures("signatures"), loaded, [3, 6, 11, 11, 20])]
+        ("Shares of threshold signatures", Metric("for each update", shares), loaded, [1, 0, 0, 1, 2]),
+        ("Signatures of a server", Metric("for each update", signatures), loaded, [3, 6, 11, 11, 20])]
     names = [name.replace(" over ", "\n") for name in COMPOSITIONS]
     panels = [Panel(title, "protocol between the sites, and within them", metric,
                     [Curve("counted", 5, dict(enumerate(points)))],
                     [Mark(-1, y, x) for x, y in enumerate(reported)], categories=names)
               for title, metric, points, reported in tables]
     return Experiment("Rounds and signatures of the unoptimised protocols", 2, panels)
+
+
+def redundant_sending(quick: bool) -> Experiment:
+    """The SRDS paper computes its bounds from a proposal of 456 bytes for each of four sites."""
+    copies: dict[str, Callable[[int], int]] = {"BLink: 1 copy": lambda f: 1,
+                                               "2f+1 copies": lambda f: 2 * f + 1,
+                                               "(f+1)² copies": lambda f: (f + 1) ** 2}
+    faults = [1, 2] if quick else [1, 2, 3, 4, 5]
+
+    def point(form: str, costs: str, f: int, count: int) -> Point:
+        """More copies fill the uplink with fewer clients."""
+        clients = max(5, 120 // count) if form == "optimised" else max(100, 600 // count)
+        return replace(COMPOSITIONS["Paxos over PBFT"], servers=3 * f + 1, form=form, costs=costs,
+                       clients=clients, copies=count if count > 1 else 0, duration_s=0.5)
+
+    bounds = [Mark(colour, 10e6 / 8 / (4 * 456 * count(f)), f, "the paper's bound")
+              for colour, count in enumerate(copies.values()) if colour > 0 for f in faults]
+    panels = []
+    for form, costs in [("optimised", "papers")] + ([] if quick else [("batched", "today")]):
+        curves = [Curve(label, colour, {f: point(form, costs, f, count(f)) for f in faults})
+                  for colour, (label, count) in enumerate(copies.items())]
+        title = f"{form.capitalize()}, {COSTS[costs]}"
+        marks = [*bounds, Mark(0, 4 * 84, 5)] if costs == "papers" and not quick else []
+        panels += [Panel(title, "f", RATE, curves, marks, "y"),
+                   Panel(title, "f", WIDE_BYTES, curves, [], "y")]
+    return Experiment("BLink and redundant sending: Paxos over PBFT, 5 sites of 3f+1 servers", 2, panels)
+
+
+def sites_of_ten(quick: bool) -> Experiment:
+    """The final report gives these sizes, and measures neither."""
+    systems = {"Steward protocol: 5 sites of 16 servers": STEWARD,
+               "PBFT over PBFT: 5 sites of 10 servers": Point("pbft", "pbft", servers=10,
+                                                              cross_site_answers=True)}
+    attacks = {"no attack": "", "five Byzantine servers\nin the leader site": "five-servers"}
+    curves = [Curve(label, colour, {x: replace(system, clients=5 if quick else 15, attack=attack)
+                                    for x, attack in enumerate(attacks.values())})
+              for colour, (label, system) in enumerate(systems.items())]
+    panels = [Panel(title, "", metric, curves, categories=list(attacks))
+              for title, metric in (("Throughput", RATE), ("Latency", LATENCY))]
+    return Experiment("The final report's two sizes against five Byzantine servers", 2, panels)

@@ -4,6 +4,7 @@ import concurrent.futures
 import hashlib
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -48,6 +49,7 @@ class Point:
     timeouts: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
     executors: int = 0  # of each site, if `local` is "trusted"
+    copies: int = 0  # of each message of a site on a link, if it is more than BLink's one
 
     def cluster_file(self) -> str:
         def tolerated(peers: int, protocol: str) -> int:
@@ -70,16 +72,30 @@ class Point:
     def arguments(self) -> list[str]:
         values = {"testbed": self.testbed, "places": self.places, "costs": self.costs,
                   "clients": self.clients, "reads": self.reads, "payload": self.payload,
-                  "pause": self.pause_s, "duration": self.duration_s, "attack": self.attack}
+                  "pause": self.pause_s, "duration": self.duration_s, "attack": self.attack,
+                  "copies": self.copies}
         return [f"--{name}={value}" for name, value in values.items() if value] + list(self.options)
+
+
+def commit_of(repository: Path) -> str:
+    """The result ends in a plus sign if the sources have been edited, and is empty without git."""
+    def git(*arguments: str) -> str:
+        return subprocess.run(["git", "-C", str(repository), *arguments], capture_output=True,
+                              text=True, check=False).stdout.strip()
+
+    if shutil.which("git") is None:
+        return ""
+    return git("rev-parse", "--short=8", "HEAD") + ("+" if git("status", "--porcelain", "src") else "")
 
 
 class Runner:
     """Keeps each result in a file that is named after the program and the point, so an interrupted
-    benchmark resumes, and a changed program is measured again."""
+    benchmark resumes, and a changed program is measured again. A result names the commit from which
+    the program was built, if that is known."""
 
-    def __init__(self, program: Path, directory: Path) -> None:
+    def __init__(self, program: Path, directory: Path, commit: str = "") -> None:
         self._program = program
+        self._commit = commit
         self._directory = directory / hashlib.sha256(program.read_bytes()).hexdigest()[:12]
         self._directory.mkdir(parents=True, exist_ok=True)
 
@@ -99,7 +115,7 @@ class Runner:
             if done.returncode != 0:
                 raise BenchError(f"this failed: {' '.join(command)}\n{done.stdout}{done.stderr}")
             unfinished = result.with_suffix(".part")
-            unfinished.write_text(done.stdout)
+            unfinished.write_text(json.dumps(json.loads(done.stdout) | {"commit": self._commit}))
             unfinished.rename(result)
         figures: Figures = json.loads(result.read_text())
         return figures

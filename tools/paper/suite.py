@@ -17,6 +17,8 @@ EXPERIMENTS: dict[str, Callable[[bool], Experiment]] = {
     "e5": papers.red_team,
     "e6": papers.compositions,
     "counts": papers.counts,
+    "blink": papers.redundant_sending,
+    "sizes": papers.sites_of_ten,
     "trusted": beyond.trusted_nodes,
     "attacks": beyond.attacks,
     "sites": beyond.sites,

@@ -63,6 +63,22 @@ bool equivocate_as_site(World& world) {
       world, [&](SiteId site) { return equivocating_site(world.corruption().seal_of(site)); });
 }
 
+// They may be more than their site tolerates, if the other sites can do without it.
+bool corrupt_five_servers(World& world) {
+  constexpr ServerIndex kAttackers = 5;
+  const ClusterConfig& config = world.config();
+  const SiteConfig& site = config.sites.front();
+  const bool may_lose_site = config.wide == WideProtocol::kPbft && config.site_faults > 0;
+  const bool is_tolerated = site.faults >= kAttackers || may_lose_site;
+  if (site.protocol != LocalProtocol::kPbft || site.members() < kAttackers || !is_tolerated) {
+    return false;
+  }
+  std::vector<ServerId> servers(kAttackers);
+  for (ServerIndex server = 0; server < kAttackers; ++server) servers[server] = {0, server};
+  world.corrupt(servers, poison_shares());
+  return true;
+}
+
 Insight insight_of(World& world) {
   return {world.cluster(), [&world](Duration delay, std::function<void()> work) {
             world.after(delay, std::move(work));
@@ -163,6 +179,9 @@ constexpr auto kSteadyAttacks = std::to_array<SteadyAttack>({
     {"silent-forwarder", forward_nothing, kByzantineServers, "forwarders drop all messages"},
     {"flood", flood_peers, kByzantineServers, "servers send useless messages"},
     {"byzantine-site", equivocate_as_site, kByzantineSites, "the leader site equivocates"},
+    {"five-servers", corrupt_five_servers,
+     "a first site with pbft and five servers or more, and a cluster that tolerates five of them",
+     "five in the leader site send wrong shares"},
     {"slow-leader", lead_slowly<Lateness::kSteered>, kByzantineServers,
      "leaders are as slow as pace allows"},
     {"slow-link", forward_slowly<Lateness::kSteered>, kByzantineLinks,
