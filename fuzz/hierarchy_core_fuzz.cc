@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "fuzz/input.h"
+#include "protocol/steward/rounds.h"
 #include "protocol/steward/testing/sites.h"
 
 using namespace steward;
@@ -73,9 +74,13 @@ class Run {
     const BytesView bytes = in.framed();
     proto::ServerMessage body;
     if (!body.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
-    const wire::BatchPtr batch = wire::make_batch({"update " + std::to_string(in.u8() % 4)});
+    wire::BatchPtr batch = wire::make_batch({"update " + std::to_string(in.u8() % 4)});
     const bool carries = body.has_pre_prepare() || body.has_ordered() || body.has_payload();
-    if (body.has_pre_prepare()) body.mutable_pre_prepare()->set_digest(batch->digest.str());
+    if (body.has_pre_prepare()) {
+      std::vector<wire::BatchPtr> round(body.pre_prepare().following() % 8, wire::make_batch({}));
+      round.push_back(batch);
+      batch = encode_round(round, *body.mutable_pre_prepare());
+    }
     if (body.has_payload()) body.mutable_payload()->set_digest(batch->digest.str());
     show_what_is_signed(body);
     sites_.send_as(from, to, std::move(body), carries ? batch : nullptr);

@@ -3,6 +3,7 @@
 #include "fuzz/input.h"
 #include "protocol/steward/context.h"
 #include "protocol/steward/decode.h"
+#include "protocol/steward/rounds.h"
 #include "wire/envelope.pb.h"
 
 using namespace steward;
@@ -34,7 +35,10 @@ void check_message(const Message& message) {
   const bool batch = body.has_ordered() || body.has_payload();
   STEWARD_CHECK(batch == (message.batch != nullptr));
   if (body.has_pre_prepare()) {
-    STEWARD_CHECK(message.round.front()->digest.view() == body.pre_prepare().digest());
+    proto::PrePrepare again = body.pre_prepare();
+    encode_round(message.round, again);
+    STEWARD_CHECK(again.SerializeAsString() == body.pre_prepare().SerializeAsString());
+    STEWARD_CHECK(fitting_round(message.round) == message.round.size());
   }
   if (body.has_ordered()) {
     STEWARD_CHECK(message.sites.size() == kShape.sites.size() / 2 + 1);

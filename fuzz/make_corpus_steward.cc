@@ -4,6 +4,7 @@
 
 #include "fuzz/input.h"
 #include "protocol/steward/decode.h"
+#include "protocol/steward/rounds.h"
 #include "wire/envelope.pb.h"
 
 namespace steward::fuzz {
@@ -85,10 +86,34 @@ void report(State& state) {
   proposed.add_proofs(word(0, proposal()));
 }
 
+// The PrePrepare and a Prepare of an aggregated round, and a report with one of its certificates.
+std::vector<std::pair<std::string, Bytes>> round_inputs() {
+  const std::vector<wire::BatchPtr> batches{wire::make_batch({}), batch(), wire::make_batch({})};
+  proto::ServerMessage pre_prepare;
+  pre_prepare.mutable_pre_prepare()->set_global_view(4);
+  pre_prepare.mutable_pre_prepare()->set_sequence(6);
+  const auto attachment = hierarchy::encode_round(batches, *pre_prepare.mutable_pre_prepare());
+  proto::ServerMessage prepare;
+  prepare.mutable_prepare()->ParseFromString(pre_prepare.pre_prepare().SerializeAsString());
+  proto::ServerMessage state;
+  proto::Evidence& prepared = *state.mutable_local_state()->add_evidence();
+  fill(prepared);
+  prepared.set_kind(proto::EVIDENCE_PREPARED);
+  prepared.set_global_view(4);
+  for (std::uint32_t server = 0; server < kQuorum; ++server) {
+    prepared.add_proofs(signed_by(server, server == 0 ? pre_prepare : prepare));
+  }
+  const crypto::MerkleTree tree = hierarchy::round_tree(hierarchy::digests_of(batches));
+  prepared.add_proofs(hierarchy::encode_round_path(tree, 1));
+  return {{"round_pre_prepare", input(0, pre_prepare.SerializeAsString(), attachment->encoded)},
+          {"round_prepare", input(0, prepare.SerializeAsString())},
+          {"round_local_state", input(0, state.SerializeAsString())}};
+}
+
 }  // namespace
 
 std::vector<std::pair<std::string, Bytes>> steward_inputs() {
-  std::vector<std::pair<std::string, Bytes>> out;
+  std::vector<std::pair<std::string, Bytes>> out = round_inputs();
   const auto add = [&](const std::string& name, const auto& change, const Bytes& attachment = {}) {
     proto::ServerMessage body;
     change(body);
@@ -162,6 +187,9 @@ std::vector<std::pair<std::string, proto::ServerMessage>> lies() {
     for (std::uint8_t proof = 0; proof < 3; ++proof) evidence.add_proofs(one(proof));
   };
   add("pre_prepare").mutable_pre_prepare()->set_sequence(3);
+  proto::PrePrepare& round = *add("round").mutable_pre_prepare();
+  round.set_sequence(3);
+  round.set_following(2);
   proto::Prepare& prepare = *add("prepare").mutable_prepare();
   prepare.set_sequence(3);
   prepare.set_digest(batch()->digest.str());

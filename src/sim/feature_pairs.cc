@@ -39,6 +39,11 @@ bool has_trusted_site(const RunFacts& run) {
   return std::ranges::any_of(run.drawn.config.sites, &SiteConfig::has_executors);
 }
 
+bool has_aggregated_rounds(const RunFacts& run) {
+  return run.drawn.config.wide == WideProtocol::kSteward &&
+         reached_probe("aggregated round prepared")(run);
+}
+
 bool has_large_values(const RunFacts& run) {
   return run.drawn.world.workload.payload_bytes >= 4 << 10;
 }
@@ -71,6 +76,7 @@ std::vector<PairedFeature> paired_features() {
   return {
       {"start as Steward protocol",
        [](const RunFacts& run) { return run.drawn.config.wide == WideProtocol::kSteward; }},
+      {"aggregated rounds", has_aggregated_rounds},
       {"trusted nodes", has_trusted_site},
       {"accountability",
        [](const RunFacts& run) { return run.drawn.config.accountability.enabled; }},
@@ -115,6 +121,8 @@ struct ForbiddenPair {
 
 // Only a rule of the product belongs here, and never a limit of the simulator.
 constexpr auto kForbiddenPairs = std::to_array<ForbiddenPair>({
+    {"aggregated rounds", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
+    {"aggregated rounds", "Byzantine first site", "only wide PBFT tolerates a Byzantine site"},
     {"start as Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
     {"start as Steward protocol", "key renewal", "its key shares are renewed only offline"},
     {"start as Steward protocol", "Byzantine first site",

@@ -180,6 +180,9 @@ class MechanismDraw {
     if (chosen("another wide window", 4)) ordering.wide_window = power_of_two(7);
     if (chosen("few updates in a proposal", 12)) ordering.max_proposal_items = power_of_two(2);
     if (chosen("the unoptimised form", 16)) ordering.optimised = false;
+    if (!composed && ordering.optimised && chosen("many proposals in a round", 4)) {
+      ordering.max_proposal_items = power_of_two(2);
+    }
     if (composed && chosen("small links", 4)) {
       ordering.link_window = exemptions::least_link_window(ordering);
       ordering.link_queue_bytes = 1 << 20;

@@ -1,7 +1,7 @@
 steward_library(hierarchy
   SOURCES messages.cc history.cc context.cc given_outside.cc assign_sequence.cc assign_global_order.cc
     local_view_change.cc construct_local_constraint.cc global_leader_election.cc
-    global_view_change.cc reconciliation.cc time_outs.cc decode.cc core.cc last_votes.cc
+    global_view_change.cc reconciliation.cc time_outs.cc decode.cc core.cc last_votes.cc rounds.cc
   DEPS steward_common steward_crypto steward_wire steward_agreement HEADERS wire JOINED)
 if(NOT STEWARD_TESTS)
   return()
@@ -12,5 +12,5 @@ steward_headers(steward_hierarchy_testing wire_test)
 steward_cold(steward_hierarchy_testing)
 steward_test(hierarchy
   SOURCES context_test.cc core_test.cc decode_test.cc given_outside_test.cc history_test.cc liars_test.cc
-    swarm_test.cc time_outs_test.cc
+    rounds_test.cc swarm_test.cc time_outs_test.cc
   DEPS steward_hierarchy_testing HEADERS wire JOINED)

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+#include "protocol/steward/rounds.h"
+
 namespace steward::hierarchy {
 namespace {
 
@@ -17,7 +20,7 @@ void fill(Sequence n, const ViewPair& view, const Bytes& digest, Vote& vote) {
 void AssignSequence::follow_views() {
   if (view_ != context_.views.now) rounds_.clear();
   view_ = context_.views.now;
-  rounds_.erase(rounds_.begin(), rounds_.upper_bound(context_.history.aru()));
+  rounds_.erase(rounds_.begin(), rounds_.upper_bound({context_.history.aru(), true}));
 }
 
 // --- the representative
@@ -75,21 +78,33 @@ void AssignSequence::propose(const std::vector<wire::BatchPtr>& batches) {
   follow_views();
   const auto first = batches.size() <= room() ? next_free() : std::nullopt;
   if (!first) return context_.reject(counters::kCannotPropose);
-  for (std::size_t i = 0; i < batches.size(); ++i) pre_prepare(*first + i, batches[i]);
+  for (std::size_t done = 0; done < batches.size();) {
+    const auto rest = std::span(batches).subspan(done);
+    const std::size_t count = context_.options.aggregates() ? fitting_round(rest) : 1;
+    pre_prepare(*first + done, rest.first(count));
+    done += count;
+  }
 }
 
-void AssignSequence::pre_prepare(Sequence n, const wire::BatchPtr& batch) {
+void AssignSequence::vote(Sequence n, const wire::BatchPtr& batch) {
   context_.history.keep_batch(n, batch, context_.out->appends);
   context_.history.vote(n, {view_, batch->digest}, context_.out->appends);
+}
+
+void AssignSequence::pre_prepare(Sequence first, std::span<const wire::BatchPtr> batches) {
+  for (std::size_t i = 0; i < batches.size(); ++i) vote(first + i, batches[i]);
   proto::ServerMessage message;
-  fill(n, view_, batch->digest.str(), *message.mutable_pre_prepare());
-  context_.promise_site(std::move(message), batch);
+  proto::PrePrepare& said = *message.mutable_pre_prepare();
+  set_view(view_, said);
+  said.set_sequence(first);
+  wire::BatchPtr attachment = encode_round(batches, said);
+  context_.promise_site(std::move(message), std::move(attachment));
 }
 
 void AssignSequence::pre_prepare_again(Sequence n) {
   if (!voted(n) || !context_.is_representative()) return;
   const wire::BatchPtr batch = context_.history.batch(n, context_.history.find(n)->vote->digest);
-  if (batch) pre_prepare(n, batch);
+  if (batch) pre_prepare(n, {&batch, 1});
 }
 
 // What is bound is proposed again in these views; a sequence below it that is not gets an empty
@@ -102,14 +117,13 @@ void AssignSequence::advance() {
     if (proposed(n) || voted(n)) continue;
     const auto digest = context_.bound(n);
     const wire::BatchPtr batch = digest ? context_.history.batch(n, *digest) : wire::make_batch({});
-    if (batch) pre_prepare(n, batch);  // else it is being fetched
+    if (batch) pre_prepare(n, {&batch, 1});  // else it is being fetched
   }
 }
 
 // --- everybody
 
-bool AssignSequence::admissible(const proto::PrePrepare& said) const {
-  const Sequence n = said.sequence();
+bool AssignSequence::admissible(Sequence n, const crypto::Digest& digest) const {
   const auto reject = [&](const metrics::Counter& reason) {
     context_.reject(reason);
     return false;
@@ -117,9 +131,25 @@ bool AssignSequence::admissible(const proto::PrePrepare& said) const {
   if (context_.history.ordered(n)) return reject(counters::kPrePrepareOrdered);
   if (n > context_.window_end()) return reject(counters::kPrePrepareBeyondWindow);
   const auto bound = context_.bound(n);
-  if (bound && bound->view() != said.digest()) return reject(counters::kPrePrepareNotBound);
-  if (voted(n) && context_.history.find(n)->vote->digest.view() != said.digest()) {
+  if (bound && *bound != digest) return reject(counters::kPrePrepareNotBound);
+  if (voted(n) && context_.history.find(n)->vote->digest != digest) {
     return reject(counters::kPrePrepareConflict);
+  }
+  return true;
+}
+
+// Older programs refuse the certificate of an aggregated round, so none may exist before the raise.
+bool AssignSequence::admissible(const Message& pre_prepare) const {
+  const std::vector<wire::BatchPtr>& batches = pre_prepare.round;
+  if (batches.size() > 1 && !context_.options.aggregates()) {
+    context_.reject(counters::kPrePrepareAggregated);
+    return false;
+  }
+  const Sequence first = pre_prepare.body.pre_prepare().sequence();
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    if (admissible(first + i, batches[i]->digest)) continue;
+    if (i > 0) probe<"aggregated round refused for a later number">();
+    return false;
   }
   return true;
 }
@@ -130,24 +160,23 @@ void AssignSequence::on_pre_prepare(const Message& message) {
   const bool due = context_.leads() && context_.constrained() &&
                    context_.from_representative(message.from.server, view_of(said));
   if (!due) return context_.reject(counters::kPrePrepareOtherView);
-  if (!admissible(said)) return;
-  const Sequence n = said.sequence();
-  Round& round = rounds_[n];
+  if (!admissible(message)) return;
+  Round& round = rounds_[{last_of(said), said.following() > 0}];
   if (!round.pre_prepare) {
     round.pre_prepare = said;
     round.header = message.header;
+    round.digests = digests_of(message.round);
   }
   if (context_.options.self.server != context_.representative()) {
-    const crypto::Digest digest = message.round.front()->digest;
-    if (!voted(n)) {
-      context_.history.keep_batch(n, message.round.front(), context_.out->appends);
-      context_.history.vote(n, {view_, digest}, context_.out->appends);
+    for (std::size_t i = 0; i < message.round.size(); ++i) {
+      if (!voted(said.sequence() + i)) vote(said.sequence() + i, message.round[i]);
     }
     proto::ServerMessage prepare;
-    fill(n, view_, said.digest(), *prepare.mutable_prepare());
+    fill(said.sequence(), view_, said.digest(), *prepare.mutable_prepare());
+    prepare.mutable_prepare()->set_following(said.following());
     context_.promise_site(std::move(prepare));
   }
-  certify(n, round);
+  certify(round);
 }
 
 void AssignSequence::on_prepare(const Message& message) {
@@ -156,29 +185,42 @@ void AssignSequence::on_prepare(const Message& message) {
   const bool due = context_.leads() && context_.constrained() && view_of(said) == view_ &&
                    message.from.server != context_.representative();
   if (!due) return context_.reject(counters::kPrepareOtherView);
-  const Sequence n = said.sequence();
-  if (context_.history.ordered(n) || n > context_.window_end()) {
+  const Sequence last = last_of(said);
+  if (context_.history.ordered(last) || last > context_.window_end()) {
     return context_.reject(counters::kPrepareOutsideWindow);
   }
-  Round& round = rounds_[n];
-  round.prepares.try_emplace(message.from.server, said.digest(), message.header);
-  certify(n, round);
+  Round& round = rounds_[{last, said.following() > 0}];
+  round.prepares.try_emplace(message.from.server, said, message.header);
+  certify(round);
 }
 
-void AssignSequence::certify(Sequence n, Round& round) {
-  const History::Slot* slot = context_.history.find(n);
-  if (!round.pre_prepare || slot == nullptr) return;
-  if (slot->prepared && slot->prepared->view == view_) return;
-  const auto digest = crypto::Digest::from(round.pre_prepare->digest());
-  if (!digest || !context_.history.batch(n, *digest)) return;
-  Evidence certificate{proto::EVIDENCE_PREPARED, view_, *digest, {round.header}};
-  for (const auto& [server, vote] : round.prepares) {
-    if (certificate.proofs.size() == context_.site().quorum()) break;
-    if (vote.first == digest->view()) certificate.proofs.push_back(vote.second);
+void AssignSequence::certify(const Round& round) {
+  const std::size_t quorum = context_.site().quorum();
+  if (!round.pre_prepare || round.prepares.size() + 1 < quorum) return;
+  const Sequence first = round.pre_prepare->sequence();
+  std::vector<Bytes> votes{round.header};
+  for (const auto& [server, prepare] : round.prepares) {
+    const auto& [said, header] = prepare;
+    const bool agrees = said.sequence() == first && said.digest() == round.pre_prepare->digest();
+    if (agrees && votes.size() < quorum) votes.push_back(header);
   }
-  if (certificate.proofs.size() < context_.site().quorum()) return;
-  context_.history.prepare(n, std::move(certificate), context_.out->appends);
-  sign_proposal(n, *digest);
+  if (votes.size() < quorum) return;
+  std::optional<crypto::MerkleTree> tree;
+  for (std::size_t i = 0; i < round.digests.size(); ++i) {
+    const Sequence n = first + i;
+    const crypto::Digest& digest = round.digests[i];
+    if (context_.history.ordered(n) || !context_.history.batch(n, digest)) continue;
+    const std::optional<Evidence>& prepared = context_.history.find(n)->prepared;
+    if (prepared && prepared->view == view_) continue;
+    Evidence certificate{proto::EVIDENCE_PREPARED, view_, digest, votes};
+    if (round.digests.size() > 1) {
+      if (!tree) tree = round_tree(round.digests);
+      certificate.proofs.push_back(encode_round_path(*tree, i));
+    }
+    context_.history.prepare(n, std::move(certificate), context_.out->appends);
+    sign_proposal(n, digest);
+  }
+  if (tree) probe<"aggregated round prepared">();
 }
 
 void AssignSequence::sign_proposal(Sequence n, const crypto::Digest& digest) {
@@ -198,7 +240,16 @@ void AssignSequence::resume() {
   }
 }
 
-// The oldest only: what stands behind it waits for it anyway.
+// The last number of the aggregated round that covers `n`, and otherwise `n`.
+Sequence AssignSequence::end_of_round(Sequence n) const {
+  for (auto at = rounds_.lower_bound({n, true}); at != rounds_.end(); ++at) {
+    const std::optional<proto::PrePrepare>& said = at->second.pre_prepare;
+    if (said && said->sequence() <= n) return at->first.first;
+  }
+  return n;
+}
+
+// The oldest round only: what stands behind it waits for it anyway.
 void AssignSequence::retransmit() {
   follow_views();
   if (!context_.leads() || !context_.constrained()) return;
@@ -206,7 +257,11 @@ void AssignSequence::retransmit() {
   const History::Slot* slot = context_.history.find(n);
   if (slot == nullptr || proposed(n)) return;
   if (slot->prepared && slot->prepared->view == view_) sign_proposal(n, slot->prepared->digest);
-  pre_prepare_again(n);
+  const Sequence last = context_.is_representative() ? end_of_round(n) : n;
+  if (last > n) probe<"aggregated round repeated number by number">();
+  for (Sequence each = n; each <= last; ++each) {
+    if (!proposed(each)) pre_prepare_again(each);
+  }
 }
 
 }  // namespace steward::hierarchy

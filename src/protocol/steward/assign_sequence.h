@@ -13,10 +13,15 @@
 // shares, each from a server that holds the certificate; a quorum of reports on any later pair
 // meets one that is correct (construct_local_constraint.h). Live: a representative sends its oldest
 // unfinished PrePrepare again, and whoever gets it twice votes again.
+//
+// An aggregated round (rounds.h) is a vote for each of its numbers, so a server prepares it only if
+// it may vote for all of them. Only new batches are aggregated. Whatever is repeated or proposed
+// again takes one round for each number, because peers may have ordered some of those numbers.
 #pragma once
 
 #include <map>
 #include <set>
+#include <span>
 
 #include "protocol/steward/context.h"
 
@@ -45,23 +50,29 @@ class AssignSequence {
   struct Round {
     std::optional<proto::PrePrepare> pre_prepare;
     Bytes header;
-    std::map<ServerIndex, std::pair<Bytes, Bytes>> prepares;  // digest and header
+    std::vector<crypto::Digest> digests;                               // of its batches
+    std::map<ServerIndex, std::pair<proto::Prepare, Bytes>> prepares;  // with their headers
   };
+  // The last number of a round, and whether it is aggregated.
+  using RoundKey = std::pair<Sequence, bool>;
 
   void follow_views();
   bool proposed(Sequence n) const;
   bool voted(Sequence n) const;
   Sequence limit() const;
   std::optional<Sequence> next_free() const;
-  void pre_prepare(Sequence n, const wire::BatchPtr& batch);
+  void vote(Sequence n, const wire::BatchPtr& batch);
+  void pre_prepare(Sequence first, std::span<const wire::BatchPtr> batches);
   void pre_prepare_again(Sequence n);
-  bool admissible(const proto::PrePrepare& said) const;
-  void certify(Sequence n, Round& round);
+  Sequence end_of_round(Sequence n) const;
+  bool admissible(Sequence n, const crypto::Digest& digest) const;
+  bool admissible(const Message& pre_prepare) const;
+  void certify(const Round& round);
   void sign_proposal(Sequence n, const crypto::Digest& digest);
 
   Context& context_;
   ViewPair view_;  // that the rounds are of
-  std::map<Sequence, Round> rounds_;
+  std::map<RoundKey, Round> rounds_;
 };
 
 }  // namespace steward::hierarchy

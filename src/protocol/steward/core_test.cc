@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/steward/rounds.h"
 #include "protocol/steward/testing/sites.h"
 
 namespace steward::hierarchy {
@@ -303,7 +304,7 @@ TEST(StewardCore, ALeaderSiteRunsNoFurtherAheadThanItsWindow) {
   sites.run_for(5s);
   Sequence highest = 0;
   (void)sites.signed_by(0, [&highest](const proto::ServerMessage& body) {
-    highest = std::max<Sequence>(highest, body.pre_prepare().sequence());
+    highest = std::max(highest, last_of(body.pre_prepare()));
     return false;
   });
   EXPECT_EQ(highest, options.global_window);

@@ -3,20 +3,20 @@
 #include <algorithm>
 #include <set>
 
+#include "common/probe.h"
 #include "protocol/steward/context.h"
+#include "protocol/steward/rounds.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 
 namespace steward::hierarchy {
 namespace {
 
-template <class Vote>
-Bytes vote_bytes(const proto::Evidence& evidence, Vote& vote, const proto::ServerMessage& message) {
-  vote.set_global_view(evidence.global_view());
-  vote.set_local_view(evidence.local_view());
-  vote.set_sequence(evidence.sequence());
-  vote.set_digest(evidence.digest());
-  return message.SerializeAsString();
+template <class From, class To>
+void copy_vote(const From& from, To& to) {
+  set_view(view_of(from), to);
+  to.set_sequence(from.sequence());
+  to.set_digest(from.digest());
 }
 
 class Decoder {
@@ -26,7 +26,8 @@ class Decoder {
 
   Result<SiteWordPtr> word(const wire::SiteData& data) const;
   Status inside(Message& message) const;
-  Status batch(const Bytes& attachment, Message& message, bool check_items) const;
+  Status batch(const Bytes& attachment, Message& message) const;
+  Status round(const Bytes& attachment, Message& message, bool check_items) const;
 
  private:
   const Quorums& site() const { return shape_.sites[shape_.self]; }
@@ -119,9 +120,11 @@ Status Decoder::ordering(const std::vector<SiteWordPtr>& words) const {
 
 // --- evidence
 
-// The PrePrepare of the representative, and Prepares of quorum - 1 others.
+// The PrePrepare of the representative, and Prepares of quorum - 1 others. If they are of an
+// aggregated round, its path follows.
 Status Decoder::prepared(const proto::Evidence& evidence) const {
-  if (static_cast<std::uint32_t>(evidence.proofs_size()) != site().quorum()) {
+  const auto votes = static_cast<int>(site().quorum());
+  if (evidence.proofs_size() != votes && evidence.proofs_size() != votes + 1) {
     return bad_input("a prepare certificate without a quorum");
   }
   if (leader_of(evidence.global_view()) != shape_.self) {
@@ -130,10 +133,20 @@ Status Decoder::prepared(const proto::Evidence& evidence) const {
   const auto representative = static_cast<ServerIndex>(evidence.local_view() % site().peers);
   proto::ServerMessage proposal;
   proto::ServerMessage echo;
-  const Bytes proposal_body = vote_bytes(evidence, *proposal.mutable_pre_prepare(), proposal);
-  const Bytes echo_body = vote_bytes(evidence, *echo.mutable_prepare(), echo);
+  copy_vote(evidence, *echo.mutable_prepare());
+  if (evidence.proofs_size() > votes) {
+    auto vote = vote_behind_path(evidence, evidence.proofs(votes));
+    if (!vote) return vote.error();
+    probe<"certificate of an aggregated round reported">();
+    *echo.mutable_prepare() = std::move(*vote);
+  }
+  copy_vote(echo.prepare(), *proposal.mutable_pre_prepare());
+  proposal.mutable_pre_prepare()->set_following(echo.prepare().following());
+  const Bytes proposal_body = proposal.SerializeAsString();
+  const Bytes echo_body = echo.SerializeAsString();
   std::set<ServerIndex> signers;
-  for (const Bytes& proof : evidence.proofs()) {
+  for (int i = 0; i < votes; ++i) {
+    const Bytes& proof = evidence.proofs(i);
     wire::SignedHeader header;
     if (proof.size() > limits::kMaxVoteBytes ||
         !wire::is_ours(wire::schema_of<wire::SignedHeader>(), proof) ||
@@ -273,6 +286,9 @@ Status Decoder::inside(Message& message) const {
     return Status();
   };
   Status status;
+  if (body.has_prepare()) {
+    return check_round_length(body.prepare().sequence(), body.prepare().following());
+  }
   if (body.has_local_state()) return state(body.local_state());
   if (body.has_global_state()) return state(body.global_state());
   if (body.has_global_states()) return reports(body.global_states().states(), message);
@@ -313,10 +329,9 @@ Status Decoder::inside(Message& message) const {
 }
 
 // The batch that comes with it, by the digest that the message names.
-Status Decoder::batch(const Bytes& attachment, Message& message, bool check_items) const {
+Status Decoder::batch(const Bytes& attachment, Message& message) const {
   const proto::ServerMessage& body = message.body;
   const Bytes* digest = nullptr;
-  if (body.has_pre_prepare()) digest = &body.pre_prepare().digest();
   if (body.has_payload()) digest = &body.payload().digest();
   if (body.has_ordered()) digest = &message.sites.front()->body.proposal().digest();
   if (digest == nullptr) return {};
@@ -325,17 +340,21 @@ Status Decoder::batch(const Bytes& attachment, Message& message, bool check_item
   if ((*batch)->digest.view() != *digest) {
     return bad_input("a batch that does not match its digest");
   }
-  // Others have been found valid by a site.
-  if (check_items && body.has_pre_prepare()) {
-    if (Status canonical = wire::check_canonical(**batch); !canonical) return canonical;
-    for (const Bytes& item : (*batch)->items) {
+  message.batch = std::move(*batch);
+  return {};
+}
+
+// Only the updates of a PrePrepare are checked, because a site has found all others valid.
+Status Decoder::round(const Bytes& attachment, Message& message, bool check_items) const {
+  auto batches = decode_round(message.body.pre_prepare(), attachment);
+  if (!batches) return batches.error();
+  message.round = std::move(*batches);
+  if (!check_items) return {};
+  for (const wire::BatchPtr& batch : message.round) {
+    if (Status canonical = wire::check_canonical(*batch); !canonical) return canonical;
+    for (const Bytes& item : batch->items) {
       if (Status valid = signatures_.check_item(item); !valid) return valid;
     }
-  }
-  if (body.has_pre_prepare()) {
-    message.round = {std::move(*batch)};
-  } else {
-    message.batch = std::move(*batch);
   }
   return {};
 }
@@ -367,7 +386,8 @@ Result<std::shared_ptr<const Message>> decode_message(const Shape& shape,
   }
   const Decoder decoder(shape, signatures);
   Status status = decoder.inside(*message);
-  if (status) status = decoder.batch(attachment, *message, !trusted);
+  if (status) status = decoder.batch(attachment, *message);
+  if (status && body.has_pre_prepare()) status = decoder.round(attachment, *message, !trusted);
   if (!status) return status.error();
   return std::shared_ptr<const Message>(std::move(message));
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "protocol/steward/rounds.h"
 #include "protocol/steward/testing/sites.h"
 
 namespace steward::hierarchy {
@@ -47,8 +48,9 @@ class Liars {
     const Manner& manner = manners_[from];
     if (happens(manner.silent)) return false;
     if (body.has_pre_prepare() && happens(manner.two_faced)) {
-      batch = wire::make_batch({});
-      body.mutable_pre_prepare()->set_digest(batch->digest.str());
+      std::vector<wire::BatchPtr> round = decode_round(body.pre_prepare(), batch->encoded).value();
+      round.back() = wire::make_batch({});
+      batch = encode_round(round, *body.mutable_pre_prepare());
     } else if (body.has_local_state() && happens(manner.forgets)) {
       body.mutable_local_state()->clear_evidence();
     } else if (body.has_global_state() && happens(manner.forgets)) {

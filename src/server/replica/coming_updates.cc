@@ -41,7 +41,10 @@ void prefetch_coming_updates(const verify::Inbound& message, state::Prefetcher& 
       },
       [&](const verify::LocalAgreement& in) { prefetch_events((*in.message)->batch, prefetcher); },
       [&](const verify::SiteDataReceived& in) { prefetch_proposals(*in.data, prefetcher); },
-      [&](const verify::HierarchyMessage& in) { prefetch_batch((*in.message)->batch, prefetcher); },
+      [&](const verify::HierarchyMessage& in) {
+        prefetch_batch((*in.message)->batch, prefetcher);
+        for (const wire::BatchPtr& batch : (*in.message)->round) prefetch_batch(batch, prefetcher);
+      },
       [&](const verify::SiteWordReceived& in) { prefetch_batch((*in.word)->batch, prefetcher); },
       [](const auto& /*other*/) {}};
   std::visit(look, message);

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "protocol/steward/rounds.h"
 #include "server/verify/testing/verifier_fixture.h"
 #include "wire/schema.h"
 
@@ -441,6 +442,10 @@ class StewardEdge : public EdgeTable {
     const auto accept = [&](auto& out) { out.mutable_accept()->set_digest(digest); };
     say_steward([&](auto& out) { out.mutable_pre_prepare()->set_digest(digest); }, false, batch);
     say_steward([&](auto& out) { out.mutable_prepare()->set_digest(digest); });
+    proto::PrePrepare round;
+    const auto batches = hierarchy::encode_round(std::vector{batch, wire::make_batch({})}, round);
+    say_steward([&](auto& out) { *out.mutable_pre_prepare() = round; }, false, batches);
+    say_steward([&](auto& out) { out.mutable_prepare()->set_following(1); });
     say_steward([&](auto& out) { out.mutable_fetch_payload()->set_digest(digest); }, true);
     say_steward([&](auto& out) { out.mutable_payload()->set_digest(digest); }, true, batch);
     say_steward(

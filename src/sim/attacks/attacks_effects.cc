@@ -43,8 +43,13 @@ class SwellProposals final : public Strategy {
       if (body->has_commit()) follow(*body->mutable_commit());
       put_agreement(*body, message);
     }
-    if (auto body = hierarchy_in(message);
-        body && body->has_pre_prepare() && parcel.to != scene.self) {
+    if (auto round = aggregated_round_in(message); !round.empty()) {
+      if (parcel.to != scene.self && !round.back()->items.empty()) {
+        round.back() = swollen(scene, *round.back(), round.back()->digest.str());
+        put_round(round, hierarchy_in(message)->pre_prepare().sequence(), message);
+      }
+    } else if (auto body = hierarchy_in(message);
+               body && body->has_pre_prepare() && parcel.to != scene.self) {
       propose(scene, *body->mutable_pre_prepare(), message);
       message.body = body->SerializeAsString();
     }
@@ -58,11 +63,15 @@ class SwellProposals final : public Strategy {
   template <class Proposal>
   void propose(const Scene& scene, Proposal& proposal, step::Outgoing& message) {
     if (!message.attachment || message.attachment->items.empty()) return;
-    if (shown_.size() > kRemembered) shown_.clear();
-    wire::BatchPtr& shown = shown_[proposal.digest()];
-    if (!shown) shown = swell(*message.attachment, scene.random);
-    message.attachment = shown;
+    message.attachment = swollen(scene, *message.attachment, proposal.digest());
     follow(proposal);
+  }
+
+  wire::BatchPtr swollen(const Scene& scene, const wire::Batch& batch, const Bytes& digest) {
+    if (shown_.size() > kRemembered) shown_.clear();
+    wire::BatchPtr& shown = shown_[digest];
+    if (!shown) shown = swell(batch, scene.random);
+    return shown;
   }
 
   template <class Vote>

@@ -8,6 +8,7 @@
 
 #include "sim/attacks/attacks.h"
 #include "sim/checks/effects.h"
+#include "sim/checks/steward_words.h"
 
 namespace steward::sim {
 namespace {
@@ -172,11 +173,31 @@ class Mutate final : public Strategy {
     if (choice == 0) {
       const auto& earlier = earlier_.at(message.kind);
       message = earlier[scene.random.below(earlier.size())];
+    } else if (choice == 1 && !aggregated_round_in(message).empty()) {
+      change_round(scene, message);
     } else if (choice == 1 && message.attachment) {
       change_batch(scene, message);
     } else {
       change(message.body, scene.random);
     }
+  }
+
+  // The batches of an aggregated round are dropped, doubled, exchanged or changed under a fitting
+  // root.
+  static void change_round(const Scene& scene, step::Outgoing& message) {
+    std::vector<wire::BatchPtr> batches = aggregated_round_in(message);
+    const std::uint64_t choice = scene.random.below(4);
+    const std::size_t place = scene.random.below(batches.size());
+    if (choice == 0) batches.erase(batches.begin() + static_cast<std::ptrdiff_t>(place));
+    if (choice == 1) batches.push_back(batches[place]);
+    if (choice == 2) std::swap(batches[place], batches.back());
+    if (choice == 3) {
+      step::Outgoing one;
+      one.attachment = batches[place];
+      change_batch(scene, one);
+      batches[place] = one.attachment;
+    }
+    put_round(batches, hierarchy_in(message)->pre_prepare().sequence(), message);
   }
 
   // Items dropped, doubled, exchanged or changed, with the digest that fits.

@@ -59,6 +59,10 @@ class TwoFacedRepresentative final : public Strategy {
   std::string name() const override { return "two-faced representative"; }
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
     auto body = hierarchy_in(parcel.message);
+    const std::vector<wire::BatchPtr> round = aggregated_round_in(parcel.message);
+    if (!round.empty() && parcel.to != scene.self) {
+      return propose_rounds(scene, body->pre_prepare(), round, parcel, out);
+    }
     if (body && parcel.to != scene.self && parcel.to.server % 2 == 1) {
       if (body->has_pre_prepare()) {
         propose(scene.self.site, *body->mutable_pre_prepare(), parcel.message);
@@ -82,6 +86,29 @@ class TwoFacedRepresentative final : public Strategy {
     shown_[{site, view_pair(said), said.sequence()}] = other->digest.str();
     message.attachment = std::move(other);
     if (shown_.size() > kPlaces) shown_.erase(shown_.begin());
+  }
+
+  // The other round differs only in its last batch. Some servers then also get the true round, its
+  // last number alone, or all of its batches one number later.
+  void propose_rounds(const Scene& scene, const proto::PrePrepare& said,
+                      const std::vector<wire::BatchPtr>& round, const Parcel& parcel,
+                      std::vector<Parcel>& out) {
+    const auto show = [&](const std::vector<wire::BatchPtr>& batches, Sequence first) {
+      put_round(batches, first, out.emplace_back(parcel).message);
+    };
+    std::vector<wire::BatchPtr> shown = round;
+    const wire::BatchPtr other = other_batch(*round.back());
+    if (other && parcel.to.server % 2 == 1) shown.back() = other;
+    show(shown, said.sequence());
+    if (shown != round) {
+      shown_[{scene.self.site, view_pair(said), said.sequence()}] =
+          hierarchy_in(out.back().message)->pre_prepare().digest();
+      if (shown_.size() > kPlaces) shown_.erase(shown_.begin());
+    }
+    const std::uint64_t choice = scene.random.below(4);
+    if (choice == 0) show(round, said.sequence());
+    if (choice == 1) show({round.back()}, said.sequence() + said.following());
+    if (choice == 2) show(round, said.sequence() + 1);
   }
 
   std::map<std::tuple<SiteId, View, Sequence>, Bytes> shown_;

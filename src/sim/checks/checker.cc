@@ -63,6 +63,7 @@ void Checker::server_ordered(ServerId server, const step::Ordered& ordered) {
 
 void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
   sites_.server_sent(server, outgoing);
+  learn_round(outgoing);
   if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body, outgoing.body);
   if (const auto word = site_word_in(outgoing)) {
     count_wide(server, outgoing, word->body);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "protocol/steward/rounds.h"
 #include "sim/checks/checker.h"
 #include "sim/checks/steward_words.h"
 
@@ -17,11 +18,30 @@ constexpr std::size_t kMaxWords = 64 << 10;
 
 }  // namespace
 
+void Checker::learn_round(const step::Outgoing& outgoing) {
+  const std::vector<wire::BatchPtr> batches = aggregated_round_in(outgoing);
+  if (batches.empty()) return;
+  const wire::hierarchy::PrePrepare said = hierarchy_in(outgoing)->pre_prepare();
+  rounds_[{said.sequence(), said.digest()}] = hierarchy::digests_of(batches);
+  if (rounds_.size() > kMaxWords) rounds_.erase(rounds_.begin());
+}
+
 void Checker::server_said(ServerId server, const wire::hierarchy::ServerMessage& body,
                           const Bytes& encoded) {
   const auto voted = [&](const auto& vote) {
-    server_voted(server, {vote.sequence(), body.message_case(), view_pair(vote)}, vote.digest(),
-                 encoded);
+    Slot slot{vote.sequence(), body.message_case(), view_pair(vote)};
+    if (vote.following() == 0) return server_voted(server, slot, vote.digest(), encoded);
+    const auto round = rounds_.find({vote.sequence(), vote.digest()});
+    if (round == rounds_.end() || round->second.size() != vote.following() + 1) {
+      return violation("one word: server " + to_string(server) + " votes for an unknown round");
+    }
+    if (!first_.rules().has(Feature::kAggregatedRounds)) {
+      violation("version: server " + to_string(server) + " aggregates a round before the raise");
+    }
+    for (const crypto::Digest& digest : round->second) {
+      server_voted(server, slot, digest.str(), encoded);
+      ++slot.sequence;
+    }
   };
   if (body.has_pre_prepare()) voted(body.pre_prepare());
   if (body.has_prepare()) voted(body.prepare());

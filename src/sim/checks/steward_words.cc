@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "protocol/steward/context.h"
+#include "protocol/steward/rounds.h"
 #include "server/step/store_layout.h"
 #include "wire/site.pb.h"
 
@@ -22,13 +23,22 @@ std::optional<Record> read(const Disk& disk, Sequence sequence, std::uint8_t kin
 }
 
 // Below a certified checkpoint nothing has to be remembered; a later vote replaces an earlier one.
+// The root of an aggregated round can be compared only while all of its votes are still there.
 template <class Vote>
 std::optional<std::string> missing_for_vote(const Disk& disk, const Vote& vote) {
   const auto stable = read<wire::SiteData>(disk, 0, hierarchy::kStableRecord);
-  if (stable && stable->batch() >= vote.sequence()) return std::nullopt;
-  const auto record = read<proto::VoteRecord>(disk, vote.sequence(), kVoteRecord);
-  if (!record || view_pair(*record) < view_pair(vote)) return "the vote";
-  if (view_pair(*record) == view_pair(vote) && record->digest() != vote.digest()) return "the vote";
+  std::vector<crypto::Digest> digests;
+  for (Sequence n = vote.sequence(); n <= hierarchy::last_of(vote); ++n) {
+    if (stable && stable->batch() >= n) continue;
+    const auto record = read<proto::VoteRecord>(disk, n, kVoteRecord);
+    if (!record || view_pair(*record) < view_pair(vote)) return "the vote";
+    if (view_pair(*record) > view_pair(vote)) continue;
+    digests.push_back(crypto::Digest::from(record->digest()).value_or(crypto::Digest()));
+  }
+  if (digests.size() <= vote.following()) return std::nullopt;
+  const crypto::Digest stored =
+      vote.following() == 0 ? digests.front() : hierarchy::round_tree(digests).root();
+  if (stored.view() != vote.digest()) return "the vote";
   return std::nullopt;
 }
 
@@ -41,7 +51,9 @@ std::optional<std::string> missing_for_report(const Disk& disk, const Report& re
 
 template <class Vote>
 std::string at(const Vote& vote) {
-  return fmt::format("sequence {} in views {}/{}", vote.sequence(), vote.global_view(),
+  const std::string more =
+      vote.following() > 0 ? fmt::format(" and {} more", vote.following()) : "";
+  return fmt::format("sequence {}{} in views {}/{}", vote.sequence(), more, vote.global_view(),
                      vote.local_view());
 }
 
@@ -53,6 +65,22 @@ std::optional<proto::ServerMessage> hierarchy_in(const step::Outgoing& outgoing)
     return std::nullopt;
   }
   return body;
+}
+
+std::vector<wire::BatchPtr> aggregated_round_in(const step::Outgoing& outgoing) {
+  const auto body = outgoing.attachment ? hierarchy_in(outgoing) : std::nullopt;
+  if (!body || body->pre_prepare().following() == 0) return {};
+  auto batches = hierarchy::decode_round(body->pre_prepare(), outgoing.attachment->encoded);
+  if (!batches) return {};
+  return std::move(*batches);
+}
+
+void put_round(const std::vector<wire::BatchPtr>& batches, Sequence first,
+               step::Outgoing& pre_prepare) {
+  proto::ServerMessage body = hierarchy_in(pre_prepare).value_or(proto::ServerMessage());
+  body.mutable_pre_prepare()->set_sequence(first);
+  pre_prepare.attachment = hierarchy::encode_round(batches, *body.mutable_pre_prepare());
+  pre_prepare.body = body.SerializeAsString();
 }
 
 std::optional<SiteSaid> site_word_in(const step::Outgoing& outgoing) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "server/replica/server.h"
 #include "sim/cluster/disk.h"
@@ -20,6 +21,11 @@ View view_pair(const Message& said) {
 
 // Nullopt for other kinds, and for what does not parse.
 std::optional<wire::hierarchy::ServerMessage> hierarchy_in(const step::Outgoing& outgoing);
+// The batches of a valid PrePrepare for several numbers. Any other message has none.
+std::vector<wire::BatchPtr> aggregated_round_in(const step::Outgoing& outgoing);
+// Makes a PrePrepare propose these batches instead, in the same views.
+void put_round(const std::vector<wire::BatchPtr>& batches, Sequence first,
+               step::Outgoing& pre_prepare);
 struct SiteSaid {
   SiteId site = 0;
   wire::hierarchy::SiteMessage body;

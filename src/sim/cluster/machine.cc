@@ -413,6 +413,7 @@ void Machine::transmit_lies(const step::Outgoing& outgoing) {
     return identity_.signer->sign(wire::server_statement(domain_, kind, self_, body));
   };
   for (Parcel& parcel : adversary().send(self_, env_.events.now(), outgoing, sign)) {
+    checker_->learn_round(parcel.message);
     const auto frame = std::make_shared<const Bytes>(
         step::make_frame(parcel.message, domain_, self_, *identity_.signer));
     if (parcel.to == self_) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "protocol/steward/rounds.h"
 #include "wire/site.pb.h"
 
 namespace steward {
@@ -76,6 +77,7 @@ Options Sites::core_options(ServerId self) const {
   options.global_window = options_.global_window;
   options.checkpoint_interval = options_.checkpoint_interval;
   options.t1 = options_.t1;
+  options.aggregates = [aggregates = options_.aggregates] { return aggregates; };
   return options;
 }
 
@@ -152,11 +154,13 @@ void Sites::offer(ServerId server) {
   if (!one.core) return;
   const ViewPair view = one.core->progress().view;
   if (std::exchange(one.offered_in, view) != view) one.offered.clear();
-  const std::vector<Bytes> items(waiting_.begin(), waiting_.end());
-  for (const Bytes& item : items) {
-    if (one.core->room() == 0) return;
-    if (one.offered.insert(item).second) step(server, Propose{{wire::make_batch({item})}});
+  const std::size_t room = one.core->room();
+  Propose offered;
+  for (const Bytes& item : waiting_) {
+    if (offered.batches.size() == room) break;
+    if (one.offered.insert(item).second) offered.batches.push_back(wire::make_batch({item}));
   }
+  if (!offered.batches.empty()) step(server, std::move(offered));
 }
 
 void Sites::execute(ServerId server, const agreement::Commit& commit) {
@@ -224,6 +228,7 @@ void Sites::drain(ServerId server, Actions actions) {
   };
   for (Send& send : actions.sends) {
     const auto say = [this, server, send] {
+      learn_round(send.body, send.batch);
       check_vote(server, send.body);
       for (const ServerId to : send.to) transmit(server, to, send.body, send.batch);
     };
@@ -334,6 +339,7 @@ Duration Sites::delay(ServerId from, ServerId to) {
 
 void Sites::transmit(ServerId from, ServerId to, proto::ServerMessage body, wire::BatchPtr batch) {
   if (!correct(from) && from != to && mask_ && !mask_(from, to, body, batch)) return;
+  learn_round(body, batch);
   wire::SignedHeader header;
   header.set_site(from.site);
   header.set_server(from.server);
@@ -465,13 +471,21 @@ void Sites::check_slot(ServerId server, const std::string& slot, const Bytes& sa
   EXPECT_TRUE(fresh || at->second == said) << to_string(server) << " contradicts itself: " << slot;
 }
 
+void Sites::learn_round(const proto::ServerMessage& body, const wire::BatchPtr& attachment) {
+  if (body.pre_prepare().following() == 0 || !attachment) return;
+  const auto batches = decode_round(body.pre_prepare(), attachment->encoded);
+  if (batches) rounds_[body.pre_prepare().digest()] = digests_of(*batches);
+}
+
 void Sites::check_vote(ServerId server, const proto::ServerMessage& body) {
   if (!correct(server)) return;
   const auto check = [&](const char* kind, const auto& vote) {
-    check_slot(server,
-               kind + std::to_string(vote.global_view()) + "/" + std::to_string(vote.local_view()) +
-                   "/" + std::to_string(vote.sequence()),
-               vote.digest());
+    const std::string views =
+        kind + std::to_string(vote.global_view()) + "/" + std::to_string(vote.local_view()) + "/";
+    for (std::uint32_t i = 0; i <= vote.following(); ++i) {
+      check_slot(server, views + std::to_string(vote.sequence() + i),
+                 vote.following() == 0 ? vote.digest() : rounds_.at(vote.digest()).at(i).str());
+    }
   };
   if (body.has_pre_prepare()) check("vote ", body.pre_prepare());
   if (body.has_prepare()) check("vote ", body.prepare());

@@ -44,6 +44,7 @@ struct SitesOptions {
   std::uint32_t local_window = 4;
   Duration t1 = 500ms;
   std::set<ServerId> liars;
+  bool aggregates = true;
 };
 
 class Sites {
@@ -158,6 +159,7 @@ class Sites {
   void give_share(ServerId server, const Bytes& key);
   void complete(SiteId site, const Bytes& key, Statement& statement);
   void check_word(const SiteWord& word);
+  void learn_round(const proto::ServerMessage& body, const wire::BatchPtr& attachment);
   void check_vote(ServerId server, const proto::ServerMessage& body);
   void check_share(ServerId server, const proto::SiteMessage& body);
   void check_slot(ServerId server, const std::string& slot, const Bytes& said);
@@ -185,6 +187,7 @@ class Sites {
   std::map<Sequence, std::uint64_t> updates_;  // executed up to there
   std::map<std::pair<View, Sequence>, Bytes> proposals_;
   std::map<std::pair<ServerId, std::string>, Bytes> slots_;
+  std::map<Bytes, std::vector<crypto::Digest>> rounds_;  // the aggregated ones, by their roots
 };
 
 }  // namespace steward::hierarchy

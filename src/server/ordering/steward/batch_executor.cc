@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/steward/decode.h"
+#include "protocol/steward/rounds.h"
 #include "server/ordering/core_effects.h"
 #include "server/ordering/promises.h"
 
@@ -44,10 +45,15 @@ Status BatchExecutor::open(const std::vector<agreement::Record>& log) {
   options.is_on_its_way = [&transit = parts_.transit](const wire::Batch& batch, SiteId to) {
     return transit.is_on_its_way(batch, to);
   };
+  options.aggregates = [this] { return aggregates(); };
   auto core = hierarchy::open_core(options, log, state_.checkpoints.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);
   return {};
+}
+
+bool BatchExecutor::aggregates() const {
+  return epoch_.cluster.ordering.optimised && state_.order.rules().has(Feature::kAggregatedRounds);
 }
 
 void BatchExecutor::replay() {
@@ -111,8 +117,10 @@ void BatchExecutor::send(hierarchy::Send send) {
   message.to = std::move(send.to);
   message.to_self = std::erase(message.to, epoch_.self) > 0;
   if (send.body.has_pre_prepare() && message.to_self) {
-    box_.output().marks.push_back(
-        {step::Mark::Kind::kOrderingStarted, send.body.pre_prepare().sequence()});
+    const wire::hierarchy::PrePrepare& round = send.body.pre_prepare();
+    for (Sequence n = round.sequence(); n <= hierarchy::last_of(round); ++n) {
+      box_.output().marks.push_back({step::Mark::Kind::kOrderingStarted, n});
+    }
   }
   message.promise = send.promise;
   message.sign = hierarchy::is_signed(send.body);

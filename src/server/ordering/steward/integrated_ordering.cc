@@ -8,6 +8,7 @@
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 #include "server/step/timer_owners.h"
+#include "wire/limits.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -331,24 +332,51 @@ EmptyBatches::Position IntegratedOrdering::position() const {
   return {voting() && now.leader_site == epoch_.self.site, now.leader, state_.order.executed()};
 }
 
+// While the site agrees on one round, the next one waits until it is half full.
 void IntegratedOrdering::propose() {
-  const hierarchy::Core& core = executor_.core();
-  while (pool_.has_pending() && core.room() > 0) {
-    // While the site agrees on one batch, the next one waits until it is half full.
-    if (progress().busy && !pool_.fills_half_a_batch()) return;
-    const bool may_brake = state_.order.rules().has(Feature::kBacklog);
-    if (may_brake && !brake_.allows_proposal(state_.order.executed())) return;
-    std::vector<Bytes> items = pool_.take_batch();
-    if (items.empty()) break;
-    wire::BatchPtr batch = wire::make_batch(std::move(items));
-    brake_.on_proposed(batch->encoded.size());
-    executor_.step(hierarchy::Propose{{std::move(batch)}});
+  while (pool_.has_pending()) {
+    const std::size_t room = room_in_round();
+    if (room == 0) break;
+    const bool is_half_full =
+        executor_.aggregates() ? pool_.fills_half_a_round(room) : pool_.fills_half_a_batch();
+    if ((!is_half_full && progress().busy) || is_braked()) return;
+    std::vector<wire::BatchPtr> batches = take_round(room);
+    if (batches.empty()) break;
+    executor_.step(hierarchy::Propose{std::move(batches)});
   }
   if (!flow_.is_log_full() && (!empty_batches_.is_due() || pool_.has_proposed())) return;
-  while (core.room() > 0) {
+  while (const std::size_t room = room_in_round()) {
     empty_batches_.on_proposed();
-    executor_.step(hierarchy::Propose{{wire::make_batch({})}});
+    executor_.step(hierarchy::Propose{std::vector(room, wire::make_batch({}))});
   }
+}
+
+std::size_t IntegratedOrdering::room_in_round() const {
+  return std::min(executor_.core().room(), executor_.aggregates() ? limits::kMaxRoundBatches : 1);
+}
+
+bool IntegratedOrdering::is_braked() {
+  return state_.order.rules().has(Feature::kBacklog) &&
+         !brake_.allows_proposal(state_.order.executed());
+}
+
+// A round ends at about the size of a local batch, so full batches do not wait for each other.
+std::vector<wire::BatchPtr> IntegratedOrdering::take_round(std::size_t room) {
+  const OrderingConfig& ordering = epoch_.cluster.ordering;
+  std::vector<wire::BatchPtr> batches;
+  std::size_t updates = 0;
+  std::size_t bytes = 0;
+  while (batches.size() < room && updates < ordering.max_batch_items &&
+         bytes <= ordering.max_batch_bytes / 2) {
+    if (!batches.empty() && (!pool_.has_pending() || is_braked())) break;
+    std::vector<Bytes> items = pool_.take_batch();
+    if (items.empty()) break;
+    updates += items.size();
+    batches.push_back(wire::make_batch(std::move(items)));
+    bytes += batches.back()->encoded.size();
+    brake_.on_proposed(batches.back()->encoded.size());
+  }
+  return batches;
 }
 
 // A leader site that has lost its state cannot order the batches for which it waits.

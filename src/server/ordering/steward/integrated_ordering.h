@@ -74,6 +74,9 @@ class IntegratedOrdering final : public Ordering {
   void follow_term();
   void ask_for_checkpoint();
   void propose();
+  std::size_t room_in_round() const;
+  bool is_braked();
+  std::vector<wire::BatchPtr> take_round(std::size_t room);
   void expect_work();
 
   const EpochConfig& epoch_;

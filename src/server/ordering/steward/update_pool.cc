@@ -216,6 +216,15 @@ bool UpdatePool::fills_half_a_batch() const {
          pending_.size() >= updates_per_proposal(ordering) / 2;
 }
 
+bool UpdatePool::fills_half_a_round(std::size_t batches) const {
+  if (pending_.empty()) return false;
+  const OrderingConfig& ordering = epoch_.cluster.ordering;
+  const std::size_t in_batch = updates_per_proposal(ordering);
+  const std::size_t updates = std::min(pending_.size(), batches * in_batch);
+  return pending_.bytes() * updates / pending_.size() >= ordering.max_batch_bytes / 2 ||
+         updates >= std::max<std::size_t>(in_batch, ordering.max_batch_items) / 2;
+}
+
 void UpdatePool::add_status(wire::StatusReply& reply) const {
   const auto due = [this](const site::UpdateKey& key) { return order_.due(key); };
   reply.set_queued_events(pending_.size() + proposed_.size());

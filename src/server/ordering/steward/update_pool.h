@@ -42,6 +42,8 @@ class UpdatePool {
   // For the leader. The updates count as proposed until they are executed or the leader changes.
   std::vector<Bytes> take_batch();
   bool fills_half_a_batch() const;
+  // The same for a round of up to `batches` batches, to which the limits of a local batch apply.
+  bool fills_half_a_round(std::size_t batches) const;
 
   bool has_pending() const { return !pending_.empty(); }
   bool has_proposed() const { return !proposed_.empty(); }

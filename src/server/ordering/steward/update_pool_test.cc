@@ -48,6 +48,19 @@ TEST_F(UpdatePoolTest, ANewLeaderSiteGetsOnlyTheUpdatesOfThisSitesClients) {
   pool_.check_invariants();
 }
 
+TEST_F(UpdatePoolTest, ARoundIsHalfFullOnlyWithWhatItsBatchesCanHold) {
+  EpochConfig epoch = epoch_;
+  epoch.cluster.ordering.max_proposal_items = 1;
+  epoch.cluster.ordering.max_batch_items = 8;
+  UpdatePool pool(epoch, state_, window_, transit_, box_);
+  for (std::uint64_t timestamp = 1; timestamp <= 4; ++timestamp) {
+    EXPECT_FALSE(pool.fills_half_a_round(64));
+    pool.on_client_update(update(timestamp), now_.leader);
+  }
+  EXPECT_TRUE(pool.fills_half_a_round(4));
+  EXPECT_FALSE(pool.fills_half_a_round(3));
+}
+
 TEST_F(UpdatePoolTest, AnOrderedUpdateThatCannotBeExecutedCountsAsServed) {
   pool_.on_client_update(update(1), now_.leader);
   pool_.on_client_update(update(2), now_.leader);
