@@ -287,6 +287,10 @@ std::vector<StrategyPtr> draw_steward_strategies(const ClusterConfig& config,
   if (apart.below(3) == 0) {
     strategies.push_back(censor_client(keys.clients[apart.below(keys.clients.size())]));
   }
+  // Few runs have both aggregated rounds and a Byzantine representative in the leader site.
+  if (config.ordering.optimised && config.ordering.max_proposal_items > 0 && apart.below(3) > 0) {
+    strategies.push_back(two_faced_representative());
+  }
   return strategies;
 }
 
