@@ -141,7 +141,7 @@ TEST(StewardRounds, TheLargestCertificateFitsTheLimitOfAReport) {
   for (std::uint32_t faults = 0; 3 * faults < limits::kMaxServersPerSite; ++faults) {
     const RoundCertificate round(faults);
     const proto::Evidence evidence = round.evidence(limits::kMaxRoundBatches - 1);
-    const std::size_t quorum = 2 * faults + 1;
+    const std::size_t quorum = 2 * std::size_t{faults} + 1;
     EXPECT_TRUE(round.holds(evidence));
     const std::size_t framing = 3 + 2 * quorum;  // as a field, and another site in each header
     EXPECT_LE(evidence.ByteSizeLong() + framing,
