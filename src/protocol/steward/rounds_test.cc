@@ -138,7 +138,7 @@ TEST(StewardRounds, ACertificateHoldsOnlyForItsOwnNumberAndBatch) {
 
 // Cluster files are checked against that limit, so it cannot grow.
 TEST(StewardRounds, TheLargestCertificateFitsTheLimitOfAReport) {
-  for (std::uint32_t faults = 0; 3 * faults < limits::kMaxServersPerSite; ++faults) {
+  for (std::uint32_t faults = 0; faults <= (limits::kMaxServersPerSite - 1) / 3; ++faults) {
     const RoundCertificate round(faults);
     const proto::Evidence evidence = round.evidence(limits::kMaxRoundBatches - 1);
     const std::size_t quorum = 2 * std::size_t{faults} + 1;
