@@ -4,6 +4,8 @@
 #include <iterator>
 #include <set>
 
+#include "accountability/unknown_past.h"
+
 namespace steward::accountability {
 namespace {
 
@@ -80,6 +82,7 @@ Result<Verdicts> Verdicts::of(const Catalogue& catalogue, const std::vector<Mark
 
 Label Verdicts::of_item(ItemIndex item) const {
   const Label label = catalogue_.label(labels_, item);
+  if (!is_affected(label) && item == 0 && start_epoch_of(catalogue_) > 0) return Label::kUnknown;
   if (is_affected(label) || !at_worst_) return label;
   return is_affected(catalogue_.label(*at_worst_, item)) ? Label::kUnknown : label;
 }

@@ -16,7 +16,8 @@ add_library(steward_verbs OBJECT
   out_file.cc reconfigure/change.cc reconfigure/change_archives.cc reconfigure/change_run.cc
   reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_backups.cc
   reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
-  reconfigure/site_return.cc reconfigure/stranded_clients.cc snapshot/certificate.cc
+  reconfigure/site_return.cc reconfigure/stranded_clients.cc reconfigure/graph_changes.cc
+  snapshot/certificate.cc
   snapshot/earlier_pieces.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/size_counter.cc snapshot/snapshot.cc snapshot/snapshot_files.cc
   snapshot/snapshot_info.cc snapshot/snapshot_servers.cc status/catch_up_status.cc

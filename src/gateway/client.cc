@@ -297,6 +297,7 @@ bool Client::read(Budget& budget) {
 // Nothing is asked of the cluster before all earlier replies are written: who does not read them
 // costs it nothing more.
 void Client::work(Budget& budget) {
+  if (const auto is_kept = common_.backend.keeps_graph()) common_.shared.accountability = *is_kept;
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;

@@ -6,6 +6,7 @@
 #include "gateway/describe.h"
 #include "gateway/local_commands.h"
 #include "gateway/replies.h"
+#include "gateway/round_limits.h"
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
@@ -25,20 +26,6 @@ constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
 bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
-
-// These use or forget the watched keys, so the versions of those have to arrive first.
-bool ends_watching(std::string_view name) {
-  return name == "unwatch" || name == "exec" || name == "discard" || name == "reset";
-}
-
-// Whether it may choose another state to read from: what is asked before it is answered first.
-bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
-
-// What was written before it is not the new user's.
-bool may_change_user(std::string_view name, const kv::Command& command) {
-  return name == "hello" || (name == "client" && command.args_size() == 3 &&
-                             kv::lower_case(command.args(1).substr(0, 64)) == "setname");
-}
 
 // What Redis takes for HTTP, too.
 bool is_http(std::string_view name) { return name == "post" || name == "host:"; }
@@ -171,10 +158,12 @@ Connection::Request Connection::make_request(std::size_t values) {
   waiting_ = true;
   Request out;
   out.update = is_ordered();
+  is_tracked_ = tracks();
+  request_.set_can_track(!is_tracked_);
   // A later part has to name all that the earlier ones have read.
   const bool whole =
-      request_.atomic() || (out.update && shared_.accountability &&
-                            reader_.size() + round_arguments_ >= limits::kMaxDependencies);
+      request_.atomic() ||
+      (out.update && is_tracked_ && reader_.size() + round_arguments_ >= limits::kMaxDependencies);
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
     more.add(request_.commands(asked_));
@@ -204,7 +193,9 @@ Connection::Request Connection::make_request(std::size_t values) {
 
 Connection::Request Connection::ask_next_piece() {
   waiting_ = true;
+  is_tracked_ = tracks();
   kv::Request scan;
+  scan.set_can_track(!is_tracked_);
   *scan.add_commands() = pieces_->next_command();
   scan.set_reserved_bytes(limits::kMaxResultBytes);
   timing_.stamp(scan, 1, shared_.clock, wall_clock());
@@ -215,7 +206,7 @@ Connection::Request Connection::ask_next_piece() {
 }
 
 void Connection::wrap(Request& out) {
-  if (shared_.accountability) {
+  if (is_tracked_) {
     out.payload = reader_.request(std::move(out.payload), out.update, session_.view, author_);
   }
   out.load.bytes = out.payload.size();
@@ -224,12 +215,11 @@ void Connection::wrap(Request& out) {
 bool Connection::fits_round(const ParsedCommand& next) const {
   if (round_closed_) return false;
   if (slots_.empty()) return true;
-  if (session_.in_transaction || shared_.accountability || !session_.watched.empty()) {
+  if (session_.in_transaction || tracks() || !session_.watched.empty()) {
     const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
     if (session_.in_transaction && name == "exec") return false;
     if (!session_.watched.empty() && ends_watching(name)) return false;
-    if (shared_.accountability && (may_change_view(name) || name == "getany")) return false;
-    if (shared_.accountability && may_change_user(name, next.command)) return false;
+    if (tracks() && (may_change_view(name) || name == "getany")) return false;
   }
   return request_.commands_size() < kv::kMaxRequestCommands &&
          round_cost_ + next.cost <= kMaxRequestCost &&
@@ -252,9 +242,11 @@ void Connection::take(ParsedCommand parsed) {
   }
   if (problem) return reject(name, *problem);
   session_.last_command = local == nullptr ? name : std::string(local->spec.name);
+  // This holds without a graph too, because one may start before the round is executed.
+  round_closed_ |= !request_.commands().empty() && may_change_user(name, parsed.command);
   if (take_control(name)) return;
   if (session_.in_transaction) {
-    if (shared_.accountability && may_change_view(name)) {
+    if (tracks() && may_change_view(name)) {
       session_.transaction_failed = true;
       return reply_error("ERR SELECT inside MULTI is not allowed here");
     }
@@ -379,10 +371,10 @@ void Connection::run(kv::Command command) {
       return reply_error("READONLY this state was regenerated for reading; SELECT 0 to write");
     }
     // Servers name the writers of its keys as alternatives only if it travels alone.
-    round_closed_ |= shared_.accountability && spec->name == "getany";
+    round_closed_ |= tracks() && spec->name == "getany";
     Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
-    return ask_service(std::move(command), std::move(slot));
+    return ask_service(std::move(command), std::move(slot), needs_update(*spec));
   }
   const LocalCommand& local = *find_local(command);
   if (local.handler == nullptr) return run_info(command);
@@ -417,28 +409,27 @@ void Connection::ask_nothing(Slot slot) {
   kv::Command command;
   command.add_args(slot.keyspace ? "dbsize" : "exists");
   if (!slot.keyspace) command.add_args("");
-  ask_service(std::move(command), std::move(slot));
+  ask_service(std::move(command), std::move(slot), false);
 }
 
-void Connection::ask_service(kv::Command command, Slot slot) {
+void Connection::ask_service(kv::Command command, Slot slot, bool is_write) {
   for (const Bytes& argument : command.args()) round_cost_ += argument.size() + 8;
   round_arguments_ += static_cast<std::size_t>(command.args_size());
   ready_bytes_ += slot.text.size();
   slot.protocol = session_.protocol;
-  if (shared_.accountability) note_author(command);
+  note_author(is_write);
   *request_.add_commands() = std::move(command);
   slots_.push_back(std::move(slot));
 }
 
 // Only within a transaction can the name change.
-void Connection::note_author(const kv::Command& command) {
-  std::string name = session_.name.substr(0, kAuthorBytes);
-  const bool is_first_write = !has_write_ && needs_update(*kv::find_command(command.args(0)));
-  has_write_ |= is_first_write;
+void Connection::note_author(bool is_write) {
+  const std::string_view name = std::string_view(session_.name).substr(0, kAuthorBytes);
+  const bool is_first_write = !has_write_ && is_write;
+  has_write_ |= is_write;
   if (request_.commands().empty()) author_ = name;
   if (name == author_) return;
-  if (is_first_write) std::swap(name, author_);
-  other_names_.insert(std::move(name));
+  other_names_.insert(is_first_write ? std::exchange(author_, name) : std::string(name));
 }
 
 void Connection::reply(const kv::Value& value) {
@@ -474,7 +465,7 @@ void Connection::complete(const Result<Bytes>& result) {
   if (!waiting_) return;
   waiting_ = false;
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
-  if (!shared_.accountability) return fill(*result);
+  if (!is_tracked_) return fill(*result);
   const bool goes_on = has_write_ && values_in(*result) < request_.commands().size();
   const Result<Bytes> inner = reader_.result(*result, goes_on, other_names_);
   // Its errors are worded for Redis' clients.
@@ -491,6 +482,8 @@ void Connection::fill(const Bytes& result) {
     return finish_round();
   }
   const kv::Stop stop = response.stop();
+  // A graph has started. Nothing was executed, and the request goes out again in the other form.
+  if (parsed && stop == kv::STOP_NEEDS_TRACKING && !std::exchange(is_tracked_, true)) return;
   const int most = stop == kv::STOP_NONE ? asked_ : asked_ - 1;
   if (!parsed || (stop == kv::STOP_NONE && response.values().empty()) ||
       response.values_size() > most) {
@@ -588,7 +581,7 @@ void Connection::finish_round() {
   slots_.clear();
   slots_.shrink_to_fit();
   round_cost_ = round_arguments_ = ready_bytes_ = 0;
-  round_closed_ = has_write_ = false;
+  round_closed_ = has_write_ = is_tracked_ = false;
   other_names_.clear();
 }
 

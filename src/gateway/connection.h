@@ -91,6 +91,10 @@ class Connection {
   void end_broken_input();
   bool gather(std::size_t work);
   bool is_ordered() const { return std::ranges::any_of(slots_, &Slot::ordered); }
+  // A read of a regenerated state must fail once the graph has stopped, and not see the live one.
+  bool tracks() const {
+    return is_tracked_ || shared_.accountability || session_.view != audit::VIEW_LIVE;
+  }
   Request make_request(std::size_t values);
   Request ask_next_piece();
   void wrap(Request& out);
@@ -105,8 +109,8 @@ class Connection {
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
   void ask_nothing(Slot slot);
-  void ask_service(kv::Command command, Slot slot);
-  void note_author(const kv::Command& command);
+  void ask_service(kv::Command command, Slot slot, bool is_write);
+  void note_author(bool is_write);
   void end_transaction();
 
   void reply(const kv::Value& value);
@@ -136,6 +140,7 @@ class Connection {
   std::string author_;  // the connection's name at its first write, or else at its first read
   std::set<std::string> other_names_;
   bool has_write_ = false;
+  bool is_tracked_ = false;  // Its requests are within an audit::Request.
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
   std::size_t ready_bytes_ = 0;

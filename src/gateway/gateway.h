@@ -23,7 +23,7 @@ struct GatewayOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;  // 0: any free one
   bool linearizable_reads = false;
-  bool accountability = false;             // as the cluster file says
+  bool accountability = false;             // unless the backend knows
   bool unnamed_apart = false;              // as in Users
   std::uint32_t max_connections = 10'000;  // fewer, if the system does not allow so many
   std::size_t max_handshakes = 1000;       // of TLS, under way; the oldest gives way

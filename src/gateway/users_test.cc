@@ -47,6 +47,20 @@ TEST_F(GatewayUsers, APoolReadsOnOneConnectionAndWritesOnAnother) {
   EXPECT_EQ(say(one_, "SET own 1\n"), Label::kSuspect);
 }
 
+TEST_F(GatewayUsers, RequestsOfAGatewayThatHasNotSeenTheStartAreSentAgainAndTracked) {
+  shared_.accountability = false;
+  one_.receive("CLIENT SETNAME ann\nGET rate\nMULTI\nINCR bill\nEXEC\nCLIENT SETNAME bob\n");
+  do {
+    if (const auto request = one_.advance()) {
+      one_.complete(service_->apply_from({Bytes(32, 'g'), "signed"}, request->payload));
+    }
+  } while (one_.has_backlog());
+  EXPECT_EQ(one_.output(), "+OK\r\n$1\r\n9\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n+OK\r\n");
+  ASSERT_EQ(service_->graph().graph().end(), 2U);
+  EXPECT_EQ(user_of(1), "ann");
+  EXPECT_EQ(label(1), Label::kSuspect);
+}
+
 TEST_F(GatewayUsers, AWriteAfterGetanyNeedsOneCleanAlternative) {
   say(other_, "SET second 9\n");
   const accountability::Node second = service_->graph().graph().end() - 1;

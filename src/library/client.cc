@@ -5,6 +5,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <future>
 #include <thread>
+#include <utility>
 
 #include "common/wall_clock.h"
 #include "crypto/group_keys.h"
@@ -55,7 +56,6 @@ crypto::Unlock unlock_with(const std::string& file) {
 class Client::Impl {
  public:
   Status start(connect::ClusterBackendOptions options) {
-    accountability_ = options.config.accountability.enabled;
     auto backend = connect::ClusterBackend::open(context_, std::move(options));
     if (!backend) return backend.error();
     backend_ = std::move(*backend);
@@ -126,6 +126,7 @@ class Client::Impl {
     kv::RequestTiming timing;
     boost::asio::steady_timer timer;
     Done<CommandReply> done;
+    bool is_tracked = false;  // The request is within an audit::Request.
   };
 
   void attempt(const std::shared_ptr<PendingCommand>& pending) {
@@ -141,11 +142,13 @@ class Client::Impl {
 
   void send(const std::shared_ptr<PendingCommand>& pending) {
     const bool update = kv::find_command(pending->request.commands(0).args(0))->write != nullptr;
+    pending->is_tracked |= backend_->keeps_graph().value_or(false);
+    pending->request.set_can_track(!pending->is_tracked);
     Bytes payload = pending->request.SerializeAsString();
-    if (accountability_) payload = provenance_.request(std::move(payload), update);
+    if (pending->is_tracked) payload = provenance_.request(std::move(payload), update);
     ask(update, std::move(payload),
         [this, pending, named = provenance_.now()](Result<Bytes> result) {
-          if (result && accountability_) result = provenance_.result(*result, named);
+          if (result && pending->is_tracked) result = provenance_.result(*result, named);
           result ? take(pending, *result) : pending->done(result.error());
         });
   }
@@ -153,6 +156,9 @@ class Client::Impl {
   void take(const std::shared_ptr<PendingCommand>& pending, const Bytes& result) {
     kv::Response response;
     if (!response.ParseFromString(result)) response.Clear();
+    if (response.stop() == kv::STOP_NEEDS_TRACKING && !std::exchange(pending->is_tracked, true)) {
+      return send(pending);
+    }
     if (response.stop() != kv::STOP_AWAITS_TIME) return pending->done(decode_reply(response));
     pending->timing.note(response);
     if (!pending->timing.has_given_up()) return attempt(pending);
@@ -163,7 +169,6 @@ class Client::Impl {
   std::unique_ptr<connect::ClusterBackend> backend_;
   Sequence seen_ = 0;
   std::shared_ptr<gateway::Packer> packer_;
-  bool accountability_ = false;
   audit::Provenance provenance_;
   kv::SenderClock clock_{read_u64(crypto::SecretBytes::random(8).view(), 0)};
   std::atomic<std::size_t> open_ = 1;  // requests, and the owner

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "service/audit/audited_service.h"
+#include "service/audit/store_without_graph.h"
 #include "service/kv/kv_store.h"
 
 namespace steward::process {
@@ -18,20 +19,25 @@ kv::HashKey hash_key(const crypto::KeyDirectory& directory) {
 }
 
 std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
-                                           const crypto::KeyDirectory& directory) {
+                                           const crypto::KeyDirectory& directory,
+                                           std::uint32_t epoch) {
+  if (!config.accountability.enabled) {
+    return std::make_unique<audit::StoreWithoutGraph>(hash_key(directory));
+  }
   auto store = std::make_unique<kv::KvStore>(hash_key(directory));
-  if (!config.accountability.enabled) return store;
   const auto& operators = directory.operators;
   return std::make_unique<audit::AuditedService>(
       std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
                                             config.accountability.history,
-                                            config.accountability.memory_bytes});
+                                            config.accountability.memory_bytes,
+                                            epoch});
 }
 
 int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {
   const auto equip = [&wrap](runtime::ServerHostOptions& options) {
     options.open_server = replica::Server::open;
-    options.state_machine = make_service(options.config, *options.directory);
+    const std::uint32_t epoch = options.chain ? options.chain->current().number : 0;
+    options.state_machine = make_service(options.config, *options.directory, epoch);
     if (wrap) options.state_machine = wrap(std::move(options.state_machine));
   };
   return run_host(flags, {false, equip});

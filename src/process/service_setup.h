@@ -19,9 +19,10 @@ using WrapStateMachine =
 // cluster adopts the key of its snapshot instead.
 kv::HashKey hash_key(const crypto::KeyDirectory& directory);
 
-// The key-value service, with accountability if the cluster has it, in its first state.
+// The key-value service, with accountability if this epoch has it, in its first state.
 std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
-                                           const crypto::KeyDirectory& directory);
+                                           const crypto::KeyDirectory& directory,
+                                           std::uint32_t epoch);
 
 // As run_host.
 int run_server(const ServerFlags& flags, const WrapStateMachine& wrap = {});

@@ -1,6 +1,7 @@
 steward_library(service
   SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
-    audit/order_words.cc audit/reserve.cc audit/touched.cc
+    audit/order_words.cc audit/reserve.cc audit/touched.cc audit/conversion.cc
+    audit/request_form.cc audit/store_without_graph.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
@@ -20,5 +21,5 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
     kv/kv_store_test.cc kv/legacy/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
     audit/history_in_records_test.cc kv/request_runner_test.cc kv/keyspace_test.cc
     kv/own_time_test.cc kv/request_timing_test.cc kv/sender_times_test.cc
-    kv/expiry_test.cc audit/deadlines_and_scripts_test.cc
+    kv/expiry_test.cc audit/deadlines_and_scripts_test.cc audit/request_form_test.cc
   DEPS steward_service HEADERS wire JOINED)

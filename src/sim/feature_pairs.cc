@@ -80,6 +80,8 @@ std::vector<PairedFeature> paired_features() {
       {"trusted nodes", has_trusted_site},
       {"accountability",
        [](const RunFacts& run) { return run.drawn.config.accountability.enabled; }},
+      {"start of the graph", reached_probe("graph started in a running cluster")},
+      {"stop of the graph", reached_probe("graph stopped in a running cluster")},
       {"strict recovery", drew_mechanism("strict recovery")},
       {"change of the configuration", reached_probe("store enters a new epoch")},
       {"several operators", reached_probe("several operators agree on a change or a withdrawal")},

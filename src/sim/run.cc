@@ -34,7 +34,8 @@ std::size_t largest_update(const DrawnRun& drawn) {
 
 // Users overwrite their own keys, so only the history and the bulk writers make a state large.
 std::uint64_t state_bytes(const World& world, const DrawnRun& drawn) {
-  if (drawn.config.accountability.enabled) {
+  if (drawn.config.accountability.enabled ||
+      world.chain().current().config.accountability.enabled) {
     const std::uint64_t burst = BulkWriters::kBurstUpdates * BulkWriters::kBurstUpdateBytes;
     return world.checker().updates_executed() * largest_update(drawn) + (drawn.burst ? burst : 0);
   }

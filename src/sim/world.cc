@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "service/audit/audited_service.h"
+#include "service/audit/store_without_graph.h"
 #include "service/kv/kv_store.h"
 #include "sim/checks/naive_account.h"
 
@@ -17,22 +18,22 @@ constexpr kv::HashKey kHashKey{};
 // Servers run these services.
 decltype(Environment::new_state_machine) state_machines(const NewStateMachine& own) {
   return [own](const ClusterConfig& config, const crypto::KeyDirectory& keys,
-               std::uint32_t /*epoch*/) -> std::unique_ptr<StateMachine> {
+               std::uint32_t epoch) -> std::unique_ptr<StateMachine> {
     if (own) return own();
+    if (!config.accountability.enabled) return std::make_unique<audit::StoreWithoutGraph>(kHashKey);
     auto store = std::make_unique<kv::KvStore>(kHashKey);
-    if (!config.accountability.enabled) return store;
     return std::make_unique<audit::AuditedService>(
         std::move(store), audit::AuditOptions{{keys.operators.begin(), keys.operators.end()},
                                               config.accountability.history,
-                                              config.accountability.memory_bytes});
+                                              config.accountability.memory_bytes,
+                                              epoch});
   };
 }
 
 // The checker compares the servers' answers with those of this service.
 std::unique_ptr<StateMachine> reference(const ClusterConfig& config, const NewStateMachine& own) {
   if (own) return own();
-  if (config.accountability.enabled) return std::make_unique<NaiveAccount>();
-  return std::make_unique<kv::KvStore>(kHashKey);
+  return std::make_unique<NaiveAccount>(config.accountability.enabled);
 }
 
 }  // namespace

@@ -47,6 +47,7 @@ cluster_test(trusted quick)
 
 cluster_test(access ci)
 cluster_test(accountability ci)
+cluster_test(graph_start ci)
 cluster_test(alert_rules ci)
 cluster_test(bit_rot ci)
 cluster_test(ceremony ci)

@@ -280,7 +280,7 @@ class Refusals(ChangingCase):
                 ("only site", "cluster remove-site", "--site=0"),
                 ("add an operator first", "client disable", "operator"),
                 ("operators", "cluster set", "operators_needed=2"),
-                ("accountability", "cluster set", "accountability=true"),
+                ("keeps no graph", "graph stop"),
                 ("(0.1 at ", "cluster set", "timeouts.client_retry=3s", "--absent", "0.0", "0.1"),
                 ("--out", "client add", "billing"),
                 ("no change is pending", "cluster withdraw")]:

@@ -291,7 +291,7 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
   const auto ask = [&server](const Bytes& payload, bool /*ordered*/) {
     return server->query(payload);
   };
-  Backup backup(ask, config.accountability.enabled, out);
+  Backup backup(ask, server->keeps_graph(), out);
   return copy_all(backup, backup.count_keys(false));
 }
 

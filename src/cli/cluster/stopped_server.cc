@@ -49,8 +49,9 @@ Result<StoppedServer> StoppedServer::open(const ClusterConfig& config, const std
   options.config = chain->current().config;
   options.keys = chain->current().keys;
   options.self = *self;
+  options.state_machine =
+      process::make_service(options.config, *options.keys, chain->current().number);
   options.chain = std::move(*chain);
-  options.state_machine = process::make_service(config, *options.keys);
   StoppedServer stopped;
   stopped.service_ = options.state_machine.get();
   stopped.store_ = std::move(*store);

@@ -21,6 +21,7 @@ class StoppedServer {
                                     const std::string& data);
 
   Sequence executed() const { return server_->executed(); }
+  bool keeps_graph() const { return service_->account().has_value(); }
   Result<Bytes> query(BytesView payload) const;  // fails where the records are damaged
 
  private:

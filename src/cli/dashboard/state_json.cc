@@ -121,9 +121,10 @@ Json taint_json(const Taint& taint) {
                        {"title", one.title},
                        {"cause", one.cause}});
   }
-  return {{"site", taint.site},       {"updates", taint.updates}, {"corrupt", taint.corrupt},
-          {"suspect", taint.suspect}, {"exposed", taint.exposed}, {"mark_count", taint.mark_count},
-          {"marks", taint.marks},     {"tainted", tainted}};
+  return {
+      {"site", taint.site},       {"updates", taint.updates}, {"corrupt", taint.corrupt},
+      {"suspect", taint.suspect}, {"exposed", taint.exposed}, {"mark_count", taint.mark_count},
+      {"marks", taint.marks},     {"tainted", tainted},       {"start_epoch", taint.start_epoch}};
 }
 
 Json accountability_json(const std::optional<TaintReport>& report) {

@@ -137,6 +137,7 @@ Result<Taint> TaintWatcher::ask() {
   Taint taint;
   taint.site = client_.site;
   taint.updates = overview->updates();
+  taint.start_epoch = overview->start_epoch();
   taint.corrupt = overview->corrupt();
   taint.suspect = overview->suspect();
   taint.exposed = overview->exposed();

@@ -36,6 +36,7 @@ struct Taint {
   std::uint64_t mark_count = 0;
   std::vector<std::string> marks;      // the first ones
   std::vector<TaintedUpdate> tainted;  // the first ones
+  std::uint32_t start_epoch = 0;       // as in audit::Overview
 };
 
 struct TaintReport {

@@ -42,6 +42,9 @@ std::vector<std::string> split(const Bytes& text) {
 
 Bytes encode(const std::string& cluster, const ExportedUpdates& updates) {
   std::vector<std::string> lines = {std::string(kFormat), cluster};
+  if (const auto& [epoch, update] = updates.start(); epoch > 0) {
+    lines.push_back(fmt::format("start {} {}", epoch, update));
+  }
   for (const auto& one : updates.missing()) {
     lines.push_back(fmt::format("missing {} {} {}", one.node, one.first, one.end));
   }
@@ -121,12 +124,15 @@ Status ArchivedGraph::restore(const ImportProgress& progress) {
   std::vector<std::string> clients;
   std::vector<ExportedUpdates::Missing> missing;
   ExportedUpdates::Amended amended;
+  ExportedUpdates::Start start;
   for (std::size_t i = 2; i < lines.size(); ++i) {
     std::istringstream line(lines[i]);
     std::string kind;
     line >> kind >> std::ws;
     if (kind == "client") {
       clients.emplace_back(std::istreambuf_iterator<char>(line), std::istreambuf_iterator<char>());
+    } else if (kind == "start") {
+      line >> start.epoch >> start.update;
     } else if (Node node = 0, more = 0; kind == "amended") {
       if (line >> node >> more && more < node && node < end) amended.emplace(node, more);
     } else if (ExportedUpdates::Missing one; line >> one.node >> one.first >> one.end) {
@@ -135,7 +141,8 @@ Status ArchivedGraph::restore(const ImportProgress& progress) {
   }
   if (clients.size() < graph_->clients()) return damaged("the names of its clients are lost");
   clients.resize(graph_->clients());
-  updates_ = ExportedUpdates(end, std::move(clients), std::move(missing), std::move(amended));
+  updates_ = ExportedUpdates(end, std::move(clients), std::move(missing), std::move(amended),
+                             end > 0 ? start : ExportedUpdates::Start());
   if (end % kPartNodes == 0) return {};
   auto names = names_from(end / kPartNodes * kPartNodes);
   if (!names) return names.error();
@@ -255,7 +262,9 @@ Result<WhatIf> ArchivedGraph::what_if(const std::vector<std::string>& marks, std
   WhatIf out;
   out.exposed = WhatIf::Items();
   const Status listed = for_each_item([&](Node node, const std::string& name) {
-    out.add(name, (*exposed)[node] ? Label::kExposed : graph_->label(node), most);
+    const Label label = (*exposed)[node] ? Label::kExposed : graph_->label(node);
+    const bool is_unknown = node == 0 && start_epoch() > 0 && !is_affected(label);
+    out.add(name, is_unknown ? Label::kUnknown : label, most);
   });
   if (!listed) return listed.error();
   return out;

@@ -37,6 +37,10 @@ class ArchivedGraph {
   Status add(const audit::Answer& answer, const std::vector<std::string>& names);
 
   accountability::Node next() const { return updates_.next(); }
+  std::uint32_t start_epoch() const { return updates_.start().epoch; }
+  Status check_same_graph(const audit::Overview& overview) const {
+    return updates_.check_same_graph(overview);
+  }
   const std::vector<ExportedUpdates::Missing>& missing() const { return updates_.missing(); }
 
   // If all of `marks`, as ItemNames reads them, is so together. Takes little memory, however long

@@ -4,21 +4,24 @@
 
 #include <algorithm>
 
+#include "accountability/unknown_past.h"
+
 namespace steward::cli {
 
 using namespace accountability;
 
 ExportedUpdates::ExportedUpdates(Node nodes, std::vector<std::string> clients,
-                                 std::vector<Missing> missing, Amended amended)
+                                 std::vector<Missing> missing, Amended amended, Start start)
     : nodes_(nodes),
       clients_(std::move(clients)),
       missing_(std::move(missing)),
-      amended_(std::move(amended)) {
+      amended_(std::move(amended)),
+      start_(start) {
   for (Client i = 0; i < clients_.size(); ++i) numbers_.emplace(clients_[i], i);
 }
 
 Node ExportedUpdates::next() const {
-  if (missing_.empty()) return nodes_;
+  if (missing_.empty()) return start_.epoch > 0 ? start_.update + nodes_ - 1 : nodes_;
   return missing_.back().end + (nodes_ - missing_.back().node - 1);
 }
 
@@ -26,7 +29,8 @@ Node ExportedUpdates::node_of(Node update) const {
   const auto after =
       std::upper_bound(missing_.begin(), missing_.end(), update,
                        [](Node number, const Missing& one) { return number < one.first; });
-  if (after == missing_.begin()) return update;
+  if (after == missing_.begin() && start_.epoch == 0) return update;
+  if (after == missing_.begin()) return update < start_.update ? 0 : update - start_.update + 1;
   const Missing& last = *std::prev(after);
   return update < last.end ? last.node : last.node + 1 + (update - last.end);
 }
@@ -51,9 +55,23 @@ Result<Cells> ExportedUpdates::cells_of(const audit::UpdateInfo& update) const {
   return cells;
 }
 
+Status ExportedUpdates::check_same_graph(const audit::Overview& overview) const {
+  if (nodes_ == 0 || overview.start_epoch() == start_.epoch) return {};
+  return bad_input(fmt::format(
+      "the cluster's graph was started anew in epoch {}, and the updates so far are those of "
+      "another one: begin again, and give an archive another folder",
+      overview.start_epoch()));
+}
+
 Result<std::vector<ExportedNode>> ExportedUpdates::take(const audit::Answer& answer,
                                                         const std::vector<std::string>& names) {
+  if (Status same = check_same_graph(answer.overview()); !same) return same.error();
   std::vector<ExportedNode> out;
+  if (nodes_ == 0 && answer.overview().start_epoch() > 0) {
+    start_ = {answer.overview().start_epoch(), answer.overview().start()};
+    ++nodes_;
+    out.push_back({kGate, 0, {}, name_of_unknown_past(start_.epoch)});
+  }
   for (const audit::UpdateInfo& info : answer.updates()) {
     if (info.update() < next()) return bad_input("the answer has an update twice");
     if (info.update() > next()) {

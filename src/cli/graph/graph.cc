@@ -9,9 +9,12 @@
 #include <utility>
 
 #include "accountability/image.h"
+#include "accountability/unknown_past.h"
 #include "cli/commands.h"
 #include "cli/graph/archived_graph.h"
+#include "cli/graph/graph_start.h"
 #include "cli/out_file.h"
+#include "cli/reconfigure/graph_changes.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 
@@ -122,6 +125,7 @@ Result<std::unique_ptr<ArchivedGraph>> open_archive(const std::string& folder) {
   auto archive = ArchivedGraph::open(folder, ArchivedGraph::Use::kAsk,
                                      show_graph_progress("reading " + folder));
   if (!archive) return archive;
+  remark_on_start((*archive)->start_epoch());
   for (const auto& gap : (*archive)->missing()) {
     process::remark(
         "steward: updates {0} to {1} were never archived. What rests on them is found when "
@@ -147,6 +151,7 @@ Result<Catalogue> load_catalogue(const std::string& folder) {
   auto catalogue = from_image({std::move(*graph), std::move(*items), std::move(*clients)},
                               show_graph_progress("reading " + folder));
   if (!catalogue) return Error{catalogue.error().code, folder + ": " + catalogue.error().message};
+  remark_on_start(start_epoch_of(*catalogue));
   return catalogue;
 }
 
@@ -165,7 +170,8 @@ void add_graph(process::Verb app, int& exit_code) {
       "software packages offline:\n"
       "  steward graph import sboms/*.json --out g\n"
       "  steward graph impact --graph g log4j-core\n"
-      "To analyse and repair a running cluster that has 'accountability = true':\n"
+      "To analyse and repair a running cluster:\n"
+      "  steward graph start      # unless it has 'accountability = true'\n"
       "  steward graph wrote gateway-boston --from 09:00 --to 10:30\n"
       "  steward graph mark client:gateway-boston@17\n"
       "  steward graph affected\n"
@@ -181,6 +187,7 @@ void add_graph(process::Verb app, int& exit_code) {
   add_graph_rank(graph, exit_code);
   add_graph_cdf(graph, exit_code);
   add_graph_export(graph, exit_code);
+  add_graph_start_and_stop(graph, exit_code);
   add_graph_mark(graph, exit_code);
   add_graph_affected(graph, exit_code);
   add_graph_explain(graph, exit_code);

@@ -1,6 +1,7 @@
 #include <fmt/core.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <memory>
@@ -8,6 +9,7 @@
 
 #include "cli/graph/archived_graph.h"
 #include "cli/graph/graph.h"
+#include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
 #include "cli/out_file.h"
 #include "process/daemon.h"
@@ -40,7 +42,10 @@ Status copy_new(const GraphArchiveFlags& flags, LiveGraph& live, ArchivedGraph& 
   question.set_overview(true);
   const auto overview = live.ask(question);
   if (!overview) return overview.error();
-  const std::uint64_t begin = archive.next();
+  if (Status same = archive.check_same_graph(overview->overview()); !same) return same;
+  if (say_nothing_new) remark_on_start(overview->overview().start_epoch());
+  const std::uint64_t start = overview->overview().start();
+  const std::uint64_t begin = std::max(archive.next(), start);
   const std::uint64_t end = overview->overview().end();
   if (end < begin) {
     return bad_input(fmt::format(
@@ -65,7 +70,7 @@ Status copy_new(const GraphArchiveFlags& flags, LiveGraph& live, ArchivedGraph& 
   if (!copied) return copied;
   if (archive.next() > begin || say_nothing_new) {
     say(flags, fmt::format("{} new updates archived, {} in all\n", archive.next() - begin,
-                           archive.next()));
+                           archive.next() - start));
   }
   return {};
 }

@@ -150,7 +150,8 @@ class Exporter {
   Label label_of(Node node) const {
     const auto item = names_.item_of(node);
     const Label label = item ? verdicts_.of_item(*item) : verdicts_.of_node(node);
-    return label == Label::kUnknown && !verdicts_.has_marks() ? Label::kNotAffected : label;
+    const bool is_doubt = label == Label::kUnknown && catalogue_.origin != Origin::kCluster;
+    return is_doubt && !verdicts_.has_marks() ? Label::kNotAffected : label;
   }
 
   const Catalogue& catalogue_;

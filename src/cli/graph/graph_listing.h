@@ -43,7 +43,10 @@ inline void print_items(const WhatIf::Items& items) {
 
 inline void print_what_is_unknown(const WhatIf& found) {
   if (found.unknown && found.unknown->count > 0) {
-    fmt::print("unknown, since the files do not know all that they rest on: {}\n",
+    const bool is_of_cluster = found.exposed.has_value();
+    fmt::print("unknown, since {}: {}\n",
+               is_of_cluster ? "the graph was started later"
+                             : "the files do not know all that they rest on",
                found.unknown->count);
     print_items(*found.unknown);
   }

@@ -13,8 +13,10 @@
 #include "cli/client/witnesses.h"
 #include "cli/graph/graph.h"
 #include "cli/graph/graph_bad.h"
+#include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
 #include "process/exit_code.h"
+#include "process/options.h"
 #include "process/output.h"
 #include "service/audit/account.h"
 #include "service/audit/views.h"
@@ -52,6 +54,7 @@ void print(const Json& json) {
 void print_counts(const audit::Overview& now) {
   fmt::print("{} of {} updates are corrupt, {} suspect; {} marks\n", now.corrupt(), now.updates(),
              now.suspect(), now.marks_size());
+  print_start(now.start_epoch());
   if (now.exposed() > 0) {
     fmt::print("{} more are exposed: written by somebody who had seen taint\n", now.exposed());
   }
@@ -128,6 +131,14 @@ Status check_user(LiveGraph& live, const OperatorOptions& connection, const audi
   return {};
 }
 
+void print_limit_of(const audit::GraphMark& mark, const audit::Overview& now,
+                    const std::string& text) {
+  const bool reaches_back = mark.kind() == audit::MARK_CLIENT_FROM && mark.from() <= now.start();
+  if (!reaches_back || now.start_epoch() == 0) return;
+  fmt::print("{} covers only the updates from {} on: what the client wrote earlier is unknown\n",
+             clean(text), now.start());
+}
+
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());
@@ -144,7 +155,7 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     const std::string& text = all[i];
     auto mark = (*live)->find_mark(text);
     if (!mark && mark.error().code == ErrorCode::kNotFound && i >= flags.what.size()) {
-      fmt::print("absent: {}\n", clean(text));
+      fmt::print("{}: {}\n", now.start_epoch() > 0 ? "absent or unknown" : "absent", clean(text));
       continue;
     }
     if (!mark) return process::report(mark.error());
@@ -157,6 +168,7 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     auto answer = (*live)->order(order);
     if (!answer) return process::report(answer.error());
     now = answer->overview();
+    print_limit_of(order.mark(), now, text);
     const Status found = check_user(**live, flags.live.connection, order.mark(), now.told_apart());
     if (!found) exit_code = process::report(found.error());
   }
@@ -232,6 +244,8 @@ int run_affected(const GraphLiveFlags& flags) {
            {"exposed", now.exposed()},
            {"marks", now.marks_size()},
            {"first", now.first()},
+           {"start_epoch", now.start_epoch()},
+           {"start", now.start()},
            {"unbounded", now.unbounded()},
            {"affected", list}});
   }
@@ -247,6 +261,13 @@ int run_explain(const GraphLiveFlags& flags) {
   question.set_explain(*update);
   const auto answer = (*live)->ask(question);
   if (!answer) return process::report(answer.error());
+  const std::uint32_t start_epoch = answer->overview().start_epoch();
+  // Once the graph is pruned, a key without a known writer names a gate for all that is gone.
+  const bool is_of_gate = answer->updates_size() == 1 && answer->updates(0).gate() &&
+                          answer->updates(0).label() == audit::LABEL_NOT_AFFECTED;
+  if (start_epoch > 0 && is_of_gate && !process::whole_number(flags.what.front())) {
+    return process::report(unknown_writer(flags.what.front(), start_epoch));
+  }
   Json path = Json::array();
   for (const audit::UpdateInfo& one : answer->updates()) {
     if (flags.live.json) {
@@ -256,6 +277,7 @@ int run_explain(const GraphLiveFlags& flags) {
     }
   }
   if (flags.live.json) print(path);
+  print_start(start_epoch, flags.live.json);
   return process::kExitOk;
 }
 
@@ -333,6 +355,8 @@ int run_regenerate(const GraphLiveFlags& flags) {
   if (flags.live.json) {
     print({{"view", name_of(made->view())},
            {"upto", made->upto()},
+           {"start_epoch", before->start_epoch()},
+           {"start", before->start()},
            {"digest", to_hex(made->digest())},
            {"executed", made->executed()},
            {"excluded", made->excluded()},
@@ -342,6 +366,8 @@ int run_regenerate(const GraphLiveFlags& flags) {
                                                             made->different_updates().end())}});
     return process::kExitOk;
   }
+  print_start(before->start_epoch());
+  if (before->start_epoch() > 0) fmt::print("this state keeps that data as it was at the start\n");
   print_made(*made, before->exposed(), flags);
   return process::kExitOk;
 }
@@ -366,6 +392,7 @@ int run_adopt(const GraphLiveFlags& flags) {
     if (!done) return process::report(done.error());
     fmt::print("the state '{}' is live, with the untainted updates that came since\n",
                name_of(one.view()));
+    print_start(done->overview().start_epoch());
     if (done->overview().follows_exposure() && done->overview().suspect() > 0) {
       fmt::print(
           "who has seen taint goes on writing exposed updates: restart those programs, then say so "

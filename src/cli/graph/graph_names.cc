@@ -6,6 +6,7 @@
 #include <charconv>
 #include <set>
 
+#include "accountability/unknown_past.h"
 #include "process/output.h"
 
 namespace steward::cli {
@@ -35,6 +36,13 @@ std::string first_of(std::vector<std::string> names) {
   const std::size_t count = names.size();
   names.resize(std::min(count, 2 * kSuggestions));
   return fmt::format("{}{}", fmt::join(names, ", "), names.size() < count ? ", …" : "");
+}
+
+// The graph does not know what depends on that item, so no question about it has an answer.
+bool is_unknown_past(const Catalogue& catalogue, const std::string& name) {
+  if (catalogue.origin != Origin::kCluster || catalogue.items.empty()) return false;
+  const std::string& first = catalogue.items.front().name;
+  return first.starts_with(kUnknownPast) && (name == first || name == base_name(first));
 }
 
 }  // namespace
@@ -67,6 +75,7 @@ const std::map<std::string, ItemNames::Items>& ItemNames::by_name() const {
 }
 
 ItemNames::Items ItemNames::items_called(const std::string& name) const {
+  if (is_unknown_past(catalogue_, name)) return {};
   if (are_of_packages()) return packages().find(name);
   const auto found = by_name().find(name);
   Items items = found == by_name().end() ? Items() : found->second;
@@ -86,6 +95,11 @@ std::vector<std::string> ItemNames::versions_of(const std::string& name,
 }
 
 Error ItemNames::no_item(const std::string& name) const {
+  if (is_unknown_past(catalogue_, name)) {
+    return {ErrorCode::kNotFound,
+            "the graph does not know who wrote the data from before its start, nor what depends on "
+            "it: name an update or a client"};
+  }
   std::vector<std::string> alike = versions_of(name);
   if (alike.empty()) {
     auto next = by_name().lower_bound(name);
@@ -283,7 +297,7 @@ void WhatIf::add(const std::string& name, Label label, std::size_t most) {
   if (label == Label::kCorrupt) corrupt.add(name, most);
   if (label == Label::kSuspect) suspect.add(name, most);
   if (label == Label::kExposed) exposed->add(name, most);
-  if (label == Label::kUnknown) unknown->add(name, most);
+  if (label == Label::kUnknown) (unknown ? *unknown : unknown.emplace()).add(name, most);
 }
 
 WhatIf items_by_label(const Catalogue& catalogue, const Verdicts& verdicts, std::size_t most) {

@@ -11,6 +11,7 @@
 
 #include "cli/commands.h"
 #include "cli/graph/graph.h"
+#include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
 #include "cli/graph/time_of_day.h"
 #include "process/exit_code.h"
@@ -156,9 +157,12 @@ int wrote_to_cluster(GraphWroteFlags& flags) {
   }
   const auto passed = ask_passages(flags, *span);
   if (!passed) return process::report(passed.error());
+  const auto now = (*live)->overview();
+  if (!now) return process::report(now.error());
+  print_start(now->start_epoch(), flags.live.json);
   WroteList list(flags.live.json);
   if (passed->empty()) return list.finish(flags.client);
-  std::uint64_t next = passed->front().begin();
+  std::uint64_t next = std::max(passed->front().begin(), now->start());
   const std::uint64_t end = passed->back().end();
   const auto take = [&](const audit::Answer& piece, const std::vector<std::string>& names) {
     for (const audit::UpdateInfo& update : piece.updates()) {

@@ -8,6 +8,7 @@
 #include "cli/client/presentable.h"
 #include "cli/graph/exported_updates.h"
 #include "cli/graph/graph.h"
+#include "cli/graph/graph_start.h"
 #include "process/cluster_keys.h"
 #include "process/options.h"
 #include "service/audit/account.h"
@@ -60,8 +61,7 @@ Result<std::unique_ptr<LiveGraph>> LiveGraph::open(const LiveOptions& options) {
   if (!config) return config.error();
   if (!config->accountability.enabled) {
     return bad_input(connection.cluster +
-                     ": this cluster keeps no graph; see 'accountability' in "
-                     "docs/configuration.md");
+                     ": this cluster keeps no graph; `steward graph start` begins one");
   }
   auto backend = backend_of(options);
   if (!backend) return backend.error();
@@ -110,10 +110,11 @@ Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
   request.set_service(get.SerializeAsString());
   const auto response = impl_->exchange(request, false);
   if (!response) return response.error();
-  if (response->read().empty()) {
-    return Error{ErrorCode::kNotFound, "nobody has written the key '" + key + "'"};
-  }
-  return response->read(0).update();
+  if (!response->read().empty()) return response->read(0).update();
+  const auto now = overview();
+  if (!now) return now.error();
+  if (now->start_epoch() > 0) return unknown_writer(key, now->start_epoch());
+  return Error{ErrorCode::kNotFound, "nobody has written the key '" + key + "'"};
 }
 
 std::uint32_t LiveGraph::sites() const {
@@ -193,6 +194,13 @@ void add_graph_source_options(process::Verb verb, LiveOptions& live, std::string
   }
 }
 
+Error unknown_writer(const std::string& key, std::uint32_t start_epoch) {
+  return {ErrorCode::kNotFound,
+          fmt::format("the writer of the key '{}' is unknown: the graph was started in epoch {}, "
+                      "and holds no update that wrote it",
+                      key, start_epoch)};
+}
+
 Error needs_second_degree() {
   return bad_input(
       "this cluster does not follow who has seen taint: that begins with rules 6, see `steward "
@@ -229,6 +237,7 @@ Result<accountability::Catalogue> fetch_catalogue(const LiveOptions& options) {
     return Status();
   });
   if (!fetched) return fetched.error();
+  remark_on_start(updates.start().epoch);
   out.clients = updates.clients();
   out.origin = accountability::Origin::kCluster;
   out.graph.amend(updates.amendments_for(out.graph));

@@ -64,6 +64,7 @@ class LiveGraph {
 // Of a verb that asks a folder with --graph, and else a running cluster.
 void add_graph_source_options(process::Verb verb, LiveOptions& live, std::string& folder);
 
+Error unknown_writer(const std::string& key, std::uint32_t start_epoch);
 Error needs_second_degree();
 
 // The whole graph, with updates named by what they did: "SET plan=17".

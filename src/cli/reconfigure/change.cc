@@ -10,6 +10,7 @@
 #include "cli/client/presentable.h"
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
+#include "cli/reconfigure/graph_changes.h"
 #include "cli/reconfigure/key_backups.h"
 #include "cli/reconfigure/open_changes.h"
 #include "cli/reconfigure/stranded_clients.h"
@@ -109,6 +110,10 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
                                   now.number)
                     : fmt::format("Epoch {} would differ from epoch {} in this:\n  {}", next.number,
                                   now.number, fmt::join(lines, "\n  ")));
+  for (const std::string& consequence : consequences_for_graph(now.config, next.config)) {
+    json_["consequences"].push_back(consequence);
+    say(consequence);
+  }
   if (!absent.empty()) say(fmt::format("Nobody waits for server {}.", fmt::join(labels, ", ")));
   say(fmt::format("Further faults tolerated:\n  before: {}\n  during: {}\n  after:  {}", before,
                   during, after));

@@ -140,11 +140,15 @@ class StepSender {
 };
 
 Status check_accountability(const Snapshot& snapshot, const ClusterConfig& config) {
-  if (keep_the_same_account(snapshot.config, config)) return {};
-  return bad_input(fmt::format(
-      "the new cluster needs the same settings of [accountability] as the snapshot's, which are in "
-      "{}/cluster.toml: create it again with those",
-      snapshot.directory));
+  const AccountabilityConfig& own = snapshot.accountability;
+  if (keep_the_same_account(own, config.accountability)) return {};
+  const std::string sizes =
+      fmt::format(", accountability_history = {} and accountability_memory = \"{}B\"", own.history,
+                  own.memory_bytes);
+  return bad_input(
+      fmt::format("the new cluster needs the same settings of [accountability] as the snapshot's: "
+                  "create it again with accountability = {}{}",
+                  own.enabled, own.enabled ? sizes : ""));
 }
 
 // Only its sessions keep the snapshot's own cluster from executing old updates again. Returns the

@@ -4,19 +4,15 @@
 
 #include "process/service_setup.h"
 #include "server/state/page_keys.h"
+#include "service/audit/state_layout.h"
 #include "service/kv/keyspace.h"
 #include "wire/restore.pb.h"
 
 namespace steward::cli {
-namespace {
 
-// In AuditedService::records_of_state, three older states with three trees each come first.
-constexpr std::uint8_t kTreeOfAuditedValues = 9;
-
-}  // namespace
-
-SizeCounter::SizeCounter(const ClusterConfig& config, const crypto::KeyDirectory& keys)
-    : tree_of_values_(config.accountability.enabled ? kTreeOfAuditedValues : 0),
+SizeCounter::SizeCounter(const AccountabilityConfig& accountability,
+                         const crypto::KeyDirectory& keys)
+    : tree_of_values_(accountability.enabled ? audit::records_of_live(0) : 0),
       hash_key_(process::hash_key(keys)) {}
 
 state::SnapshotWalk::Visitor SizeCounter::before(const state::SnapshotWalk::Visitor& next) {

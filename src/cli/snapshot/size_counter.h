@@ -15,7 +15,7 @@ namespace steward::cli {
 class SizeCounter {
  public:
   // Both are of the first epoch of the snapshot's cluster.
-  SizeCounter(const ClusterConfig& config, const crypto::KeyDirectory& keys);
+  SizeCounter(const AccountabilityConfig& accountability, const crypto::KeyDirectory& keys);
 
   // The visitor counts, and then calls `next`. The walk must end before this object does.
   state::SnapshotWalk::Visitor before(const state::SnapshotWalk::Visitor& next);

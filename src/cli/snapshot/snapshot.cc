@@ -170,7 +170,7 @@ class SnapshotCopy {
     info_.taken_at = operators_time();
     info_.history = ordered ? note_history(**client, certificate->digest) : Bytes();
     const epochs::Epoch& first = *own_.chain.epochs().front();
-    SizeCounter counter(first.config, *first.keys);
+    SizeCounter counter(config.accountability, *first.keys);
     Status copied = download(*certificate, **servers, earlier_, writer_, counter);
     info_.size = counter.size();
     return copied;

@@ -99,9 +99,7 @@ void warn_if_stale(bool may_be_stale) {
       "stale: it may lack the newest writes\n");
 }
 
-bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other) {
-  const AccountabilityConfig& a = one.accountability;
-  const AccountabilityConfig& b = other.accountability;
+bool keep_the_same_account(const AccountabilityConfig& a, const AccountabilityConfig& b) {
   return a.enabled == b.enabled &&
          (!a.enabled || (a.history == b.history && a.memory_bytes == b.memory_bytes));
 }
@@ -198,6 +196,7 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
   const auto certified = snapshot.check_against(
       {snapshot.config, std::make_shared<crypto::KeyDirectory>(snapshot.keys)});
   if (!certified) return certified.error();
+  snapshot.accountability = (*certified)->config.accountability;
   auto info = read_snapshot_info(directory, snapshot.certificate.digest);
   if (!info) return info.error();
   snapshot.info = *std::move(info);
@@ -205,7 +204,7 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
 }
 
 Result<SnapshotSize> Snapshot::check_state() const {
-  SizeCounter counter(config, keys);
+  SizeCounter counter(accountability, keys);
   if (Status whole = read("checking", counter.before({})); !whole) return whole.error();
   if (!info || info->size == counter.size()) return counter.size();
   return damaged_snapshot(directory, "the size in info.json is not that of the state");
@@ -226,7 +225,8 @@ Result<epochs::EpochPtr> Snapshot::check_against(const epochs::Chain& known) con
   }
   const ClusterConfig& trusted = chain.current().config;
   const crypto::KeyDirectory& of_cluster = *chain.current().keys;
-  if (!keep_the_same_account(config, trusted)) {
+  if (!keep_the_same_account(config.accountability,
+                             chain.epochs().front()->config.accountability)) {
     return damaged_snapshot(directory, "its settings of accountability are not the cluster's");
   }
   for (const auto& [signer, signature] : certificate.signatures) {

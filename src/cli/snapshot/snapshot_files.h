@@ -51,7 +51,8 @@ struct Snapshot {
   ClusterConfig config;  // of the first epoch of the cluster that it was taken of
   crypto::KeyDirectory keys;
   bool may_be_stale = false;
-  std::optional<SnapshotInfo> info = {};  // Release 0.3 wrote none.
+  std::optional<SnapshotInfo> info = {};     // Release 0.3 wrote none.
+  AccountabilityConfig accountability = {};  // of the epoch in which it was taken
 
   // Checks all but the state against the snapshot's own copies of the cluster file and keys.
   static Result<Snapshot> open(const std::string& directory);
@@ -68,6 +69,6 @@ struct Snapshot {
 void warn_if_stale(bool may_be_stale);
 
 // Whether the state of one cluster can be that of the other.
-bool keep_the_same_account(const ClusterConfig& one, const ClusterConfig& other);
+bool keep_the_same_account(const AccountabilityConfig& a, const AccountabilityConfig& b);
 
 }  // namespace steward::cli

@@ -10,6 +10,7 @@
 
 #include "cli/client/operator_client.h"
 #include "cli/commands.h"
+#include "cli/graph/graph_start.h"
 #include "cli/status/catch_up_status.h"
 #include "cli/status/clock_status.h"
 #include "cli/status/epoch_status.h"
@@ -254,6 +255,8 @@ nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& stat
                     {"corrupt", graph.corrupt()},
                     {"exposed", graph.exposed()},
                     {"marks", graph.marks()},
+                    {"start_epoch", graph.start_epoch()},
+                    {"start", graph.start()},
                     {"clients_out_of_names", graph.clients_out_of_names()},
                     {"clients_out_of_history", graph.clients_out_of_history()},
                     {"updates_before_history", graph.updates_before_history()},
@@ -402,6 +405,7 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
       "agree.\n",
       to_hex(graph.digest()).substr(0, 8), graph.updates(), graph.corrupt(), graph.suspect(),
       graph.marks(), count(true), count(false), furthest->sequence());
+  print_start(graph.start_epoch());
   if (graph.exposed() > 0) {
     fmt::print("{} updates are exposed: written by somebody who had seen taint\n", graph.exposed());
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "common/features.h"
 #include "config/rules.h"
 #include "crypto/ed25519.h"
 #include "crypto/key_files.h"
@@ -20,18 +21,27 @@ Status check_settings(const ClusterConfig& now, const ClusterConfig& next) {
   };
   if (next.name != now.name) return fixed("name");
   if (next.epoch != now.epoch) return fixed("epoch");
-  if (next.accountability.enabled != now.accountability.enabled) return fixed("accountability");
-  if (next.accountability.history != now.accountability.history) {
-    return fixed("accountability_history");
-  }
-  if (next.accountability.memory_bytes != now.accountability.memory_bytes) {
-    return fixed("accountability_memory");
-  }
   const auto violation = config::find_risky_setting(next);
   if (violation && !config::find_risky_setting(now)) {
     return bad_input("key '" + violation->key + "': " + violation->reason);
   }
   return {};
+}
+
+Status check_accountability(const AccountabilityConfig& now, const Epoch& epoch) {
+  const AccountabilityConfig& next = epoch.config.accountability;
+  const bool resizes = next.history != now.history || next.memory_bytes != now.memory_bytes;
+  if (next.enabled == now.enabled && !resizes) return {};
+  if (!Rules(epoch.keys->rules).has(Feature::kChangeableAccountability)) {
+    return bad_input(
+        "the setting 'accountability' and its sizes can change from cluster version " +
+        std::to_string(Rules::first_with(Feature::kChangeableAccountability).number()) +
+        " on: run `steward rules --raise` first");
+  }
+  if (!now.enabled || !next.enabled) return {};
+  return bad_input(
+      "'accountability_history' and 'accountability_memory' cannot change while the graph is kept: "
+      "stop it, which erases it, and start it with the new sizes");
 }
 
 Status check_keys_differ(const Epoch& next) {
@@ -186,7 +196,8 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   for (const Status& status :
        {check_settings(now.config, next.config), check_recovery_setting(now, next),
         check_keys_differ(next), check_members(chain, next), check_names(chain, next),
-        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next)}) {
+        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next),
+        check_accountability(now.config.accountability, next)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

@@ -102,8 +102,20 @@ TEST_F(Safety, EnoughOperatorsRemain) {
 
 TEST_F(Safety, SettingsThatTheStateDependsOnStay) {
   expect_refusal(edited([](Draft& draft) { draft.config().name = "other"; }), "'name'");
-  expect_refusal(edited([](Draft& draft) { draft.config().accountability.enabled = true; }),
-                 "'accountability'");
+}
+
+TEST_F(Safety, TheSizesOfTheGraphChangeOnlyAtItsStartOrWithoutOne) {
+  const auto with = [this](bool is_kept, std::uint64_t history) {
+    return edited([=](Draft& draft) {
+      draft.config().accountability.enabled = is_kept;
+      draft.config().accountability.history = history;
+    });
+  };
+  EXPECT_EQ(refusal_of(with(false, 10)), "");
+  EXPECT_EQ(refusal_of(with(true, 10)), "");
+  ASSERT_TRUE(cluster_.bring_into_force(with(true, 10)));
+  expect_refusal(with(true, 20), "cannot change while the graph is kept");
+  EXPECT_EQ(refusal_of(with(false, 10)), "");
 }
 
 TEST_F(Safety, AbsentMembersCountAsFaults) {

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "service/batch_budget.h"
+#include "service/changes_accountability.h"
 #include "steward/read_only.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
@@ -75,6 +76,10 @@ bool ServiceRunner::serves_readers() const {
   return dynamic_cast<const ReadOnlyClients*>(&service_) != nullptr;
 }
 
+bool ServiceRunner::changes_accountability() const {
+  return dynamic_cast<const ChangesAccountability*>(&service_) != nullptr;
+}
+
 std::uint64_t ServiceRunner::unmoved_bytes() const {
   return progress_.rules().has(Feature::kRecords) ? service_.unmoved_bytes() : 0;
 }
@@ -96,6 +101,10 @@ void ServiceRunner::add_status(wire::StatusReply& reply) const {
   out.set_clients_out_of_names(provenance->clients_out_of_names);
   out.set_clients_out_of_history(provenance->clients_out_of_history);
   out.set_updates_before_history(provenance->updates_before_history);
+  if (const auto* changing = dynamic_cast<const ChangesAccountability*>(&service_)) {
+    out.set_start_epoch(changing->graph_start().epoch);
+    out.set_start(changing->graph_start().update);
+  }
 }
 
 }  // namespace steward::state

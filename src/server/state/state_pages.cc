@@ -1,6 +1,8 @@
 #include "server/state/state_pages.h"
 
 #include "common/check.h"
+#include "server/state/state_conversion.h"
+#include "service/changes_accountability.h"
 #include "storage/records/tree.h"
 
 namespace steward::state {
@@ -56,8 +58,13 @@ bool StatePages::load(const Pages* before) {
   if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
   if (restore == Restore::Loaded::kReplaced) before = nullptr;
   if (!admin_log_.load(pages_.range(kOrdersPage, kServicePages))) return false;
-  // The service is still in its first state, whose pages it may not be able to load.
-  if (restore_.has_spared_service(updates_of_clients(progress_, clock_))) return true;
+  // The service is still in its first state, whose pages it may not be able to load. The start of
+  // a graph changes that state without an update.
+  const bool may_be_converted = progress_.rules().has(Feature::kChangeableAccountability) &&
+                                dynamic_cast<ChangesAccountability*>(&service_) != nullptr;
+  if (!may_be_converted && restore_.has_spared_service(updates_of_clients(progress_, clock_))) {
+    return true;
+  }
   const auto take = [this](const PageChanges& changes) { return service_.load_changes(changes); };
   if (before != nullptr && visit_differences(*before, pages_.pages(), kServicePages, take)) {
     return true;
@@ -138,9 +145,11 @@ void StatePages::install(Sequence sequence) {
   Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
   after.merge(sequence == 0 ? Pages(initial_.value()) : std::exchange(held_, std::nullopt)->second);
   pages_.replace(std::move(after));
+  const bool is_converted = sequence == 0 && convert_initial_state(service_, pages_);
   if (backlog_.bytes() > 0) backlog_.flush(pages_);
   // The other sites have certified the snapshot, so a failure to load it is this server's own bug.
-  const bool loaded = load(&before);
+  const bool loaded = load(is_converted ? nullptr : &before);
+  if (is_converted) restore_.abandon();  // Its snapshot has the other form.
   if (sequence == 0) progress_.begin_epoch();
   STEWARD_CHECK(loaded && progress_.executed() == sequence);
 }

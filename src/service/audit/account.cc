@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "wire/limits.h"
 
 namespace steward::audit {
@@ -142,7 +143,9 @@ void Account::declare(const Request& request, Entry& entry) {
   for (const audit::Cell& cell : request.any_of()) {
     const int before = entry.declared_size();
     for (const Dependency& one : cell.all_of()) {
-      if (!one.records()) {
+      if (!one.records() && is_of_earlier_graph(one.update())) {
+        probe<"dependency on an earlier graph dropped">();
+      } else if (!one.records()) {
         entry.add_declared(distance_to(resolve(one)));
       } else if (records) {
         entry.add_declared(distance_to(*records));

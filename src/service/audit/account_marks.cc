@@ -87,6 +87,10 @@ Status Account::check(const GraphMark& mark) const {
     return {};
   }
   const std::string update = "update " + std::to_string(mark.update());
+  if (is_of_earlier_graph(mark.update())) {
+    return not_found(update + " is unknown: this graph begins with update " +
+                     std::to_string(start_.update));
+  }
   if (mark.update() < graph_.horizon()) {
     return not_found(update + " is forgotten; the first that is held is " +
                      std::to_string(graph_.horizon()) + ", from which on a client can be marked");

@@ -58,6 +58,8 @@ void Account::save(Head& head) {
   head.set_all(all_ ? *all_ + 1 : 0);
   head.set_all_end(all_end_);
   head.set_left_out(left_out_ ? *left_out_ + 1 : 0);
+  head.set_start_epoch(start_.epoch);
+  head.set_start(start_.update);
 }
 
 Bytes Account::encode_inheritance() const {
@@ -100,6 +102,8 @@ bool Account::load(const Head& head, const IsLeftOut& is_left_out) {
   if (!inheritance.ParseFromString(inheritance_.text())) return false;
   if (!begin_loading(inheritance, head) || !load_entries(head)) return false;
   updates_ = head.updates();
+  start_ = {head.start_epoch(), head.start()};
+  if (head.start() > head.horizon()) return false;
   if (head.chain().size() != chain_.bytes.size()) return false;
   std::copy(head.chain().begin(), head.chain().end(), chain_.bytes.begin());
   const auto gate = [&head](std::uint64_t saved) {

@@ -5,25 +5,17 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "service/audit/conversion.h"
 #include "service/audit/execution_trace.h"
 #include "service/audit/order_words.h"
 #include "service/audit/questions.h"
+#include "service/audit/request_form.h"
+#include "service/audit/state_layout.h"
 #include "wire/limits.h"
 
 namespace steward::audit {
 namespace {
 
-// Page keys: the service's own, and where each other part begins. What all else is checked against
-// comes last.
-constexpr PageKey kPart = 1 << 20;
-constexpr PageKey kWriters = kPart;
-constexpr PageKey kBase = 2 * kPart;
-constexpr PageKey kBaseWriters = 3 * kPart;
-constexpr PageKey kEntries = 4 * kPart;
-constexpr PageKey kPayloads = 8 * kPart;
-constexpr PageKey kInheritance = 12 * kPart;
-constexpr PageKey kExceptions = 13 * kPart;
-constexpr PageKey kHead = 14 * kPart;
 static_assert(kEntries + PagedLog::kMaxPages <= kPayloads);
 static_assert(kPayloads + PagedLog::kMaxPages <= kInheritance);
 
@@ -75,8 +67,9 @@ bool parse(BytesView payload, Request& request, Response& response) {
   return false;
 }
 
-Bytes encode(const Response& response) {
-  Bytes out = response.SerializeAsString();
+// A plain request can only be for the live service, so its response holds that service's result.
+Bytes encode(const Response& response, Plain plain = Plain::kNo) {
+  Bytes out = plain == Plain::kNo ? response.SerializeAsString() : response.service();
   STEWARD_CHECK(out.size() <= limits::kMaxResultBytes);
   return out;
 }
@@ -114,10 +107,13 @@ Bytes AuditedService::apply_read_only(const Author& author, BytesView payload) {
 }
 
 Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_service) {
-  Request request;
+  const Plain plain = plain_form_of(payload, rules_);
+  took_long_ = plain != Plain::kCanTrack;
+  if (plain == Plain::kCanTrack) return needs_tracking();
+  Request request =
+      plain == Plain::kNo ? Request() : as_untracked(payload, account_->graph().end());
   Response response;
-  took_long_ = true;
-  if (!parse(payload, request, response)) return encode(response);
+  if (plain == Plain::kNo && !parse(payload, request, response)) return encode(response);
   if (request.has_order()) {
     follow(author, request.order(), response);
   } else if (request.has_question()) {
@@ -130,7 +126,7 @@ Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_se
   account_->settle();
   history_->advance(*account_, kStepsAnUpdate);
   took_long_ = took_long_ || history_->has_views();  // how far they are differs between servers
-  return encode(response);
+  return encode(response, plain);
 }
 
 void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
@@ -319,10 +315,13 @@ std::optional<AccountFigures> AuditedService::account() const {
 }
 
 Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
-  Request request;
+  const Plain plain = plain_form_of(payload, rules_);
+  took_long_ = plain != Plain::kCanTrack;
+  if (plain == Plain::kCanTrack) return needs_tracking();
+  Request request =
+      plain == Plain::kNo ? Request() : as_untracked(payload, account_->graph().end());
   Response response;
-  took_long_ = true;
-  if (!parse(payload, request, response)) return encode(response);
+  if (plain == Plain::kNo && !parse(payload, request, response)) return encode(response);
   if (request.has_order()) {
     set_error(response, "ERR", "an order has to be ordered");
   } else if (request.has_question()) {
@@ -338,7 +337,7 @@ Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
   } else {
     read(request, live_, response);
   }
-  return encode(response);
+  return encode(response, plain);
 }
 
 // Answers can take as long as a thousand reads.
@@ -403,6 +402,10 @@ void AuditedService::read_regenerated(const Request& request, Response& response
 // A restore replaces the graph too, so it would erase the evidence of writes.
 std::optional<std::string> AuditedService::why_not_empty() const {
   const AccountFigures figures = account_->figures();
+  if (figures.next_number > 0 && figures.updates == 0) {
+    return "its Accountability Graph goes on from the numbers of an earlier one, which gateways "
+           "may still remember";
+  }
   if (figures.next_number > 0) {
     return "its Accountability Graph records writes, and a restore would erase that evidence. To "
            "undo writes, see `steward graph --help`";
@@ -474,6 +477,10 @@ void AuditedService::move_to_records(std::uint64_t bytes) {
 }
 
 // --- as pages
+
+std::optional<Converted> AuditedService::convert(const ReadPages& read) const {
+  return with_graph(read, options_.epoch);
+}
 
 PageChanges AuditedService::collect() {
   Head head;

@@ -16,6 +16,7 @@
 
 #include "service/audit/history.h"
 #include "service/batch_budget.h"
+#include "service/changes_accountability.h"
 #include "service/hash_keyed.h"
 #include "service/reads_ahead.h"
 #include "service/restorable.h"
@@ -28,10 +29,12 @@ struct AuditOptions {
   std::set<Bytes> operators;                // their public keys
   std::uint64_t history = 1'000'000;        // updates that can be executed again
   std::uint64_t memory_bytes = 1ULL << 30;  // for these and the graph, half each
+  std::uint32_t epoch = 0;                  // in which the service runs
 };
 
 class AuditedService final : public StateMachine,
                              public BatchBudget,
+                             public ChangesAccountability,
                              public HashKeyed,
                              public ReadOnlyClients,
                              public ReadsAhead,
@@ -72,6 +75,9 @@ class AuditedService final : public StateMachine,
   std::string settings() const override;
   Bytes lasting_state() const override;
   void continue_after_restore(BytesView lasting) override;
+
+  std::optional<Converted> convert(const ReadPages& read) const override;
+  GraphStart graph_start() const override { return account_->start(); }
 
   const Account& graph() const { return *account_; }
   Node base() const { return history_->base(); }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "common/probe.h"
 #include "common/split_mix.h"
 
 namespace steward::audit {
@@ -113,9 +114,9 @@ std::optional<LastWrite> LastWriters::find(const RecordId& id) const {
 // One that is over may have gone already.
 std::optional<Node> LastWriters::writer(const RecordId& record, const Account& account,
                                         const Tags& tags) const {
-  if (const std::uint64_t tag = tags(record); tag != 0) {
-    return std::max<Node>(writer_with(tag), of_all_.value_or(0));
-  }
+  const std::uint64_t tag = tags(record);
+  if (names_writer(tag, account)) return std::max<Node>(writer_with(tag), of_all_.value_or(0));
+  if (tag != 0) probe<"tag of an earlier graph ignored">();
   const std::optional<LastWrite> one = find(record);
   return one && !one->is_over(account) ? one->update() : of_all_;
 }

@@ -24,6 +24,10 @@ class LastWriters {
 
   // A tag is the update's number plus 1, since 0 stands for none.
   static Node writer_with(std::uint64_t tag) { return tag - 1; }
+  // A value keeps its tag when a graph is stopped, and the next graph does not know that writer.
+  static bool names_writer(std::uint64_t tag, const Account& account) {
+    return tag != 0 && !account.is_of_earlier_graph(writer_with(tag));
+  }
 
   void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
   // Of all these records, each once, ascending. What nobody is known to have written counts as

@@ -133,6 +133,11 @@ void explain(Node node, const Account& account, Listing& listing) {
   for (auto it = path.rbegin(); it != path.rend(); ++it) listing.add(*it);
 }
 
+void tell_start(const Account& account, Overview& out) {
+  out.set_start_epoch(account.start().epoch);
+  out.set_start(account.start().update);
+}
+
 }  // namespace
 
 Overview overview(const Account& account, Node base) {
@@ -145,6 +150,7 @@ Overview overview(const Account& account, Node base) {
   out.set_exposed(counts.exposed);
   out.set_follows_exposure(account.rules().has(Feature::kExposure));
   out.set_base(base);
+  tell_start(account, out);
   out.set_first(account.graph().horizon());
   out.set_unbounded(account.labels().unbounded());
   for (GraphMark& mark : account.marks()) {
@@ -157,6 +163,8 @@ Overview overview(const Account& account, Node base) {
 void answer(const Question& question, const Account& account, const PagedLog& payloads,
             const TraceableService& service, Response& response) {
   Answer& out = *response.mutable_answer();
+  // An export has many answers, and the graph may be stopped and started between two of them.
+  if (account.start().epoch > 0) tell_start(account, *out.mutable_overview());
   Listing listing(account, payloads, service, out);
   switch (question.question_case()) {
     case Question::kAffectedFrom:
@@ -164,6 +172,10 @@ void answer(const Question& question, const Account& account, const PagedLog& pa
     case Question::kExplain:
       if (question.explain() >= account.graph().end()) {
         response.set_error("ERR there is no update " + std::to_string(question.explain()));
+      } else if (account.is_of_earlier_graph(question.explain())) {
+        response.set_error("ERR update " + std::to_string(question.explain()) +
+                           " is unknown: this graph begins with update " +
+                           std::to_string(account.start().update));
       } else if (question.explain() < account.graph().horizon()) {
         response.set_error("ERR update " + std::to_string(question.explain()) +
                            " is forgotten; the first that is held is " +

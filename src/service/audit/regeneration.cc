@@ -22,7 +22,8 @@ constexpr std::size_t kMostDifferentNamed = 100;
 
 void State::remove_expired(std::size_t most, const Account& account) {
   for (Expired& one : dynamic_cast<NamesRecords&>(*service).take_expired(most)) {
-    if (one.tag == 0) continue;  // Its last writer has an entry already.
+    // Its last writer has an entry already, or is unknown.
+    if (!LastWriters::names_writer(one.tag, account)) continue;
     Touched removal;
     removal.deletes.push_back(std::move(one.record));
     note(removal, LastWriters::writer_with(one.tag), account);

@@ -1,6 +1,8 @@
 #include "sim/checks/naive_account.h"
 
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 #include "common/check.h"
 #include "crypto/sha256.h"
@@ -9,6 +11,20 @@ namespace steward::sim {
 namespace {
 
 constexpr std::uint64_t kMissing = ~std::uint64_t{0};
+constexpr std::uint64_t kUpdatesOfGate = 4096;
+constexpr std::uint64_t kLargestSegment = 65'536;
+
+std::optional<kv::Request> as_plain(BytesView payload) {
+  kv::Request request;
+  if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return {};
+  if (request.commands().empty()) {
+    const bool is_order = request.has_new_maxmemory() || request.has_script_order();
+    return is_order ? std::optional(request) : std::nullopt;
+  }
+  const auto& words = request.commands(0).args();
+  const bool has_name = !words.empty() && !words[0].empty() && words[0][0] > ' ';
+  return has_name ? std::optional(request) : std::nullopt;
+}
 
 // The keys of commands with one of these names.
 std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names) {
@@ -31,15 +47,75 @@ bool has_written(const kv::Command& command, const kv::Value& reply) {
 
 audit::Dependency NaiveAccount::dependency(std::uint64_t update) const {
   audit::Dependency out;
-  out.set_update(update);
+  out.set_update(first_ + update);
   out.set_digest(updates_[update].digest);
   return out;
 }
 
+void NaiveAccount::start(std::uint32_t epoch) {
+  is_kept_ = true;
+  start_epoch_ = epoch;
+  at_start_ = std::make_shared<kv::KvStore>(*store_);
+  while (first_ % kLargestSegment != 0) ++first_;
+}
+
+void NaiveAccount::stop() {
+  is_kept_ = has_gate_of_left_out_ = false;
+  first_ += updates_.size();
+  under_gates_ = adoptions_ = 0;
+  updates_.clear();
+  writers_.clear();
+  marks_.clear();
+  left_out_.clear();
+}
+
+Bytes NaiveAccount::apply_plain(const Author& author, const kv::Request& request) {
+  was_refused_ = request.can_track();
+  if (was_refused_) {
+    kv::Response refusal;
+    refusal.set_stop(kv::STOP_NEEDS_TRACKING);
+    return refusal.SerializeAsString();
+  }
+  audit::Request untracked;
+  untracked.set_service(request.SerializeAsString());
+  untracked.set_read_before(kMissing);
+  audit::Response response;
+  execute(author, untracked, response);
+  return response.service();
+}
+
+Bytes NaiveAccount::apply_without_graph(const Author& author, const audit::Request& request) {
+  audit::Response response;
+  response.set_service(store_->apply_from(author, request.service()));
+  return response.SerializeAsString();
+}
+
+// The servers need these gates to name all earlier updates.
+void NaiveAccount::add_gates() {
+  std::uint64_t without_gate = 0;
+  for (; under_gates_ < updates_.size(); ++under_gates_) {
+    if (!updates_[under_gates_].is_gate && !left_out_.contains(under_gates_)) ++without_gate;
+  }
+  const std::uint64_t left_out = std::exchange(has_gate_of_left_out_, true) ? 0 : left_out_.size();
+  for (const std::uint64_t count : {without_gate, left_out}) {
+    for (std::uint64_t i = 0; i < count; i += kUpdatesOfGate)
+      updates_.emplace_back().is_gate = true;
+  }
+}
+
 Bytes NaiveAccount::apply_from(const Author& author, BytesView payload) {
+  was_refused_ = false;
+  const std::optional<kv::Request> plain = as_plain(payload);
+  if (plain && is_kept_) return apply_plain(author, *plain);
   audit::Request request;
   audit::Response response;
-  STEWARD_CHECK(request.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
+  const bool is_parsed =
+      !plain && request.ParseFromArray(payload.data(), static_cast<int>(payload.size()));
+  if (!is_kept_) {
+    return is_parsed && request.has_service() ? apply_without_graph(author, request)
+                                              : store_->apply_from(author, payload);
+  }
+  STEWARD_CHECK(is_parsed);
   if (request.has_order()) {
     follow(request.order(), response);
   } else if (request.has_question()) {
@@ -69,12 +145,15 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   for (const audit::Cell& cell : request.any_of()) {
     std::set<std::uint64_t>& all_of = update.alternatives.emplace_back(read);
     for (const audit::Dependency& named : cell.all_of()) {
-      const bool there =
-          named.update() < updates_.size() && updates_[named.update()].digest == named.digest();
-      all_of.insert(there ? named.update() : kMissing);
+      if (named.update() < first_) continue;  // It is of a graph that was stopped.
+      const std::uint64_t index = named.update() - first_;
+      const bool there = index < updates_.size() && updates_[index].digest == named.digest();
+      all_of.insert(there ? index : kMissing);
     }
   }
   if (update.alternatives.empty() && !read.empty()) update.alternatives.push_back(read);
+  update.is_untracked = request.read_before() == kMissing;
+  if (update.is_untracked) add_gates();
   update.request = inner;
   updates_.push_back(std::move(update));
   for (const Bytes& key : effect.writes) writers_[key] = updates_.size() - 1;
@@ -138,8 +217,13 @@ void NaiveAccount::follow(const audit::Order& order, audit::Response& response) 
     return static_cast<std::uint64_t>(std::count(all.begin(), all.end(), label));
   };
   audit::Overview& out = *response.mutable_answer()->mutable_overview();
-  out.set_updates(updates_.size());
-  out.set_end(updates_.size());
+  out.set_updates(
+      static_cast<std::uint64_t>(std::ranges::count(updates_, false, &Update::is_gate)));
+  out.set_end(first_ + updates_.size());
+  out.set_base(first_);
+  out.set_first(first_);
+  out.set_start(first_);
+  out.set_start_epoch(start_epoch_);
   out.set_suspect(count(audit::LABEL_SUSPECT));
   out.set_corrupt(count(audit::LABEL_CORRUPT));
   out.set_exposed(count(audit::LABEL_EXPOSED));
@@ -155,13 +239,29 @@ void NaiveAccount::follow(const audit::Order& order, audit::Response& response) 
 
 bool NaiveAccount::is_corrupt(std::uint64_t update) const {
   const Update& one = updates_[update];
+  const std::uint64_t number = first_ + update;
   return std::any_of(marks_.begin(), marks_.end(), [&](const Mark& mark) {
     const auto& [kind, marked, client, from] = mark;
-    if (kind == audit::MARK_HONEST_BAD) return marked == update;
-    if (kind == audit::MARK_CLIENT_FROM) return one.client.starts_with(client) && update >= from;
-    return kind == audit::MARK_CORRUPT_UPDATE && updates_[marked].client == one.client &&
-           marked <= update;
+    if (kind == audit::MARK_HONEST_BAD) return marked == number;
+    if (kind == audit::MARK_CLIENT_FROM) return one.client.starts_with(client) && number >= from;
+    return kind == audit::MARK_CORRUPT_UPDATE && updates_[marked - first_].client == one.client &&
+           marked <= number;
   });
+}
+
+bool NaiveAccount::rests_on_affected(std::uint64_t update,
+                                     const std::vector<audit::UpdateLabel>& labels) const {
+  const auto is_affected = [&labels](std::uint64_t one) {
+    return one == kMissing || labels[one] != audit::LABEL_NOT_AFFECTED;
+  };
+  const Update& own = updates_[update];
+  if (own.is_untracked) {
+    return std::ranges::any_of(std::views::iota(std::uint64_t{0}, update), is_affected);
+  }
+  return !own.alternatives.empty() &&
+         std::ranges::all_of(own.alternatives, [&](const auto& all_of) {
+           return std::ranges::any_of(all_of, is_affected);
+         });
 }
 
 std::vector<audit::UpdateLabel> NaiveAccount::labels() const {
@@ -169,18 +269,11 @@ std::vector<audit::UpdateLabel> NaiveAccount::labels() const {
   for (std::uint64_t i = 0; i < out.size(); ++i) {
     if (is_corrupt(i)) out[i] = audit::LABEL_CORRUPT;
   }
-  const auto is_tainted = [&out](std::uint64_t update) {
-    return update == kMissing || out[update] != audit::LABEL_NOT_AFFECTED;
-  };
   for (bool changed = true; changed;) {
     changed = false;
     for (std::uint64_t i = 0; i < out.size(); ++i) {
-      const auto& alternatives = updates_[i].alternatives;
-      const bool cleared = marks_.contains({audit::MARK_CLEARED, i, {}, 0});
-      if (is_tainted(i) || cleared || alternatives.empty()) continue;
-      if (std::all_of(alternatives.begin(), alternatives.end(), [&](const auto& all_of) {
-            return std::any_of(all_of.begin(), all_of.end(), is_tainted);
-          })) {
+      const bool cleared = marks_.contains({audit::MARK_CLEARED, first_ + i, {}, 0});
+      if (out[i] == audit::LABEL_NOT_AFFECTED && !cleared && rests_on_affected(i, out)) {
         out[i] = audit::LABEL_SUSPECT;
         changed = true;
       }
@@ -191,19 +284,12 @@ std::vector<audit::UpdateLabel> NaiveAccount::labels() const {
 }
 
 void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
-  const auto has_affected = [&labels](const std::set<std::uint64_t>& all_of) {
-    return std::ranges::any_of(all_of, [&labels](std::uint64_t update) {
-      return update == kMissing || labels[update] != audit::LABEL_NOT_AFFECTED;
-    });
-  };
   std::set<Bytes> have_seen;
   for (std::uint64_t i = 0; i < labels.size(); ++i) {
     const Update& one = updates_[i];
-    if (!one.alternatives.empty() && std::ranges::all_of(one.alternatives, has_affected)) {
-      have_seen.insert(one.client);
-    }
+    if (rests_on_affected(i, labels)) have_seen.insert(one.client);
     if (labels[i] == audit::LABEL_NOT_AFFECTED && have_seen.contains(one.client) &&
-        !marks_.contains({audit::MARK_CLEARED, i, {}, 0})) {
+        !marks_.contains({audit::MARK_CLEARED, first_ + i, {}, 0})) {
       labels[i] = audit::LABEL_EXPOSED;
     }
   }
@@ -211,15 +297,21 @@ void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
 
 void NaiveAccount::adopt(audit::View view) {
   const std::vector<audit::UpdateLabel> all = labels();
-  store_ = new_store();
+  store_ = at_start_ ? std::make_unique<kv::KvStore>(*at_start_) : new_store();
   store_->set_rules(rules_);
-  if (records_) store_->use_records(*records_);
+  if (records_ && !at_start_) store_->use_records(*records_);
+  left_out_.clear();
+  under_gates_ = 0;
+  has_gate_of_left_out_ = false;
   writers_.clear();
   ++adoptions_;
   for (std::uint64_t i = 0; i < updates_.size(); ++i) {
+    if (updates_[i].is_gate) continue;
+    left_out_.insert(i);
     if (all[i] == audit::LABEL_CORRUPT) continue;
     if (all[i] == audit::LABEL_SUSPECT && view != audit::VIEW_CLEAN_AND_SUSPECT) continue;
     if (all[i] == audit::LABEL_EXPOSED && view == audit::VIEW_CLEAN) continue;
+    left_out_.erase(i);
     const Effect effect = apply_to_store({}, updates_[i].request);
     const std::set<std::uint64_t> read = writers_of(effect.reads);
     if (!read.empty() && updates_[i].alternatives.empty()) updates_[i].alternatives.emplace_back();

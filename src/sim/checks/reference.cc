@@ -50,6 +50,13 @@ void Reference::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys) {
   turns_.clear();
 }
 
+void Reference::set_accountability(bool is_kept, std::uint32_t epoch) {
+  auto* account = dynamic_cast<NaiveAccount*>(service_.get());
+  if (account == nullptr || account->is_kept() == is_kept) return;
+  is_kept ? account->start(epoch) : account->stop();
+  restore_id_.clear();
+}
+
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
   begin_batch_of(*service_);
@@ -131,7 +138,14 @@ void Reference::take_restore_step(const wire::Update& update) {
 }
 
 void Reference::restore() {
-  const std::unique_ptr<StateMachine> replaced = std::exchange(service_, new_service_());
+  std::unique_ptr<StateMachine> fresh = new_service_();
+  auto* account = dynamic_cast<NaiveAccount*>(fresh.get());
+  if (const auto* own = dynamic_cast<NaiveAccount*>(service_.get()); own && account) {
+    // The servers cannot read a snapshot of the other form.
+    if (own->is_kept() != account->is_kept()) return restore_id_.clear();
+    account->continue_numbers_of(*own);
+  }
+  const std::unique_ptr<StateMachine> replaced = std::exchange(service_, std::move(fresh));
   set_rules(std::exchange(rules_, Rules::oldest()));
   for (const wire::Update& old : restored_) {
     service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());

@@ -66,6 +66,7 @@ void EpochDriver::enter(const epochs::EpochPtr& entered) {
   if (env_.tell) env_.tell("EPOCH", std::to_string(epoch.number) + " begins");
   Checker& checker =
       env_.checker.begin_epoch(epoch.keys, wire::domain_of(*epoch.keys, env_.config.epoch));
+  env_.checker.set_accountability(epoch.config.accountability.enabled, epoch.number);
   watch_disks(entered);
   if (epoch.initial_state().position() != env_.checker.agreed()) {
     env_.checker.violation("epochs: updates were executed after the end of an epoch");

@@ -127,9 +127,29 @@ DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
           }};
 }
 
-}  // namespace
+// A run that has switched once goes on to, so that a later graph meets what an earlier one has
+// left. `random` is a copy, so all other runs draw what they would without this.
+bool switches_graph(const World& world, Random random) {
+  const bool has_switched = std::ranges::any_of(world.chain().epochs(), [&](const auto& epoch) {
+    return epoch->config.accountability.enabled != world.config().accountability.enabled;
+  });
+  return world.checker().rules().has(Feature::kChangeableAccountability) &&
+         random.fork().below(12) < (has_switched ? 9 : 2);
+}
 
-DrawnChange draw_change(const World& world, Random& random) {
+// A short history makes the trailing state, which begins as a copy of the live one, move on.
+DrawnChange start_or_stop_graph(const World& world, Random& random) {
+  AccountabilityConfig next = world.chain().current().config.accountability;
+  next.enabled = !next.enabled;
+  if (next.enabled) {
+    next.history = std::uint64_t{8} << (4 * random.below(4));
+    next.memory_bytes = std::uint64_t{64 << 20} << random.below(4);
+  }
+  return {next.enabled ? "start the graph" : "stop the graph",
+          [next](Draft& draft, const NewKey&) { draft.config().accountability = next; }};
+}
+
+DrawnChange draw_other_change(const World& world, Random& random) {
   const bool has_bad_client = !world.client_pool().bad_clients().empty();
   // Each site has one operator, and two of them must be left when a site is lost.
   // A cluster that requires two refuses restores.
@@ -154,6 +174,19 @@ DrawnChange draw_change(const World& world, Random& random) {
     return change_wide_protocol(world, static_cast<WideProtocol>(random.below(3)));
   }
   return kind == 6 ? add_client(world) : change_settings(random);
+}
+
+}  // namespace
+
+DrawnChange draw_change(const World& world, Random& random) {
+  if (!switches_graph(world, random)) return draw_other_change(world, random);
+  DrawnChange graph = start_or_stop_graph(world, random);
+  if (random.below(2) == 0) return graph;
+  const DrawnChange other = draw_other_change(world, random);
+  return {other.name + ", and " + graph.name, [other, graph](Draft& draft, const NewKey& new_key) {
+            other.edit(draft, new_key);
+            graph.edit(draft, new_key);
+          }};
 }
 
 }  // namespace steward::sim

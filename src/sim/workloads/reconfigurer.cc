@@ -153,6 +153,9 @@ void Reconfigurer::begin(const Edit& edit, const std::set<Bytes>& absent) {
   new_keys_.clear();
   site_keys_.clear();
   edit(draft, [this] { return new_keys_.emplace_back(world_.keys().new_signer())->public_key(); });
+  if (draft.config().accountability.enabled != drafted_from_->config.accountability.enabled) {
+    world_.client_pool().expect_end_of_restore();
+  }
   assign_addresses(draft.config());
   raise_to_valid_limits(draft.config());
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);

@@ -88,9 +88,9 @@ RestoredStart::RestoredStart(const Environment& environment, SiteClients& client
     });
     add_update(operators_command({"WATCH", "after"}));  // Its version must be a new one.
   }
-  const NewStateMachine new_account = [] { return std::make_unique<NaiveAccount>(); };
-  env_.checker.expect_restore(std::move(history),
-                              env_.config.accountability.enabled ? new_account : new_service);
+  env_.checker.expect_restore(std::move(history), [is_kept = env_.config.accountability.enabled] {
+    return std::make_unique<NaiveAccount>(is_kept);
+  });
 }
 
 // With accountability, no write may precede a restore.

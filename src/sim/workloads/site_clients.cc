@@ -46,6 +46,15 @@ void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
   for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
 }
 
+bool follows_graph(std::size_t user) { return user % 4 != 1; }
+
+// The request was plain, and a graph has started before it arrived. Nothing was executed.
+bool needs_tracking(BytesView result) {
+  kv::Response response;
+  return response.ParseFromArray(result.data(), static_cast<int>(result.size())) &&
+         response.stop() == kv::STOP_NEEDS_TRACKING;
+}
+
 }  // namespace
 
 SiteClients::SiteClients(SiteId site, const Environment& environment, const Workload& workload,
@@ -240,6 +249,10 @@ void SiteClients::ask(std::size_t index) {
   // Spread evenly, with no need for chance.
   user.reading = user.operations * workload_.read_percent / 100 !=
                  (user.operations - 1) * workload_.read_percent / 100;
+  // Every fourth user keeps to the form with which it began, like a gateway of release 0.3.
+  const ClusterConfig& believed =
+      follows_graph(index) ? watch_.chain().current().config : env_.config;
+  user.is_tracked = believed.accountability.enabled;
   user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
                                  !user.reading);
   user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
@@ -259,7 +272,14 @@ void SiteClients::ask(std::size_t index) {
 }
 
 Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) const {
-  if (!env_.config.accountability.enabled) return payload;
+  if (!users_[user].is_tracked) {
+    // Until a graph has been stopped, all users send the untracked requests of release 0.3.
+    const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
+    kv::Request flag;
+    flag.set_can_track(follows_graph(user) &&
+                       std::ranges::any_of(watch_.chain().epochs(), had_graph));
+    return payload + flag.SerializeAsString();
+  }
   return users_[user].provenance.request(std::move(payload), update, audit::VIEW_LIVE,
                                          "user" + std::to_string(user));
 }
@@ -299,7 +319,7 @@ Bytes SiteClients::read_payload(const User& user) {
 
 // Every other one reads the counters as alternatives, where that makes a difference.
 Bytes SiteClients::packed_read_payload(const User& user) {
-  if (!env_.config.accountability.enabled || user.operations % 2 == 0 ||
+  if (!user.is_tracked || user.operations % 2 == 0 ||
       !env_.checker.rules().has(Feature::kAlternativeReads)) {
     return read_payload(user);
   }
@@ -384,7 +404,7 @@ void SiteClients::completed(const client::Completion& completion) {
     if (env_.events.hops().request == user.request) update_hops_.push_back(env_.events.hops());
     write_completed(user, *completion.result, completion.sequence);
   }
-  if (completion.result && !user.packed && env_.config.accountability.enabled) {
+  if (completion.result && !user.packed && user.is_tracked) {
     (void)user.provenance.result(*completion.result);
   }
   user.seen = std::max(user.seen, completion.sequence);
@@ -396,12 +416,14 @@ void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequ
   env_.checker.update_completed(user.payload, result, sequence);
   const std::vector<BytesView> parts =
       user.packed ? wire::parts_of(result) : std::vector<BytesView>{result};
-  if (user.packed && env_.config.accountability.enabled) {
+  if (user.packed && user.is_tracked) {
     for (const BytesView part : parts) (void)user.provenance.result(part);
   }
+  if (!user.is_tracked && !workload_.update && !parts.empty() && needs_tracking(parts.front()))
+    return;
   if (workload_.reserves && !parts.empty()) {
     Bytes inner(parts.front());
-    if (env_.config.accountability.enabled) inner = audit::Provenance().result(inner).value();
+    if (user.is_tracked) inner = audit::Provenance().result(inner).value();
     kv::Response response;
     if (response.ParseFromString(inner) && response.discarded()) return;
   }
@@ -411,9 +433,8 @@ void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequ
 void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
   kv::Response response;
   Bytes inner = result;
-  if (env_.config.accountability.enabled) {
-    inner = audit::Provenance().result(result).value();
-  }
+  if (user.is_tracked) inner = audit::Provenance().result(result).value();
+  if (!user.is_tracked && needs_tracking(result)) return;
   const bool sound = response.ParseFromString(inner) && response.values_size() >= 2;
   if (!sound || (response.values(0).bulk() != user.stored && !may_lose_writes_)) {
     env_.checker.violation("reads: a client does not find its own write at sequence " +

@@ -159,6 +159,10 @@ function describeTaint(state, taint) {
          `${state.sites[taint.site].name}.`),
     list(taint.marks.map((text) => html("li", "warning", text)), "Nothing is marked."),
   ];
+  if (taint.start_epoch > 0) {
+    parts.push(html("p", "note", `The graph was started in epoch ${taint.start_epoch}. Earlier ` +
+                    "updates, and the writers of older data, are unknown."));
+  }
   if (taint.mark_count > taint.marks.length) {
     parts.push(html("p", "note", "There are further marks."));
   }

@@ -56,6 +56,7 @@ interface Taint {
   suspect: number;
   exposed: number;
   mark_count: number;
+  start_epoch: number;
   marks: string[];
   tainted: { update: number; label: string; client: string; title: string; cause: string }[];
 }

@@ -242,6 +242,9 @@ wire::Readiness EpochExchange::readiness(const wire::EpochRequest& asked,
     readiness.set_obstacle("refuses the change: " + safety.error().message);
   } else if (refuses_readers_ && !proposal_->next->keys->readers.empty()) {
     readiness.set_obstacle("runs a service that cannot have read-only clients");
+  } else if (refuses_accountability_ && proposal_->next->config.accountability.enabled &&
+             !chain_.current().config.accountability.enabled) {
+    readiness.set_obstacle("runs a service that cannot keep the Accountability Graph");
   } else {
     const Bytes& change = page_.pending().change();
     const wire::Absentees* absent = asked.has_absent() ? &asked.absent() : nullptr;

@@ -1,0 +1,26 @@
+// The commands that cannot share a round with all others (connection.h). Names are in lower case.
+#pragma once
+
+#include <string_view>
+
+#include "service/kv/command_table.h"
+#include "service/kv/kv.pb.h"
+
+namespace steward::gateway {
+
+// These use or forget the watched keys, so the versions of those have to arrive first.
+inline bool ends_watching(std::string_view name) {
+  return name == "unwatch" || name == "exec" || name == "discard" || name == "reset";
+}
+
+// These may choose another state to read from, so what was asked before them is answered first.
+inline bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
+
+// What is written after these may be another user's.
+inline bool may_change_user(std::string_view name, const kv::Command& command) {
+  return name == "hello" || name == "reset" ||
+         (name == "client" && command.args_size() == 3 &&
+          kv::lower_case(command.args(1).substr(0, 64)) == "setname");
+}
+
+}  // namespace steward::gateway

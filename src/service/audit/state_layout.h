@@ -1,0 +1,29 @@
+// Where the parts of an AuditedService are among its pages and collections of records.
+#pragma once
+
+#include <cstddef>
+
+#include "steward/state_machine.h"
+
+namespace steward::audit {
+
+// The pages of the live service come first. The head comes last, because all else is checked
+// against it.
+inline constexpr PageKey kPart = 1 << 20;
+inline constexpr PageKey kWriters = kPart;
+inline constexpr PageKey kBase = 2 * kPart;
+inline constexpr PageKey kBaseWriters = 3 * kPart;
+inline constexpr PageKey kEntries = 4 * kPart;
+inline constexpr PageKey kPayloads = 8 * kPart;
+inline constexpr PageKey kInheritance = 12 * kPart;
+inline constexpr PageKey kExceptions = 13 * kPart;
+inline constexpr PageKey kHead = 14 * kPart;
+// Only a StoreWithoutGraph has this page. It holds the number at which the last graph has ended.
+inline constexpr PageKey kEndOfLastGraph = 15 * kPart;
+
+// The number in AuditedService::records_of_state of the collection `own` of a key-value store.
+constexpr std::size_t records_of_base(std::size_t own) { return own == 0 ? 6 : 22 + own; }
+constexpr std::size_t records_of_live(std::size_t own) { return own == 0 ? 9 : 26 + own; }
+inline constexpr std::size_t kRecordsOfStore = 5;
+
+}  // namespace steward::audit
