@@ -16,9 +16,10 @@ constexpr std::size_t kEarlyShares = 256;
 }  // namespace
 
 void ThresholdSign::set_keys(SigningKeysPtr keys, SigningActions& actions) {
-  const bool new_epoch = keys_ && keys_->epoch() != keys->epoch();
+  // The shares of another dealing would look wrong too, even if it has the same epoch.
+  const Bytes old_dealing = std::exchange(dealing_, crypto::dealing_of(*keys->key));
+  const bool new_epoch = keys_ && (keys_->epoch() != keys->epoch() || old_dealing != dealing_);
   keys_ = std::move(keys);
-  dealing_ = crypto::dealing_of(*keys_->key);
   if (new_epoch) suspects_.clear();
   for (auto& [id, entry] : entries_) {
     if (new_epoch) {
