@@ -449,7 +449,7 @@ class Process {
       std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
       std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
-  replica::StartConditions start_conditions_{flags_.restored};
+  replica::StartConditions start_conditions_{flags_.restored, flags_.hear_convicted};
   OwnServer own_;  // It changes only while no host runs.
   bool has_had_seat_ = own_.seat().has_value();
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
@@ -511,6 +511,9 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
 
 void add_server_options(Verb verb, ServerFlags& flags) {
   add_node_options(verb, flags, /*is_trusted_node=*/false);
+  verb.add_flag("--hear-convicted", flags.hear_convicted,
+                "Accept the messages of peers that this server has proof against. Use\n"
+                "it when the site has no quorum without them");
   verb.add_option("--scrub-interval", flags.scrub_interval,
                   "Pause between two checks of all stored records. The first check\n"
                   "begins when the server starts")

@@ -54,7 +54,7 @@ void LeaderCore::step(Event event, Actions& actions) {
       [&](WorkExpected& in) { suspicion_.expect_work(in.expected); },
       [&](LinkSkipped& in) { on_link_skipped(in.peer, actions); },
       [&](SuspectLeader& in) {
-        view_changer_.carry_out(suspicion_.on_host_suspects(in.view), actions);
+        view_changer_.carry_out(suspicion_.on_host_suspects(in.view, in.skips), actions);
       },
       [&](HostJudgesSpeed& /*in*/) { suspicion_.leave_speed_to_host(); },
       [&](RelayCommit& in) { retransmission_.relay(in.sequence, actions); },

@@ -45,10 +45,12 @@ Suspicion::Verdict Suspicion::on_progress_timer() {
   return Verdict::kSendStatus;
 }
 
-Suspicion::Verdict Suspicion::on_host_suspects(View view) {
-  const bool applies =
-      enabled() && incarnations_.voting() && view_.installed() && view == view_.number();
-  return applies ? suspect(log_.committed() + kSuspicionLasts) : Verdict::kNothing;
+// A skip is no expiry, so it does not double the timeout of a host that judges speed.
+Suspicion::Verdict Suspicion::on_host_suspects(View view, bool skips) {
+  if (!enabled() || !incarnations_.voting() || view != view_.number()) return Verdict::kNothing;
+  if (view_.installed()) return suspect(log_.committed() + kSuspicionLasts);
+  const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
+  return skips && is_awaited ? Verdict::kLeaveView : Verdict::kNothing;
 }
 
 // Each report that was in vain doubles the timeout, so that the next one comes later.

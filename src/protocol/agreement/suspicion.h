@@ -55,7 +55,7 @@ class Suspicion {
   void on_status(PeerId peer, const wire::Status& status);
   void on_late_timer() { watch_.late_timer_fired(); }
   [[nodiscard]] Verdict on_progress_timer();
-  [[nodiscard]] Verdict on_host_suspects(View view);
+  [[nodiscard]] Verdict on_host_suspects(View view, bool skips = false);
 
   // This peer has left its view, has installed one, or has lost its state.
   void on_view_left();

@@ -16,6 +16,22 @@ bool has_current_proof(const wire::Evidence& evidence) {
   return !evidence.header().empty() && !evidence.has_epoch();
 }
 
+// Release 0.1 named no dealing, and so took a correct share of another dealing for a wrong one.
+bool may_be_of_other_dealing(const wire::Evidence& evidence) {
+  wire::SignedHeader header;
+  wire::Share share;
+  return evidence.offence() == wire::OFFENCE_WRONG_SHARE &&
+         header.ParseFromString(evidence.header()) && share.ParseFromString(header.body()) &&
+         share.share_epoch() > 0 && share.dealing().empty();
+}
+
+// The complaint that proves a deal wrong is in the site's log. What only this server has seen does
+// not convict, because its peers would never come to the same verdict.
+bool convicts(const wire::Evidence& evidence) {
+  if (evidence.offence() == wire::OFFENCE_WRONG_DEAL) return true;
+  return !evidence.header().empty() && !may_be_of_other_dealing(evidence);
+}
+
 }  // namespace
 
 EvidenceKeeper::Accused EvidenceKeeper::accused_in(const wire::Evidence& evidence) {
@@ -23,10 +39,27 @@ EvidenceKeeper::Accused EvidenceKeeper::accused_in(const wire::Evidence& evidenc
 }
 
 void EvidenceKeeper::load(std::vector<wire::Evidence> evidence) {
-  for (wire::Evidence& one : evidence) {
-    if (!one.has_site()) signing_.distrust(one.server());
-    evidence_[accused_in(one)] = std::move(one);
-  }
+  for (wire::Evidence& one : evidence) hold(std::move(one));
+}
+
+void EvidenceKeeper::hold(wire::Evidence evidence) {
+  const Accused accused = accused_in(evidence);
+  const auto [is_site, number] = accused;
+  if (!is_site) signing_.distrust(number);
+  if (convicts(evidence)) (is_site ? convicted_sites_ : convicted_servers_).insert(number);
+  evidence_[accused] = std::move(evidence);
+  update_ignored();
+}
+
+void EvidenceKeeper::ignore_at_most(std::uint32_t most) {
+  if (std::exchange(most_ignored_, most) != most) update_ignored();
+}
+
+void EvidenceKeeper::update_ignored() {
+  std::set<ServerIndex> ignored;
+  if (convicted_servers_.size() <= most_ignored_) ignored = convicted_servers_;
+  ignored.erase(box_.self().server);
+  box_.set_ignored(std::move(ignored));
 }
 
 void EvidenceKeeper::show_stored() {
@@ -75,11 +108,12 @@ void EvidenceKeeper::keep(const verify::SignedProposal& one, const verify::Signe
 void EvidenceKeeper::keep(wire::Evidence evidence) {
   const Accused accused = accused_in(evidence);
   const bool for_all = !evidence.header().empty();
-  if (convinces(accused) || (!for_all && evidence_.contains(accused))) return;
+  const auto known = evidence_.find(accused);
+  const bool is_news = known == evidence_.end() || (convicts(evidence) && !convicts(known->second));
+  if (convinces(accused) || (!for_all && !is_news)) return;
   step::layout::put_evidence(evidence, box_.output().write);
   box_.output().sync = true;
-  if (!evidence.has_site()) signing_.distrust(evidence.server());
-  evidence_[accused] = evidence;
+  hold(evidence);
   if (!for_all) return;
   show(evidence);
   show_after_ = kShowAgain;
@@ -158,7 +192,10 @@ void EvidenceKeeper::on_judged(const site::Judged& judged) {
 }
 
 void EvidenceKeeper::add_status(wire::StatusReply& reply) const {
-  for (const auto& [accused, evidence] : evidence_) *reply.add_evidence() = evidence;
+  for (const auto& [accused, evidence] : evidence_) {
+    wire::Evidence& shown = *reply.add_evidence() = evidence;
+    shown.set_ignored(!evidence.has_site() && box_.ignores(box_.in_site(evidence.server())));
+  }
 }
 
 }  // namespace steward::ordering

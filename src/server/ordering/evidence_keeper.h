@@ -35,12 +35,21 @@ class EvidenceKeeper {
   void on(ServerId from, const verify::Accusation& in);
   void on_judged(const site::Judged& judged);
   void on_timer();  // TimerClass::kEvidence
+
+  // A server or site is convicted by evidence that any server can check.
+  bool has_convicted_server() const { return !convicted_servers_.empty(); }
+  const std::set<SiteId>& convicted_sites() const { return convicted_sites_; }
+  // From now on the outbox lists the convicted peers as ignored, unless more than `most` servers
+  // are convicted. The site then needs the votes of some of them.
+  void ignore_at_most(std::uint32_t most);
   void add_status(wire::StatusReply& reply) const;
 
  private:
   using Accused = std::pair<bool, std::uint32_t>;  // is it a site, and its or the server's number
   static Accused accused_in(const wire::Evidence& evidence);
   void keep(wire::Evidence evidence);
+  void hold(wire::Evidence evidence);
+  void update_ignored();
   bool convinces(const Accused& accused) const;
   bool is_signed_share(ServerIndex server, const Bytes& encoded) const;
   void show(const wire::Evidence& evidence);
@@ -50,6 +59,9 @@ class EvidenceKeeper {
   const wire::Domain domain_;
   step::Outbox& box_;
   std::map<Accused, wire::Evidence> evidence_;
+  std::set<ServerIndex> convicted_servers_;
+  std::set<SiteId> convicted_sites_;
+  std::uint32_t most_ignored_ = 0;
   std::set<ServerIndex> judging_;  // accusers whose accusation is being judged
   bool has_started_ = false;
   Duration show_after_{0};  // evidence again

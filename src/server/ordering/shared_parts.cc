@@ -11,6 +11,7 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
     : transit(epoch.cluster, box),
       signing(make_threshold_sign(epoch)),
       evidence(signing, epoch.keys, epoch.domain, box),
+      convicts(epoch, evidence, box),
       signer(epoch, signing, evidence, box),
       start_wait(epoch.cluster, epoch.nonce, box),
       gate(epoch, stored, restored, start_wait, box),
@@ -50,6 +51,8 @@ void SharedParts::on_pace_message(ServerId from, const wire::PaceMessage& messag
   // An answer stands for a vote that would come as quickly.
   if (message.has_echo() && gate.voting()) beats.answer(from, message.echo());
   if (message.has_impatient()) impatience.on_message(from.server, message.impatient());
+  if (message.has_convicted()) convicts.on_message(from, message.convicted());
+  if (message.has_link_question()) convicts.on_link_question(from);
   if (!message.has_echo_answer()) return;
   if (from.site == site_) return beats.on_answer(from.server, message.echo_answer());
   site_echoes.on_answer(from, message.echo_answer());

@@ -5,6 +5,7 @@
 
 #include "protocol/signing/threshold_sign.h"
 #include "protocol/site/update_window.h"
+#include "server/ordering/convicts.h"
 #include "server/ordering/empty_batches.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/evidence_keeper.h"
@@ -35,7 +36,7 @@ struct SharedParts {
 
   // The class must be one of step::SharedTimer.
   void on_timer(step::TimerName timer);
-  // Takes echoes, their answers and complaints, and ignores the other contents.
+  // Takes echoes, their answers, complaints and lists of convicts, and ignores the other contents.
   void on_pace_message(ServerId from, const wire::PaceMessage& message);
   void add_status(wire::PaceStatus& status) const;
   void check_invariants() const;
@@ -43,6 +44,7 @@ struct SharedParts {
   Transit transit;
   site::ThresholdSign signing;
   EvidenceKeeper evidence;
+  Convicts convicts;
   SiteSigner signer;
   StartWait start_wait;
   VotingGate gate;

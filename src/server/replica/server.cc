@@ -268,6 +268,11 @@ void WiredServer::fetch_newer_snapshot(const FromServer& input) {
 // --- inputs
 
 step::Output WiredServer::step(Input input, Duration now) try {
+  if (const auto* in = std::get_if<FromServer>(&input); in != nullptr && box_.ignores(in->from)) {
+    probe<"message of a convict dropped">();
+    box_.count(ordering::counters::kFromConvicted);
+    return {};
+  }
   box_.set_time(now);
   if (forks_.has_stopped()) {
     step_while_stopped(input);

@@ -88,6 +88,10 @@ void RecordRepair::follow() {
 }
 
 void RecordRepair::ask() {
+  // At most f of the sources are ignored.
+  for (; box_.ignores(sources_[source_].id); source_ = (source_ + 1) % sources_.size()) {
+    sources_[source_].in_vain = kWaysToAsk;
+  }
   Attempt& attempt = *attempt_;
   attempt.asked = attempt.ranges.draw(limits::kMaxRangesPerMessage);
   wire::StateRequest request;

@@ -211,6 +211,7 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       {KIND_PACE, P::kImpatient, kSteward, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kLinkQuestion, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kLinkAnswer, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
+      {KIND_PACE, P::kConvicted, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kTimeout, kComposed, kSite, kNot, kNothing, kCertificate,
        &V::take_shown_timeout},
       // In all compositions.

@@ -128,6 +128,8 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_PACE, pace, false, true);
     pace.mutable_link_answer()->set_id(1);
     say(wire::KIND_PACE, pace, false, true);
+    pace.mutable_convicted()->add_servers(1);
+    say(wire::KIND_PACE, pace, false, true);
     say(wire::KIND_PACE, shown_timeout({timer_vote({0, 2}), timer_vote({0, 3})}));
   }
   Bytes timer_vote(ServerId from, std::uint64_t generation = 9,

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/overloaded.h"
+#include "common/probe.h"
 #include "protocol/agreement/progress_watch.h"
 #include "protocol/site/leaf_header.h"
 #include "protocol/site/machine_timers.h"
@@ -161,6 +162,7 @@ void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
 void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& in) {
   if (!is_paced()) return;
   shared_.on_pace_message(from, in);
+  if (in.has_convicted()) router_.avoid(shared_.convicts.of_other_sites());
   if (in.has_link_answer()) link_pace_.on_answer(from, in.link_answer());
   const bool can_judge = is_current() && !machine_.wide_agreement().backlog().is_active();
   if (in.has_link_question() && can_judge) arrivals_.answer(from, in.link_question());
@@ -328,6 +330,7 @@ void ComposedOrdering::follow_gate(const VotingGate::Actions& actions) {
 
 void ComposedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
+  shared_.convicts.follow(state_.order.rules());
 
   // 1. Everything below depends on whether this server, and then its site, may vote.
   follow_gate(gate_.observe(standing_of(agreement_.progress())));
@@ -341,6 +344,7 @@ void ComposedOrdering::finish_step() {
   follow_last_leaders();
   const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
   judge_speed(ordered);
+  skip_convicted_leader();
   follow_term();
   follow_view();
   router_.follow_leader_site(agreement_.progress().leader);
@@ -391,6 +395,14 @@ void ComposedOrdering::follow_last_leaders() {
   if (!last_leaders_.skips_site() || skipped_in_ == view || !votes_.generation_of(timer)) return;
   skipped_in_ = view;
   votes_.on_timer(timer);
+}
+
+// LeaderPace complains of a convict whose view is installed.
+void ComposedOrdering::skip_convicted_leader() {
+  const agreement::Progress now = agreement_.progress();
+  if (!now.changing || !voting() || !shared_.convicts.skips(now.view, now.leader)) return;
+  executor_.step(agreement::SuspectLeader{now.view, /*skips=*/true});
+  if (agreement_.progress().view > now.view) probe<"view of a convict skipped">();
 }
 
 // The link to a site that fetches the state has to carry the order as well.

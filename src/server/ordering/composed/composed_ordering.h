@@ -76,6 +76,7 @@ class ComposedOrdering final : public Ordering {
   void on_watch_timer();
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();
+  void skip_convicted_leader();
   void follow_term();
   void follow_view();
   void ask_for_checkpoints();

@@ -74,6 +74,7 @@ void LeaderSitePace::finish_step() {
     debt_.on_replaced(was_slow);
     excused_at_ = charged_until_ = box_.now();
   }
+  vote_against_convict();
   if (timer_.is_running() || !is_judged()) return;
   if (!router_.has_forwarded() && machine_.pending_updates().empty()) return;
   const bool is_calm = debt_.is_impatient() || !usual_allowance();
@@ -134,6 +135,15 @@ bool LeaderSitePace::has_overdue_late_update(Duration overdue_if_before) {
     return late_since_.size() == kMostTimedLateUpdates;
   });
   return is_overdue;
+}
+
+// The vote is repeated until the site suspects the leader site, and names the view.
+void LeaderSitePace::vote_against_convict() {
+  if (!shared_.convicts.is_site_convicted(machine_.leader_site()) || !shared_.gate.voting()) return;
+  if (!machine_.wide_agreement().slowness_vote() || box_.now() < next_vote_at_) return;
+  probe<"vote against a convicted leader site">();
+  next_vote_at_ = box_.now() + kLookAtStalledLeaderSiteEvery;
+  vote();
 }
 
 void LeaderSitePace::vote() {

@@ -43,6 +43,7 @@ void LinkPace::finish_step(bool is_current) {
   const Duration grace = kBeatsOfForwarder * shared_.beats.length_with_signing();
   for (auto& [site, link] : links_) {
     follow_pair(site, link);
+    if (shared_.gate.voting()) vote_against_convict(site, link);
     const site::blink::Link& state = machine_.links().at(site);
     if (!is_current || state.silent() || machine_.memory().closed(site)) {
       link.schedule = LinkSchedule(epoch_.cluster, site);
@@ -54,7 +55,7 @@ void LinkPace::finish_step(bool is_current) {
     if (!timer_.is_running() && link.schedule.has_work_since(box_.now() - covered_time(site))) {
       timer_.start(varied_period(period(), epoch_.nonce, rounds_));
     }
-    vote(site, link);
+    vote_if_slow(site, link);
   }
 }
 
@@ -156,19 +157,34 @@ bool LinkPace::abstains(SiteId site, Outgoing& link) const {
   return box_.now() < *link.abstains_until;
 }
 
-// Each acknowledgement may begin a new generation of the link's timer, which needs a new vote.
-void LinkPace::vote(SiteId site, Outgoing& link) {
+void LinkPace::vote_if_slow(SiteId site, Outgoing& link) {
   const auto impatient = std::ranges::count_if(
       link.witnesses, [](const Witness& witness) { return witness.debt.is_impatient(); });
   if (std::cmp_less(impatient, epoch_.cluster.sites[site].quorums().complainants())) return;
   const bool is_benign = site::blink::benign(epoch_.site(), epoch_.cluster.sites[site]);
   if (is_benign && abstains(site, link)) return;
+  // Between sites that only crash, a repeated vote says that the forwarder's is not to be awaited.
+  if (vote(site, link) && is_benign) votes_.on_timer(site::kLinkTimer | site);
+}
+
+void LinkPace::vote_against_convict(SiteId site, Outgoing& link) {
+  const auto pair =
+      site::blink::virtual_link(epoch_.site(), epoch_.cluster.sites[site], link.replaced);
+  if (shared_.convicts.is_convicted(box_.in_site(pair.forwarder))) {
+    if (vote(site, link)) probe<"vote against a convicted forwarder">();
+  } else if (shared_.convicts.is_convicted({site, pair.peer})) {
+    if (vote(site, link)) probe<"vote against a convicted peer of a link">();
+  }
+}
+
+// Each acknowledgement may begin a new generation of the link's timer, which needs a new vote. Each
+// pair has generations of its own, so a vote never counts against the next.
+bool LinkPace::vote(SiteId site, Outgoing& link) {
   const site::LmTimerId timer = site::kLinkTimer | site;
   const auto generation = votes_.generation_of(timer);
-  if (!generation || std::exchange(link.voted_generation, *generation) == *generation) return;
+  if (!generation || std::exchange(link.voted_generation, *generation) == *generation) return false;
   votes_.on_timer(timer);
-  // Between sites that only crash, a repeated vote says that the forwarder's is not to be awaited.
-  if (is_benign) votes_.on_timer(timer);
+  return true;
 }
 
 void LinkPace::add_status(wire::PaceStatus& status) const {

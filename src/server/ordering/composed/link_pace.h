@@ -1,5 +1,5 @@
 // LinkPace asks the servers of other sites whether this site's messages have arrived in time, and
-// votes to replace the pair of a link whose debt has reached its budget
+// votes to replace the pair of a link whose debt has reached its budget, or that has a convict
 // (docs/protocols/pace.md#links). All times are real. It is not thread-safe.
 #pragma once
 
@@ -56,7 +56,9 @@ class LinkPace {
 
   void follow_pair(SiteId site, Outgoing& link);
   void ask(SiteId site, Outgoing& link);
-  void vote(SiteId site, Outgoing& link);
+  void vote_if_slow(SiteId site, Outgoing& link);
+  void vote_against_convict(SiteId site, Outgoing& link);
+  bool vote(SiteId site, Outgoing& link);  // It returns false if no vote is due.
   bool abstains(SiteId site, Outgoing& link) const;
   // Returns the debt that enough witnesses confirm.
   const Debt& confirmed_debt(SiteId site, const Outgoing& link) const;

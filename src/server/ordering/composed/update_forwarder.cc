@@ -82,10 +82,20 @@ void UpdateForwarder::flush(Leaders leaders) {
   for (Bytes& update : std::exchange(gathered_, {})) {
     const auto key = shifts_.empty() ? std::nullopt : site::update_key(update);
     const ServerIndex receiver = epoch_.self.server + (key ? shift_of(key->client) : 0);
-    by_receiver[receiver % epoch_.servers_of(leaders.site)].push_back(std::move(update));
+    by_receiver[first_heard(leaders.site, receiver)].push_back(std::move(update));
   }
   for (const auto& [server, some] : by_receiver) send_updates({{leaders.site, server}}, some, box_);
   gather_timer_.start(kGatherUpdatesFor);
+}
+
+// The leader would drop what a convict passes on.
+ServerIndex UpdateForwarder::first_heard(SiteId site, ServerIndex from) const {
+  const ServerIndex servers = epoch_.servers_of(site);
+  for (ServerIndex i = 0; i < servers; ++i) {
+    if (!avoided_.contains({site, (from + i) % servers})) return (from + i) % servers;
+    probe<"update is forwarded past a convict">();
+  }
+  return from % servers;
 }
 
 std::uint32_t UpdateForwarder::shift_of(const Bytes& client) const {

@@ -6,6 +6,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "server/ordering/epoch_config.h"
@@ -47,6 +49,8 @@ class UpdateForwarder {
   [[nodiscard]] std::vector<verify::CheckedUpdate> on_late_timer(  // TimerClass::kLate
       Leaders leaders, Duration extra_delay);
   void forget(const site::UpdateKey& key);
+  // These servers of other sites are convicted, and get no updates from now on.
+  void avoid(std::set<ServerId> servers) { avoided_ = std::move(servers); }
 
   // --- For LeaderSitePace, whose filter says which updates it times. Large ones are left out.
 
@@ -87,6 +91,7 @@ class UpdateForwarder {
   bool keep(const verify::CheckedUpdate& update);  // false if its client has too many
   bool can_be_timed(const site::UpdateKey& key, const Kept& one) const;
   void flush(Leaders leaders);
+  ServerIndex first_heard(SiteId site, ServerIndex from) const;
   std::uint32_t shift_of(const Bytes& client) const;
   void avoid_receiver_of(const Kept& one);
   Duration late_after(const Kept& one, Duration extra_delay) const;
@@ -107,6 +112,7 @@ class UpdateForwarder {
   // From this server's index to that of the receiver. Each client has its own, or a faulty one
   // would steer all.
   std::map<Bytes, std::uint32_t> shifts_;
+  std::set<ServerId> avoided_;
 };
 
 }  // namespace steward::ordering

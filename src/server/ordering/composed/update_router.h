@@ -37,6 +37,7 @@ class UpdateRouter {
   // Moves the waiting updates if the leader site has changed.
   void follow_leader_site(ServerIndex leader);
   void on_answered(const site::UpdateKey& key) { forwarder_.forget(key); }
+  void avoid(const std::set<ServerId>& convicted) { forwarder_.avoid(convicted); }
   // Drops the queued updates that need not be ordered any more.
   void forget_settled();
 

@@ -237,6 +237,7 @@ void IntegratedOrdering::follow_gate(const VotingGate::Actions& actions) {
 
 void IntegratedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
+  shared_.convicts.follow(state_.order.rules());
   catch_up_.finish_step();
 
   // 1. Everything below depends on whether this server, and then its site, may vote.

@@ -287,12 +287,14 @@ void RepresentativePace::complain() {
 void RepresentativePace::follow_views(const Position& now) {
   const hierarchy::ViewPair old = std::exchange(views_, now.core.view);
   const bool is_same_leader = std::exchange(leader_, now.core.leader) == leader_;
-  const bool was_slow = old.local != views_.local && shared_.impatience.agrees();
+  const bool has_agreed = old.local != views_.local && shared_.impatience.agrees();
   shared_.impatience.follow(views_.local, now.votes);
   if (old == views_ && is_same_leader) return;
+  const auto server = static_cast<ServerIndex>(old.local % epoch_.servers_of(epoch_.self.site));
+  const bool was_slow = has_agreed && !box_.ignores(box_.in_site(server));
+  if (has_agreed && !was_slow) probe<"convicted representative replaced">();
   if (was_slow) {
     probe<"slow representative replaced">();
-    const auto server = static_cast<ServerIndex>(old.local % epoch_.servers_of(epoch_.self.site));
     shared_.slow_holders.count(wire::ROLE_LEADER, epoch_.self.site, server);
   }
   as_leader_.debt.on_replaced(was_slow && leads());
@@ -319,10 +321,13 @@ void RepresentativePace::follow_deliveries(Sequence aru) {
   if (has_advanced && delivered < aru && !undelivered_) undelivered_ = {aru, box_.now()};
 }
 
-// The request for the next view lapses with the complaints, so no server keeps it up alone.
+// The request for the next view lapses with the complaints, so no server keeps it up alone. It
+// also ends with its view, even if the site has already agreed on the next representative.
 bool RepresentativePace::finish_step(const Position& now) {
+  const bool is_same_view = views_.local == now.core.view.local;
   follow_views(now);
   follow_deliveries(now.core.aru);
+  if (box_.ignores(box_.in_site(now.core.representative))) complain();
   const bool has_complaints = box_.now() < complaints_end_;
   const bool is_timing = !waits_.empty() || !rounds_.empty() || undelivered_;
   if (!timer_.is_running() && is_timing) {
@@ -331,7 +336,7 @@ bool RepresentativePace::finish_step(const Position& now) {
     timer_.start(period_);
     look_is_due_ = box_.now() + period_;
   }
-  return now.votes && has_complaints && shared_.impatience.should_leave();
+  return is_same_view && now.votes && has_complaints && shared_.impatience.should_leave();
 }
 
 void RepresentativePace::add_status(wire::PaceStatus& status) const {

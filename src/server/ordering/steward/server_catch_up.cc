@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/check.h"
 #include "common/probe.h"
 #include "protocol/steward/context.h"
 #include "protocol/steward/reconciliation.h"
@@ -235,10 +236,16 @@ std::optional<ServerId> ServerCatchUp::take_turn() {
   const Duration late = box_.now() - awaited_since_ - grace();
   if (late < Duration(0) || box_.now() < next_asking_) return std::nullopt;
   const auto turn = static_cast<std::uint64_t>(late / turn_time());
-  const std::uint64_t first = executor_.core().progress().representative;
-  const std::uint64_t servers = epoch_.servers_of(epoch_.self.site);
-  const bool is_due =
-      (first + turn) % servers == epoch_.self.server || (turn == 0 && has_source_helped_);
+  const ServerIndex first = executor_.core().progress().representative;
+  std::uint64_t servers = 0;  // that take turns, which convicts do not
+  std::uint64_t own_turn = 0;
+  for (ServerIndex i = 0; i < epoch_.servers_of(epoch_.self.site); ++i) {
+    const ServerId server = box_.in_site((first + i) % epoch_.servers_of(epoch_.self.site));
+    if (server == epoch_.self) own_turn = servers;
+    if (!box_.ignores(server)) ++servers;
+  }
+  STEWARD_CHECK(servers > 0);
+  const bool is_due = turn % servers == own_turn || (turn == 0 && has_source_helped_);
   const std::vector<ServerId> all = is_due ? sources() : std::vector<ServerId>();
   if (all.empty()) return std::nullopt;
   round_ = std::min(turn / servers, round_ + 1);

@@ -70,6 +70,9 @@ class StateFetch {
   Sequence target() const { return target_ ? target_->sequence() : 0; }
   void set_time(Duration now) { now_ = now; }  // before each event
 
+  // This source is treated like one whose content did not match a digest.
+  void distrust(ServerIndex source) { sources_.at(source).lies = true; }
+
   // Pages fetched for some target before a restart.
   void resume(PageMap fetched) { state_.set_fetched(std::move(fetched)); }
 

@@ -77,9 +77,14 @@ void Transfer::answer(StateDonor::Answers answers) {
 
 // --- taken
 
+void Transfer::prepare_fetch() {
+  fetch_.set_time(box_.now());
+  for (const ServerIndex server : box_.ignored()) fetch_.distrust(index_of(box_.in_site(server)));
+}
+
 void Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
   StateFetch::Actions actions;
-  fetch_.set_time(box_.now());
+  prepare_fetch();
   fetch_.begin(certificate, index_of(from), actions);
   const Outcome outcome = perform(std::move(actions));
   STEWARD_CHECK(outcome.gone == 0 && !outcome.snapshot);  // only answers and ticks end a fetch
@@ -87,7 +92,7 @@ void Transfer::fetch(const wire::StableCheckpoint& certificate, ServerId from) {
 
 Transfer::Outcome Transfer::on(ServerId from, const wire::StateAnswer& in, const Pages& own) {
   StateFetch::Actions actions;
-  fetch_.set_time(box_.now());
+  prepare_fetch();
   fetch_.on_answer(index_of(from), in, own, actions);
   return perform(std::move(actions));
 }
@@ -95,7 +100,7 @@ Transfer::Outcome Transfer::on(ServerId from, const wire::StateAnswer& in, const
 Transfer::Outcome Transfer::on_fetch_timer() {
   fetch_timer_ = false;
   StateFetch::Actions actions;
-  fetch_.set_time(box_.now());
+  prepare_fetch();
   fetch_.on_tick(actions);
   return perform(std::move(actions));
 }

@@ -69,6 +69,7 @@ class Transfer {
  private:
   ServerIndex index_of(ServerId server) const;
   void answer(StateDonor::Answers answers);
+  void prepare_fetch();  // before each of its events
   Outcome perform(StateFetch::Actions actions);
 
   const bool wide_;

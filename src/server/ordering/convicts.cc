@@ -1,0 +1,82 @@
+#include "server/ordering/convicts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+
+namespace steward::ordering {
+
+void Convicts::follow(Rules rules) {
+  const bool is_known = rules.has(Feature::kConvictedIgnored);
+  acts_ = is_known && !epoch_.hears_convicted;
+  evidence_.ignore_at_most(acts_ ? epoch_.site().faults : 0);
+  if (!is_known || !evidence_.has_convicted_server() || told_ == box_.ignored()) return;
+  if (epoch_.hears_convicted) probe<"server is told to hear a convict">();
+  told_ = box_.ignored();
+  // The Steward protocol has no links, and installs a local view without its representative.
+  if (epoch_.cluster.wide != WideProtocol::kSteward) tell_all();
+}
+
+void Convicts::tell_all() {
+  std::vector<ServerId> all;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    for (ServerIndex server = 0; server < epoch_.servers_of(site); ++server) {
+      if (ServerId{site, server} != epoch_.self) all.push_back({site, server});
+    }
+  }
+  tell(std::move(all));
+}
+
+void Convicts::tell(std::vector<ServerId> to) {
+  wire::PaceMessage message;
+  wire::Convicted& list = *message.mutable_convicted();
+  for (const ServerIndex server : box_.ignored()) list.add_servers(server);
+  box_.send(std::move(to), wire::KIND_PACE, message);
+}
+
+// Each list has at most f entries, so the lists of a whole site cannot convict all of its servers.
+void Convicts::on_message(ServerId from, const wire::Convicted& message) {
+  if (std::cmp_greater(message.servers_size(), epoch_.cluster.sites[from.site].faults)) return;
+  heard_[from] = {message.servers().begin(), message.servers().end()};
+}
+
+void Convicts::on_link_question(ServerId from) {
+  if (told_) tell({from});
+}
+
+std::uint32_t Convicts::others_that_ignore(ServerId server) const {
+  return static_cast<std::uint32_t>(std::ranges::count_if(heard_, [server](const auto& entry) {
+    return entry.first.site == server.site && entry.second.contains(server.server);
+  }));
+}
+
+bool Convicts::is_convicted(ServerId server) const {
+  if (server.site == epoch_.self.site) return box_.ignores(server);
+  return others_that_ignore(server) > epoch_.cluster.sites[server.site].faults;
+}
+
+std::set<ServerId> Convicts::of_other_sites() const {
+  std::set<ServerId> convicted;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (site == epoch_.self.site) continue;
+    for (ServerIndex server = 0; server < epoch_.servers_of(site); ++server) {
+      if (is_convicted({site, server})) convicted.insert({site, server});
+    }
+  }
+  return convicted;
+}
+
+// If more than F sites are convicted, each might be suspected in its turn, and no view would last.
+bool Convicts::is_site_convicted(SiteId site) const {
+  const std::set<SiteId>& sites = evidence_.convicted_sites();
+  return acts_ && sites.contains(site) && sites.size() <= epoch_.cluster.site_faults;
+}
+
+bool Convicts::skips(View view, ServerIndex leader) {
+  if (!box_.ignores(box_.in_site(leader))) return false;
+  if (std::exchange(told_in_, view) != view) tell(box_.others());  // They may have restarted.
+  return others_that_ignore(box_.in_site(leader)) + 1 >= epoch_.site().quorums().quorum();
+}
+
+}  // namespace steward::ordering
