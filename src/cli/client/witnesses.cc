@@ -24,6 +24,25 @@ Statuses without_executors(const ClusterConfig& config, Statuses statuses) {
   return statuses;
 }
 
+bool ignores(const wire::StatusReply& status, ServerIndex peer) {
+  return std::ranges::any_of(status.evidence(), [peer](const wire::Evidence& evidence) {
+    return evidence.ignored() && !evidence.has_site() && evidence.server() == peer;
+  });
+}
+
+std::set<ServerId> ignored_servers(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<ServerId, std::uint32_t> ignored_by;
+  std::set<ServerId> ignored;
+  for (const auto& [id, status] : statuses) {
+    const Quorums site = config.sites[id.site].quorums();
+    for (ServerIndex peer = 0; site.byzantine && peer < site.peers; ++peer) {
+      if (peer == id.server || !ignores(status, peer)) continue;
+      if (++ignored_by[{id.site, peer}] == site.one_correct()) ignored.insert({id.site, peer});
+    }
+  }
+  return ignored;
+}
+
 Statuses without_trusted_nodes(const ClusterConfig& config, Statuses statuses) {
   std::erase_if(statuses, [&config](const auto& one) {
     return config.sites[one.first.site].is_trusted_node(one.first.server);

@@ -21,6 +21,11 @@ Statuses without_trusted_nodes(const ClusterConfig& config, Statuses statuses);
 // Is one of them correct, whoever else lies? Enough servers in each of enough sites are.
 bool include_correct(const ClusterConfig& config, const std::set<ServerId>& servers);
 
+// Whether the server with this status says that it ignores that peer of its site.
+bool ignores(const wire::StatusReply& status, ServerIndex peer);
+// The convicted servers that a correct server of their site ignores.
+std::set<ServerId> ignored_servers(const ClusterConfig& config, const Statuses& statuses);
+
 using Number = std::function<std::uint64_t(const wire::StatusReply&)>;
 
 // How far a site has come, in something that only grows: at least one correct server of it is there

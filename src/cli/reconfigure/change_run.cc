@@ -110,6 +110,11 @@ Status ChangeRun::survey() {
     answering.insert(member.key);
     if (Rules(status->second.rules()).has(Feature::kReconfiguration)) raised.insert(member.key);
   }
+  for (const ServerId id : ignored_servers(now.config, statuses_)) {
+    process::remark("server {} is ignored by its site, so a change counts it as absent\n",
+                    now.member(id).label());
+    silent_.insert(now.member(id).key);
+  }
   if (!now.is_quorum_with_state(answering)) {
     return Error{ErrorCode::kUnavailable,
                  "a change needs a quorum, and these servers do not answer:" + unreachable +
@@ -303,10 +308,12 @@ void ChangeRun::show(const epochs::Progress& progress) {
 // the same reason, nobody is left out until the others are ready.
 void ChangeRun::leave_out_silent(const epochs::Progress& progress, epochs::Proposal& proposal) {
   const auto before = std::exchange(silent_since_, {});
+  const std::set<ServerId> ignored = ignored_servers(chain().current().config, statuses_);
   std::set<Bytes> gone;
   for (const epochs::Progress::Waiting& one : progress.waiting) {
     const Bytes& key = one.member.key;
-    if (!one.is_silent || !chain().current().has_member(key)) continue;
+    const auto id = chain().current().keys->find_server(key);
+    if (!id || (!one.is_silent && !ignored.contains(*id))) continue;
     silent_since_[key] = before.contains(key) ? before.at(key) : Clock::now();
     if (Clock::now() - silent_since_[key] >= kAbsentAfter) gone.insert(key);
   }

@@ -104,6 +104,28 @@ std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses
   return problems;
 }
 
+// A single server may lie about whom it ignores, so its word names only itself.
+std::vector<std::string> find_ignored(const epochs::Epoch& epoch, const Statuses& statuses,
+                                      const Reach& reach) {
+  std::vector<std::string> problems;
+  std::set<SiteId> sites;
+  for (const ServerId id : ignored_servers(epoch.config, statuses)) {
+    sites.insert(id.site);
+    problems.push_back(fmt::format(
+        "server {} is ignored by its site until you replace it; if the site has no quorum without "
+        "it, restart the other servers with --hear-convicted",
+        epoch.member(id).label()));
+  }
+  for (const auto& [id, status] : statuses) {
+    if (sites.contains(id.site) || !reach.able(id.site).empty()) continue;
+    if (std::ranges::none_of(status.evidence(), &wire::Evidence::ignored)) continue;
+    problems.push_back(fmt::format(
+        "server {} says that it ignores a convicted peer: restart it with --hear-convicted",
+        epoch.member(id).label()));
+  }
+  return problems;
+}
+
 // Sites that lie, say as many others as include a correct one; each of these by the word of servers
 // that include a correct one.
 std::vector<std::string> find_accused_sites(const ClusterConfig& config, const Statuses& statuses,
@@ -457,6 +479,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
                       find_different(epoch, statuses),
                       find_diverged(epoch, holders, health.diverged),
                       find_accused(epoch, voters, health.faulty),
+                      find_ignored(epoch, voters, reach),
                       find_accused_sites(config, voters, health.faulty_sites),
                       find_shareless(epoch, voters),
                       find_paused_renewals(config, voters),

@@ -197,6 +197,22 @@ TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
       std::string::npos);
 }
 
+TEST(Health, SaysThatAServerIsIgnoredAndHowToHearItAgain) {
+  Statuses statuses = all_well(cluster());
+  wire::Evidence& evidence = *statuses[{1, 0}].add_evidence();
+  evidence.set_server(2);
+  evidence.set_ignored(true);
+  EXPECT_TRUE(judge(abc(), statuses).problems.empty());  // It may lie.
+  Statuses stuck = statuses;
+  stuck.erase({1, 1});
+  EXPECT_TRUE(judge(abc(), stuck).problems.back().starts_with(named("server <1.0> says that it")));
+  *statuses[{1, 3}].add_evidence() = evidence;
+  const Health health = judge(abc(), statuses);
+  EXPECT_TRUE(health.problems.at(1).starts_with(named("server <1.2> is ignored by its site")));
+  EXPECT_TRUE(health.problems.at(1).ends_with("--hear-convicted"));
+  EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos) << health.can_lose;
+}
+
 TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
   ClusterConfig config = cluster();
   Statuses statuses = all_well(config);

@@ -102,7 +102,9 @@ Reach::Reach(const ClusterConfig& config, const Statuses& statuses)
     able_.push_back(largest_group(config.sites[site].quorums(), working, [&](auto one, auto other) {
       const bool apart = config.sites.size() > 1 &&
                          dealt_apart(statuses.at({site, one}), statuses.at({site, other}));
-      return !apart && hear_each_other({site, one}, {site, other});
+      const bool is_ignored =
+          ignores(statuses.at({site, one}), other) || ignores(statuses.at({site, other}), one);
+      return !apart && !is_ignored && hear_each_other({site, one}, {site, other});
     }));
     const bool votes = site_silence(config, statuses, site) == wire::SITE_VOTES &&
                        !catches_up(config, statuses, site);

@@ -194,6 +194,7 @@ nlohmann::json evidence_of(const epochs::Epoch& epoch, const wire::StatusReply& 
       one["server"] = evidence.server();
       one["name"] = name_or_null(epoch, {status.site(), evidence.server()});
     }
+    if (!evidence.has_site()) one["ignored"] = evidence.ignored();
     if (evidence.has_epoch()) one["epoch"] = evidence.epoch();
     all.push_back(std::move(one));
   }
