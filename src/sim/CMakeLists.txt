@@ -13,7 +13,7 @@ steward_library(sim
     faults/lost_voter.cc workloads/grown_cluster.cc feature_pairs.cc faults/initial_damage.cc
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
-    attacks/attacks_pace.cc checks/pace_bound.cc
+    attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc
     attacks/attacks_quarantine.cc faults/lost_site.cc
     workloads/bulk_writers.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage

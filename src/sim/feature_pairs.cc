@@ -99,6 +99,7 @@ std::vector<PairedFeature> paired_features() {
       {"expired sessions", reached_probe("session expired")},
       {"bad client", [](const RunFacts& run) { return run.drawn.world.bad_clients > 0; }},
       {"Byzantine server", has_attacking_server},
+      {"ignored convict", reached_probe("message of a convict dropped")},
       {"Byzantine first site", [](const RunFacts& run) { return run.report.first_site_lies; }},
       {"cut-off first site", drew_mechanism("the first site is cut off")},
       {"long outage", drew_mechanism("a long outage")},

@@ -13,7 +13,7 @@ steward_test(scenarios
     reconfiguration_faults_test.cc reconfiguration_forgery_test.cc trusted_reconfiguration_test.cc
     lagging_voter_test.cc initial_state_test.cc stable_checkpoint_test.cc epoch_memory_test.cc
     uniform_sessions_test.cc renewal_and_change_test.cc change_route_test.cc quarantine_end_test.cc
-    pace_entry_test.cc
+    convicts_test.cc pace_entry_test.cc
     pace_steward_test.cc
     shared_pull_test.cc
     upgraded_change_test.cc

@@ -75,7 +75,13 @@ class TooManyLiars : public WorldCase {
 
 TEST_F(TooManyLiars, InASiteLeaveProofsAgainstItsLeader) {
   make(test_cluster(3, 4));
-  world_->run_for(500ms);
+  // Otherwise they ignore the leader before they have committed its batches.
+  for (const ServerId id : {ServerId{0, 2}, ServerId{0, 3}}) {
+    world_->inject(Crash{id});
+    world_->machine(id).hear_convicted(true);
+    world_->inject(Restart{id});
+  }
+  world_->run_for(2s);
   world_->corrupt({{0, 0}, {0, 1}}, equivocate());
   world_->run_for(3s);
   EXPECT_TRUE(disagree());

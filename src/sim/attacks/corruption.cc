@@ -144,6 +144,12 @@ std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& 
 
 std::vector<std::string> Corruption::corrupt_at_random(bool first_site) {
   std::vector<std::string> told = corrupt_sites_at_random(first_site);
+  // Servers that are restarted with --hear-convicted disagree with their peers on who is ignored.
+  if (Random apart(Random(random_).next() ^ 0xc071c7ULL); apart.below(4) == 0) {
+    for (const auto& [id, machine] : cluster_.machines()) {
+      machine->hear_convicted(apart.below(2) == 0);
+    }
+  }
   const bool all_collude = random_.below(2) == 0;
   std::vector<ServerId> all;
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {

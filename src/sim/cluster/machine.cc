@@ -6,6 +6,7 @@
 #include "crypto/key_directory.h"
 #include "server/replica/process_memory.h"
 #include "server/trusted/node.h"
+#include "sim/checks/convict_check.h"
 #include "sim/checks/durability.h"
 #include "sim/faults/bit_rot.h"
 #include "sim/story.h"
@@ -92,7 +93,7 @@ void Machine::mend() {
 }
 
 Result<std::unique_ptr<replica::Server>> Machine::open() {
-  if (!start_conditions_) start_conditions_.emplace(is_declared_restored_);
+  if (!start_conditions_) start_conditions_.emplace(is_declared_restored_, hears_convicted_);
   auto chain = start_conditions_->enter(disk_, chain_file_.value_or(identity_.chain), key_);
   if (!chain) return chain.error();
   chain_file_ = chain_ = std::move(*chain);
@@ -109,6 +110,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.nonce = ++runs_;
   options.table = env_.table;
   start_conditions_->apply_to(options);
+  convict_check_ = std::make_shared<ConvictCheck>(options, *checker_);
   if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
   options.memory = memory_;
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
@@ -285,8 +287,10 @@ void Machine::step(Slot input, std::function<Duration()> prepare) {
 Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (abandoned_) return Duration(0);
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
+  convict_check_->before_step(input);
   output = server_->step(std::move(input), env_.events.now());
   if (abandons(output)) return Duration(0);
+  if (!adversary_) convict_check_->after_step(output, *server_);
   abandoned_ = output.then != step::Then::kGoOn;
   if (heavy_keys_) heavy_keys_->after_step(output, env_.events.now());
   if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
